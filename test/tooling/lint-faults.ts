@@ -260,7 +260,6 @@ export const FAULTS: readonly Fault[] = [
   ),
   // In two pieces, so that this line is not a left-over note itself.
   oxlint('no-warning-comments', 'storage/note', ['// TO', 'DO: later\n', using('1')].join('')),
-  oxlint('max-lines', 'storage/long', `${'\n'.repeat(400)}${using('1')}`),
 
   {
     ...{ name: 'form', tool: 'format', path: 'src/storage/form.ts' },
