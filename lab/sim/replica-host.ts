@@ -48,7 +48,7 @@ export interface DiskSpeed {
 const NORMAL_SPEED: DiskSpeed = { leastMs: 1, spreadMs: 4 };
 
 /** Cluster versions that it can run. */
-const VERSIONS = [1, 2] as const;
+const VERSIONS = [1, 3] as const;
 
 interface Process {
   life: ReplicaLife | null;

@@ -10,6 +10,7 @@ import type { Discovery } from '../ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Connection, Transport } from '../ports/transport.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../wire/codec.js';
+import { agreedVersion } from '../wire/versions.js';
 import type {
   ClientToFrontend,
   FrontendHello,
@@ -329,6 +330,7 @@ export class FrontendConnection {
     const messages = this.#outbox;
     this.#outbox = [];
     if (this.#connection === null) return;
-    for (const frame of encodeFrames(messages)) this.#connection.send(frame);
+    const version = agreedVersion(this.#frontend?.protocol ?? PROTOCOL_VERSIONS);
+    for (const frame of encodeFrames(messages, version)) this.#connection.send(frame);
   }
 }

@@ -10,6 +10,7 @@ import type { CloseReason, Connection } from '../ports/transport.js';
 import { isDeparture } from '../transport/words.js';
 import { decodeFrame, encodeFrames } from '../wire/codec.js';
 import type { Hello, Message, Rejected } from '../wire/messages.js';
+import { agreedVersion, OLDEST_PROTOCOL } from '../wire/versions.js';
 import type { LinkTrouble } from './trouble-log.js';
 
 export type LinkId = number;
@@ -36,6 +37,7 @@ interface Link {
   name: string | null;
   /** The reason of its end has been told: by the other side, or by this one to it. */
   isRejected: boolean;
+  version: number;
 }
 
 const CLOSE_KINDS: Partial<Record<Rejected['code'], CloseReason['kind']>> = {
@@ -81,11 +83,17 @@ export class Links {
       role: null,
       name: null,
       isRejected: false,
+      version: OLDEST_PROTOCOL,
     };
     this.#links.set(link.id, link);
     connection.onFrame = (frame) => this.#onFrame(link, frame);
     connection.onClose = (error) => this.#onClose(link, error);
     return link.id;
+  }
+
+  /** The protocol version agreed with the other end; the oldest until its hello has come. */
+  versionOf(id: LinkId): number {
+    return this.#links.get(id)?.version ?? OLDEST_PROTOCOL;
   }
 
   /** Queues a message; one for a link that is gone is dropped. */
@@ -101,7 +109,7 @@ export class Links {
   flush(): void {
     for (const link of this.#dirty) {
       const messages = link.outbox.splice(0);
-      for (const frame of framesOf(messages, this.#handlers)) {
+      for (const frame of framesOf(messages, link.version, this.#handlers)) {
         // Frames that would be cut off anyhow are not queued on top.
         if (link.connection.bufferedBytes > LIMITS.bufferedBytes) break;
         if (link.role !== null) this.sent.bytes[link.role] += frame.length;
@@ -170,6 +178,7 @@ export class Links {
       return this.reject(link.id, new HearsayError('INVALID', what));
     }
     link.name = hello.role === 'client' ? null : hello.name;
+    link.version = agreedVersion(hello.protocol);
     const refusal = this.#handlers.onHello(link.id, hello);
     // A joiner of another cluster was given a wrong address: it cannot know, who started it should.
     const isOrdinary = refusal?.code === 'UNAVAILABLE' && hello.role !== 'joiner';
@@ -196,24 +205,29 @@ export class Links {
 }
 
 /** Frames for these messages. An answer that is too large becomes an error about its size. */
-function framesOf(messages: readonly Message[], handlers: LinkHandlers): Uint8Array[] {
+function framesOf(
+  messages: readonly Message[],
+  version: number,
+  handlers: LinkHandlers,
+): Uint8Array[] {
   try {
-    return encodeFrames(messages);
+    return encodeFrames(messages, version);
   } catch (error) {
     if (!(error instanceof HearsayError) || error.code !== 'TOO_LARGE') throw error;
-    if (messages.length > 1) return messages.flatMap((message) => framesOf([message], handlers));
+    if (messages.length > 1)
+      return messages.flatMap((message) => framesOf([message], version, handlers));
     const line = `not sent: ${error.message}`;
     handlers.onTrouble({ level: 'warn', place: '', words: line, line });
     const [message] = messages;
     const { code } = error;
     if (message?.kind === 'answer') {
       const { requestId } = message;
-      return encodeFrames([{ kind: 'declined', requestId, code, message: error.message }]);
+      return encodeFrames([{ kind: 'declined', requestId, code, message: error.message }], version);
     }
     if (message?.kind === 'answered') {
       const { requestId } = message;
       const failed = { kind: 'failed', requestId, code, message: error.message } as const;
-      return encodeFrames([{ ...failed, definite: true }]);
+      return encodeFrames([{ ...failed, definite: true }], version);
     }
     return [];
   }

@@ -34,7 +34,7 @@ import {
 import { RealScheduler, SystemRandom } from './system.js';
 
 /** Cluster versions that this program can run (rules I). */
-const CLUSTER_VERSIONS = [1, 2] as const;
+const CLUSTER_VERSIONS = [1, 3] as const;
 
 /** A running replica tells its owner how it ended by itself. */
 export interface RunInit {

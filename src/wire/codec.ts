@@ -12,9 +12,9 @@ import { FREQUENT } from './frequent.js';
 import { FrameReader, FrameWriter } from './frame.js';
 import type { Message, MessageKind } from './messages.js';
 import { malformed, shown, tooLarge } from './unpack.js';
+import { NEWEST_PROTOCOL } from './versions.js';
 
-/** Versions of the protocol that this code speaks. */
-export const PROTOCOL_VERSIONS = [3, 3] as const;
+export { PROTOCOL_VERSIONS } from './versions.js';
 
 /** Values in a frame: our own are of LIMITS.messageBytes at most, and each value is a byte at least. */
 const FRAME_VALUES = LIMITS.messageBytes;
@@ -22,6 +22,7 @@ const FRAME_VALUES = LIMITS.messageBytes;
 /** A codec with its message type forgotten: the tables below only put kind and codec together. */
 interface AnyCodec {
   readonly number: number;
+  readonly since?: number;
   readonly body: Field<unknown>;
 }
 
@@ -55,22 +56,29 @@ const FRAME_ENTRIES = 8 * LIMITS.timestampEntries;
 
 /**
  * Encodes messages, in order, as one frame or, past the limits, several. A single message above
- * LIMITS.messageBytes throws HearsayError TOO_LARGE.
+ * LIMITS.messageBytes throws HearsayError TOO_LARGE. Messages and fields newer than `version` are left out.
  */
-export function encodeFrames(messages: readonly Message[]): Uint8Array[] {
+export function encodeFrames(
+  all: readonly Message[],
+  version: number = NEWEST_PROTOCOL,
+): Uint8Array[] {
+  const messages =
+    version === NEWEST_PROTOCOL
+      ? all
+      : all.filter(({ kind }) => (BY_KIND[kind].since ?? 0) <= version);
   const frames: Uint8Array[] = [];
   for (let from = 0; from < messages.length; ) {
-    const { frame, count } = encodeFrame(messages, from);
+    const { frame, count } = encodeFrame(messages, from, version);
     const taken = messages.slice(from, from + count);
     if (frame.length <= LIMITS.messageBytes) frames.push(frame);
-    else frames.push(...encodeHalves(taken, frame.length));
+    else frames.push(...encodeHalves(taken, frame.length, version));
     from += count;
   }
   return frames;
 }
 
 /** Messages that are too large for one frame, in two or more. */
-function encodeHalves(messages: readonly Message[], bytes: number): Uint8Array[] {
+function encodeHalves(messages: readonly Message[], bytes: number, version: number): Uint8Array[] {
   if (messages.length === 1) {
     const kilobytes = Math.ceil(bytes / 1024);
     const limit = LIMITS.messageBytes / 1024;
@@ -80,15 +88,20 @@ function encodeHalves(messages: readonly Message[], bytes: number): Uint8Array[]
     );
   }
   const half = messages.length >> 1;
-  return [...encodeFrames(messages.slice(0, half)), ...encodeFrames(messages.slice(half))];
+  return [
+    ...encodeFrames(messages.slice(0, half), version),
+    ...encodeFrames(messages.slice(half), version),
+  ];
 }
 
 /** One frame of as many messages as go into it, from `from` on. */
 function encodeFrame(
   messages: readonly Message[],
   from: number,
+  version: number,
 ): { readonly frame: Uint8Array; readonly count: number } {
   const to = new FrameWriter();
+  to.version = version;
   let count = 0;
   while (from + count < messages.length) {
     const message = messages[from + count] as Message;

@@ -22,12 +22,15 @@ import { checkArguments } from './arguments.js';
 import type { FrameReader, FrameWriter } from './frame.js';
 import type { Arguments } from './messages.js';
 import { malformed, shown } from './unpack.js';
+import { NEWEST_PROTOCOL, OLDEST_PROTOCOL } from './versions.js';
 
 export interface Field<Value> {
   readonly schema: z.ZodType;
   write(value: Value, to: FrameWriter): void;
   /** Throws HearsayError INVALID unless the schema holds. */
   read(from: FrameReader): Value;
+  /** Set by `since`. */
+  readonly added?: { readonly version: number; readonly fallback: Value | undefined };
 }
 
 function wrong(wanted: string, raw: unknown): never {
@@ -212,6 +215,11 @@ export const timestamp: Field<VectorTimestamp> = {
 
 const INDEX = whole();
 
+/** A field that `version` added to the end of `fields`. It reads as `fallback` if the sender is older. */
+export function since<Value>(version: number, field: Field<Value>, fallback?: Value): Field<Value> {
+  return { ...field, schema: field.schema.optional(), added: { version, fallback } };
+}
+
 /** Several fields in a fixed order, as a list; what most messages are. */
 export function fields<Shape extends object>(
   shape: {
@@ -220,17 +228,21 @@ export function fields<Shape extends object>(
 ): Field<Shape> {
   const entries = Object.entries(shape) as unknown as [keyof Shape, Field<Shape[keyof Shape]>][];
   const schemas = entries.map(([, field]) => field.schema) as [z.ZodType, ...z.ZodType[]];
+  const knownIn = (version: number): typeof entries =>
+    entries.filter(([, field]) => (field.added?.version ?? 0) <= version);
+  const least = knownIn(OLDEST_PROTOCOL).length;
   return {
     schema: z.tuple(schemas),
     write: (value, to) => {
-      to.list(entries.length);
-      for (const [key, field] of entries) field.write(value[key], to);
+      const known = to.version === NEWEST_PROTOCOL ? entries : knownIn(to.version);
+      to.list(known.length);
+      for (const [key, field] of known) field.write(value[key], to);
     },
     read: (from) => {
-      from.fields(entries.length);
+      let left = from.fieldsBetween(least, entries.length);
       const value: Partial<Shape> = {};
       for (const [key, field] of entries) {
-        const read = field.read(from);
+        const read = left-- > 0 ? field.read(from) : field.added?.fallback;
         if (read !== undefined) value[key] = read;
       }
       return value as Shape;

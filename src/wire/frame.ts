@@ -13,6 +13,7 @@ import { LIMITS } from '../base/limits.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { Packer } from './packer.js';
 import { malformed, shown, tooLarge, Unpacker } from './unpack.js';
+import { NEWEST_PROTOCOL } from './versions.js';
 
 /** So few things are found soonest by looking at all of them. */
 const FEW = 8;
@@ -53,6 +54,8 @@ export class FrameWriter extends Packer {
   readonly #timestamps = new Table<VectorTimestamp>();
   /** Entries of all timestamps together. */
   entries = 0;
+  /** The protocol version of the receiver. */
+  version: number = NEWEST_PROTOCOL;
 
   origin(origin: Origin): void {
     this.number(this.#origins.place(origin));

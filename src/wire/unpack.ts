@@ -101,6 +101,20 @@ export class Unpacker {
     if (this.list(words) !== count) this.#refuse(start, words);
   }
 
+  /** Begins a list of `least` to `most` fields, and returns their number. */
+  fieldsBetween(least: number, most: number): number {
+    const count = (this.#bytes[this.#at] ?? 0) ^ 0x90;
+    if (count < 16 && count >= least && count <= most) {
+      this.#at++;
+      return count;
+    }
+    const start = this.#at;
+    const words = `a list of ${most} fields is wanted`;
+    const length = this.list(words);
+    if (length < least || length > most) this.#refuse(start, words);
+    return length;
+  }
+
   /** Whether nil comes next; if so, it is behind us. */
   nil(): boolean {
     if (this.#bytes[this.#at] !== 0xc0) return false;

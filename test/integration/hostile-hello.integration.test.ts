@@ -57,9 +57,9 @@ describe('hellos that are none for here', function () {
   });
 
   it('an unknown version of the protocol: VERSION, naming both', async () => {
-    const words = /protocol 4 to 7 is spoken there, 3 to 3 here; upgrade the older side/;
+    const words = /protocol 5 to 7 is spoken there, 3 to 4 here; upgrade the older side/;
     for (const hello of [CLIENT_HELLO, frontendHello(replica), replica] as Hello[]) {
-      const strange = { ...hello, protocol: [4, 7] } as Hello;
+      const strange = { ...hello, protocol: [5, 7] } as Hello;
       await expectRefusal('fe-1', [strange], 'VERSION', words);
       await expectRefusal('rm-2', [strange], 'VERSION', words);
     }
