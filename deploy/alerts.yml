@@ -1,4 +1,4 @@
-# Alert rules for Prometheus: docs/metrics.md says how to load them.
+# Alert rules for Prometheus: docs/monitoring.md says how to load them.
 # The label `job` tells clusters apart: give each cluster a job of its own.
 groups:
   - name: hearsay

@@ -19,7 +19,7 @@ x-part: &part
     HEARSAY_CLUSTER_KEY: /run/secrets/cluster-key
   secrets: [cluster-key]
   # TLS: secrets for certificate, key and authority, and for each part
-  # --tls-cert FILE --tls-key FILE --tls-ca FILE (docs/machines.md).
+  # --tls-cert FILE --tls-key FILE --tls-ca FILE (docs/security.md).
 
 x-replica: &replica
   <<: *part

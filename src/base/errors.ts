@@ -9,7 +9,7 @@ interface ErrorRule {
   readonly definite: boolean;
   /** Sending the same request again, unchanged, may succeed. */
   readonly retriable: boolean;
-  /** Exit status of the command line (DESIGN section 4). */
+  /** Exit status of the command line. */
   readonly exitStatus: 1 | 2 | 3 | 4;
 }
 

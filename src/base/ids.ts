@@ -1,6 +1,6 @@
 /**
  * Names of things, as branded strings: a member id cannot be passed where an origin is meant.
- * Forms (DESIGN section 1): name `rm-1`, member id `rm-1.x7k2m9qp` (name + nonce of its data directory),
+ * Forms: name `rm-1`, member id `rm-1.x7k2m9qp` (name + nonce of its data directory),
  * origin `rm-1.x7k2m9qp~3fa8b1c0` (member id + one start), session a nanoid, update id `session:n`.
  */
 

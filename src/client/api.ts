@@ -1,4 +1,4 @@
-/** The client library as users see it (DESIGN section 6), apart from how it works. */
+/** The client library as users see it, apart from how it works. */
 
 /// <reference lib="esnext.disposable" preserve="true" />
 

@@ -1,5 +1,5 @@
 /**
- * The client without a terminal (DESIGN section 4): for each line that is not blank exactly one line of
+ * The client without a terminal: for each line that is not blank exactly one line of
  * answer, in the order of the questions. A program can read them: values as JSON, or `error CODE: …`.
  * Nothing that was answered can break the line or control a terminal. A person who types the lines gets
  * words and tables instead, where those say more.

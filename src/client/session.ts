@@ -1,5 +1,5 @@
 /**
- * A client's session as a state machine without I/O (DESIGN sections 2 and 6): what it has seen, the
+ * A client's session as a state machine without I/O: what it has seen, the
  * numbers and stamps of its updates, retries with the same id at whatever front end there is. The same
  * code runs in the library and under a simulator.
  */

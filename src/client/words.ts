@@ -29,7 +29,7 @@ export type Command =
   | { readonly kind: 'status' }
   | { readonly kind: 'quit' };
 
-/** Words that no operation may be named (DESIGN section 5). */
+/** Words that no operation may be named. */
 const RESERVED = ['help', 'status', 'log', 'quit'];
 
 /** The words of a line that somebody typed, without their quotes (split-line.ts has the rules). */

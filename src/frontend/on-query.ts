@@ -1,5 +1,5 @@
 /**
- * A query goes to two replicas at once (DESIGN section 2, rule A10). `causal` takes the first answer.
+ * A query goes to two replicas at once (rule A10). `causal` takes the first answer.
  * `fresh` merges the `replicaTS` of R members of the present epoch as of after the query's arrival with
  * what was acknowledged before that epoch (rule C4), and takes an answer that covers the merge;
  * when none does, it asks again with the merge as `prev`. `auto` is `fresh` while R members answer, else

@@ -1,6 +1,6 @@
 /**
- * An update goes to two replicas at once and is answered when w members hold it durably (DESIGN
- * section 2). One that does not answer is replaced by another; when only one is left, the answer says
+ * An update goes to two replicas at once and is answered when w members hold it durably.
+ * One that does not answer is replaced by another; when only one is left, the answer says
  * `copies: 1`, unless the client asked for two.
  *
  * Copies are acknowledgements of distinct members of the present epoch, all with its label (rules C).

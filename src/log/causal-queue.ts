@@ -1,6 +1,6 @@
 /**
  * Hands records out in causal order: each after its predecessor of the same origin and after all that
- * its `prev` names (the paper's stability test, DESIGN section 1). Used twice: records that came before
+ * its `prev` names (the paper's stability test). Used twice: records that came before
  * what they depend on wait to be stored, stored ones wait to be executed. Only the next record of an
  * origin can be ready, so taking costs what is taken, whatever waits.
  */

@@ -1,4 +1,4 @@
-/** Both ends of a connection must agree on this before anything else is said (DESIGN section 3, rules I). */
+/** Both ends of a connection must agree on this before anything else is said (rules I). */
 
 import { digestOf } from '../base/digest.js';
 import { HearsayError } from '../base/errors.js';

@@ -1,5 +1,5 @@
 /**
- * The status of a replica (DESIGN section 2, rules H): measured, or set by hand or by chance. Pure: it is told
+ * The status of a replica (rules H): measured, or set by hand or by chance. Pure: it is told
  * the load every so often, and answers with the status.
  */
 

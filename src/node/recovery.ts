@@ -1,6 +1,6 @@
 /**
  * Bringing a replica back from its journal: the newest whole snapshot that the log covers, then what the
- * log has above it. What damage took away is found again at the peers, or this directory is not used (DESIGN 3).
+ * log has above it. What damage took away is found again at the peers, or this directory is not used.
  */
 
 import { InvariantError } from '../base/assert.js';

@@ -19,7 +19,7 @@ interface ReportBasis {
   readonly stateHash: string | null;
 }
 
-/** A member's part of `status --json` (DESIGN section 4), but for what only others can know of it. */
+/** A member's part of `status --json`, but for what only others can know of it. */
 export function replicaReport(basis: ReportBasis): Record<string, unknown> {
   const { state, address, pid, status, stateHash } = basis;
   return {

@@ -1,6 +1,6 @@
 /**
  * What can be asked of a service, as plain data: it travels to clients in the handshake, draws help
- * and forms, and reads `key=value` words (DESIGN section 4). Nothing here knows the service itself:
+ * and forms, and reads `key=value` words. Nothing here knows the service itself:
  * a client has only the descriptions.
  */
 

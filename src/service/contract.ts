@@ -1,5 +1,5 @@
 /**
- * A service is data and functions, written once and run at every replica (DESIGN section 5).
+ * A service is data and functions, written once and run at every replica.
  *
  * `apply` of an update must be deterministic (no clock, no chance, no I/O) and total: it never throws,
  * whatever the state. *Causal* updates arrive in different orders at different replicas, so any causal

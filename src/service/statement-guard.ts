@@ -1,6 +1,6 @@
 /**
  * Stands between a service's functions and the database, so that a mistake in a service shows when it
- * is first tried and not as replicas that differ a month later (DESIGN section 5). SQLite's own EXPLAIN
+ * is first tried and not as replicas that differ a month later. SQLite's own EXPLAIN
  * says what a statement would do: which b-trees it opens, by root page, and which functions it calls.
  * - Queries and checks read all tables, and `seed` writes all. `apply` of a causal update sees nothing
  *   but causal tables, that of a forced one nothing but forced tables: replicas execute a forced update

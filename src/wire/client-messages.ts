@@ -43,7 +43,7 @@ export interface ClientQuery {
 }
 
 /**
- * Arguments that come from outside (a postcode's place, DESIGN section 5) are looked up before the
+ * Arguments that come from outside (a postcode's place) are looked up before the
  * update has a number, so that every retry of it has the same body.
  */
 export interface ClientLookup {

@@ -78,7 +78,7 @@ export type {
   Recover,
 } from './membership-messages.js';
 
-/** The status of a replica, by its own word (DESIGN section 2). */
+/** The status of a replica, by its own word. */
 export type StatusValue = 'ACTIVE' | 'OVERLOADED' | 'OFFLINE';
 
 export interface ReplicaStatus {

@@ -4,7 +4,7 @@ import type { SessionId } from '../base/ids.js';
 import type { Stamp } from '../timestamp/stamp.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 
-/** How fresh a query's answer must be (DESIGN section 2). */
+/** How fresh a query's answer must be. */
 export type Consistency = 'causal' | 'fresh' | 'auto';
 
 export type Arguments = Readonly<Record<string, unknown>>;

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { assert, InvariantError } from '../../src/base/assert.js';
 import { ERROR_CODES, type ErrorCode, FatalError, HearsayError } from '../../src/base/errors.js';
 
-/** DESIGN sections 4 and 6, once more: definite, retriable, exit status. */
+/** What programs rely on: definite, retriable, exit status. */
 const EXPECTED: Record<ErrorCode, readonly [boolean, boolean, number]> = {
   INVALID: [true, false, 2],
   REFUSED: [true, false, 1],

@@ -7,10 +7,10 @@ const exportedBy = (entry: string): string[] =>
     .map((name) => name.trim())
     .filter((name) => name !== '');
 
-describe('docs/api.md', () => {
+describe('docs/library.md', () => {
   it('has every name that the library exports, and no other', () => {
     const exported = [...new Set([...exportedBy('src/index.ts'), ...exportedBy('src/testing.ts')])];
-    const told = [...read('docs/api.md').matchAll(/^\| (`[^|]*`) \|/gm)]
+    const told = [...read('docs/library.md').matchAll(/^\| (`[^|]*`) \|/gm)]
       .flatMap(([, names = '']) => names.split(', '))
       .map((name) => name.replaceAll('`', ''));
     expect(exported.length).to.be.greaterThan(40);

@@ -1,4 +1,4 @@
-/** What a front end serves at /metrics; docs/metrics.md has the same table for people. */
+/** What a front end serves at /metrics; docs/monitoring.md has the same table for people. */
 
 import type { FrontendFigures } from '../frontend-components.js';
 import { type Metric, metricsOf, oldNames } from './metric.js';

@@ -1,4 +1,4 @@
-/** What a replica serves at /metrics; docs/metrics.md has the same table for people. */
+/** What a replica serves at /metrics; docs/monitoring.md has the same table for people. */
 
 import type { ReplicaFigures } from '../replica-report.js';
 import type { MemberLag } from './member-lags.js';

@@ -1,5 +1,5 @@
 /**
- * The service hungry, "Just Hungry": ordering food (DESIGN section 5). The user is any name. What
+ * The service hungry, "Just Hungry": ordering food. The user is any name. What
  * customers say of themselves is causal; the menu's stock and the orders are forced.
  */
 

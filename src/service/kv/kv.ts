@@ -1,5 +1,5 @@
 /**
- * The service kv: four separate key spaces (DESIGN section 5), two causal (values, counters) and two
+ * The service kv: four separate key spaces, two causal (values, counters) and two
  * forced (values, stocks). It looks at no user.
  */
 

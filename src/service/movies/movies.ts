@@ -1,6 +1,6 @@
 /**
- * The service movies: titles, and what their viewers think of them, on MovieLens tables (DESIGN
- * section 5). The user is a number, as in MovieLens.
+ * The service movies: titles, and what their viewers think of them, on MovieLens tables.
+ * The user is a number, as in MovieLens.
  */
 
 import { defineService } from '../define.js';

@@ -14,7 +14,7 @@ describe('movies', () => {
 
   const average = (movieId: number) => opened.query('average', { movieId });
 
-  it('answers the queries of DESIGN section 5', () => {
+  it('answers each of its queries', () => {
     expect(average(1)).to.deep.equal({ mean: 3.75, count: 2 });
     expect(average(29)).to.deep.equal({ mean: null, count: 0 });
     expect(opened.query('rating', { movieId: 1 }, '2')).to.equal(3.5);
