@@ -39,6 +39,15 @@ export const LIMITS = {
    * members that lack the oldest of them; at twice as many it takes no new updates: OVERLOADED.
    */
   logRecords: 250_000,
+  /**
+   * Like `logRecords`, for the arguments in the update log and the forced log together. A replica with a heap of
+   * less than 2 GiB uses an eighth of its heap instead.
+   */
+  logBytes: 256 * 1024 * 1024,
+  /** Results of forced updates that are kept for retries; beyond, a retry of the oldest is EXPIRED. */
+  resultsBytes: 64 * 1024 * 1024,
+  /** Arguments or answers in any one queue. Less than `bufferedBytes`, so that a full queue closes no connection. */
+  queueBytes: 16 * 1024 * 1024,
   /** Requests that wait at a replica for an update they depend on; beyond: OVERLOADED. */
   waitingRequests: 10_000,
   /** Requests in hand beyond which an OVERLOADED replica takes no query: twice what makes it OVERLOADED. */
@@ -59,6 +68,8 @@ export const LIMITS = {
    * counts as 1 + n / 16, rounded down, since all of them are kept until it ends: 4 MiB a connection.
    */
   connectionRequests: 4096,
+  /** Arguments of those requests. A request counts as one more for each 2 KiB. */
+  connectionBytes: 8 * 1024 * 1024,
   /** Lookups outside the cluster that a front end has under way; beyond: OVERLOADED. */
   lookups: 64,
   /** Those of one client connection. They take seconds, and an update needs one. */

@@ -3,6 +3,7 @@
  * has its number and stamp from the moment it can be sent, and every sending of it has the same body.
  */
 
+import { bytesOf } from '../base/bytes.js';
 import { LIMITS } from '../base/limits.js';
 import { laterStamp } from '../timestamp/stamp.js';
 import type { Arguments } from '../wire/messages.js';
@@ -31,6 +32,13 @@ export const isLookup = ({ call, identity }: OpenRequest): boolean =>
 
 export const patienceMs = (open: OpenRequest): number =>
   isLookup(open) ? LOOKUP_PATIENCE_MS : FRONTEND_PATIENCE_MS;
+
+/** Half of what a front end accepts, for it rounds each request up. */
+const PIPELINE_BYTES = LIMITS.connectionBytes / 2;
+
+/** Whether one more update may begin. Otherwise it waits until an earlier one ends. */
+export const hasRoomForUpdate = (state: SessionState): boolean =>
+  state.updatesUnderWay === 0 || (state.pipeline && state.bytesUnderWay < PIPELINE_BYTES);
 
 /** Begins a call: with its lookup, where it has one. */
 export function begin(turn: Turn, timed: TimedCall): void {
@@ -61,6 +69,7 @@ function openRequest(
     wallMs,
     requestId: state.nextRequestId++,
     args,
+    bytes: bytesOf(args),
     identity,
     prev: state.prev,
     alternative: state.alternative,
@@ -71,6 +80,7 @@ function openRequest(
     lastError: null,
   };
   state.open.set(request.requestId, request);
+  state.bytesUnderWay += request.bytes;
   send(turn, request);
   planNext(turn, request);
 }
@@ -168,7 +178,8 @@ export function failCall(turn: Turn, open: OpenRequest, error: SessionError): vo
   close(turn, open, mayDecide || error.timestamp !== undefined);
 }
 
-export function forget(state: SessionState, { requestId }: OpenRequest): void {
+export function forget(state: SessionState, { requestId, bytes }: OpenRequest): void {
+  state.bytesUnderWay -= bytes;
   state.open.delete(requestId);
   state.agenda.remove(requestId);
 }
@@ -186,14 +197,15 @@ export function close(turn: Turn, open: OpenRequest, hasEffect: boolean): void {
   }
   state.updatesUnderWay--;
   if (state.updatesUnderWay === 0) state.given = state.stamp;
-  if (!state.pipeline) beginNext(turn);
+  beginNext(turn);
 }
 
 function beginNext(turn: Turn): void {
-  const { queue } = turn.state;
-  for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
-    if (turn.nowMs < next.deadlineMs) return begin(turn, next);
-    failUnsent(turn, next);
+  while (hasRoomForUpdate(turn.state)) {
+    const next = turn.state.queue.shift();
+    if (next === undefined) return;
+    if (turn.nowMs < next.deadlineMs) begin(turn, next);
+    else failUnsent(turn, next);
   }
 }
 

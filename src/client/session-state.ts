@@ -23,6 +23,7 @@ export interface TimedCall {
 export interface OpenRequest extends TimedCall {
   readonly requestId: number;
   readonly args: Arguments;
+  readonly bytes: number;
   /**
    * An update's number and stamp: the same in every attempt that may have reached a replica. Without them
    * it can have no effect.
@@ -82,6 +83,8 @@ export interface SessionState extends SessionInit, Past {
   queueDueMs: number;
   /** Calls of updates that have begun, their lookups included. */
   updatesUnderWay: number;
+  /** The size of the arguments of the open requests. */
+  bytesUnderWay: number;
   /** An error for the next request, which is not sent; null: none. */
   notice: SessionError | null;
   lastHeardMs: number;
@@ -113,6 +116,7 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
     queue: [],
     queueDueMs: Number.POSITIVE_INFINITY,
     updatesUnderWay: 0,
+    bytesUnderWay: 0,
     notice: null,
     lastHeardMs: 0,
     wakeAtMs: Number.POSITIVE_INFINITY,

@@ -26,6 +26,7 @@ import {
   close,
   failCall,
   forget,
+  hasRoomForUpdate,
   isLookup,
   patienceMs,
   planNext,
@@ -95,7 +96,7 @@ function onCall(turn: Turn, call: SessionCall, wallMs: number): void {
     return;
   }
   const timed = { call, deadlineMs: nowMs + call.timeoutMs, wallMs };
-  const hasToWait = call.kind === 'update' && state.updatesUnderWay > 0 && !state.pipeline;
+  const hasToWait = call.kind === 'update' && (state.queue.length > 0 || !hasRoomForUpdate(state));
   if (hasToWait) enqueue(turn, timed);
   else begin(turn, timed);
 }

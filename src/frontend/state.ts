@@ -77,6 +77,8 @@ export interface PendingBase {
   readonly clientRequestId: number;
   /** How many requests it counts for, among those of its connection. */
   readonly weight: number;
+  /** The size of its arguments. */
+  readonly bytes: number;
   readonly deadlineMs: number;
   /** When one more replica is asked. */
   hedgeAtMs: number;
@@ -167,6 +169,8 @@ export interface FrontendState {
   readonly touched: Pending[];
   /** Weights of the requests under way, by connection. */
   readonly pendingByClient: Map<LinkId, number>;
+  /** The size of the arguments of all requests under way. */
+  pendingBytes: number;
   nextRequestId: number;
   /** The greatest stamp that any replica has told of. */
   latest: Stamp;
@@ -243,6 +247,7 @@ export function emptyState(self: FrontendIdentity, tuning: FrontendTuning): Fron
     agenda: new TimeSlots(LOOK_LATE_MS),
     touched: [],
     pendingByClient: new Map(),
+    pendingBytes: 0,
     // A short whole number for V8 as well, as are those after it: one float changes the form of all messages that have a
     // number there, and each one that comes is put into another form when it is read.
     nextRequestId: self.firstRequestId | 0,

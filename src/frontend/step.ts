@@ -122,7 +122,7 @@ function admit(
   const full =
     own >= LIMITS.connectionRequests
       ? `too many requests of this connection are under way (${own} of ${LIMITS.connectionRequests}); wait for some of them`
-      : state.pending.size >= LIMITS.frontendRequests
+      : state.pending.size >= LIMITS.frontendRequests || state.pendingBytes >= LIMITS.queueBytes
         ? `${state.self.name} has ${state.pending.size} requests under way; try again in 1 s`
         : wouldBeLate(state.paces[kind], timeoutMs, lastLatencyMs(state), nowMs)
           ? `${state.self.name} has more requests under way than can be answered in ${timeoutMs} ms; try again in 1 s`

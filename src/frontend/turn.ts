@@ -1,9 +1,11 @@
 /** One step of a front end under way: the state, the time, and the effects gathered so far. */
 
+import { bytesOf } from '../base/bytes.js';
 import type { ErrorCode } from '../base/errors.js';
 import { ERROR_CODES } from '../base/errors.js';
 import { traceRequest } from '../base/followed-requests.js';
 import { compareNames, type Name } from '../base/ids.js';
+import { LIMITS } from '../base/limits.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { ClientUpdate, Declined } from '../wire/messages.js';
 import type { FrontendEffect } from './events.js';
@@ -46,6 +48,9 @@ export function nextRequestId(turn: Turn, pending: Pending): number {
 /** A request whose timestamp has more entries than this counts as several: all of them are kept. */
 const ENTRIES_A_REQUEST = 16;
 
+/** A request with larger arguments also counts as several. */
+const BYTES_A_REQUEST = LIMITS.connectionBytes / LIMITS.connectionRequests;
+
 /** How many requests one that depends on `prev` counts for, among those of its connection. */
 export const weightOf = (prev: VectorTimestamp): number =>
   1 + Math.floor(prev.size / ENTRIES_A_REQUEST);
@@ -57,6 +62,7 @@ export function conclude({ state, nowMs }: Turn, pending: Pending): void {
   const pace = state.paces[pending.kind];
   pace.underWay--;
   if (nowMs < pending.deadlineMs) pace.answered++;
+  state.pendingBytes -= pending.bytes;
   const left = (state.pendingByClient.get(pending.client) ?? 0) - pending.weight;
   if (left > 0) state.pendingByClient.set(pending.client, left);
   else state.pendingByClient.delete(pending.client);
@@ -70,16 +76,24 @@ export const isOver = ({ state }: Turn, { requestIds: [id] }: Pending): boolean 
 export function begin(
   { state, nowMs }: Turn,
   client: LinkId,
-  { requestId, prev, timeoutMs }: Pick<ClientUpdate, 'requestId' | 'prev' | 'timeoutMs'>,
+  {
+    requestId,
+    prev,
+    args,
+    timeoutMs,
+  }: Pick<ClientUpdate, 'requestId' | 'prev' | 'args' | 'timeoutMs'>,
   startedAtMs: number,
 ): PendingBase {
-  const weight = weightOf(prev);
+  const bytes = bytesOf(args);
+  const weight = weightOf(prev) + Math.floor(bytes / BYTES_A_REQUEST);
+  state.pendingBytes += bytes;
   state.pendingByClient.set(client, (state.pendingByClient.get(client) ?? 0) + weight);
   return {
     requestIds: [],
     client,
     clientRequestId: requestId,
     weight,
+    bytes,
     deadlineMs: startedAtMs + timeoutMs,
     hedgeAtMs: nowMs + state.hedgeAfterMs,
     askAgainAtMs: nowMs + ASK_AGAIN_MS,

@@ -23,14 +23,22 @@ export class CausalQueue<Item extends Sequenced> {
   readonly #candidates = new Set<Origin>();
   /** Origins whose next record lacks an entry. */
   readonly #blocked = new WaitIndex<Origin>();
+  readonly #measure: (item: Item) => number;
   #size = 0;
+  #bytes = 0;
 
-  constructor(done: TimestampBuilder) {
+  constructor(done: TimestampBuilder, measure: (item: Item) => number = () => 0) {
     this.#done = done;
+    this.#measure = measure;
   }
 
   get size(): number {
     return this.#size;
+  }
+
+  /** The total size of the waiting records, by `measure`. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   has(origin: Origin, seq: number): boolean {
@@ -44,7 +52,9 @@ export class CausalQueue<Item extends Sequenced> {
     if (seq < next) return;
     let items = this.#waiting.get(origin);
     if (items === undefined) this.#waiting.set(origin, (items = new Map<number, Item>()));
-    if (!items.has(seq)) this.#size++;
+    this.#remove(items, seq);
+    this.#size++;
+    this.#bytes += this.#measure(item);
     items.set(seq, item);
     if (seq === next) this.#candidates.add(origin);
   }
@@ -93,8 +103,7 @@ export class CausalQueue<Item extends Sequenced> {
     if (items === undefined) return;
     for (const seq of items.keys()) {
       if (seq < from) continue;
-      items.delete(seq);
-      this.#size--;
+      this.#remove(items, seq);
     }
     if (items.size === 0) this.#waiting.delete(origin);
   }
@@ -114,13 +123,20 @@ export class CausalQueue<Item extends Sequenced> {
       const missing = item.prev.firstMissingFrom(this.#done);
       if (missing !== null) return this.#blocked.park(origin, missing[0], missing[1]);
       if (!accept(item)) return;
-      items.delete(seq);
-      this.#size--;
+      this.#remove(items, seq);
       if (items.size === 0) this.#waiting.delete(origin);
       this.#done.advance(origin, seq);
       this.#wake(origin, seq);
       if (items.size === 0) return;
     }
+  }
+
+  #remove(items: Map<number, Item>, seq: number): void {
+    const item = items.get(seq);
+    if (item === undefined) return;
+    items.delete(seq);
+    this.#size--;
+    this.#bytes -= this.#measure(item);
   }
 
   #wake(origin: Origin, count: number): void {
@@ -133,8 +149,7 @@ export class CausalQueue<Item extends Sequenced> {
     if (items === undefined) return;
     for (const seq of items.keys()) {
       if (seq > count) continue;
-      items.delete(seq);
-      this.#size--;
+      this.#remove(items, seq);
     }
     if (items.size === 0) this.#waiting.delete(origin);
   }

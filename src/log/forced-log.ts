@@ -8,6 +8,7 @@
  */
 
 import { assert } from '../base/assert.js';
+import { bytesOf } from '../base/bytes.js';
 import { isReservedOrigin, type MemberId, type Origin } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { type Ballot, compareBallots, isLater, ZERO_BALLOT } from '../timestamp/ballot.js';
@@ -122,7 +123,9 @@ export class ForcedLog {
   #base: number;
   #baseUpdate: number;
   #baseBorn: Ballot;
-  #entries: ForcedEntry[];
+  #entries: ForcedEntry[] = [];
+  /** `bytesUpTo` of each entry from `#base` to `op`. */
+  readonly #offsets: number[] = [0];
   #view: Ballot;
   #lnv: Ballot;
   #commit: number;
@@ -136,7 +139,7 @@ export class ForcedLog {
     this.#base = kept.base;
     this.#baseUpdate = kept.baseUpdate;
     this.#baseBorn = kept.baseBorn;
-    this.#entries = [...kept.entries];
+    for (const entry of kept.entries) this.#append(entry);
     this.#view = kept.view;
     this.#lnv = kept.lnv;
     this.#commit = kept.commit;
@@ -211,6 +214,16 @@ export class ForcedLog {
     return this.#entries[seq - this.#base - 1];
   }
 
+  /** Bytes of the arguments appended up to an entry, or up to the nearest one here. Collecting does not lower it. */
+  bytesUpTo(seq: number): number {
+    return this.#offsets[Math.max(Math.min(seq, this.op) - this.#base, 0)] as number;
+  }
+
+  /** Bytes of the arguments in the entries after `seq`. */
+  bytesAfter(seq: number): number {
+    return this.bytesUpTo(this.op) - this.bytesUpTo(seq);
+  }
+
   /** The entries `from` to `to`, both included, as far as there are any; none where some are collected. */
   slice(from: number, to: number): readonly ForcedEntry[] {
     if (from <= this.#base) return [];
@@ -225,6 +238,7 @@ export class ForcedLog {
     this.#baseUpdate = this.lastUpdateUpTo(seq);
     this.#baseBorn = last.born;
     this.#entries = this.#entries.slice(seq - this.#base);
+    this.#offsets.splice(0, seq - this.#base);
     this.#base = seq;
   }
 
@@ -260,10 +274,11 @@ export class ForcedLog {
     if (keep !== undefined) {
       assert(keep >= this.#commit && keep <= this.op, `the log cannot be cut to ${keep}`);
       this.#entries.length = keep - this.#base;
+      this.#offsets.length = this.#entries.length + 1;
     }
     for (const entry of entries) {
       assert(entry.seq === this.op + 1, `entry ${entry.seq} does not follow ${this.op}`);
-      this.#entries.push(entry);
+      this.#append(entry);
     }
     if (view !== undefined) {
       assert(!isLater(this.#view, view), 'the promised view cannot go back');
@@ -280,7 +295,16 @@ export class ForcedLog {
     }
     if (mayVote !== undefined) this.#mayVote = mayVote;
   }
+
+  #append(entry: ForcedEntry): void {
+    this.#offsets.push(this.bytesUpTo(this.op) + bytesOfEntry(entry));
+    this.#entries.push(entry);
+  }
 }
+
+/** Estimates the memory of an entry's arguments. */
+export const bytesOfEntry = (entry: ForcedEntry): number =>
+  entry.kind === 'update' ? bytesOf(entry.body.args) : 0;
 
 /** As many of these as fit into one message, one at least. */
 export function asManyAsFit(entries: readonly ForcedEntry[]): readonly ForcedEntry[] {

@@ -3,6 +3,7 @@
  * et al., section 2.4); both share one body.
  */
 
+import { bytesOf } from '../base/bytes.js';
 import type { Origin, SessionId } from '../base/ids.js';
 import type { Stamp } from '../timestamp/stamp.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
@@ -44,6 +45,10 @@ export interface AliasRecord {
 export type TravellingRecord = LogRecord | AliasRecord;
 
 export const isAlias = (record: TravellingRecord): record is AliasRecord => 'id' in record;
+
+/** Estimates the memory of a record's arguments. Bounds on the number of records cover the rest. */
+export const bytesOfRecord = (record: TravellingRecord): number =>
+  isAlias(record) ? 0 : bytesOf(record.body.args);
 
 export const idOf = (record: TravellingRecord): UpdateId =>
   isAlias(record) ? record.id : record.body;

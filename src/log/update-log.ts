@@ -10,6 +10,7 @@
  */
 
 import { assert } from '../base/assert.js';
+import { bytesOf } from '../base/bytes.js';
 import type { Origin, SessionId } from '../base/ids.js';
 import {
   type MissingRange,
@@ -68,6 +69,8 @@ export class UpdateLog {
   /** Both from `#base` on: the record at each position, and its update. */
   readonly #records: LogRecord[] = [];
   readonly #held: HeldUpdate[] = [];
+  /** `bytesBefore` of each position from `#base` to `length`. */
+  readonly #offsets: number[] = [0];
   readonly #origins = new Map<Origin, OriginRecords>();
   /** By session and n: nearly always one update, two when a client lied (rule A6). */
   readonly #updates = new Map<SessionId, Map<number, readonly HeldUpdate[]>>();
@@ -96,6 +99,18 @@ export class UpdateLog {
   /** Records that are here. */
   get size(): number {
     return this.#records.length;
+  }
+
+  /** Bytes of the arguments appended below a position, `base` to `length`. Collecting does not lower it. */
+  bytesBefore(position: number): number {
+    const offset = this.#offsets[position - this.#base];
+    assert(offset !== undefined, 'the position is outside the log');
+    return offset;
+  }
+
+  /** Bytes of the arguments from a position on. */
+  bytesFrom(position: number): number {
+    return this.bytesBefore(this.length) - this.bytesBefore(position);
   }
 
   /** The record at a position, `base` to `length` - 1. */
@@ -145,6 +160,8 @@ export class UpdateLog {
     const held = known ?? this.#hold(record.body, { executed: false, position });
     if (held.bodyAt < this.#givenOut) held.bodyAt = position;
     this.#held.push(held);
+    const bytes = known === undefined ? bytesOf(record.body.args) : 0;
+    this.#offsets.push(this.bytesBefore(position) + bytes);
     // A second record shares the body of the first: it is kept once.
     this.#records.push(held.body === record.body ? record : { ...record, body: held.body });
     return held;
@@ -213,6 +230,7 @@ export class UpdateLog {
       ends.set(origin, seq);
     }
     this.#records.splice(0, count);
+    this.#offsets.splice(0, count);
     for (const [origin, seq] of ends) {
       const records = this.#origins.get(origin);
       assert(records !== undefined, `no records of ${origin}`);

@@ -4,8 +4,8 @@
  * other replicas are durable there, so they wait a while for some that a client waits for.
  */
 
-import type { ForcedTransition } from '../log/forced-log.js';
-import type { TravellingRecord } from '../log/record.js';
+import { bytesOfEntry, type ForcedTransition } from '../log/forced-log.js';
+import { bytesOfRecord, type TravellingRecord } from '../log/record.js';
 import type { Journal } from '../ports/journal.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import { encodeGroup, type JournalPlace } from '../wire/journal-group.js';
@@ -14,6 +14,7 @@ import type { ReplicaMeter } from './metrics/replica-meter.js';
 
 /** A group is read back as a whole: this bounds its size. */
 const ITEMS_A_GROUP = 4096;
+const BYTES_A_GROUP = 4 * 1024 * 1024;
 
 /** So long a write waits for more where nobody waits for it, ms: each costs as much as executing ten updates. */
 const COMPANY_MS = 20;
@@ -36,6 +37,18 @@ export interface JournalWriterInit {
   readonly onDurable: (length: number, transitions: number) => void;
   readonly onFailure: (error: unknown) => void;
   readonly meter?: Pick<ReplicaMeter, 'writes'> | undefined;
+}
+
+/** Counts the items that go into the next group. */
+function groupLength(waiting: readonly JournalItem[]): number {
+  let length = 0;
+  let bytes = 0;
+  for (const item of waiting) {
+    if (item.kind === 'record') bytes += bytesOfRecord(item.record);
+    else for (const entry of item.transition.entries ?? []) bytes += bytesOfEntry(entry);
+    if (++length === ITEMS_A_GROUP || bytes >= BYTES_A_GROUP) break;
+  }
+  return length;
 }
 
 export class JournalWriter {
@@ -108,7 +121,7 @@ export class JournalWriter {
 
   #write(): void {
     if (!this.#canWrite) return;
-    const items = this.#waiting.splice(0, ITEMS_A_GROUP);
+    const items = this.#waiting.splice(0, groupLength(this.#waiting));
     const records: TravellingRecord[] = [];
     const transitions: ForcedTransition[] = [];
     for (const item of items) {

@@ -4,6 +4,7 @@
  */
 
 import { readOpening } from '../access/proof.js';
+import { bytesOf } from '../base/bytes.js';
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { CloseReason, Connection } from '../ports/transport.js';
@@ -31,6 +32,8 @@ interface Link {
   readonly id: LinkId;
   readonly connection: Connection;
   readonly outbox: Message[];
+  /** The size of the answers to queries in the outbox. */
+  answerBytes: number;
   /** The role of the other end, once its hello was accepted. */
   role: Hello['role'] | null;
   /** The name that it gives itself, accepted or not; clients have none. */
@@ -80,6 +83,7 @@ export class Links {
       id: this.#nextId++,
       connection,
       outbox: [],
+      answerBytes: 0,
       role: null,
       name: null,
       isRejected: false,
@@ -101,14 +105,23 @@ export class Links {
     const link = this.#links.get(id);
     if (link === undefined) return;
     link.outbox.push(message);
+    if (message.kind === 'answer') link.answerBytes += bytesOf(message.outcome);
     if (this.#dirty.size === 0) this.#handlers.onDirty();
     this.#dirty.add(link);
+  }
+
+  /** Whether so much waits to be sent on a link that no further query should be answered there. */
+  isCongested(id: LinkId): boolean {
+    const link = this.#links.get(id);
+    if (link === undefined) return false;
+    return link.answerBytes + link.connection.bufferedBytes >= LIMITS.queueBytes;
   }
 
   /** Sends what was queued: one frame a link, or several past the limits. */
   flush(): void {
     for (const link of this.#dirty) {
       const messages = link.outbox.splice(0);
+      link.answerBytes = 0;
       for (const frame of framesOf(messages, link.version, this.#handlers)) {
         // Frames that would be cut off anyhow are not queued on top.
         if (link.connection.bufferedBytes > LIMITS.bufferedBytes) break;

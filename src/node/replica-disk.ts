@@ -10,7 +10,13 @@ import type { ReplicaMeter } from './metrics/replica-meter.js';
 import { SnapshotDonor, type SnapshotDonorInit } from './snapshot-donor.js';
 import type { RecoveredReplica } from './recovery.js';
 import { isWriteAwaited } from '../replica/gossip/stability.js';
-import { donationOf, type Reflected, reflectedBy, snapshotOf } from '../replica/snapshots.js';
+import {
+  donationOf,
+  type Reflected,
+  reflectedBy,
+  reflectedBytes,
+  snapshotOf,
+} from '../replica/snapshots.js';
 import type { ReplicaState } from '../replica/state.js';
 import type { ServiceState } from './service-state.js';
 import { encodeSnapshot, packSnapshot } from './snapshot.js';
@@ -56,6 +62,8 @@ export class ReplicaDisk {
       isFull: () => init.service.isFull,
       every: init.snapshotEvery,
       logLimit: init.state.tuning.logLimit,
+      logBytesLimit: init.state.tuning.logBytesLimit,
+      reflectedBytes: () => reflectedBytes(init.state),
       durable: () => ({ items: writer.durable, group: writer.lastGroup }),
     });
     this.donor = new SnapshotDonor({

@@ -179,9 +179,7 @@ export class ReplicaDriver {
         this.#service.apply(body);
         this.#onApplied();
       },
-      read: ({ link, query, basis }) => {
-        this.#links.send(link, this.#service.answer(query, basis));
-      },
+      read: (effect) => this.#read(effect),
       wakeAt: (atMs) => this.#wakeTimer.wakeAt(atMs),
       note: (trace) => this.#watchers.note(trace),
       probe: (peer) =>
@@ -312,6 +310,14 @@ export class ReplicaDriver {
       const nowMs = this.#nowMs();
       body = carryOut(step(this.#state, { kind: 'executed', result, nowMs }), this.#hands);
     }
+  }
+
+  /** Small queries can have large answers: one frame of them could fill the heap before anything is sent. */
+  #read({ link, query, basis }: Extract<ReplicaEffect, { kind: 'read' }>): void {
+    const links = this.#links;
+    if (!links.isCongested(link)) return links.send(link, this.#service.answer(query, basis));
+    const message = `${this.#init.name} has too many answers waiting to be sent; try again in 1 s`;
+    links.send(link, { kind: 'declined', requestId: query.requestId, code: 'OVERLOADED', message });
   }
 
   #onApplied(): void {

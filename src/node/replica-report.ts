@@ -1,6 +1,7 @@
 /** The report of a replica for `hearsay status`, and its figures for /metrics. */
 
 import { clockAheadMs } from '../replica/gossip/clocks.js';
+import { logBytes } from '../replica/gossip/collect.js';
 import { isMember, toldEpoch } from '../replica/gossip/label.js';
 import { waitsFor } from '../replica/members/operators.js';
 import type { ReplicaState } from '../replica/state.js';
@@ -60,6 +61,8 @@ export interface ReplicaFigures {
   readonly logRecords: number;
   /** The length at which a member that is away is given up. */
   readonly logLimit: number;
+  readonly logBytes: number;
+  readonly logBytesLimit: number;
   readonly waitingRequests: number;
   readonly forcedEntries: number;
   /** Of those, the ones that were not collected. */
@@ -101,6 +104,8 @@ export function replicaFigures(
     updatesExecuted: executed,
     logRecords: state.log.size,
     logLimit: state.tuning.logLimit,
+    logBytes: logBytes(state),
+    logBytesLimit: state.tuning.logBytesLimit,
     waitingRequests: state.waitingById.size,
     forcedEntries: state.forced.log.op,
     forcedHeld: state.forced.log.op - state.forced.log.base,

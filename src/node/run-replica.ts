@@ -4,8 +4,10 @@
  */
 
 import { join } from 'node:path';
+import { getHeapStatistics } from 'node:v8';
 import type { FatalError, HearsayError } from '../base/errors.js';
 import type { Name } from '../base/ids.js';
+import { LIMITS } from '../base/limits.js';
 import type { Discovery } from '../ports/discovery.js';
 import type { ReplicaPlace } from '../ports/replica-place.js';
 import { DEFAULT_TUNING } from '../replica/state.js';
@@ -124,6 +126,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         expectsInitial: importFrom !== null,
         tuning: {
           ...DEFAULT_TUNING,
+          logBytesLimit: logBytesLimit(),
           gossip: options.gossip,
           gossipIntervalMs: options.gossipIntervalMs,
           recoversPair: options.ownsAll === true,
@@ -168,6 +171,10 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
     kill: () => ending(running.kill()),
   };
 }
+
+/** The logs grow to twice this limit, and a healed partition can bring as much again: half of the heap. */
+const logBytesLimit = (): number =>
+  Math.min(LIMITS.logBytes, Math.floor(getHeapStatistics().heap_size_limit / 8));
 
 /** Opens the database for a member's state. What PostgreSQL needs is loaded only for who has it. */
 function databaseAt(state: string | undefined): LifeComponents['openDatabase'] {

@@ -16,6 +16,9 @@ const SNAPSHOT_EVERY = 50_000;
 /** Items of the journal between two: an update has two records or three, and a forced one is two items. */
 const ITEMS_AN_UPDATE = 4;
 
+/** Bytes of arguments between two snapshots of a small state. A large state waits for as much as its own size. */
+const BYTES_APART = 32 * 1024 * 1024;
+
 export interface TakenSnapshot {
   /** Called once, when the log is durable as far as it goes: mostly some turns later. */
   readonly makeBytes: () => Uint8Array;
@@ -35,6 +38,9 @@ export interface SnapshotSaverInit {
   readonly every: number | undefined;
   /** The log is not to become longer than this: what a snapshot reflects may be collected. */
   readonly logLimit: number;
+  readonly logBytesLimit: number;
+  /** Bytes of the arguments that a snapshot would reflect now. */
+  readonly reflectedBytes: () => number;
   /** Where the journal is read from after the snapshot of this start. */
   readonly place: JournalPlace;
   readonly take: () => TakenSnapshot;
@@ -51,6 +57,10 @@ export class SnapshotSaver {
   readonly #every: number;
   #takenAt = 0;
   #takenAtItems = 0;
+  #takenAtBytes = 0;
+  #lastSize = 0;
+  /** Snapshots in memory. Each is a copy of the state, so they must not queue up before a slow disk. */
+  #unsaved = 0;
   /** Taken, and not saved until the log is durable as far as it goes. */
   #taken: TakenSnapshot | null = null;
   /** Of the newest that is saved. */
@@ -65,11 +75,14 @@ export class SnapshotSaver {
 
   /** Takes one when enough has happened since the last; counts updates executed, and items of the journal. */
   saveWhenDue(executed: number, items: number): void {
+    const { logBytesLimit, reflectedBytes } = this.#init;
+    const bytesApart = Math.min(Math.max(BYTES_APART, this.#lastSize), logBytesLimit / 2);
     const isDue =
+      reflectedBytes() - this.#takenAtBytes >= bytesApart ||
       executed - this.#takenAt >= this.#every ||
       items - this.#takenAtItems >= ITEMS_AN_UPDATE * this.#every ||
       this.#init.isFull?.() === true;
-    if (this.#taken === null && isDue) this.#take(executed);
+    if (this.#unsaved === 0 && isDue) this.#take(executed);
     this.#saveTaken();
   }
 
@@ -82,7 +95,9 @@ export class SnapshotSaver {
   }
 
   #take(executed: number): void {
+    this.#unsaved++;
     this.#takenAt = executed;
+    this.#takenAtBytes = this.#init.reflectedBytes();
     this.#taken = this.#init.take();
     this.#takenAtItems = this.#taken.items;
   }
@@ -102,6 +117,8 @@ export class SnapshotSaver {
     const bytes = makeBytes();
     if (save === undefined) await journal.saveSnapshot({ throughGroup, bytes });
     else await save(bytes);
+    this.#lastSize = bytes.length;
+    this.#unsaved--;
     onSaved(reflected);
     const needed = {
       records: Math.min(this.#place.records, place.records),

@@ -17,6 +17,8 @@ export interface ReplicaTuning {
   readonly resultTtlMs: number;
   /** Held records beyond which a member that lacks them is retired (rule A13). @default `LIMITS.logRecords` */
   readonly logLimit: number;
+  /** Like `logLimit`, for the bytes of both logs. @default `LIMITS.logBytes` */
+  readonly logBytesLimit: number;
   /**
    * The launcher of this replica owns the disks of all. So when a new replica comes in the place of the other one
    * of two members, the other disk is gone, no process can have it, and this replica goes on alone (rules F).

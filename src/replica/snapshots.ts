@@ -18,6 +18,10 @@ export const reflectedBy = ({ log, value, forced }: ReplicaState): Reflected => 
   forced: forced.executed,
 });
 
+/** Bytes of the arguments that the state reflects, counted from where the logs began at this start. */
+export const reflectedBytes = ({ log, value, forced }: ReplicaState): number =>
+  log.bytesBefore(log.firstUncovered(value)) + forced.log.bytesUpTo(forced.executed);
+
 /**
  * A later start of this replica begins with this snapshot. The driver may save it once both logs as they are now
  * are durable. It stands for the part of them that can be collected then; the journal has the rest.

@@ -49,6 +49,7 @@ export const DEFAULT_TUNING: ReplicaTuning = {
   forced: 'on',
   resultTtlMs: RESULT_TTL_MS,
   logLimit: LIMITS.logRecords,
+  logBytesLimit: LIMITS.logBytes,
   recoversPair: false,
   trace: false,
 };

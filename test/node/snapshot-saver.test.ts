@@ -9,13 +9,15 @@ describe('SnapshotSaver', () => {
   async function open(every: number | undefined) {
     const disk = new MemoryDisk();
     const journal = new MemoryJournal(disk);
-    const log = { length: 0, durable: 0, base: 0 };
+    const log = { length: 0, durable: 0, base: 0, bytes: 0 };
     const taken: number[] = [];
     const saved: Reflected[] = [];
     const marks = new JournalMarks();
     const failures: unknown[] = [];
     const saver = new SnapshotSaver({
       logLimit: 250_000,
+      logBytesLimit: 2000,
+      reflectedBytes: () => log.bytes,
       journal,
       marks,
       every,
@@ -69,6 +71,26 @@ describe('SnapshotSaver', () => {
     expect(taken).to.deep.equal([]);
     await goTo(50_000, 1);
     expect(taken).to.deep.equal([50_000]);
+  });
+
+  it('takes one when few updates have filled half of the byte limit', async () => {
+    const { goTo, log, taken } = await open(undefined);
+    for (let length = 1; length <= 7; length++) {
+      log.bytes += 400;
+      await goTo(length);
+    }
+    expect(taken).to.deep.equal([3, 6]);
+  });
+
+  it('copies the state again only after the last copy is on disk', async () => {
+    const { goTo, journal, taken } = await open(3);
+    let finish = (): void => {};
+    journal.saveSnapshot = () => new Promise((resolve) => (finish = resolve));
+    for (const length of [3, 6, 9]) await goTo(length);
+    expect(taken).to.deep.equal([3]);
+    finish();
+    await goTo(10);
+    expect(taken).to.deep.equal([3, 10]);
   });
 
   it('saves the rest when it finishes, and nothing when there is none', async () => {

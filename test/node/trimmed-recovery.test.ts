@@ -15,7 +15,7 @@ import { SnapshotSaver } from '../../src/node/snapshot-saver.js';
 import type { StateDatabase } from '../../src/ports/database.js';
 import type { ReplicaEffect } from '../../src/replica/effects.js';
 import type { ReplicaEvent } from '../../src/replica/events.js';
-import { reflectedBy, snapshotOf } from '../../src/replica/snapshots.js';
+import { reflectedBy, reflectedBytes, snapshotOf } from '../../src/replica/snapshots.js';
 import { DEFAULT_TUNING, EMPTY_SNAPSHOT, type ReplicaState } from '../../src/replica/state.js';
 import { startReplica, step } from '../../src/replica/step.js';
 import { MemoryDisk, MemoryJournal, type WriteFate } from '../../src/storage/memory-journal.js';
@@ -99,6 +99,8 @@ class Replica {
     this.#writer = writer;
     this.#saver = new SnapshotSaver({
       logLimit: 250_000,
+      logBytesLimit: DEFAULT_TUNING.logBytesLimit,
+      reflectedBytes: () => reflectedBytes(state),
       ...{ journal, place, marks, every: SNAPSHOT_EVERY, onFailure: fail },
       take: () => {
         const kept = snapshotOf(state);

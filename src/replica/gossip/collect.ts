@@ -8,7 +8,9 @@
  * state covers counts (`covered`).
  */
 
+import { describeBytes } from '../../base/bytes.js';
 import type { MemberId } from '../../base/ids.js';
+import { orderedIn } from '../../log/forced-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { GossipState, Peer } from './state.js';
 import { noteCovered } from './timestamp-table.js';
@@ -50,29 +52,43 @@ export const laggards = ({ collection, peers }: GossipState): readonly Peer[] =>
 
 /** Of one that was not heard since this start nothing is known yet: it counts as lacking all. */
 function watchLaggards({ state, nowMs }: Turn): void {
-  const { log, tuning, collection } = state;
-  const newest = log.length - tuning.logLimit;
+  const { collection } = state;
   collection.lookedAtMs = nowMs;
   for (const { peer } of membersOf(state)) {
     if (peer === undefined) continue;
-    const isLagging = log.size > tuning.logLimit && log.firstUncovered(peer.covered) < newest;
-    if (!isLagging) collection.laggards.delete(peer.name);
+    if (!lacksTooMuch(state, peer)) collection.laggards.delete(peer.name);
     else if (!collection.laggards.has(peer.name)) collection.laggards.set(peer.name, nowMs);
   }
 }
 
-/** Why a log that has grown to twice its limit takes no more, in words; null: it does. */
-export function tooLong(state: GossipState): string | null {
-  const { log, self, tuning, collection } = state;
-  if (log.size < 2 * tuning.logLimit) return null;
+function lacksTooMuch({ log, forced, tuning }: GossipState, peer: Peer): boolean {
+  const position = log.firstUncovered(peer.covered);
+  const seq = Math.max(orderedIn(peer.timestamp), forced.log.base);
+  return (
+    Math.max(log.length - position, forced.log.lastUpdate - seq) > tuning.logLimit ||
+    log.bytesFrom(position) + forced.log.bytesAfter(seq) > tuning.logBytesLimit
+  );
+}
+
+/** Bytes of the arguments in the update log and the forced log. */
+export const logBytes = ({ log, forced }: GossipState): number =>
+  log.bytesFrom(log.base) + forced.log.bytesAfter(forced.log.base);
+
+/** Explains why a log that holds `count` updates accepts no more: it has reached twice a limit. Null if it has room. */
+export function whyLogIsFull(state: GossipState, count: number): string | null {
+  const { self, tuning, collection } = state;
+  const bytes = logBytes(state);
+  const isTooLong = count >= 2 * tuning.logLimit;
+  if (!isTooLong && bytes < 2 * tuning.logBytesLimit) return null;
+  const held = isTooLong ? `${count} updates` : `${describeBytes(bytes)} of updates`;
   if (keepsAll(state)) {
     const remedy = 'go on with a new cluster, by "hearsay backup" here and "hearsay restore" there';
-    return `${self.name} holds ${log.size} updates and takes no more: members given with --members keep all; ${remedy}`;
+    return `${self.name} holds ${held} and takes no more: members given with --members keep all; ${remedy}`;
   }
   const names = [...collection.laggards.keys()];
   const lacking = names.length === 0 ? 'have to be saved' : `${names.join(' and ')} lack`;
   const advice = names.length === 0 ? '' : '; bring them back, or retire them';
-  return `${self.name} holds ${log.size} updates that ${lacking}, and takes no more${advice}`;
+  return `${self.name} holds ${held} that ${lacking}, and takes no more${advice}`;
 }
 
 /**

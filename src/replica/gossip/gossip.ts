@@ -27,6 +27,7 @@ const ALIAS_WEIGHT = 128;
 
 /** An acknowledgement is held back while more early records than this wait: the sender slows down. */
 const EARLY_RECORDS_HIGH = LIMITS.earlyRecords / 4;
+const EARLY_BYTES_HIGH = LIMITS.queueBytes / 4;
 
 /** Sends each peer what is new for it, where nothing is under way to it. */
 export function gossipToAll(turn: Turn): void {
@@ -71,7 +72,9 @@ function gossipTo(turn: Turn, peer: Peer): void {
   if (records.length === 0) return;
   const serial = peer.nextSerial++;
   peer.inFlight = { serial, sentAtMs: nowMs };
-  peer.gossipAtMs = nowMs + state.tuning.gossipPauseMs;
+  // A pause after a full message would gather nothing, and the peer would fall behind a stream of large values.
+  const isFull = position < state.durableLength;
+  peer.gossipAtMs = isFull ? nowMs : nowMs + state.tuning.gossipPauseMs;
   trace(turn, () => ({
     event: 'gossip sent',
     id: messageId(state.self.origin, serial),
@@ -129,7 +132,7 @@ export function onGossip(turn: Turn, peer: Peer, message: Gossip): void {
 export function acknowledgeGossip(turn: Turn, peer: Peer): void {
   const { state } = turn;
   if (peer.owedSerial === null || peer.link === null) return;
-  if (state.early.size > EARLY_RECORDS_HIGH) return;
+  if (state.early.size > EARLY_RECORDS_HIGH || state.early.bytes > EARLY_BYTES_HIGH) return;
   send(turn, peer.link, {
     kind: 'gossip-acknowledged',
     serial: peer.owedSerial,

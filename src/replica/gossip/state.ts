@@ -9,12 +9,19 @@
  * - The log is causally closed at every length (rule A3).
  */
 
+import { bytesOf, MeasuredMap } from '../../base/bytes.js';
 import { FollowedRequests } from '../../base/followed-requests.js';
 import type { MemberId, Name, Origin } from '../../base/ids.js';
 import { CausalQueue } from '../../log/causal-queue.js';
 import { type ExecutedEntries, ExecutedTable } from '../../log/executed-table.js';
 import type { Membership } from '../../log/membership.js';
-import type { LogRecord, TravellingRecord, UpdateBody, UpdateId } from '../../log/record.js';
+import {
+  bytesOfRecord,
+  type LogRecord,
+  type TravellingRecord,
+  type UpdateBody,
+  type UpdateId,
+} from '../../log/record.js';
 import { type KeptLog, UpdateLog } from '../../log/update-log.js';
 import { WaitIndex } from '../../log/wait-index.js';
 import type { Ballot } from '../../timestamp/ballot.js';
@@ -112,7 +119,15 @@ export interface OrderSeen {
    * As it is in memory: entries known to be committed; the floor, below which no record is made; and, unless
    * it is empty, for what this replica stands still, so that it speaks for nobody.
    */
-  readonly log: { readonly commit: number; readonly floorMs: number; readonly halted: string };
+  readonly log: {
+    readonly commit: number;
+    readonly floorMs: number;
+    readonly halted: string;
+    /** The entries after `base` are in memory. */
+    readonly base: number;
+    readonly lastUpdate: number;
+    bytesAfter(seq: number): number;
+  };
   /** As it is on this disk: its last update, committed or not, and whether it may have forgotten any. */
   readonly durable: {
     readonly lnv: Ballot;
@@ -174,7 +189,7 @@ export interface GossipState {
   latest: Stamp;
   readonly waiting: WaitIndex<Ticket>;
   /** The waiting requests by link and request id: a ticket for each form of their past. */
-  readonly waitingById: Map<string, readonly Ticket[]>;
+  readonly waitingById: MeasuredMap<string, readonly Ticket[]>;
   /** Those that wait for the next entry of the forced log, whichever it is. */
   readonly awaitingTip: Set<Ticket>;
   /** Front ends to acknowledge once the record at a position is durable. */
@@ -236,12 +251,12 @@ export function emptyGossipState(
     durable,
     value,
     durableLength: snapshot.log.base,
-    early: new CausalQueue(received),
+    early: new CausalQueue(received, bytesOfRecord),
     unexecuted: new CausalQueue(value),
     executed: new ExecutedTable(snapshot.executed),
     latest: snapshot.latest,
     waiting: new WaitIndex(),
-    waitingById: new Map(),
+    waitingById: new MeasuredMap(([ticket]) => bytesOf(ticket?.waiting.request.args)),
     awaitingTip: new Set(),
     unacknowledged: new Map(),
     frontends: new Map(),

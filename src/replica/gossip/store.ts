@@ -39,7 +39,8 @@ export function storeArrived(turn: Turn, from: Peer, records: readonly Travellin
     // One too many is dropped (anti-entropy or a fetch brings it again), but never the next of its
     // origin: others may wait for it.
     const isNext = record.seq === state.received.get(record.origin) + 1;
-    if (isNext || state.early.size < LIMITS.earlyRecords) state.early.add(record);
+    const hasRoom = state.early.size < LIMITS.earlyRecords && state.early.bytes < LIMITS.queueBytes;
+    if (isNext || hasRoom) state.early.add(record);
   }
   storeReady(turn);
 }

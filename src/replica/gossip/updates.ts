@@ -16,7 +16,7 @@ import {
 import type { HeldUpdate } from '../../log/update-log.js';
 import type { Update } from '../../wire/messages.js';
 import type { LinkId } from '../events.js';
-import { tooLong } from './collect.js';
+import { whyLogIsFull } from './collect.js';
 import { isMember, toldEpoch } from './label.js';
 import { appendOwn } from './store.js';
 import { send, type Turn } from './turn.js';
@@ -50,7 +50,7 @@ export function onUpdate(turn: Turn, update: UpdateRequest): void {
   if (ahead !== null) return decline(turn, update, 'INVALID', ahead);
   const old = stampTooOld(turn, body);
   if (old !== null) return decline(turn, update, 'EXPIRED', old);
-  const full = tooLong(state);
+  const full = whyLogIsFull(state, state.log.size);
   if (full !== null) return decline(turn, update, 'OVERLOADED', full);
   const record: LogRecord = {
     origin: state.self.origin,

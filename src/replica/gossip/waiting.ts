@@ -67,14 +67,19 @@ export function waitFor(turn: Turn, waiting: WaitingRequest): void {
   const forms = formsOf(turn, waiting.request);
   const [prev] = forms;
   const id = idOf(waiting.link, waiting.request.requestId);
-  if (state.waitingById.size >= LIMITS.waitingRequests || turn.nowMs >= waiting.deadlineMs) {
+  const { size, bytes } = state.waitingById;
+  if (
+    size >= LIMITS.waitingRequests ||
+    bytes >= LIMITS.queueBytes ||
+    turn.nowMs >= waiting.deadlineMs
+  ) {
     const full = turn.nowMs < waiting.deadlineMs;
     return send(turn, waiting.link, {
       kind: 'declined',
       requestId: waiting.request.requestId,
       code: full ? 'OVERLOADED' : 'TIMEOUT',
       message: full
-        ? `${state.self.name} has ${LIMITS.waitingRequests} requests waiting; try again in 1 s`
+        ? `${state.self.name} has ${size} requests waiting; try again in 1 s`
         : lacking(turn, prev),
     });
   }

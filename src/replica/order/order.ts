@@ -9,6 +9,7 @@ import type { MembershipChange } from '../../log/membership.js';
 import { numberOf } from '../../log/record.js';
 import { weightOf, weightOfPast } from '../../log/update-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { whyLogIsFull } from '../gossip/collect.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { wakeBy } from '../gossip/turn.js';
 import { stampAhead } from '../gossip/updates.js';
@@ -34,6 +35,8 @@ export function order(turn: OrderTurn, pending: PendingForced): void {
   if (past === null) return park(turn, pending);
   const ahead = stampAhead(turn, pending.body, pending.wallMs);
   if (ahead !== null) return refuseStamp(turn, pending, ahead);
+  const full = whyLogIsFull(state, forced.log.lastUpdate - forced.log.base);
+  if (full !== null) return declineAll(turn, pending, 'OVERLOADED', full);
   const bytes = weightOf(pending.body) + weightOfPast(past);
   if (isFull(turn, bytes)) forced.blocked.add(pending);
   else append(turn, pending, past, bytes);

@@ -50,8 +50,8 @@ export function onForcedRequest(turn: OrderTurn, forcedRequest: ForcedRequest): 
     ready.add(earlier);
     return;
   }
-  if (pending.size >= LIMITS.pendingForced) {
-    const message = `${state.self.name} has ${LIMITS.pendingForced} forced updates under way; try again in 1 s`;
+  if (pending.size >= LIMITS.pendingForced || pending.bytes >= LIMITS.queueBytes) {
+    const message = `${state.self.name} has ${pending.size} forced updates under way; try again in 1 s`;
     return decline(turn, asker, body, 'OVERLOADED', message);
   }
   const { prev, alternative, answered } = request;

@@ -3,6 +3,7 @@
  * and the requests that wait for their place in the order. It lies on top of the gossip layer's state.
  */
 
+import { bytesOf, MeasuredMap } from '../../base/bytes.js';
 import type { Name } from '../../base/ids.js';
 import type { Random } from '../../base/random.js';
 import {
@@ -140,7 +141,7 @@ export interface ForcedState {
   readonly results: ResultsTable;
   /** Updates of the log that were not executed, by session and number. */
   readonly unexecuted: Map<string, Extract<ForcedEntry, { kind: 'update' }>>;
-  readonly pending: Map<string, PendingForced>;
+  readonly pending: MeasuredMap<string, PendingForced>;
   /** Pending ones to look at in this step. */
   readonly ready: Set<PendingForced>;
   /** Pending ones whose past the state does not cover. */
@@ -208,7 +209,7 @@ export function emptyForcedState(ttlMs: number, kept: KeptResults, log: KeptForc
     executing: 0,
     results: new ResultsTable(ttlMs, kept),
     unexecuted: new Map(),
-    pending: new Map(),
+    pending: new MeasuredMap(({ body }) => bytesOf(body.args)),
     ready: new Set(),
     parked: new WaitIndex(),
     parkedRequests: new Set(),
