@@ -80,7 +80,7 @@ const TABLE = {
       ...['zod', 'jose', 'node:crypto', 'node:fs', 'node:os', 'node:tls'],
     ],
   },
-  service: { may: ['base', 'ports', 'zod', 'jsonc-parser', 'service/hungry'] },
+  service: { may: ['base', 'ports', 'zod', 'jsonc-parser', 'node:util', 'service/hungry'] },
   'service/hungry': { may: ['base', 'ports', 'service', 'zod', 'postcode'] },
   node: {
     may: [

@@ -1,6 +1,6 @@
 /** The service's state at one replica: executes updates and runs queries on its database. */
 
-import { FatalError, HearsayError, thrownText } from '../base/errors.js';
+import { FatalError, HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import { NOW } from '../base/operation-description.js';
 import type { ForcedEntry } from '../log/forced-log.js';
@@ -9,11 +9,16 @@ import type { ForcedResult } from '../log/results-table.js';
 import type { StateDatabase } from '../ports/database.js';
 import type { AnswerBasis } from '../replica/effects.js';
 import type { Service } from '../service/define.js';
-import { stampText, stampTextFrom } from '../timestamp/stamp.js';
+import { failureText } from '../service/failure-text.js';
+import { stampTextFrom } from '../timestamp/stamp.js';
+import { checkArguments } from '../wire/arguments.js';
 import { bodyDigest } from '../wire/digest.js';
+import { RESOLUTIONS } from '../wire/failed-updates.js';
 import type { Forward } from '../wire/forced-messages.js';
-import type { Answer, Declined, Outcome, Query, Update } from '../wire/messages.js';
+import type { Answer, Arguments, Declined, Outcome, Query, Update } from '../wire/messages.js';
+import type { FailedUpdates } from './failed-updates.js';
 import type { TroubleLog } from './trouble-log.js';
+import { UpdateRunner } from './update-runner.js';
 
 /** The image of a state that is kept where it is. */
 const NOWHERE = new Uint8Array();
@@ -33,6 +38,7 @@ export interface FrozenState {
 export class ServiceState {
   readonly #service: Service;
   readonly #database: StateDatabase;
+  readonly #runner: UpdateRunner;
   /** Hash of the state as it is, once all of it was read. */
   #hash: string | null = null;
   #hashing: Generator<undefined, string> | null = null;
@@ -40,23 +46,58 @@ export class ServiceState {
   #isClosed = false;
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
 
-  /** `troubles` hears of each query that failed by itself: the service's author wants to see where. */
+  /** `troubles` logs each error of the service's code, with its place in the source. */
   constructor(service: Service, database: StateDatabase, troubles: Pick<TroubleLog, 'tellFault'>) {
     this.#service = service;
     this.#database = database;
     this.#troubles = troubles;
+    this.#runner = new UpdateRunner(service, database, troubles);
+  }
+
+  /** The causal updates whose `apply` failed here. */
+  get failed(): Pick<FailedUpdates, 'count' | 'errorOf' | 'page'> {
+    return this.#runner.failed;
+  }
+
+  /** How often `apply` or `forget` has thrown since the start. */
+  get failures(): number {
+    return this.#runner.failures;
   }
 
   /** Checks an update's arguments and makes its body. Throws HearsayError INVALID. */
   bodyOf({ operation, args, user, stamp, session, n }: Update | Forward): UpdateBody {
-    const parsed = this.#service.parse('update', operation, args, user);
+    const parsed = this.#parseUpdate(operation, args, user);
+    if (!isUnchanged(parsed, args)) this.#expectPortable(operation, parsed, user);
     const digest = bodyDigest(operation, parsed, user, stamp, session);
     return { session, n, digest, stamp, operation, args: parsed, user };
   }
 
+  #parseUpdate(operation: string, args: Arguments, user: string): Arguments {
+    if (!RESOLUTIONS.has(operation)) return this.#service.parse('update', operation, args, user);
+    const { id } = args;
+    if (typeof id === 'string') return { id };
+    throw new HearsayError('INVALID', `${operation} needs id: the id of a failed update`);
+  }
+
+  /** The log stores parsed arguments. If peers could not decode or parse those, gossip would stop for good. */
+  #expectPortable(operation: string, parsed: Arguments, user: string): void {
+    try {
+      checkArguments(parsed);
+      this.#parseUpdate(operation, parsed, user);
+    } catch (cause) {
+      if (!(cause instanceof HearsayError) || cause.code !== 'INVALID') throw cause;
+      const rule = `the args schema of ${operation} must return JSON that the schema itself accepts`;
+      throw new HearsayError(
+        'INVALID',
+        `${rule} (${cause.message}); move the transform into apply`,
+        { cause },
+      );
+    }
+  }
+
   /** How an update is ordered; undefined when the service has no such update. */
   orderingOf(operation: string): 'causal' | 'forced' | undefined {
-    return this.#service.orderingOf(operation);
+    return RESOLUTIONS.has(operation) ? 'forced' : this.#service.orderingOf(operation);
   }
 
   /**
@@ -79,56 +120,37 @@ export class ServiceState {
   #check({ operation, args, user }: UpdateBody, ordering: string, which: string): void {
     const cannot = `record ${which} cannot be executed here`;
     try {
-      this.#service.parse('update', operation, args, user);
+      this.#parseUpdate(operation, args, user);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       throw new HearsayError('INVALID', `${cannot}: ${error.message}`);
     }
-    if (this.#service.orderingOf(operation) === ordering) return;
+    if (this.orderingOf(operation) === ordering) return;
     throw new HearsayError('INVALID', `${cannot}: ${operation} is not ${ordering}`);
   }
 
-  /** Executes a causal update. Throws FatalError. */
+  /** Executes a causal update. Throws FatalError if the machine fails. */
   apply(body: UpdateBody): void {
-    this.#executing(body, () => {
-      this.#service.apply(this.#database, body.operation, body.args, contextOf(body));
-    });
-  }
-
-  /** Executes a forced update, in the same transaction, and answers what it came to. Throws FatalError. */
-  execute(body: UpdateBody): ForcedResult {
-    return this.#executing(body, () =>
-      this.#service.applyForced(this.#database, body.operation, body.args, contextOf(body)),
-    );
-  }
-
-  /** An update that was taken is executed by every replica, so a service that fails on it stops them all. */
-  #executing<Result>({ operation, session, n }: UpdateBody, run: () => Result): Result {
     this.#begin();
-    try {
-      return run();
-    } catch (error) {
-      if (error instanceof FatalError) throw error;
-      const { name } = this.#service;
-      const which = `${operation} of the service ${name} failed on update ${session}:${n}`;
-      const remedy =
-        'nothing acknowledged is lost: mend `apply` in the service, then start the replicas again';
-      throw new FatalError(`${which}: ${thrownText(error)}; ${remedy}`, { cause: error });
-    }
+    this.#runner.applyCausal(body);
+  }
+
+  /** Executes a forced update and returns its result. Throws FatalError if the machine fails. */
+  execute(body: UpdateBody): ForcedResult {
+    this.#begin();
+    return this.#runner.applyForced(body);
   }
 
   /** Deletes what was deleted before this stamp for good, in the same transaction: nobody sees a difference. */
   forget(beforeMs: number): void {
     this.#stopHashing();
-    this.#database.begin();
-    this.#service.forget(this.#database, stampTextFrom(beforeMs));
+    this.#runner.forget(stampTextFrom(beforeMs));
   }
 
   #begin(): void {
     this.#hash = null;
     this.#stopHashing();
     this.#uncommitted++;
-    this.#database.begin();
   }
 
   /**
@@ -143,12 +165,12 @@ export class ServiceState {
       if (error instanceof FatalError) throw error;
       if (error instanceof HearsayError) {
         if (query.operation === NOW.name) return { kind: 'value', value: null };
-        if (error.code === 'REFUSED') return { kind: 'refused', message: error.message };
+        if (error.code === 'REFUSED') return { kind: 'refused', message: failureText(error) };
         throw error;
       }
       this.#troubles.tellFault(query.operation, error);
       const what = `${query.operation} of the service ${this.#service.name} failed`;
-      const message = `${what}: ${thrownText(error)}; the service is to be mended, not the request`;
+      const message = `${what}: ${failureText(error)}; the service is to be mended, not the request`;
       throw new HearsayError('INVALID', message, { cause: error });
     } finally {
       this.#database.timeLimitMs = null;
@@ -165,7 +187,7 @@ export class ServiceState {
     const refusal = this.#service.check(this.#database, operation, parsed, user);
     return refusal === undefined
       ? { kind: 'holds' }
-      : { kind: 'refused', message: refusal.refused };
+      : { kind: 'refused', message: failureText(refusal.refused) };
   }
 
   /** The answer to a query as it travels; a `declined` where its arguments are wrong. */
@@ -231,13 +253,27 @@ export class ServiceState {
   readForHash(isTimeUp: () => boolean): boolean {
     while (this.#hash === null && !this.#isClosed) {
       this.#hashing ??= this.#service.hashing(this.#database);
-      const { done, value } = this.#hashing.next();
+      const step = this.#nextOf(this.#hashing);
+      if (step === null) break;
+      const { done, value } = step;
       if (done === true) {
         this.#hash = value;
         this.#hashing = null;
       } else if (isTimeUp()) return false;
     }
     return true;
+  }
+
+  /** Null if a statement of `visibleState` fails on the present rows: the hash stays unknown. */
+  #nextOf(hashing: Generator<undefined, string>): IteratorResult<undefined, string> | null {
+    try {
+      return hashing.next();
+    } catch (error) {
+      if (error instanceof FatalError) throw error;
+      this.#hashing = null;
+      this.#troubles.tellFault('visibleState', error);
+      return null;
+    }
   }
 
   close(): void {
@@ -252,15 +288,15 @@ export class ServiceState {
   }
 }
 
-const contextOf = ({ user, stamp, session, n, digest }: UpdateBody) => ({
-  user,
-  stamp: stampText(stamp, session, digest),
-  id: `${session}:${n}`,
-});
+/** Whether parsing kept every value as it came. Schemas copy objects and lists, so those count as changed. */
+function isUnchanged(parsed: Arguments, given: Arguments): boolean {
+  for (const key in parsed) if (parsed[key] !== given[key]) return false;
+  return true;
+}
 
 export const declined = (requestId: number, { code, message }: HearsayError): Declined => ({
   kind: 'declined',
   requestId,
   code,
-  message,
+  message: failureText(message),
 });

@@ -6,6 +6,7 @@
 
 import type { EventSink } from '../ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
+import { failureText } from '../service/failure-text.js';
 
 const PERIOD_MS = 1000;
 const LINES_A_PERIOD = 50;
@@ -87,8 +88,8 @@ export class TroubleLog {
 
 /** What was thrown, and where in the service's own files. */
 function faultWords(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
-  const [what = error.message, ...frames] = (error.stack ?? error.message).split(/\n +at /);
+  if (!(error instanceof Error)) return failureText(error);
+  const [what = error.message, ...frames] = String(error.stack ?? error.message).split(/\n +at /);
   const own = frames.filter((frame) => !OF_OTHERS.test(frame));
-  return [what, ...own.slice(0, FRAMES)].join(' at ');
+  return [failureText(what), ...own.slice(0, FRAMES)].join(' at ');
 }

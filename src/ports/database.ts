@@ -48,6 +48,11 @@ export interface StateDatabase extends Database {
   exec(sql: string): void;
   /** Opens a transaction when none is open: many updates share one. */
   begin(): void;
+  /**
+   * Runs `work` in the shared transaction. If `work` throws, only its own writes are undone. Throws FatalError if
+   * the database itself failed meanwhile (memory, storage), even if `work` caught that error.
+   */
+  atomically<Result>(work: () => Result): Result;
   /** Commits the open transaction, if there is one. */
   commit(): void;
   /** The whole database as bytes; commits first. */

@@ -9,6 +9,7 @@ import { HearsayError } from '../base/errors.js';
 import { unknownArgument } from './arguments.js';
 import type { Arguments } from './contract.js';
 import { allowedBy, type Shape, shapeAt, shapeOf } from './describe.js';
+import { failureText } from './failure-text.js';
 import { show } from './messages.js';
 
 /** The part of a zod issue that messages are made from. */
@@ -40,14 +41,14 @@ export class ArgumentCheck {
 
   /** The arguments with defaults filled in. Throws HearsayError INVALID naming each one that is wrong. */
   parse(raw: unknown): Arguments {
-    const result = this.#schema.safeParse(raw);
+    const result = safeParse(this.#schema, raw, this.#operation);
     if (result.success) return result.data;
     const problems = new Map<PropertyKey | undefined, string>();
     for (const issue of result.error.issues) {
       // What else is wrong with an argument seldom helps once one thing is said of it.
       if (!problems.has(issue.path[0])) problems.set(issue.path[0], this.#problem(issue, raw));
     }
-    throw new HearsayError('INVALID', [...problems.values()].join('; '));
+    throw new HearsayError('INVALID', failureText([...problems.values()].join('; ')));
   }
 
   #problem(issue: Issue, raw: unknown): string {
@@ -78,13 +79,34 @@ export class UserCheck {
 
   /** Throws HearsayError INVALID when the operation needs a user and `user` is none or no proper one. */
   check(operation: string, user: string): void {
-    if (user !== '' && (this.#schema === undefined || this.#schema.safeParse(user).success)) return;
+    if (
+      user !== '' &&
+      (this.#schema === undefined || safeParse(this.#schema, user, 'the user').success)
+    )
+      return;
     const allowed = this.#schema === undefined ? 'any name' : allowedBy(shapeOf(this.#schema));
     throw new HearsayError(
       'INVALID',
       user === ''
         ? `${operation} needs a user: give one, ${allowed} (--user, or the option user of connect)`
         : `the user must be ${allowed}, not ${show(user)}`,
+    );
+  }
+}
+
+/** zod lets an error from a `refine` or `transform` through, which would end the process. */
+function safeParse<Value>(
+  schema: z.ZodType<Value>,
+  raw: unknown,
+  owner: string,
+): z.ZodSafeParseResult<Value> {
+  try {
+    return schema.safeParse(raw);
+  } catch (cause) {
+    throw new HearsayError(
+      'INVALID',
+      `the schema of ${owner} threw on ${show(raw)}: ${failureText(cause)}`,
+      { cause },
     );
   }
 }

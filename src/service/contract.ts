@@ -1,8 +1,9 @@
 /**
  * A service is data and functions, written once and run at every replica.
  *
- * `apply` of an update must be deterministic (no clock, no chance, no I/O) and total: it never throws,
- * whatever the state. *Causal* updates arrive in different orders at different replicas, so any causal
+ * `apply` of an update must be synchronous and deterministic: no I/O, and time and random numbers only from
+ * its context. If it throws, its writes are rolled back (rule A16).
+ * *Causal* updates arrive in different orders at different replicas, so any causal
  * order of the same updates must end in the same state; each operation says why in its comment.
  * *Forced* updates are executed in one sequence everywhere, but with different causal updates around
  * them; so the two never touch each other's tables. The convergence kit tests both.
@@ -45,6 +46,17 @@ export interface UpdateContext extends QueryContext {
   readonly stamp: string;
   /** The update id, `session:n`. */
   readonly id: string;
+}
+
+/** The context that `apply` gets. Every value in it is the same at every replica. */
+export interface ApplyContext extends UpdateContext {
+  /** The update's write time in ms since 1970, from its stamp. Use it instead of `Date.now()`. */
+  readonly timeMs: number;
+  /**
+   * Returns the next number, from 0 up to but not including 1, of a sequence that the update determines. Use it
+   * instead of `Math.random()`. The update's client can predict the numbers, so make no secrets from them.
+   */
+  readonly random: () => number;
 }
 
 /** Values that travel as results: JSON. */
@@ -116,13 +128,16 @@ interface UpdateBase<Args extends z.ZodObject, Found extends z.ZodObject>
   readonly administrator?: boolean;
 }
 
-/** Executed in any causal order; gives no result. Touches causal tables only. */
+/**
+ * Executed in any causal order; gives no result. Touches causal tables only. Refuse in `check`: an `apply` that
+ * refuses or throws leaves a failed update for an operator to retry or discard.
+ */
 export interface CausalUpdate<
   Args extends z.ZodObject = z.ZodObject,
   Found extends z.ZodObject = z.ZodObject,
 > extends UpdateBase<Args, Found> {
   readonly ordering: 'causal';
-  apply(db: Database, args: Complete<Args, Found>, context: UpdateContext): void;
+  apply(db: Database, args: Complete<Args, Found>, context: ApplyContext): void;
 }
 
 /**
@@ -136,7 +151,7 @@ export interface ForcedUpdate<
   Result extends Json = Json,
 > extends UpdateBase<Args, Found> {
   readonly ordering: 'forced';
-  apply(db: Database, args: Complete<Args, Found>, context: UpdateContext): Result | Refusal;
+  apply(db: Database, args: Complete<Args, Found>, context: ApplyContext): Result | Refusal;
 }
 
 export type Update<

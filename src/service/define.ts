@@ -11,6 +11,7 @@ import { LIMITS } from '../base/limits.js';
 import type { Database, StateDatabase } from '../ports/database.js';
 import type { Source } from '../ports/source.js';
 import { isJson } from './answer-check.js';
+import { applyContextOf } from './apply-context.js';
 import { UserCheck } from './argument-check.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import {
@@ -28,6 +29,7 @@ import {
   type Update,
   type UpdateContext,
 } from './contract.js';
+import { failureText } from './failure-text.js';
 import { checkHeader } from './header-check.js';
 import { completeArguments } from './lookup.js';
 import {
@@ -43,6 +45,7 @@ import { tablesOf } from './schema.js';
 import { schemaHashOf } from './schema-hash.js';
 import { hashingOfState, hashOfState } from './state-hash.js';
 import { StatementGuard } from './statement-guard.js';
+import { expectFinished, expectSynchronous } from './synchronous.js';
 
 /** What a forced update came to; a refusal changed nothing. */
 export type Decision =
@@ -82,7 +85,7 @@ export interface Service {
   check(db: Database, operation: string, args: Arguments, user: string): Refusal | undefined;
   /** Answers a query. Throws HearsayError REFUSED where the service refuses. */
   query(db: Database, operation: string, args: Arguments, user: string): Json;
-  /** Executes a causal update, once, in the transaction that the caller keeps. */
+  /** Executes a causal update, once, in the caller's transaction. Throws HearsayError REFUSED if it refuses. */
   apply(db: Database, operation: string, args: Arguments, context: UpdateContext): void;
   /** Executes a forced update, once, in the transaction that the caller keeps, in the order of all. */
   applyForced(db: Database, operation: string, args: Arguments, context: UpdateContext): Decision;
@@ -205,12 +208,20 @@ export function defineService<
 
     check(db, operation, args, user) {
       const { definition: update } = known(updates, operation);
-      return update.check?.(guard.open(db, 'read', operation), args, { user });
+      const refusal = update.check?.(guard.open(db, 'read', operation), args, { user });
+      if (refusal === undefined) return undefined;
+      expectSynchronous(operation, refusal);
+      assert(
+        'refused' in Object(refusal),
+        `check of ${operation} must return refuse(…) or nothing`,
+      );
+      return refusal;
     },
 
     query(db, operation, args, user) {
       const { definition: query } = known(queries, operation);
       const answer = query.run(guard.open(db, 'read', operation), args, { user });
+      expectSynchronous(operation, answer);
       if (isRefusal(answer)) throw new HearsayError('REFUSED', answer.refused);
       if (!isJson(answer)) {
         const message = `${operation} of ${name} answered what is no JSON, and cannot travel`;
@@ -225,7 +236,11 @@ export function defineService<
         update.ordering === 'causal',
         `${operation} of ${name} is forced, and was run as causal`,
       );
-      update.apply(guard.open(db, 'apply-causal', operation), args, context);
+      const returned: unknown = guard.lend(db, 'apply-causal', operation, (guarded) =>
+        update.apply(guarded, args, applyContextOf(context)),
+      );
+      if (isRefusal(returned)) throw new HearsayError('REFUSED', failureText(returned));
+      expectFinished(operation, returned);
     },
 
     applyForced(db, operation, args, context) {
@@ -234,8 +249,11 @@ export function defineService<
         update.ordering === 'forced',
         `${operation} of ${name} is causal, and was run as forced`,
       );
-      const result = update.apply(guard.open(db, 'apply-forced', operation), args, context);
-      if (isRefusal(result)) return { kind: 'refused', message: result.refused };
+      const result = guard.lend(db, 'apply-forced', operation, (guarded) =>
+        update.apply(guarded, args, applyContextOf(context)),
+      );
+      expectSynchronous(operation, result);
+      if (isRefusal(result)) return { kind: 'refused', message: failureText(result) };
       assert(isJson(result), `${operation} of ${name} gave a result that is no JSON`);
       const { length } = JSON.stringify(result);
       assert(
@@ -246,7 +264,10 @@ export function defineService<
     },
 
     forget(db, before) {
-      definition.forget?.(guard.open(db, 'apply-causal', 'forget'), before);
+      const returned: unknown = guard.lend(db, 'apply-causal', 'forget', (guarded) =>
+        definition.forget?.(guarded, before),
+      );
+      expectFinished('forget', returned);
     },
 
     createTables(db) {

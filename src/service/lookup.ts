@@ -4,8 +4,9 @@
  * effect: every error is definite.
  */
 
-import { HearsayError, thrownText } from '../base/errors.js';
+import { HearsayError } from '../base/errors.js';
 import type { Arguments, Outside, Update } from './contract.js';
+import { failureText } from './failure-text.js';
 import type { Operation } from './operations.js';
 
 /**
@@ -35,7 +36,7 @@ function definiteError(operation: string, cause: unknown): HearsayError {
       ? cause
       : new HearsayError(cause.code, cause.message, { cause, definite: true });
   }
-  const why = thrownText(cause);
+  const why = failureText(cause);
   const message = `${operation} has to ask outside the cluster, which failed: ${why}; try again`;
   return new HearsayError('UNAVAILABLE', message, { cause, definite: true });
 }

@@ -10,7 +10,7 @@
  * Each text is looked at once for each kind of access; after that it costs one look into a set.
  */
 
-import { thrownText } from '../base/errors.js';
+import { FatalError, thrownText } from '../base/errors.js';
 import { assert, InvariantError } from '../base/assert.js';
 import type { Database, SqlRow, SqlValue } from '../ports/database.js';
 import type { Ordering } from './contract.js';
@@ -40,7 +40,7 @@ const WAYS_OUT: Readonly<Record<Ordering, string>> = {
     'replicas execute forced updates with different causal ones applied: pass what it needs as an argument, or keep it in a forced table',
 };
 
-/** Different statement texts of one service: more are made by pasting values into SQL. */
+/** Different statement texts of one operation: more are made by pasting values into SQL. */
 const STATEMENTS_MAX = 1000;
 
 const READING_VERBS = ['SELECT', 'WITH', 'VALUES'];
@@ -73,6 +73,8 @@ export class StatementGuard {
     'apply-forced': new Set(),
     seed: new Set(),
   };
+  /** How many texts of `#allowed` each operation has added. */
+  readonly #added = new Map<string, number>();
   readonly #guarded = new WeakMap<Database, Readonly<Record<Access, GuardedDatabase>>>();
 
   constructor(service: string, tables: ServiceTables) {
@@ -82,6 +84,25 @@ export class StatementGuard {
 
   /** The database as a function of `operation` may use it, until the next call for the same access. */
   open(db: Database, access: Access, operation: string): Required<Database> {
+    return this.#open(db, access, operation);
+  }
+
+  /** Like `open`, but only while `use` runs. A write after an `await` would belong to no update. */
+  lend<Result>(
+    db: Database,
+    access: Access,
+    operation: string,
+    use: (guarded: Database) => Result,
+  ): Result {
+    const guarded = this.#open(db, access, operation);
+    try {
+      return use(guarded);
+    } finally {
+      guarded.isOpen = false;
+    }
+  }
+
+  #open(db: Database, access: Access, operation: string): GuardedDatabase {
     let guarded = this.#guarded.get(db);
     if (guarded === undefined) {
       guarded = {
@@ -93,20 +114,27 @@ export class StatementGuard {
       this.#guarded.set(db, guarded);
     }
     guarded[access].operation = operation;
+    guarded[access].isOpen = true;
     return guarded[access];
   }
 
   /** Throws InvariantError, naming service, operation and statement, unless the statement is allowed. */
   check(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): void {
+    assert(guarded.isOpen, 'an update used the database after it had returned');
     const allowed = this.#allowed[guarded.access];
     if (allowed.has(sql)) return;
     const where = `${this.#service}.${guarded.operation}`;
+    const key = `${guarded.access} ${guarded.operation}`;
+    const added = this.#added.get(key) ?? 0;
+    // The count differs between replicas, so it must not decide whether an update succeeds.
     assert(
-      allowed.size < STATEMENTS_MAX,
+      added < STATEMENTS_MAX || RULES[guarded.access].owner !== null,
       `${where} has made ${STATEMENTS_MAX} different statements; pass values as parameters, not in the text`,
     );
     const violation = this.#violationOf(guarded, sql, params);
     assert(violation === undefined, `${where} ${violation}; in SQL: ${sql}`);
+    if (added === STATEMENTS_MAX) return;
+    this.#added.set(key, added + 1);
     allowed.add(sql);
   }
 
@@ -179,6 +207,7 @@ class GuardedDatabase implements Database {
   readonly access: Access;
   /** Whose statements these are, for messages. */
   operation = '';
+  isOpen = true;
   readonly #guard: StatementGuard;
 
   constructor(guard: StatementGuard, db: Database, access: Access) {
@@ -241,6 +270,7 @@ function explain(db: Database, sql: string, params: readonly SqlValue[]): Instru
   try {
     return db.all<Instruction>(`EXPLAIN ${sql}`, params);
   } catch (cause) {
+    if (cause instanceof FatalError) throw cause;
     throw new InvariantError(thrownText(cause).replace('in SQL: EXPLAIN ', 'in SQL: '));
   }
 }

@@ -5,9 +5,11 @@
  * sql.js would let pass in silence (a second statement, a missing parameter) does so too.
  */
 
-import { FatalError, HearsayError, thrownText } from '../base/errors.js';
+import { FatalError, HearsayError } from '../base/errors.js';
 import initSqlJs from 'sql.js';
 import type { SqlRow, SqlValue, StateDatabase } from '../ports/database.js';
+import { expectStackRoom, isEngineFailure, sqliteMessage } from './engine-failure.js';
+import { RedoList, type Write } from './redo-list.js';
 import type { SqlConnection, SqlEngine, SqlStatement } from './sql-engine.js';
 
 /** Statements kept prepared. A service has a few dozen; the bound is for SQL text made at run time. */
@@ -18,6 +20,11 @@ const CACHE_KIBIBYTES = 65_536;
 
 /** `run` answers changed rows, which SQLite counts for these only. */
 const CHANGES_ROWS = /^\s*(?:INSERT|UPDATE|DELETE|REPLACE|WITH)\b/i;
+
+/** Also true of `INSERT … RETURNING` behind a comment or a `WITH`. A read that matches does no harm. */
+const MAY_WRITE = /^(?!\s*(?:SELECT|EXPLAIN)\b).*?\b(?:INSERT|UPDATE|DELETE|REPLACE)\b/is;
+
+const STATEMENTS_BETWEEN_STACK_CHECKS = 64;
 
 const PRAGMAS = `
   PRAGMA journal_mode = MEMORY;
@@ -32,6 +39,7 @@ interface Prepared {
   readonly columns: readonly string[];
   readonly parameterCount: number;
   readonly changesRows: boolean;
+  readonly mayWrite: boolean;
 }
 
 /** Makes an empty database. Loads the WebAssembly module on the first call of the process. */
@@ -52,6 +60,12 @@ export class SqlDatabase implements StateDatabase {
   #commit: SqlStatement;
   #inTransaction = false;
   #closed = false;
+  /** All writes of the open transaction; null if there is none, or if it has writes from outside `atomically`. */
+  #redo: RedoList | null = null;
+  #isAtomic = false;
+  /** Set once the state may lack writes. The database is of no further use then. */
+  #fault: FatalError | null = null;
+  #statementsRun = 0;
 
   constructor(engine: SqlEngine) {
     this.#engine = engine;
@@ -82,11 +96,11 @@ export class SqlDatabase implements StateDatabase {
   }
 
   run(sql: string, params: readonly SqlValue[] = []): number {
-    return this.#execute(sql, params, ({ statement, changesRows }) => {
-      if (!changesRows) throw new Error('run takes INSERT, UPDATE or DELETE');
+    const step = ({ statement }: Prepared): number => {
       statement.step();
       return this.#connection.getRowsModified();
-    });
+    };
+    return this.#execute(sql, params, step, true);
   }
 
   *walk(sql: string): Generator<readonly SqlValue[]> {
@@ -107,6 +121,7 @@ export class SqlDatabase implements StateDatabase {
   exec(sql: string): void {
     // Tables may change: kept statements would go on with the columns they were prepared with.
     this.#forgetStatements();
+    this.#redo = null;
     naming(sql, () => this.#open().exec(sql));
   }
 
@@ -116,10 +131,36 @@ export class SqlDatabase implements StateDatabase {
     this.#inTransaction = true;
   }
 
+  atomically<Result>(work: () => Result): Result {
+    if (this.#redo === null || this.#redo.isFull) this.commit();
+    this.begin();
+    this.#redo ??= new RedoList();
+    const { writes } = this.#redo;
+    const earlier = writes.length;
+    this.#isAtomic = true;
+    try {
+      const result = work();
+      this.#expectSound();
+      return result;
+    } catch (error) {
+      this.#expectSound();
+      if (writes.length > earlier) {
+        this.#restartWith(writes.slice(0, earlier));
+        // So no write is repeated twice, however many updates fail.
+        this.commit();
+      }
+      throw error;
+    } finally {
+      this.#isAtomic = false;
+    }
+  }
+
   commit(): void {
+    this.#expectSound();
     if (!this.#inTransaction) return;
     stepOnce(this.#commit);
     this.#inTransaction = false;
+    this.#redo = null;
   }
 
   export(): Uint8Array {
@@ -143,6 +184,7 @@ export class SqlDatabase implements StateDatabase {
 
   #letGo(): void {
     this.#inTransaction = false;
+    this.#redo = null;
     this.#prepared.clear();
     this.#connection.close();
   }
@@ -156,20 +198,83 @@ export class SqlDatabase implements StateDatabase {
     sql: string,
     params: readonly SqlValue[],
     use: (prepared: Prepared) => Result,
+    needsChanges = false,
   ): Result {
-    return naming(sql, () => {
+    this.#expectSound();
+    if (++this.#statementsRun % STATEMENTS_BETWEEN_STACK_CHECKS === 0) expectStackRoom();
+    let write: Write | undefined;
+    try {
       const prepared = this.#prepared.get(sql) ?? this.#prepare(sql);
-      const { statement, parameterCount } = prepared;
+      const { statement, parameterCount, mayWrite } = prepared;
       if (params.length !== parameterCount) {
         throw new Error(`${parameterCount} parameters wanted, ${params.length} given`);
       }
+      if (needsChanges && !prepared.changesRows)
+        throw new Error('run takes INSERT, UPDATE or DELETE');
       try {
         statement.bind(params);
+        if (mayWrite && this.#isAtomic) write = this.#redo?.add(sql, params);
+        else if (mayWrite) this.#redo = null;
         return use(prepared);
       } finally {
         statement.reset();
       }
-    });
+    } catch (cause) {
+      if (this.#isAtomic && isEngineFailure(cause)) throw this.#fail(cause);
+      this.#saveTransaction(write);
+      throw named(sql, cause);
+    }
+  }
+
+  /** A failed statement can end the whole transaction: `OR ROLLBACK` does, and so does a query without memory. */
+  #saveTransaction(failed: Write | undefined): void {
+    if (this.#redo === null) return;
+    if (failed !== undefined) failed.hasFailed = true;
+    try {
+      this.#connection.exec('BEGIN');
+    } catch (cause) {
+      if (isEngineFailure(cause)) throw this.#fail(cause);
+      // SQLite refuses a second BEGIN, so the transaction is still open.
+      return;
+    }
+    if (failed !== undefined) this.#redo.writes.pop();
+    this.#restartWith(this.#redo.writes);
+  }
+
+  /** Replaces the open transaction by one that has exactly these writes. */
+  #restartWith(writes: readonly Write[]): void {
+    try {
+      this.#connection.exec('ROLLBACK; BEGIN');
+      for (const write of writes) this.#repeat(write);
+    } catch (cause) {
+      throw this.#fail(cause);
+    }
+  }
+
+  #repeat({ sql, params, hasFailed }: Write): void {
+    const { statement } = this.#prepared.get(sql) ?? this.#prepare(sql);
+    try {
+      statement.bind(params);
+      statement.step();
+    } catch (cause) {
+      if (!hasFailed || isEngineFailure(cause)) throw cause;
+    } finally {
+      statement.reset();
+    }
+  }
+
+  #fail(cause: unknown): FatalError {
+    const remedy =
+      'nothing acknowledged is lost: check memory and storage, then restart this replica';
+    this.#fault =
+      cause instanceof FatalError
+        ? cause
+        : new FatalError(`SQLite failed: ${sqliteMessage(cause)}; ${remedy}`, { cause });
+    return this.#fault;
+  }
+
+  #expectSound(): void {
+    if (this.#fault !== null) throw this.#fault;
   }
 
   #prepare(sql: string): Prepared {
@@ -220,6 +325,7 @@ function prepare(connection: SqlConnection, sql: string): Prepared {
     columns: statement.getColumnNames(),
     parameterCount: countParameters(statement),
     changesRows: CHANGES_ROWS.test(sql),
+    mayWrite: MAY_WRITE.test(sql),
   };
 }
 
@@ -253,14 +359,17 @@ function firstEntry<Key, Value>(map: ReadonlyMap<Key, Value>): [Key, Value] | un
   return undefined;
 }
 
-/** Runs `use`; what it throws (sql.js throws strings, too) becomes an Error that names the SQL text. */
 function naming<Result>(sql: string, use: () => Result): Result {
   try {
     return use();
   } catch (cause) {
-    // Of a database that is out of reach, or of too many rows, not of the statement.
-    if (cause instanceof FatalError || cause instanceof HearsayError) throw cause;
-    const reason = thrownText(cause);
-    throw new Error(`${reason}, in SQL: ${sql}`, { cause });
+    throw named(sql, cause);
   }
+}
+
+/** Makes an Error that names the SQL text. sql.js throws strings, too. */
+function named(sql: string, cause: unknown): Error {
+  // These concern an unreachable database or too many rows, not the statement.
+  if (cause instanceof FatalError || cause instanceof HearsayError) return cause;
+  return new Error(`${sqliteMessage(cause)}, in SQL: ${sql}`, { cause });
 }

@@ -1,0 +1,54 @@
+/** How operators list, retry and discard causal updates whose `apply` failed (rule A16). */
+
+import type { Name } from '../base/ids.js';
+import type { OperationDescription } from '../base/operation-description.js';
+
+export interface FailedUpdate {
+  /** The update id, `session:n`. */
+  readonly id: string;
+  readonly operation: string;
+  readonly args: Readonly<Record<string, unknown>>;
+  readonly user: string;
+  /** The update's write time, ms since 1970. */
+  readonly timeMs: number;
+  /** The error of the latest attempt. */
+  readonly error: string;
+}
+
+/** Asks one replica for a page of its failed updates. A `status-report` carries the page. */
+export interface GetFailedUpdates {
+  readonly kind: 'get-failed-updates';
+  readonly requestId: number;
+  readonly name: Name;
+  /** `next` of the previous page; empty for the first page. */
+  readonly after: string;
+}
+
+export interface FailedUpdatesPage {
+  /** Oldest first. */
+  readonly updates: readonly FailedUpdate[];
+  /** Null on the last page. */
+  readonly next: string | null;
+}
+
+/** Forced, so that all replicas agree whether a retry or a discard of one update came first. */
+const resolution = (name: string, about: string): OperationDescription => ({
+  name,
+  kind: 'update',
+  about,
+  arguments: [{ name: 'id', reads: 'string', type: 'an update id', required: true, about: '' }],
+  anonymous: true,
+  hasCheck: false,
+  ordering: 'forced',
+  hasLookup: false,
+  administrator: true,
+});
+
+export const RETRY = resolution('!retry', 'runs a failed update again');
+export const DISCARD = resolution('!discard', 'gives a failed update up');
+
+/** The built-in updates that resolve a failed update, by name. Every service has them. */
+export const RESOLUTIONS: ReadonlyMap<string, OperationDescription> = new Map([
+  [RETRY.name, RETRY],
+  [DISCARD.name, DISCARD],
+]);
