@@ -2,7 +2,7 @@
  * Brings the tables of an earlier version of a service forward. A database says by itself which version wrote
  * it (SQLite's `user_version`), so snapshots and initial states of any age are taken as they are, and changed
  * where they are loaded. No two replicas do so after the same updates: what a step may do follows from that
- * (docs/services.md), and the convergence kit tries it.
+ * (docs/library.md), and the convergence kit tries it.
  */
 
 import { assert } from '../base/assert.js';

@@ -1,9 +1,13 @@
 import { expect } from 'chai';
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { allPages, anchors, filesIn, prose, read, ROOT } from './pages.js';
 
 const LINK = /\[[^\]]*\]\(([^)\s]+)\)/g;
+const CITED_PAGE = /\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g;
+
+const exists = (file: string, anchor: string | undefined): boolean =>
+  existsSync(join(ROOT, file)) && (anchor === undefined || anchors(file).includes(anchor));
 
 describe('links and citations', () => {
   it('lead to files and headings that exist, inside the project', () => {
@@ -15,10 +19,7 @@ describe('links and citations', () => {
         count++;
         const [path = '', anchor] = target.split('#');
         const file = path === '' ? page : posix.join(posix.dirname(page), path);
-        const isThere = !file.startsWith('..') && existsSync(join(ROOT, file));
-        if (!isThere || (anchor !== undefined && !anchors(file).includes(anchor))) {
-          broken.push(`${page}: ${target}`);
-        }
+        if (file.startsWith('..') || !exists(file, anchor)) broken.push(`${page}: ${target}`);
       }
     }
     expect(broken).to.deep.equal([]);
@@ -52,8 +53,22 @@ describe('links and citations', () => {
     expect(pages.filter((page) => !reached.has(page))).to.deep.equal([]);
   });
 
-  it('resolve what comments cite: sections of the design, rules of the protocol, invariants', () => {
-    const sections = headings('docs/design.md', /^## Section (\d)/gm);
+  it('in code, messages and deployment files name pages and headings that exist', () => {
+    const citations = ['src', 'lab', 'bench', 'scripts', 'examples', 'deploy']
+      .flatMap((folder) => filesIn(folder, ''))
+      .filter((file) => !file.includes('node_modules') && statSync(join(ROOT, file)).isFile())
+      .flatMap((file) =>
+        Array.from(read(file).matchAll(CITED_PAGE), ([, page = '', anchor]) => ({
+          file,
+          page,
+          anchor,
+        })),
+      );
+    expect(citations).to.have.length.above(10);
+    expect(citations.filter(({ page, anchor }) => !exists(page, anchor))).to.deep.equal([]);
+  });
+
+  it('resolve what comments cite: rules of the protocol, invariants', () => {
     const rules = headings('docs/rules.md', /^##+ ([A-J]\d*) /gm);
     // Where a chapter is a list, its items are the rules.
     for (const chapter of read('docs/rules.md').split(/^## /m)) {
@@ -68,10 +83,6 @@ describe('links and citations', () => {
     for (const file of ['src', 'test', 'db', 'bench'].flatMap((each) => filesIn(each, '.ts'))) {
       // Comments break lines; the citation goes on behind the next line's star.
       const text = read(file).replace(/\n\s*(?:\*|\/\/)/g, ' ');
-      for (const [cited, list = ''] of text.matchAll(/\bDESIGN (?:sections? )?(\d(?: and \d)?)/g)) {
-        if (!list.split(' and ').every((each) => sections.has(each)))
-          unknown.push(`${file}: ${cited}`);
-      }
       for (const [cited, first = ''] of text.matchAll(
         /\b(?:PROTOCOL|rules?|docs\/\w+\.md,) ([A-J]\d*(?:\.\d)?(?:, [A-J]\d+)*)\b/g,
       )) {

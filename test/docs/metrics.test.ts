@@ -22,7 +22,9 @@ describe('docs/monitoring.md', () => {
   it('has every metric as the program declares it, and no other', () => {
     const ofFrontends = rowsOf(FRONTEND_METRICS, REPLICA_METRICS, 'front ends');
     const ofReplicas = rowsOf(REPLICA_METRICS, FRONTEND_METRICS, 'replicas');
-    const told = tableRows('docs/monitoring.md').filter(([name = '']) => name.startsWith('`hearsay_'));
+    const told = tableRows('docs/monitoring.md').filter(([name = '']) =>
+      name.startsWith('`hearsay_'),
+    );
     expect(told).to.have.deep.members([
       ...ofFrontends,
       ...ofReplicas.filter(([, , , of]) => of !== 'both'),

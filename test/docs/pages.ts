@@ -24,10 +24,19 @@ export function allPages(): string[] {
   return [...atRoot, ...['docs', 'src', 'db', 'examples'].flatMap((each) => filesIn(each, '.md'))];
 }
 
-/** The cells of all table rows of a page, in order, heads and rules left out. */
-export function tableRows(page: string): string[][] {
+/** Returns the text under a heading, up to the next heading. */
+function section(page: string, heading: string): string {
+  const found = prose(page)
+    .split(/^#+ /m)
+    .find((text) => text.startsWith(`${heading}\n`));
+  if (found === undefined) throw new Error(`${page} has no heading "${heading}"`);
+  return found;
+}
+
+/** Returns the cells of the table rows of a page or one section, without header rows. */
+export function tableRows(page: string, heading?: string): string[][] {
   const rows: string[][] = [];
-  const lines = read(page).split('\n');
+  const lines = (heading === undefined ? read(page) : section(page, heading)).split('\n');
   for (const [index, line] of lines.entries()) {
     if (!line.startsWith('|') || /^\|[\s|:-]+\|$/.test(line)) continue;
     if (/^\|[\s|:-]+\|$/.test(lines[index + 1] ?? '')) continue;

@@ -24,8 +24,8 @@ function refusal(line: string): string {
   }
 }
 
-describe('docs/typing.md', () => {
-  const rows = tableRows('docs/typing.md');
+describe('arguments in docs/cli.md', () => {
+  const rows = tableRows('docs/cli.md', 'Arguments');
 
   it('shows what arrives', () => {
     const taken = rows.filter(({ length }) => length === 3);

@@ -120,9 +120,9 @@ describe('deploy/Dockerfile', () => {
 });
 
 describe('deploy/alerts.yml', () => {
-  it('has no alert that docs/operate.md does not explain', () => {
+  it('has no alert that docs/monitoring.md does not explain', () => {
     const alerts = [...read('deploy/alerts.yml').matchAll(/alert: (\w+)/g)].map(([, name]) => name);
-    const explained = [...read('docs/operate.md').matchAll(/^\| `(Hearsay\w+)`/gm)];
+    const explained = [...read('docs/monitoring.md').matchAll(/^\| `(Hearsay\w+)`/gm)];
     expect(alerts).to.have.length.greaterThan(5);
     expect(explained.map(([, name]) => name)).to.deep.equal(alerts);
   });

@@ -1,0 +1,56 @@
+import { expect } from 'chai';
+import { filesIn, read, tableRows } from './pages.js';
+
+const PAGE = 'docs/library.md';
+
+/** The interfaces whose members the tables under each heading list. */
+const INTERFACES = {
+  Connect: ['ClientOptions', 'ConnectOptions'],
+  Client: ['Client'],
+  'Run a cluster in one process': ['ClusterOptions', 'Cluster'],
+  'Define a service': ['ServiceDefinition'],
+  Operations: [
+    'OperationBase',
+    'Query',
+    'UpdateBase',
+    'CausalUpdate',
+    'QueryContext',
+    'UpdateContext',
+  ],
+};
+
+const exportedBy = (entry: string): string[] =>
+  [...read(entry).matchAll(/^export (?:type )?\{([^}]*)\}/gm)]
+    .flatMap(([, names = '']) => names.split(','))
+    .map((name) => name.trim())
+    .filter((name) => name !== '');
+
+const namesUnder = (heading: string): string[] =>
+  tableRows(PAGE, heading).flatMap(([cell = '']) =>
+    Array.from(cell.matchAll(/`(\w+)[^`]*`/g), ([, name = '']) => name),
+  );
+
+function membersOf(name: string, source: string): string[] {
+  const [body = ''] = new RegExp(`^(?:export )?interface ${name}\\b.*?^}`, 'ms').exec(source) ?? [];
+  return Array.from(body.matchAll(/^ {2}(?:readonly )?(\w+)[?:(<]/gm), ([, member = '']) => member);
+}
+
+describe(PAGE, () => {
+  it('has every name that the library exports, and no other', () => {
+    const exported = [...new Set([...exportedBy('src/index.ts'), ...exportedBy('src/testing.ts')])];
+    expect(exported.length).to.be.greaterThan(40);
+    expect(namesUnder('Exports').sort()).to.deep.equal(exported.sort());
+  });
+
+  // The public files come first, because internal interfaces reuse names such as Query.
+  const source = ['src/client/api.ts', 'src/service/contract.ts', ...filesIn('src', '.ts')]
+    .map(read)
+    .join('\n');
+
+  for (const [heading, interfaces] of Object.entries(INTERFACES)) {
+    it(`lists the members of ${interfaces.join(', ')} under "${heading}"`, () => {
+      const members = interfaces.flatMap((name) => membersOf(name, source));
+      expect(namesUnder(heading).sort()).to.deep.equal(members.sort());
+    });
+  }
+});
