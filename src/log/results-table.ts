@@ -4,11 +4,13 @@
  * stamps of the entries themselves.
  */
 
+import { bytesOf, MeasuredMap } from '../base/bytes.js';
 import type { SessionId } from '../base/ids.js';
+import { LIMITS } from '../base/limits.js';
 import { laterStamp, type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { type Interval, Intervals } from './executed-table.js';
-import type { ForcedEntry } from './forced-log.js';
+import { type ForcedEntry, orderedIn } from './forced-log.js';
 import type { UpdateId } from './record.js';
 
 /** The result of an operation: its value, or a refusal at its place in the order. */
@@ -31,6 +33,7 @@ export interface ForcedAnswer {
 }
 
 interface KeptResult extends ForcedAnswer {
+  outcome: ForcedOutcome;
   readonly digest: string;
 }
 
@@ -61,9 +64,14 @@ export interface KeptResults {
 /** Sessions are looked through for expired ones once in so many executions. */
 const SWEEP_EVERY = 4096;
 
+/** Dropping a smaller result would free less than what remains of its session. */
+const LARGE_BYTES = 512;
+
 export class ResultsTable {
   readonly #ttlMs: number;
   readonly #sessions = new Map<SessionId, Session>();
+  /** The sizes of the large results, oldest first. */
+  readonly #large = new MeasuredMap<KeptResult, number>((bytes) => bytes);
   /** The greatest stamp of all entries executed. */
   #latest: Stamp;
   #untilSweep = SWEEP_EVERY;
@@ -81,6 +89,9 @@ export class ResultsTable {
         ),
       });
     }
+    const all = [...this.#sessions.values()].flatMap(({ results }) => [...results.values()]);
+    all.sort((one, other) => orderedIn(one.timestamp) - orderedIn(other.timestamp));
+    for (const result of all) this.#makeRoomFor(result);
   }
 
   get sessions(): number {
@@ -112,15 +123,20 @@ export class ResultsTable {
     if (answer.outcome.kind !== 'expired') {
       let session = this.#sessions.get(id);
       if (session === undefined || this.isExpired(session.latest)) {
+        this.#forget(id);
         session = { latest: stamp, executed: new Intervals(), results: new Map() };
         this.#sessions.set(id, session);
       }
       session.latest = laterStamp(session.latest, stamp);
       session.executed.add(n);
-      session.results.set(n, { ...answer, digest });
-      for (const older of session.results.keys()) {
-        if (older <= entry.answered) session.results.delete(older);
+      const result = { ...answer, digest };
+      session.results.set(n, result);
+      for (const [older, kept] of session.results) {
+        if (older > entry.answered) continue;
+        session.results.delete(older);
+        this.#large.delete(kept);
       }
+      if (n > entry.answered) this.#makeRoomFor(result);
     }
     this.#latest = laterStamp(this.#latest, stamp);
     this.#untilSweep--;
@@ -140,10 +156,27 @@ export class ResultsTable {
     };
   }
 
+  /** Drops the oldest large results. They become `expired`, since `repeated` would turn a refusal into a success. */
+  #makeRoomFor(result: KeptResult): void {
+    const bytes = bytesOf(result.outcome);
+    if (bytes < LARGE_BYTES) return;
+    this.#large.set(result, bytes);
+    for (const oldest of this.#large.keys()) {
+      if (this.#large.bytes <= LIMITS.resultsBytes) return;
+      this.#large.delete(oldest);
+      oldest.outcome = { kind: 'expired' };
+    }
+  }
+
+  #forget(id: SessionId): void {
+    for (const result of this.#sessions.get(id)?.results.values() ?? []) this.#large.delete(result);
+    this.#sessions.delete(id);
+  }
+
   #sweep(): void {
     this.#untilSweep = SWEEP_EVERY;
     for (const [id, { latest }] of this.#sessions) {
-      if (this.isExpired(latest)) this.#sessions.delete(id);
+      if (this.isExpired(latest)) this.#forget(id);
     }
   }
 }

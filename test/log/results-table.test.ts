@@ -2,6 +2,8 @@
 
 import { expect } from 'chai';
 import fc from 'fast-check';
+import { bytesOf } from '../../src/base/bytes.js';
+import { LIMITS } from '../../src/base/limits.js';
 import {
   type ForcedAnswer,
   type ForcedOutcome,
@@ -59,6 +61,33 @@ class Executor {
 const stampOf = (physicalMs: number): Stamp => ({ physicalMs, logical: 0 });
 
 const REPEATED = { kind: 'repeated' } as const;
+
+describe('large results of forced updates', () => {
+  const outcome = { kind: 'value', value: 'x'.repeat(250_000) } as const;
+  const fitting = Math.floor(LIMITS.resultsBytes / bytesOf(outcome));
+
+  it('expire oldest first at the byte limit, also after a restart', () => {
+    const before = new Executor();
+    before.execute({ by: 2, n: 1, stampMs: 10 });
+    for (let n = 1; n <= fitting; n++) before.execute({ by: n % 2, n, stampMs: 10, outcome });
+    expect(before.outcomeOf(1, 1)?.kind).to.equal('value');
+    for (const executor of [new Executor(before.table.kept(), before.seq), before]) {
+      for (const n of [2, 3]) executor.execute({ by: 2, n, stampMs: 10, outcome });
+      const kinds = [1, 2, 3].map((n) => executor.outcomeOf(n % 2, n)?.kind);
+      expect(kinds).to.deep.equal(['expired', 'expired', 'value']);
+      expect(executor.outcomeOf(2, 1)?.kind, 'a small result stays').to.equal('value');
+    }
+  });
+
+  it('take no room once their client has them', () => {
+    const executor = new Executor();
+    executor.execute({ by: 0, n: 1, stampMs: 10, outcome });
+    for (let n = 1; n <= 2 * fitting; n++) {
+      executor.execute({ by: 1, n, stampMs: 10, answered: n - 1, outcome });
+    }
+    expect(executor.outcomeOf(0, 1)?.kind).to.equal('value');
+  });
+});
 
 describe('results of forced updates', () => {
   it('are given again to every retry, with their place in the order, refusals too', () => {
