@@ -8,6 +8,9 @@ import { bytesToHex } from '@noble/hashes/utils.js';
 
 const DIGEST_DIGITS = 32;
 
+/** Node refuses to hash 2 GiB in one call. */
+const SLICE_BYTES = 2 ** 30;
+
 interface Running {
   update(bytes: Uint8Array): unknown;
   digest(form: 'hex'): string;
@@ -46,7 +49,9 @@ export class RunningHash {
   readonly #running = hashing.createHash('sha256');
 
   update(bytes: Uint8Array): void {
-    this.#running.update(bytes);
+    for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
+      this.#running.update(bytes.subarray(at, at + SLICE_BYTES));
+    }
   }
 
   finish(): string {

@@ -24,6 +24,11 @@ export const MUST_RECOVER = 'must-recover';
 /** Where the journal notes that the state is kept elsewhere, in words. */
 const KEPT_IN = 'state-kept-in';
 
+const PAST_THE_END: JournalPlace = {
+  records: Number.POSITIVE_INFINITY,
+  transitions: Number.POSITIVE_INFINITY,
+};
+
 export interface RecoveredReplica extends Recovered {
   /** The number of the last group of the journal, and how much it has got in all groups there ever were. */
   readonly lastGroup: number;
@@ -71,21 +76,17 @@ export function damageWords({ firstGroup, reason, movedTo }: JournalDamage): str
 }
 
 async function readAll(journal: Journal, database: StateDatabase): Promise<RecoveredReplica> {
-  const content = await readGroups(journal);
-  const { begin, end, lastGroup, marks } = content;
-  const { snapshot, transitions: reflected } = await loadSnapshot(journal, database, content);
-  const records = content.records.slice(snapshot.log.base - begin.records);
-  const transitions = content.transitions.slice(reflected - begin.transitions);
+  const { snapshot, place, content } = await loadSnapshot(journal, database);
+  const { records, transitions, end, lastGroup, marks } = content;
   const mustRecover = await findLosses(journal, database, heldBy(snapshot, records));
   const hasForgotten = journal.damage?.groupsLost === true;
-  const place = { records: snapshot.log.base, transitions: reflected };
   return {
     ...{ snapshot, records, transitions, mustRecover, hasForgotten },
     ...{ lastGroup, end, place, marks },
   };
 }
 
-/** The contents of all groups; `begin` and `end` are their places since the directory was made. */
+/** The journal's contents after a snapshot. `begin` and `end` bound all groups, counted since the directory was made. */
 interface Content {
   readonly records: readonly TravellingRecord[];
   readonly transitions: readonly ForcedTransition[];
@@ -95,7 +96,8 @@ interface Content {
   readonly marks: JournalMarks;
 }
 
-async function readGroups(journal: Journal): Promise<Content> {
+/** Checks all groups, and keeps only what follows `from`: a start needs no more memory than the run before it. */
+async function readGroups(journal: Journal, from: JournalPlace): Promise<Content> {
   const records: TravellingRecord[] = [];
   const transitions: ForcedTransition[] = [];
   const marks = new JournalMarks();
@@ -104,14 +106,18 @@ async function readGroups(journal: Journal): Promise<Content> {
   let lastGroup = 0;
   for await (const { number, bytes } of journal.groups()) {
     const group = readGroup(bytes, `group ${number}`);
-    if (records.length + transitions.length === 0) begin = end = group.place;
+    if (lastGroup === 0) begin = end = group.place;
     expectPlace(number, group.place, end);
     marks.note(number - 1, group.place);
-    for (const record of group.records) records.push(record);
-    for (const transition of group.transitions) transitions.push(transition);
+    for (const [index, record] of group.records.entries()) {
+      if (end.records + index >= from.records) records.push(record);
+    }
+    for (const [index, transition] of group.transitions.entries()) {
+      if (end.transitions + index >= from.transitions) transitions.push(transition);
+    }
     end = {
-      records: begin.records + records.length,
-      transitions: begin.transitions + transitions.length,
+      records: end.records + group.records.length,
+      transitions: end.transitions + group.transitions.length,
     };
     lastGroup = number;
   }
@@ -169,8 +175,7 @@ function readGroup(bytes: Uint8Array, what: string): Required<JournalContent> {
 async function loadSnapshot(
   journal: Journal,
   database: StateDatabase,
-  content: Content,
-): Promise<{ snapshot: SnapshotState; transitions: number }> {
+): Promise<{ snapshot: SnapshotState; place: JournalPlace; content: Content }> {
   const where = database.kept?.where ?? null;
   const noted = await journal.readMeta(KEPT_IN);
   const keptIn = noted === null ? null : String(unpack(noted));
@@ -178,11 +183,15 @@ async function loadSnapshot(
     journal,
     database,
   )) {
+    const place = { records: state.log.base, transitions };
+    const content = await readGroups(journal, place);
     if (!isUsable(state, transitions, content)) continue;
     if (!isThere) database.load(image);
     if (keptIn !== where) await journal.writeMeta(KEPT_IN, where === null ? null : pack(where));
-    return { snapshot: state, transitions };
+    return { snapshot: state, place, content };
   }
+  // If the journal cannot be read either, report that: the disk may be at fault, not the data.
+  await readGroups(journal, PAST_THE_END);
   if (keptIn !== null && where === null) {
     throw new FatalError(`the state of this replica is in ${keptIn}: give --state again`);
   }
@@ -209,12 +218,11 @@ async function* snapshots(
  * replica cannot serve; what one before a journal that was trimmed needs is not there any more.
  */
 function isUsable(snapshot: SnapshotState, reflected: number, content: Content): boolean {
-  const { begin, end } = content;
+  const { begin, end, records, transitions } = content;
   const { base } = snapshot.log;
   if (base < begin.records || base > end.records) return false;
   if (reflected < begin.transitions || reflected > end.transitions) return false;
-  const held = heldBy(snapshot, content.records.slice(base - begin.records));
-  const transitions = content.transitions.slice(reflected - begin.transitions);
+  const held = heldBy(snapshot, records);
   const { valueTimestamp } = snapshot;
   return (
     causalPart(valueTimestamp).leq(held) &&

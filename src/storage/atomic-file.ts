@@ -4,9 +4,10 @@
  * neither a flipped bit nor a file under a wrong name passes.
  */
 
-import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { readWholeFile } from './whole-file.js';
 
 /** Ends the name under which a file is written; what still has it is left over from a crash. */
 const UNFINISHED_SUFFIX = '.unfinished';
@@ -49,7 +50,7 @@ export async function writeCheckedFile(
 ): Promise<void> {
   const header = Buffer.alloc(HEADER_BYTES);
   MAGIC.copy(header);
-  header.writeUInt32BE(await checksumBetweenTurns(label, parts), MAGIC.length);
+  header.writeUInt32BE(await checksum(label, parts), MAGIC.length);
   await writeFileAtomically(path, [header, ...parts]);
 }
 
@@ -57,7 +58,7 @@ export async function writeCheckedFile(
 export async function readCheckedFile(path: string, label: string): Promise<CheckedContent> {
   let content: Buffer;
   try {
-    content = await readFile(path);
+    content = await readWholeFile(path);
   } catch (error) {
     if (hasCode(error, 'ENOENT')) return { kind: 'absent' };
     throw error;
@@ -66,7 +67,7 @@ export async function readCheckedFile(path: string, label: string): Promise<Chec
     return { kind: 'damaged', reason: 'it does not begin like a file of this program' };
   }
   const bytes = content.subarray(HEADER_BYTES);
-  if (content.readUInt32BE(MAGIC.length) !== checksum(label, bytes)) {
+  if (content.readUInt32BE(MAGIC.length) !== (await checksum(label, [bytes]))) {
     return { kind: 'damaged', reason: 'its checksum is wrong' };
   }
   return { kind: 'whole', bytes };
@@ -135,8 +136,8 @@ export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
 /** Summed up without a pause: a few milliseconds. */
 const SLICE_BYTES = 4 * 1024 * 1024;
 
-/** The same sum of parts that may be large: others have their turn meanwhile. */
-async function checksumBetweenTurns(label: string, parts: readonly Uint8Array[]): Promise<number> {
+/** Sums large parts in slices, so that the event loop runs meanwhile. */
+async function checksum(label: string, parts: readonly Uint8Array[]): Promise<number> {
   let sum = crc32(label);
   for (const part of parts) {
     for (let at = 0; at < part.length; at += SLICE_BYTES) {
@@ -145,10 +146,4 @@ async function checksumBetweenTurns(label: string, parts: readonly Uint8Array[])
     }
   }
   return sum;
-}
-
-/** Parts without bytes are left out: Node's crc32 may answer 0 for them, whatever came before. */
-function checksum(label: string, ...parts: readonly Uint8Array[]): number {
-  const filled = parts.filter(({ length }) => length > 0);
-  return filled.reduce((sum, bytes) => crc32(bytes, sum), crc32(label));
 }

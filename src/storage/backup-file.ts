@@ -3,10 +3,11 @@
  * replica gives it. `tail -n +2 FILE | sha256sum` gives the same hash.
  */
 
-import { createHash } from 'node:crypto';
-import { open, readFile, stat } from 'node:fs/promises';
+import { open, stat } from 'node:fs/promises';
+import { RunningHash } from '../base/digest.js';
 import { HearsayError } from '../base/errors.js';
 import { hasCode, writeFileAtomically } from './atomic-file.js';
+import { readWholeFile } from './whole-file.js';
 
 const MAGIC = 'hearsay backup';
 const FORMAT = 1;
@@ -68,7 +69,7 @@ export async function expectReplaceable(path: string): Promise<void> {
 
 /** Reads and checks all of it. Throws HearsayError INVALID, with words that say what is wrong. */
 export async function readBackup(path: string): Promise<Backup> {
-  const bytes = await readFile(path).catch((error: unknown) => {
+  const bytes = await readWholeFile(path).catch((error: unknown) => {
     if (hasCode(error, 'ENOENT')) throw wrong(`there is no file ${path}`);
     if (hasCode(error, 'EISDIR')) throw wrong(`${path} is a folder, and a backup is a file`);
     throw error;
@@ -129,9 +130,9 @@ function headerIn(line: Uint8Array): BackupHeader | null {
 }
 
 function hashOf(...parts: readonly Uint8Array[]): string {
-  const hash = createHash('sha256');
+  const hash = new RunningHash();
   for (const part of parts) hash.update(part);
-  return hash.digest('hex');
+  return hash.finish();
 }
 
 const wrong = (message: string): HearsayError => new HearsayError('INVALID', message);
