@@ -123,7 +123,11 @@ export class VectorTimestamp implements TimestampView {
   /** A plain object, for JSON and for users: `{"rm-1.x7~3f": 12, "!0": 3}`. */
   toJSON(): Record<string, number> {
     const plain: Record<string, number> = {};
-    for (const [origin, count] of this.#counts) plain[origin] = count;
+    for (const [origin, count] of this.#counts) {
+      // Assignment is much faster than `fromEntries`, but would drop this one key.
+      if (origin === '__proto__') return Object.fromEntries(this.#counts);
+      plain[origin] = count;
+    }
     return plain;
   }
 }

@@ -51,10 +51,7 @@ describe('observe: json', () => {
         const line = formatTraceJson(trace, host, time.getTime());
         const event = toTraceEvent(trace, host, time.getTime());
         const read: unknown = JSON.parse(line);
-        // Through JSON once: in a plain object, names like __proto__ would not be keys.
-        expect(read).to.deep.equal(
-          JSON.parse(JSON.stringify({ ...event, at: time.toISOString() })),
-        );
+        expect(read).to.deep.equal({ ...event, at: time.toISOString() });
         expect(line).to.not.match(/[\p{Cc}\u2028-\u202e\u2066-\u2069]/u);
       }),
     );
@@ -73,6 +70,11 @@ describe('observe: json', () => {
         expect(JSON.parse(formatJson(toTraceEvent(trace, host, at)))).to.deep.equal(fromTrace);
       }),
     );
+  });
+
+  it('keeps an origin called __proto__', () => {
+    const after = VectorTimestamp.of([['__proto__' as Origin, 3]]);
+    expect(formatJson(toTraceEvent({ event: 'e', after }, 'h', 0))).to.include('{"__proto__":3}');
   });
 
   it('follows the clock from event to event', () => {
