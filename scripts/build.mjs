@@ -1,8 +1,9 @@
 /**
- * Compiles everything into dist/, and leaves nothing there that no longer has a source: a compiled
- * test whose source is gone must not run. TypeScript's incremental state keeps repeated builds short.
- * On success dist/.built carries the time at which the build began; launch.sh asks it (prepare.mjs)
- * whether a newer source exists.
+ * Builds dist/. TypeScript checks and compiles every module, for tests and type declarations. Then esbuild bundles
+ * the product: the command, the library and the page. `--product` skips TypeScript, which a launch does not install.
+ *
+ * On success, dist/.built has the start time of the build, and so has dist/.built-all unless `--product` was given.
+ * prepare.mjs compares the sources with these times.
  */
 
 import { spawnSync } from 'node:child_process';
@@ -49,15 +50,31 @@ function removeOrphans(folder) {
   }
 }
 
+function compileModules() {
+  for (const folder of compiledFolders) removeOrphans(folder);
+  const tsc = spawnSync(
+    process.execPath,
+    [join(root, 'node_modules/typescript/bin/tsc'), '-p', join(root, 'tsconfig.json')],
+    { stdio: ['ignore', 'inherit', 'inherit'] },
+  );
+  if (tsc.error) console.error(`the compiler did not start: ${tsc.error.message}`);
+  if (tsc.status !== 0) process.exit(tsc.status ?? 1);
+}
+
+/** Strips the types from the examples, which the guide runs right after a launch. */
+function compileExamples() {
+  buildSync({
+    entryPoints: ['examples/*.ts'],
+    outdir: 'dist/examples',
+    absWorkingDir: root,
+    target: 'es2023',
+  });
+}
+
 const began = new Date();
-for (const folder of compiledFolders) removeOrphans(folder);
-const tsc = spawnSync(
-  process.execPath,
-  [join(root, 'node_modules/typescript/bin/tsc'), '-p', join(root, 'tsconfig.json')],
-  { stdio: ['ignore', 'inherit', 'inherit'] },
-);
-if (tsc.error) console.error(`the compiler did not start: ${tsc.error.message}`);
-if (tsc.status !== 0) process.exit(tsc.status ?? 1);
+const isProductOnly = process.argv.includes('--product');
+if (!isProductOnly) compileModules();
+else if (existsSync(join(root, 'examples'))) compileExamples();
 
 /** The page that front ends serve, for a browser: one script with all that it needs, and its looks. */
 const page = join(root, 'src/page/view');
@@ -164,14 +181,25 @@ function licensesOf(files) {
     .join('\n');
 }
 
-const states = join(dist, 'src/node/initial-state.js');
-if (existsSync(states) && existsSync(join(root, 'db'))) await keepShippedStates();
+if (existsSync(join(root, 'db/movies'))) await keepShippedStates();
 
-/** What the services begin with, made here once: whoever starts a cluster does not wait for it. */
+/** Builds the initial states of the shipped services, so that no new cluster waits for them. */
 async function keepShippedStates() {
   rmSync(join(dist, 'src/shipped'), { recursive: true, force: true });
-  const { keepShippedState } = await import(pathToFileURL(states));
-  const { services } = await import(pathToFileURL(join(dist, 'src/service/registry.js')));
+  const contents = `export { keepShippedState } from './src/node/initial-state.ts';
+    export { services } from './src/service/registry.ts';`;
+  const outfile = join(program, 'shipped-states.js');
+  buildSync({
+    stdin: { contents, resolveDir: root },
+    outfile,
+    bundle: true,
+    platform: 'node',
+    packages: 'external',
+    format: 'esm',
+    target: 'node20',
+  });
+  const { keepShippedState, services } = await import(pathToFileURL(outfile));
+  rmSync(outfile);
   for (const service of services.values()) await keepShippedState(service);
 }
 
@@ -179,6 +207,7 @@ for (const command of ['src/launch/main.js', `${PROGRAM}/main.js`]) {
   if (existsSync(join(dist, command))) chmodSync(join(dist, command), 0o755);
 }
 if (command !== null) await keepCompiled(program, command.files);
-const stamp = join(dist, '.built');
-writeFileSync(stamp, '');
-utimesSync(stamp, began, began);
+for (const stamp of isProductOnly ? ['.built'] : ['.built', '.built-all']) {
+  writeFileSync(join(dist, stamp), '');
+  utimesSync(join(dist, stamp), began, began);
+}

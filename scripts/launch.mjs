@@ -1,6 +1,6 @@
 /**
- * What launch.sh and launch.ps1 run: sees to packages and build, and is the `hearsay` command from then on. One
- * process does both, since nearly always there is nothing to be seen to.
+ * Installs and builds if needed, then runs the `hearsay` command; launch.sh and launch.ps1 call this file.
+ * One process does both, because there is rarely anything to install or build.
  */
 
 await import('./prepare.mjs');

@@ -1,34 +1,39 @@
 /**
- * What launch.sh and launch.ps1 do first (launch.mjs): installs the packages when they are missing or older than
- * package-lock.json, and builds when a source is newer than the build. When nothing is to be done, which is
- * nearly always, it only looks at times of files. Two of these at once take turns (.launch-lock holds the
- * process id of the one at work). All output goes to stderr and nothing reads stdin: they belong to the
- * command that follows.
+ * Installs missing packages and rebuilds an outdated build. How much depends on the caller:
  *
- * npm runs it as well, before it packs this project or links to it: for `npm pack`, and where another project
- * installs it from Git or from a folder. In a checkout of its own `npm ci` stays quick: whoever starts hearsay
- * builds.
+ * - launch.mjs needs only the product: its dependencies, the bundler, and the bundles.
+ * - npm's `prepare` (pack, link, install from Git or a folder) needs type declarations too, so it builds everything.
+ * - npm's `prebuild` adds the development tools that a launch left out.
+ *
+ * Concurrent runs take turns; .launch-lock holds the process id of the active one. All output goes to stderr and
+ * nothing reads stdin, because stdout and stdin belong to the command that follows.
  */
 
 import { spawn, spawnSync } from 'node:child_process';
 import {
+  copyFileSync,
   existsSync,
+  mkdirSync,
   readdirSync,
   readFileSync,
   realpathSync,
+  renameSync,
   rmSync,
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const isWindows = process.platform === 'win32';
-/** launch.sh says so: the terminal may go while packages are installed. */
+/** Set by launch.sh under nohup: the terminal may close during the installation. */
 const ignoresHangup = process.env.HEARSAY_HANGUP === 'ignored';
 const LOCK_POLL_MS = 200;
-/** A dot for each: nobody is left to wonder whether anything goes on. */
+/** The interval of the progress dots. */
 const DOT_MS = 1800;
+/** The development dependencies without which the product cannot be bundled. */
+const BUNDLING_PACKAGES = ['esbuild', 'preact'];
+const SOURCE_FILE = /\.(tsx?|mjs|css|html)$/;
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const lock = join(root, '.launch-lock');
@@ -46,25 +51,39 @@ function needsInstall() {
   return writtenMs('package-lock.json') > writtenMs('node_modules/.package-lock.json');
 }
 
-function needsBuild() {
-  const builtMs = writtenMs('dist/.built');
-  const isNewer = (path) => writtenMs(path) > builtMs;
-  const settings = ['package-lock.json', 'tsconfig.json'];
-  if ([...settings, 'scripts/build.mjs', 'scripts/program.mjs'].some(isNewer)) return true;
-  // A folder's time tells of files that were removed.
-  return ['src', 'db'].some(
-    (folder) =>
-      isNewer(folder) ||
-      readdirSync(join(root, folder), { recursive: true, withFileTypes: true }).some(
-        (entry) =>
-          (entry.isDirectory() || entry.name.endsWith('.ts')) &&
-          statSync(join(entry.parentPath, entry.name)).mtimeMs > builtMs,
-      ),
-  );
+const hasTools = () => existsSync(join(root, 'node_modules/typescript'));
+
+/** Whether only the product's packages are installed, as a launch leaves them. */
+const lacksTools = () => existsSync(join(root, 'node_modules/.package-lock.json')) && !hasTools();
+
+/** Whether node_modules is on another file system, such as the volume of a container. */
+function isModulesMounted() {
+  const modules = statSync(join(root, 'node_modules'), { throwIfNoEntry: false });
+  return modules !== undefined && modules.dev !== statSync(root).dev;
 }
 
-/** Settings of npm that say what to install, and not from where: they are meant for another package. */
-const OF_OTHERS =
+/** Whether a source is newer than `stamp`, a file that build.mjs writes. */
+function needsBuild(stamp) {
+  const builtMs = writtenMs(stamp);
+  const isNewer = (path) => writtenMs(path) > builtMs;
+  if (writtenMs('dist/src/program/main.js') === 0) return true;
+  if (['package-lock.json', 'tsconfig.json'].some(isNewer)) return true;
+  // The time of a folder changes when a file in it is removed.
+  return ['src', 'lab', 'db', 'scripts']
+    .filter((folder) => existsSync(join(root, folder)))
+    .some(
+      (folder) =>
+        isNewer(folder) ||
+        readdirSync(join(root, folder), { recursive: true, withFileTypes: true }).some(
+          (entry) =>
+            (entry.isDirectory() || SOURCE_FILE.test(entry.name)) &&
+            statSync(join(entry.parentPath, entry.name)).mtimeMs > builtMs,
+        ),
+    );
+}
+
+/** Inherited npm settings that choose what to install. They are meant for another package. */
+const FOREIGN_SETTINGS =
   /^npm_config_(global|location|workspaces?|dry.run|omit|only|production|os|cpu|libc|package.lock.only|loglevel|silent|script.shell)$/i;
 
 /** Options of Node that load code or wait for a debugger: paths among them are relative to the user's folder. */
@@ -72,9 +91,9 @@ const PRELOADS =
   /(^|\s)(--inspect\S*|(-r|--require|--import|--loader|--experimental-loader)[\s=]("[^"]*"|\S+))/g;
 
 function environment() {
-  const own = Object.entries(process.env).filter(([name]) => !OF_OTHERS.test(name));
+  const own = Object.entries(process.env).filter(([name]) => !FOREIGN_SETTINGS.test(name));
   return {
-    // Without a network the reason is there in seconds, not after a minute.
+    // Without a network, npm then fails in seconds instead of a minute.
     npm_config_fetch_retry_mintimeout: '1000',
     npm_config_fetch_retry_maxtimeout: '5000',
     ...Object.fromEntries(own),
@@ -83,7 +102,7 @@ function environment() {
 }
 
 /** Runs `program` in the project; `shell` for what is a .cmd file on Windows. */
-async function run(program, words, { shell = false, hint = '' } = {}) {
+async function run(program, words, { cwd = root, shell = false, hint = '' } = {}) {
   let dots = 0;
   const ticking = setInterval(() => {
     dots++;
@@ -91,7 +110,7 @@ async function run(program, words, { shell = false, hint = '' } = {}) {
   }, DOT_MS);
   const { error, status, signal } = await new Promise((resolve) => {
     const child = spawn(program, words, {
-      cwd: root,
+      cwd,
       env: environment(),
       shell,
       detached: ignoresHangup,
@@ -170,34 +189,65 @@ async function withLock(work) {
   }
 }
 
-async function install() {
-  const { error, status } = spawnSync('npm', ['--version'], { shell: isWindows, stdio: 'ignore' });
-  if (error?.code === 'ENOENT' || (isWindows && status !== 0)) {
+/** Runs `npm ci` or `npm install` in `cwd`. */
+async function npm(command, cwd) {
+  // npm takes long to start, so only Windows, whose shell hides the reason, is asked beforehand.
+  const isMissing = isWindows
+    ? spawnSync('npm --version', { shell: true, stdio: 'ignore' }).status !== 0
+    : !(process.env.PATH ?? '').split(':').some((folder) => existsSync(join(folder, 'npm')));
+  if (isMissing) {
     throw new PrepareError(
       'npm is needed to install packages, and was not found; it comes with Node.js, or as the package npm',
     );
   }
-  say('installing packages (npm ci)');
-  // Compiling needs the development dependencies, whatever NODE_ENV says.
-  // Warnings are for those who choose the packages.
-  const words = [
-    'ci',
-    '--include=dev',
-    '--include=optional',
-    '--no-audit',
-    '--no-fund',
-    '--loglevel=error',
-  ];
-  await run('npm', words, {
+  say(`installing packages (npm ${command})`);
+  // Building needs development dependencies, whatever NODE_ENV says. No package needs its install script.
+  const what = ['--include=dev', '--include=optional', '--ignore-scripts', '--no-save'];
+  await run('npm', [command, ...what, '--no-audit', '--no-fund', '--loglevel=error'], {
+    cwd,
     shell: isWindows,
     hint: ': the reason is above. The first start needs the npm registry; later ones need no network',
   });
 }
 
-/** The package that npm unpacked is built; its scripts run again where somebody links to it. */
+/**
+ * Installs the product's packages at their locked versions. npm omits either all development dependencies or
+ * none, so it runs in a scratch folder with a shorter package.json.
+ */
+async function installProduct() {
+  const scratch = join(root, '.launch-install');
+  const remove = (path) => rmSync(path, { recursive: true, force: true });
+  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const devDependencies = Object.fromEntries(
+    BUNDLING_PACKAGES.map((name) => [name, manifest.devDependencies[name]]),
+  );
+  remove(scratch);
+  mkdirSync(scratch);
+  try {
+    writeFileSync(join(scratch, 'package.json'), JSON.stringify({ ...manifest, devDependencies }));
+    for (const name of ['package-lock.json', '.npmrc']) {
+      if (existsSync(join(root, name))) copyFileSync(join(root, name), join(scratch, name));
+    }
+    await npm('ci', scratch);
+    remove(join(root, 'node_modules'));
+    renameSync(join(scratch, 'node_modules'), join(root, 'node_modules'));
+  } finally {
+    remove(scratch);
+  }
+}
+
+async function build(...flags) {
+  say('building');
+  await run(process.execPath, ['scripts/build.mjs', ...flags]);
+  if (!existsSync(join(root, 'dist/src/program/main.js'))) {
+    throw new PrepareError('the build has made no dist/src/program/main.js');
+  }
+}
+
+/** An unpacked package is already built, but npm runs its scripts again when a project links to it. */
 const isCheckout = existsSync(join(root, 'src'));
 
-/** npm installs the packages of this very project, and not this project elsewhere. */
+/** Whether npm is installing this project's dependencies, rather than this project as a dependency. */
 function isOwnInstall() {
   const { npm_lifecycle_event: event, npm_command: command = '' } = process.env;
   const { npm_config_global: isGlobal, npm_config_local_prefix: project } = process.env;
@@ -205,21 +255,39 @@ function isOwnInstall() {
   return project !== undefined && realpathSync(project) === realpathSync(root);
 }
 
+/** Returns the steps that the caller of this script needs, in order. */
+function stepsForCaller() {
+  if (!isCheckout) return [];
+  const installAll = () => npm('ci', root);
+  if (basename(process.argv[1]) === 'launch.mjs') {
+    return [
+      // A contributor keeps the tools that are already installed. A mounted node_modules cannot be replaced.
+      {
+        isNeeded: needsInstall,
+        run: () => (hasTools() || isModulesMounted() ? installAll() : installProduct()),
+      },
+      { isNeeded: () => needsBuild('dist/.built'), run: () => build('--product') },
+    ];
+  }
+  if (isOwnInstall()) return [];
+  // Unlike `npm ci`, `npm install` leaves the packages of a running cluster in place.
+  const addTools = { isNeeded: lacksTools, run: () => npm('install', root) };
+  if (process.env.npm_lifecycle_event === 'prebuild') return [addTools];
+  return [
+    { isNeeded: needsInstall, run: installAll },
+    addTools,
+    { isNeeded: () => needsBuild('dist/.built-all'), run: build },
+  ];
+}
+
 if (ignoresHangup) process.on('SIGHUP', () => {});
 
 try {
-  const hasWork = isCheckout && !isOwnInstall();
-  if (hasWork && (needsInstall() || needsBuild())) {
+  const steps = stepsForCaller();
+  if (steps.some((step) => step.isNeeded())) {
     await withLock(async () => {
-      if (needsInstall()) await install();
-      if (needsBuild()) {
-        say('building');
-        await run(process.execPath, ['scripts/build.mjs']);
-      }
+      for (const step of steps) if (step.isNeeded()) await step.run();
     });
-  }
-  if (hasWork && !existsSync(join(root, 'dist/src/program/main.js'))) {
-    throw new PrepareError('the build has made no dist/src/program/main.js');
   }
 } catch (error) {
   if (!(error instanceof PrepareError)) throw error;

@@ -22,15 +22,16 @@ process.stdout.write(
 
 /** Installs, slowly and talkatively, and takes whatever it finds on stdin. */
 const NPM = `#!/bin/sh
-[ "$1" = ci ] || exit 0
-cat >> stdin-taken
-echo installed >> npm-log
-env | grep -i '^npm_config_\\|^NODE_OPTIONS' | sort > npm-environment
+cat >> "$LOGS/stdin-taken"
+echo installed >> "$LOGS/npm-log"
+cp package.json "$LOGS/npm-$1.json"
+env | grep -i '^npm_config_\\|^NODE_OPTIONS' | sort > "$LOGS/npm-environment"
 echo 'noise of npm'
 sleep 0.5
 rm -rf node_modules
 mkdir node_modules
 ln -s "$REAL_MODULES"/* node_modules/
+grep -q '"typescript"' package.json || rm node_modules/typescript
 touch node_modules/.package-lock.json
 `;
 
@@ -57,6 +58,7 @@ function freshProject(): ProjectCopy {
 
 const environmentOf = (project: ProjectCopy): Record<string, string> => ({
   PATH: `${project.path('fake-bin')}${delimiter}${process.env.PATH ?? ''}`,
+  LOGS: project.folder,
   REAL_MODULES: join(PROJECT, 'node_modules'),
 });
 
@@ -92,6 +94,30 @@ describe('launch.sh', () => {
     expect(second.stderr).to.equal('');
   });
 
+  it('installs and builds only the product, and leaves the rest to the first npm script', async () => {
+    const toolsOf = (manifest: string): string[] => {
+      const text = readFileSync(project.path(manifest), 'utf8');
+      return Object.keys((JSON.parse(text) as { devDependencies: object }).devDependencies);
+    };
+    const npmScript = (name: string): Promise<unknown> =>
+      project.run(process.execPath, ['scripts/prepare.mjs'], {
+        env: { ...environment(), npm_lifecycle_event: name, npm_command: 'run' },
+      });
+    const hasTypes = (): boolean => existsSync(project.path('dist/src/launch/main.d.ts'));
+    await launch([]);
+    expect(toolsOf('npm-ci.json')).to.deep.equal(['esbuild', 'preact']);
+    await npmScript('prebuild');
+    expect(toolsOf('npm-install.json')).to.include('mocha');
+    expect(hasTypes()).to.equal(false);
+    await npmScript('prepare');
+    expect(hasTypes()).to.equal(true);
+
+    const ahead = new Date(Date.now() + 1000);
+    utimesSync(project.path('package-lock.json'), ahead, ahead);
+    await launch([]);
+    expect(toolsOf('npm-ci.json'), 'installed tools stay').to.include('mocha');
+  });
+
   it('installs and builds once when several start at the same time', async () => {
     const all = await Promise.all([launch(['1', '1', '1']), launch(['1']), launch(['1'])]);
     for (const { status, stderr } of all) expect(status, stderr).to.equal(0);
@@ -120,9 +146,10 @@ describe('launch.sh', () => {
 
   it('says what failed and starts nothing when the build or npm fails', async () => {
     project.write('src/broken.ts', 'const = 1;\n');
+    project.write('src/launch/main.ts', "import '../broken.js';\n");
     const build = await launch([]);
     expect(build).to.include({ status: 1, stdout: '' });
-    expect(build.stderr).to.include('src/broken.ts').and.to.include('build.mjs` failed');
+    expect(build.stderr).to.include('src/broken.ts').and.to.include('build.mjs --product` failed');
 
     project.write('fake-bin/npm', '#!/bin/sh\n[ "$1" = ci ] && exit 7\nexit 0\n');
     const ahead = new Date(Date.now() + 1000);
