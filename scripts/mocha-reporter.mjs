@@ -1,19 +1,25 @@
-/**
- * Mocha's "spec" output, and the counts of the run as JSON in the file that the option `counts` names:
- * scripts/test.mjs adds up the runs' counts.
- */
+/** Prints Mocha's "spec" output, and writes a JSON report for scripts/test.mjs to the file in the option `report`. */
 
 import { writeFileSync } from 'node:fs';
 import Mocha from 'mocha';
 
-export default class CountingReporter extends Mocha.reporters.Spec {
+export default class Reporter extends Mocha.reporters.Spec {
   constructor(runner, options) {
     super(runner, options);
-    const file = options.reporterOptions?.counts;
-    if (file === undefined) return;
-    runner.once('end', () => {
-      const { passes, failures, pending } = runner.stats;
-      writeFileSync(file, JSON.stringify({ passed: passes, failed: failures, pending }));
-    });
+    const report = { passed: 0, failed: [], skipped: [], msByFile: {} };
+    const describe = (test) => ({ file: test.file, title: test.fullTitle() });
+    // Measured from event to event, so that the time of hooks counts too.
+    let lastMs = performance.now();
+    const addTime = ({ file }) => {
+      const nowMs = performance.now();
+      if (file) report.msByFile[file] = (report.msByFile[file] ?? 0) + nowMs - lastMs;
+      lastMs = nowMs;
+    };
+    runner.on('pass', () => report.passed++);
+    runner.on('fail', (test) => report.failed.push(describe(test)));
+    runner.on('pending', (test) => report.skipped.push(describe(test)));
+    runner.on('test end', addTime);
+    runner.on('suite end', addTime);
+    runner.once('end', () => writeFileSync(options.reporterOptions.report, JSON.stringify(report)));
   }
 }

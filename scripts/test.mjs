@@ -1,114 +1,176 @@
 /**
- * Runs the compiled tests: `test.mjs [unit] [integration] [mocha options]`, both suites when none is
- * named. A suite is one mocha process or several side by side, and all run even if one fails. The last
- * line, also left in dist/test-results/summary.txt for .ci/run, is `N passed, N failed` from mocha's own
- * counts; a process that ends without counts (it crashed, or a file did not load) counts as one failure.
- * The exit status is 0 only if something passed and nothing failed.
+ * Runs the compiled tests in several Mocha processes: `test.mjs [SUITE] [mocha options]`. The last line is
+ * `N passed, N failed`. The exit status is 0 only if a test passed and none failed. dist/test-results/SUITE
+ * receives that line (summary.txt) and the seconds of each test file (times.txt).
+ *
+ * TEST_JOBS sets the number of processes. With TEST_SKIPS=fail, a skipped test counts as a failure.
  */
 
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
+import { availableParallelism } from 'node:os';
+import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const tests = join(root, 'dist/test');
-const results = join(root, 'dist/test-results');
 
+const QUICK_LIST = 'test/quick-suite.txt';
+const UNIT_TIMEOUT_MS = 10_000;
+/** Mocha exits by itself after its tests, unless a test has left a timer or a socket open. */
+const LINGER_MS = 10_000;
+/** Most integration tests start several processes of their own. */
+const DEFAULT_JOBS = Math.min(availableParallelism(), 4);
+
+/** The integration tests in these folders choose their own ports. The rest may use those of `hearsay up`. */
+const OWN_PORTS = /^(chaos|discovery|integration|node|storage|tooling|transport)\//;
+/** These tests skip without the right to create namespaces, which no installed program can give. */
+const NEEDS_PRIVILEGES = /^(integration\/namespaces|storage\/journal-process)\./;
+
+const nameOf = (path) => relative(tests, path).replaceAll('\\', '/');
 const isIntegration = (file) => file.endsWith('.integration.test.js');
-const isOfClusters = (file) =>
-  /^(?:integration|chaos|discovery|node|storage|transport)[/\\]/.test(file);
-const isOfWorlds = (file) => /^(?:world|replica|service)[/\\]/.test(file);
 
-/**
- * What the mocha processes of each suite run: about as long each. All that use the ports of `hearsay up`
- * are in one, or they would take them from each other.
- */
+const files = (existsSync(tests) ? readdirSync(tests, { recursive: true }) : [])
+  .filter((file) => file.endsWith('.test.js'))
+  .map((file) => nameOf(join(tests, file)))
+  .toSorted();
+
+const quickRules = readFileSync(join(root, QUICK_LIST), 'utf8')
+  .split('\n')
+  .map((line) => line.trim())
+  .filter((line) => line !== '' && !line.startsWith('#'))
+  .map((line) => ({ isQuick: line.startsWith('+'), prefix: line.replace(/^[+-] /, '') }));
+
+const isQuick = (file) =>
+  quickRules.findLast(({ prefix }) => file.startsWith(prefix))?.isQuick ?? !isIntegration(file);
+
 const SUITES = {
-  unit: {
-    worlds: (file) => !isIntegration(file) && isOfWorlds(file),
-    units: (file) => !isIntegration(file) && !isOfWorlds(file),
-  },
-  integration: {
-    clusters: (file) => isIntegration(file) && isOfClusters(file),
-    programs: (file) => isIntegration(file) && !isOfClusters(file),
-  },
+  all: () => true,
+  quick: isQuick,
+  rest: (file) => !isQuick(file),
+  unit: (file) => !isIntegration(file),
+  integration: isIntegration,
+  properties: (file) =>
+    /^import .*(fast-check|database-contract)/m.test(readFileSync(join(tests, file), 'utf8')),
 };
 
-const found = existsSync(tests) ? readdirSync(tests, { recursive: true }) : [];
-const files = found.filter((file) => file.endsWith('.test.js')).toSorted();
+/**
+ * Divides test files into jobs, one for each Mocha process. The quick unit tests of a folder share a job,
+ * because loading their modules takes longer than running them.
+ */
+function jobsOf(chosen) {
+  const jobs = new Map();
+  for (const file of chosen) {
+    const isUnit = !isIntegration(file);
+    const name = isUnit && isQuick(file) ? `${dirname(file)}/` : file;
+    const usesDefaultPorts = !isUnit && !OWN_PORTS.test(file);
+    if (!jobs.has(name)) jobs.set(name, { name, isUnit, usesDefaultPorts, files: [] });
+    jobs.get(name).files.push(file);
+  }
+  // Large jobs go first, so that no core is idle for long at the end.
+  return [...jobs.values()].toSorted((a, b) => b.files.length - a.files.length);
+}
 
-/** Mocha ends by itself after its tests, unless one of them has left something that goes on. */
-const LINGER_MS = 10_000;
-
-/** Mocha's counts of these files, and what it printed, unless that went where this process prints. */
-async function run({ suite, name, chosen, options, isShown }) {
-  const counts = join(results, `${name}.json`);
+/** Runs one job, prints its output in one piece, and returns its report. */
+async function runJob(job, mochaOptions, results) {
+  const reportFile = join(results, `${job.name.replaceAll('/', '-')}.json`);
   const words = [
     join(root, 'node_modules/mocha/bin/mocha.js'),
-    // Before the options, some of which take all words that follow.
-    ...chosen.map((file) => join(tests, file)),
-    ...['--config', join(root, `.mocharc.${suite}.json`)],
-    ...['--reporter-option', `counts=${counts}`],
+    // Files come first, because some options take all words that follow.
+    ...job.files.map((file) => join(tests, file)),
+    ...['--reporter', './scripts/mocha-reporter.mjs', '--reporter-option', `report=${reportFile}`],
+    ...(job.isUnit ? ['--timeout', String(UNIT_TIMEOUT_MS)] : []),
     ...(process.env.CI ? ['--forbid-only'] : []),
-    ...options,
+    ...mochaOptions,
   ];
-  const output = isShown ? 'inherit' : 'pipe';
-  const mocha = spawn(process.execPath, words, { cwd: root, stdio: ['ignore', output, output] });
+  const mocha = spawn(process.execPath, words, { cwd: root, stdio: ['ignore', 'pipe', 'pipe'] });
+  const output = [];
+  for (const stream of [mocha.stdout, mocha.stderr])
+    stream.on('data', (bytes) => output.push(bytes));
   const watch = setInterval(() => {
-    if (!existsSync(counts)) return;
+    if (!existsSync(reportFile)) return;
     clearInterval(watch);
     setTimeout(() => mocha.kill('SIGKILL'), LINGER_MS).unref();
   }, 1000).unref();
-  const [end, printed, complained] = await Promise.all([
-    new Promise((resolve) => {
-      mocha.once('close', (status, signal) => resolve(signal ?? `status ${status}`));
-    }),
-    isShown ? '' : text(mocha.stdout),
-    isShown ? '' : text(mocha.stderr),
-  ]);
-  const { passed, failed, words: why = '' } = outcome(name, counts, end);
-  return { passed, failed, printed: `${printed}${complained}${why}` };
+  const [status, signal] = await once(mocha, 'close');
+  const report = readReport(job, reportFile, signal ?? `status ${status}`);
+  // With --grep, most jobs run no test.
+  const ranTests = report.passed + report.failed.length + report.skipped.length > 0;
+  if (ranTests) process.stdout.write(`=== ${job.name} ===${Buffer.concat(output).toString()}`);
+  return report;
 }
 
-function outcome(name, counts, end) {
-  let [passed, failed] = [0, 0];
-  try {
-    ({ passed, failed } = JSON.parse(readFileSync(counts, 'utf8')));
-  } catch {
-    return { passed, failed: 1, words: `the ${name} tests ended without counts (${end})\n` };
+/** Reads the report of a job. A process that crashed or did not exit counts as one failure. */
+function readReport(job, reportFile, end) {
+  const failure = (title) => ({ file: join(tests, job.name), title });
+  if (!existsSync(reportFile)) {
+    return {
+      passed: 0,
+      failed: [failure(`Mocha ended without a report (${end})`)],
+      skipped: [],
+      msByFile: {},
+    };
   }
-  if (end === 'SIGKILL') {
-    const words = `the ${name} tests left something that kept their process from ending\n`;
-    return { passed, failed: Math.max(failed, 1), words };
-  }
-  if (end === 'status 0' || failed > 0) return { passed, failed };
-  return { passed, failed: 1, words: `mocha ended with ${end} (${name} tests)\n` };
+  const report = JSON.parse(readFileSync(reportFile, 'utf8'));
+  if (end === 'status 0' || report.failed.length > 0) return report;
+  const reason =
+    end === 'SIGKILL'
+      ? 'the tests left something that kept their process from ending'
+      : `Mocha ended with ${end}`;
+  return { ...report, failed: [failure(reason)] };
 }
 
-const given = process.argv.slice(2);
-const named = Object.keys(SUITES).filter((suite) => given.includes(suite));
-const options = given.filter((word) => !Object.hasOwn(SUITES, word));
+/** Runs all jobs. Only the first worker takes jobs that use the default ports, so no two of those overlap. */
+async function runAll(jobs, workers, run) {
+  const serial = jobs.filter((job) => job.usesDefaultPorts);
+  const parallel = jobs.filter((job) => !job.usesDefaultPorts);
+  const reports = [];
+  const work = async (_, worker) => {
+    for (const queue of worker === 0 ? [serial, parallel] : [parallel]) {
+      while (queue.length > 0) reports.push(await run(queue.shift()));
+    }
+  };
+  await Promise.all(Array.from({ length: workers }, work));
+  return reports;
+}
+
+function timesOf(reports) {
+  return reports
+    .flatMap(({ msByFile }) => Object.entries(msByFile))
+    .toSorted(([, a], [, b]) => b - a)
+    .map(([file, ms]) => `${(ms / 1000).toFixed(1).padStart(7)}  ${nameOf(file)}\n`)
+    .join('');
+}
+
+const mochaOptions = process.argv.slice(2);
+const suite = Object.hasOwn(SUITES, mochaOptions[0]) ? mochaOptions.shift() : 'all';
+const workers = Number(process.env.TEST_JOBS ?? DEFAULT_JOBS);
+if (!Number.isInteger(workers) || workers < 1)
+  throw new Error('TEST_JOBS must be a whole number above 0');
+const results = join(root, 'dist/test-results', suite);
 rmSync(results, { recursive: true, force: true });
 mkdirSync(results, { recursive: true });
 
-const total = { passed: 0, failed: 0 };
-for (const suite of named.length > 0 ? named : Object.keys(SUITES)) {
-  console.log(`\n=== ${suite} tests ===`);
-  const parts = Object.entries(SUITES[suite])
-    .map(([name, isRun]) => ({ suite, name, chosen: files.filter(isRun), options }))
-    .filter(({ chosen }) => chosen.length > 0);
-  // The first prints as it goes, the others when it has ended: lines of two make no sense.
-  const runs = parts.map((part, index) => run({ ...part, isShown: index === 0 }));
-  for (const running of runs) {
-    const { passed, failed, printed } = await running;
-    process.stdout.write(printed);
-    total.passed += passed;
-    total.failed += failed;
-  }
+const jobs = jobsOf(files.filter(SUITES[suite]));
+const reports = await runAll(jobs, workers, (job) => runJob(job, mochaOptions, results));
+
+const describe = ({ file, title }) => (file ? `${nameOf(file)}: ${title}` : title);
+const passed = reports.reduce((sum, report) => sum + report.passed, 0);
+const failures = reports.flatMap((report) => report.failed).map(describe);
+for (const test of reports.flatMap((report) => report.skipped).map(describe)) {
+  if (process.env.TEST_SKIPS !== 'fail' || NEEDS_PRIVILEGES.test(test))
+    console.log(`skipped ${test}`);
+  else failures.push(`${test} (skipped: install the program that it needs)`);
 }
-const summary = `${total.passed} passed, ${total.failed} failed`;
+for (const { prefix } of quickRules) {
+  if (!files.some((file) => file.startsWith(prefix)))
+    failures.push(`${QUICK_LIST}: no test matches ${prefix}`);
+}
+for (const failure of failures) console.log(`FAILED ${failure}`);
+
+const summary = `${passed} passed, ${failures.length} failed`;
+writeFileSync(join(results, 'times.txt'), timesOf(reports));
 writeFileSync(join(results, 'summary.txt'), `${summary}\n`);
 console.log(summary);
-process.exit(total.failed === 0 && total.passed > 0 ? 0 : 1);
+process.exitCode = failures.length === 0 && passed > 0 ? 0 : 1;

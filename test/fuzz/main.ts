@@ -1,26 +1,59 @@
 /**
- * `npm run fuzz -- --seconds 60`: damaged input for everything that the project reads, one target after the other. The exit
- * status is 0 if all was read or refused in words, 1 after a find, which is printed as small as it gets and with its seed,
- * 2 for wrong flags.
+ * `npm run fuzz`: draws a new seed, gives damaged input to every reader, and runs all property tests with that seed.
+ * The exit status is 0 if nothing failed, 1 after a failure, and 2 for wrong flags.
  */
 
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import fc from 'fast-check';
+import { assert } from '../../src/base/assert.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { show } from '../../src/service/messages.js';
 import { TARGETS } from './targets.js';
 
+const PROPERTIES = 'properties';
+const NAMES = [...Object.keys(TARGETS), PROPERTIES];
+const TEST_RUNNER = fileURLToPath(new URL('../../../scripts/test.mjs', import.meta.url));
+
 const HELP = `Usage: npm run fuzz -- [--seconds N] [--only NAME,…] [--seed N]
 
-  --seconds N     so long in all (default 60)
-  --only NAME,…   of ${Object.keys(TARGETS).join(', ')}
-  --seed N        the inputs of this number (default: drawn)`;
+  --seconds N     total time for damaged input (default 60); the property tests run once after it
+  --only NAME,…   any of ${NAMES.join(', ')}
+  --seed N        replays this seed (default: a new one)`;
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 function numberIn(flag: string, text: string): number {
-  if (/^[0-9]{1,9}$/.test(text)) return Number(text);
+  if (/^[0-9]{1,10}$/.test(text)) return Number(text);
   throw new HearsayError('INVALID', `--${flag} takes a whole number, not ${show(text)}`);
+}
+
+/** Checks one target for `durationMs`, and prints the smallest failing input. Returns whether it passed. */
+async function fuzzTarget(name: string, seed: number, durationMs: number): Promise<boolean> {
+  const target = TARGETS[name];
+  assert(target !== undefined, `${name} is a target`);
+  const details = await fc.check(target.property, {
+    seed,
+    numRuns: Number.MAX_SAFE_INTEGER,
+    plugins: [fc.interruptAfterTimeLimit(durationMs)],
+  });
+  say(`${name}: ${details.numRuns} inputs, seed ${seed}`);
+  if (!details.failed || details.counterexample === null) return true;
+  say(fc.defaultReportMessage(details) ?? '');
+  const { errorInstance: error } = details;
+  say(error instanceof Error ? (error.stack ?? error.message) : String(error));
+  return false;
+}
+
+/** Runs every test file that has a property. Returns whether all passed. */
+function runPropertyTests(seed: number): boolean {
+  const { status } = spawnSync(process.execPath, [TEST_RUNNER, PROPERTIES], {
+    env: { ...process.env, PROPERTY_SEED: String(seed) },
+    stdio: 'inherit',
+  });
+  if (status !== 0) say(`To replay one file: PROPERTY_SEED=${seed} npx mocha dist/test/FILE`);
+  return status === 0;
 }
 
 async function main(words: readonly string[]): Promise<number> {
@@ -29,7 +62,7 @@ async function main(words: readonly string[]): Promise<number> {
     options: {
       help: { type: 'boolean' },
       seconds: { type: 'string', default: '60' },
-      only: { type: 'string', default: Object.keys(TARGETS).join() },
+      only: { type: 'string', default: NAMES.join() },
       seed: { type: 'string', default: String(Date.now() % 1_000_000_000) },
     },
   });
@@ -38,26 +71,21 @@ async function main(words: readonly string[]): Promise<number> {
     return 0;
   }
   const names = values.only.split(',');
-  const eachMs = (numberIn('seconds', values.seconds) * 1000) / names.length;
+  const unknown = names.find((name) => !NAMES.includes(name));
+  if (unknown !== undefined)
+    throw new HearsayError('INVALID', `there is no ${show(unknown)}\n${HELP}`);
+  const seconds = numberIn('seconds', values.seconds);
+  const eachMs = (seconds * 1000) / names.filter((name) => name !== PROPERTIES).length;
   const seed = numberIn('seed', values.seed);
-  let finds = 0;
+  const failed: string[] = [];
   for (const name of names) {
-    const target = TARGETS[name];
-    if (target === undefined)
-      throw new HearsayError('INVALID', `there is no ${show(name)}\n${HELP}`);
-    const { property } = target;
-    const details = await fc.check(property, {
-      ...{ seed, numRuns: Number.MAX_SAFE_INTEGER },
-      plugins: [fc.interruptAfterTimeLimit(eachMs)],
-    });
-    say(`${name}: ${details.numRuns} inputs, seed ${seed}`);
-    if (!details.failed || details.counterexample === null) continue;
-    finds++;
-    say(fc.defaultReportMessage(details) ?? '');
-    const { errorInstance: error } = details;
-    say(error instanceof Error ? (error.stack ?? error.message) : String(error));
+    const passed =
+      name === PROPERTIES ? runPropertyTests(seed) : await fuzzTarget(name, seed, eachMs);
+    if (!passed) failed.push(name);
   }
-  return finds === 0 ? 0 : 1;
+  const replayed = failed.length > 0 ? failed : names;
+  say(`To replay: npm run fuzz -- --seed ${seed} --seconds ${seconds} --only ${replayed.join()}`);
+  return failed.length === 0 ? 0 : 1;
 }
 
 try {

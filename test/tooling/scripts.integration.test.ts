@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { type Finished, ProjectCopy } from './project-copy.js';
 
 const TOOL_FILES = [
-  ...['tsconfig.json', 'package.json', '.mocharc.unit.json', '.mocharc.integration.json'],
+  ...['tsconfig.json', 'package.json', '.mocharc.json', 'scripts/property-seed.mjs'],
   ...['scripts/build.mjs', 'scripts/program.mjs', 'scripts/test.mjs', 'scripts/mocha-reporter.mjs'],
 ];
 
@@ -16,13 +16,16 @@ describe('build and test scripts', () => {
   let project: ProjectCopy;
   const build = (): Promise<Finished> => project.run(process.execPath, ['scripts/build.mjs']);
   const test = (...suites: string[]): Promise<Finished> =>
-    project.run(process.execPath, ['scripts/test.mjs', ...suites], { env: { CI: 'true' } });
+    project.run(process.execPath, ['scripts/test.mjs', ...suites], {
+      env: { CI: 'true', TEST_SKIPS: 'fail' },
+    });
   const lastLineOf = ({ stdout }: Finished): string | undefined =>
     stdout.trimEnd().split('\n').at(-1);
 
   beforeEach(() => {
     project = new ProjectCopy(TOOL_FILES);
     project.linkModules();
+    project.write('test/quick-suite.txt', '');
   });
   afterEach(() => project.remove());
 
@@ -35,8 +38,51 @@ describe('build and test scripts', () => {
     expect(lastLineOf(both)).to.equal('3 passed, 0 failed');
     expect(lastLineOf(await test('unit'))).to.equal('1 passed, 0 failed');
     expect(lastLineOf(await test('integration'))).to.equal('2 passed, 0 failed');
-    const summary = readFileSync(project.path('dist/test-results/summary.txt'), 'utf8');
+    const summary = readFileSync(project.path('dist/test-results/integration/summary.txt'), 'utf8');
     expect(summary).to.equal('2 passed, 0 failed\n');
+  });
+
+  it('divide the tests into the quick suite and the rest, and record the time of each file', async () => {
+    for (const name of ['a', 'b', 'c.integration', 'd.integration'])
+      project.write(`test/${name}.test.ts`, PASSES);
+    project.write('test/quick-suite.txt', '# A comment\n- b\n+ c\n');
+    await build();
+    const timedFiles = async (suite: string): Promise<string[] | null> => {
+      expect((await test(suite)).status).to.equal(0);
+      const times = readFileSync(project.path(`dist/test-results/${suite}/times.txt`), 'utf8');
+      return times.match(/(?<=\d\.\d {2})\w/g);
+    };
+    expect(await timedFiles('quick')).to.have.members(['a', 'c']);
+    expect(await timedFiles('rest')).to.have.members(['b', 'd']);
+    project.write('test/quick-suite.txt', '+ renamed\n');
+    expect((await test('quick')).stdout).to.include('no test matches renamed\n2 passed, 1 failed');
+  });
+
+  it('fail for a skipped suite only if asked to', async () => {
+    const skips = `describe('tool', () => { before(function () { this.skip(); }); describe('inner', () => { ${PASSES} }); });`;
+    project.write('test/one.test.ts', `${PASSES}${skips}`);
+    await build();
+    expect(lastLineOf(await test())).to.equal('1 passed, 1 failed');
+    const lenient = await project.run(process.execPath, ['scripts/test.mjs'], {
+      env: { TEST_SKIPS: '' },
+    });
+    expect(lenient.stdout).to.include('skipped one.test.js: tool inner passes\n1 passed, 0 failed');
+  });
+
+  it('give properties the same inputs in each run of plain Mocha, unless a seed is given', async () => {
+    project.write(
+      'draw.js',
+      "import fc from 'fast-check'; console.log(fc.sample(fc.nat(), 20).join());",
+    );
+    const draw = async (env = {}): Promise<string | undefined> => {
+      const { stdout } = await project.run(project.path('node_modules/.bin/mocha'), ['draw.js'], {
+        env,
+      });
+      return stdout.split('\n')[0];
+    };
+    const first = await draw();
+    expect(await draw()).to.equal(first);
+    expect(await draw({ PROPERTY_SEED: '7' })).not.to.equal(first);
   });
 
   it('run the second suite even if the first fails, and fail', async () => {
