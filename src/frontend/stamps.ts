@@ -96,11 +96,13 @@ function forgetAnswered(known: Restamping, answered: number): void {
   for (const n of known.sentBack.keys()) if (n <= known.answered) known.sentBack.delete(n);
 }
 
-/** An update is sent back if its stamp would lose, or is far from the cluster's clock. */
+/** An update is sent back if its stamp would lose or expire, or is far from the cluster's clock. */
 function isRefused({ state, nowMs }: Turn, { kind, request }: PendingUpdate | PendingForced) {
   const clockMs = clusterClockMs(state, nowMs);
   if (clockMs !== null && isFar(request.stamp, state.latest, clockMs)) return true;
-  return kind === 'update' && compareStamps(request.stamp, state.latest) <= 0;
+  if (kind === 'update') return compareStamps(request.stamp, state.latest) <= 0;
+  // Forced updates expire by the greatest stamp, even if all clocks are behind it (rule B6).
+  return request.stamp.physicalMs < state.latest.physicalMs - LIMITS.stampAheadMs;
 }
 
 function sendBack(turn: Turn, pending: PendingUpdate | PendingForced): void {

@@ -270,7 +270,7 @@ export class ForcedLog {
     if ([view, lnv, keep, transition.entries].some((part) => part !== undefined)) this.#promises++;
     if (note !== undefined) this.#notes.set(note.member, note);
     if (halted !== undefined) this.#halted = halted;
-    if (floorMs !== undefined) this.#floorMs = Math.max(this.#floorMs, floorMs);
+    if (floorMs !== undefined) this.#floorMs = floorMs;
     if (keep !== undefined) {
       assert(keep >= this.#commit && keep <= this.op, `the log cannot be cut to ${keep}`);
       this.#entries.length = keep - this.#base;

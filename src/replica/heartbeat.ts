@@ -5,8 +5,8 @@
 
 import type { Heartbeat } from '../wire/messages.js';
 import type { LinkId } from './events.js';
-import { hearClock } from './gossip/clocks.js';
-import { noteFloor } from './gossip/horizon.js';
+import { trustedTime, wallAt } from './gossip/clocks.js';
+import { promisedFloor, stampToExceed } from './gossip/horizon.js';
 import { isCountedNow, isMember, isMemberIn, toldEpoch } from './gossip/label.js';
 import { hear } from './gossip/timestamp-table.js';
 import { send, wakeBy } from './gossip/turn.js';
@@ -18,6 +18,8 @@ import type { ReplicaState, ReplicaTurn } from './state.js';
 
 export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {
   const { state, nowMs } = turn;
+  // Peers compare independent clocks. A front end may hear only this replica, so it gets the outcome.
+  const wallMs = state.frontends.has(link) ? trustedTime(state, nowMs) : wallAt(state, nowMs);
   send(turn, link, {
     kind: 'heartbeat',
     status: state.status,
@@ -25,11 +27,11 @@ export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {
     replicaTimestamp: state.durable.value(),
     standing: standingOf(turn),
     epoch: toldEpoch(state),
-    wallMs: Math.max(0, Math.floor(nowMs + (state.wallOffsetMs ?? 0))),
-    floorMs: state.forced.durable.floorMs,
+    wallMs: Math.max(0, wallMs),
+    floorMs: promisedFloor(state),
     promises: state.forced.durable.promises,
   });
-  const { latest } = state;
+  const latest = stampToExceed(state);
   if (state.stampHearers.has(link)) send(turn, link, { kind: 'applied', latest });
 }
 
@@ -111,8 +113,6 @@ export function onHeartbeat(turn: ReplicaTurn, peer: MemberPeer, message: Heartb
   peer.epoch = message.epoch;
   peer.promises = Math.max(peer.promises, message.promises);
   hear(turn, peer, message.replicaTimestamp);
-  noteFloor(turn, peer, message);
   if (peer.joins !== null) turn.state.proposals.isDue = true;
-  hearClock(turn, peer, message.wallMs);
   onStanding(turn, peer, message);
 }

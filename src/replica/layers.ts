@@ -7,7 +7,6 @@
 import { unreachable } from '../base/assert.js';
 import type { ForcedMessage } from '../wire/forced-messages.js';
 import type { ReplicaEvent } from './events.js';
-import { onClock } from './gossip/clocks.js';
 import { collectRecords } from './gossip/collect.js';
 import { updateCounted } from './gossip/counted.js';
 import { retryFetches } from './gossip/fetch.js';
@@ -19,7 +18,6 @@ import {
   onGossipAcknowledged,
   switchGossip,
 } from './gossip/gossip.js';
-import { forgetOld, nextFloor } from './gossip/horizon.js';
 import { afterFetched, onFetch, onFetched } from './gossip/on-fetch.js';
 import { onQuery, onQueryArrival } from './gossip/queries.js';
 import { executeStable, recordsDurable } from './gossip/stability.js';
@@ -61,8 +59,9 @@ import { onPrepare, onPrepareOk } from './order/prepare.js';
 import { onForcedRequest, onForwarded } from './order/requests.js';
 import { onGetState, onState } from './order/state-transfer.js';
 import { excusePause, onRefused, watchOnTick } from './order/watch.js';
-import { onTransitionsDurable, writeLog } from './order/write-log.js';
+import { onTransitionsDurable } from './order/write-log.js';
 import type { ReplicaTurn } from './state.js';
+import { onOwnClock, onPeerClock } from './timekeeping.js';
 
 /** At a start: executes the records that the disk had, and begins all that depends on time. */
 export function resume(turn: ReplicaTurn): void {
@@ -111,13 +110,9 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       return switchGossip(turn, event.gossip);
     case 'resubmit':
       return resubmit(turn, event.bodies);
-    case 'clock': {
-      onClock(turn, event.wallMs);
-      const floorMs = nextFloor(turn, event.wallMs);
-      if (floorMs !== null) writeLog(turn, { floorMs });
-      forgetOld(turn);
+    case 'clock':
+      onOwnClock(turn, event.wallMs);
       return collect(turn);
-    }
     case 'snapshot-saved': {
       const { collection, forced } = state;
       collection.savedLength = Math.max(collection.savedLength, event.length);
@@ -265,7 +260,8 @@ function onPeerMessage(turn: ReplicaTurn, peer: MemberPeer, message: PeerMessage
       return fetchBeforeEarly(turn);
     }
     case 'heartbeat':
-      return onHeartbeat(turn, peer, message);
+      onHeartbeat(turn, peer, message);
+      return onPeerClock(turn, peer, message);
     case 'handover':
       return onHandover(turn, peer, message);
     case 'recover-halt':

@@ -44,6 +44,7 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
   }
   if (peer.link !== null) state.peerByLink.delete(peer.link);
   peer.link = link;
+  peer.toldFloorMs = null;
   onPeerStart(turn, peer, counterpart);
   // Another member id means a new disk: nothing that the lost one held binds anybody.
   if (peer.memberId !== counterpart.memberId) {
@@ -100,6 +101,8 @@ export function onLinkDown(turn: ReplicaTurn, link: LinkId): void {
   if (peer === undefined) return;
   state.peerByLink.delete(link);
   peer.link = null;
+  peer.wallOffsetMs = null;
+  peer.toldFloorMs = null;
   peer.inFlight = null;
   peer.owedSerial = null;
   trace(turn, () => ({ event: 'disconnected', to: peer.name }));

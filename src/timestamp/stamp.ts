@@ -20,6 +20,12 @@ const LOGICAL_MAX = 2 ** 32 - 1;
 /** The greatest physical part that has a text form: 36^9 - 1 ms, the year 5188. */
 export const PHYSICAL_MAX_MS = 36 ** 9 - 1;
 
+/**
+ * A clock that no second clock confirms is believed up to this far ahead of the stored data. It is half of the
+ * time for which results are kept, so a stamp by such a clock expires no recent update.
+ */
+export const UNCONFIRMED_LEAD_MS = 12 * 3_600_000;
+
 export function compareStamps(a: Stamp, b: Stamp): number {
   return a.physicalMs - b.physicalMs || a.logical - b.logical;
 }

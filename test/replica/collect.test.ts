@@ -287,7 +287,7 @@ describe('the floor and the horizon (A8)', () => {
       ...{ op: 0, commit: 0, mayVote: false, primary: null },
     },
     epoch: 1,
-    wallMs: WALL_MS,
+    wallMs: NOW_MS,
     floorMs,
     promises: 0,
   });
@@ -295,7 +295,7 @@ describe('the floor and the horizon (A8)', () => {
   const tell = (replica: TestReplica, number: number, floorMs: number, counts = {}) =>
     replica.message(10 + number, heartbeat(floorMs, counts));
 
-  it('is promised durably before it is told, once a minute at most, and never goes back', () => {
+  it('is promised durably before it is told, once a minute at most, and follows no jump of the clock', () => {
     const replica = connectedReplica({ founded: true });
     const floors = (wallMs: number) =>
       effectsOf(clock(replica, wallMs), 'persist').map(({ transition }) => transition.floorMs);
@@ -307,7 +307,10 @@ describe('the floor and the horizon (A8)', () => {
     expect(floors(NOW_MS + HOUR_MS), 'so soon').to.deep.equal([]);
     replica.nowMs += 60_000;
     expect(floors(NOW_MS - HOUR_MS), 'a clock that was set back').to.deep.equal([]);
+    replica.nowMs += HOUR_MS;
     expect(floors(NOW_MS + HOUR_MS)).to.deep.equal([NOW_MS - TTL_MS + HOUR_MS]);
+    replica.nowMs += 60_000;
+    expect(floors(NOW_MS + 10 * HOUR_MS)[0]).to.be.below(NOW_MS - TTL_MS + 2 * HOUR_MS);
   });
 
   it('leaves out own records that are not durable', () => {
@@ -319,6 +322,8 @@ describe('the floor and the horizon (A8)', () => {
 
   it('scenario 14: declines an update below it as EXPIRED, but not one that it knows', () => {
     const replica = replicaWith(1);
+    clock(replica, WALL_MS);
+    replica.nowMs += TTL_MS + 1;
     clock(replica, WALL_MS + TTL_MS + 1);
     const { code, message } = sent(replica.update(body(2)), 'declined');
     expect(code).to.equal('EXPIRED');
@@ -332,7 +337,7 @@ describe('the floor and the horizon (A8)', () => {
     const replica = replicaWith(1);
     bothHear(replica, { 'rm-1': 1 });
     save(replica);
-    replica.nowMs += 60_000;
+    replica.nowMs += NOW_MS - WALL_MS;
     clock(replica, NOW_MS);
     replica.durable();
     tell(replica, 2, NOW_MS - TTL_MS);

@@ -200,16 +200,22 @@ describe('a clock that is wrong', function () {
     await playWith((world) => world.replica('rm-1'));
   });
 
-  it('scenario 15: of a replica and a client, both ahead: its write gets in, and all others go on', async () => {
+  it('scenario 15: of a client, ahead: its write gets in only if most replicas are ahead too, and all others go on', async () => {
     for (const seed of SEEDS) {
       const what = `seed ${seed}`;
       const world = await clockWorld(seed);
       const crowd = new Crowd(world, seed);
       const [ahead, right] = [await crowd.caller(['fe-1']), await crowd.caller(['fe-2'])];
       for (const host of [ahead.host, world.replica('rm-1')]) host.stepClock(HOUR_MS);
-      // One replica takes it, the others have it by gossip, though they refused it.
+      await world.run(REST_MS);
+      const refused = await world.until(ahead.update('set', { key: 'k', value: 'refused' }));
+      expect(refused, what).to.include({ kind: 'failed', code: 'INVALID' });
+      world.replica('rm-2').stepClock(HOUR_MS);
+      await world.run(REST_MS);
       const taken = await world.until(ahead.update('set', { key: 'k', value: 'ahead' }));
       expect(ended(taken, 'updated').copies, what).to.be.at.least(1);
+      for (const host of world.replicas) setRight(host);
+      await world.run(REST_MS);
       await expectRest(world, REST_MS, what);
       for (const value of ['right', 'later']) {
         const read = await world.until(right.query('get', { key: 'k' }, FRESH));

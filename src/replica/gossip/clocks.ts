@@ -1,41 +1,117 @@
 /**
- * Wall clocks, told to people and used for nothing else (rules H): heartbeats carry them, and a
- * replica whose clock is far from the others' says so.
+ * Decides what time it is, given that any one wall clock may be wrong (rule A8). The trusted time bounds
+ * stamps. The proven time, which follows a jump only an hour later, bounds what is forgotten.
+ *
+ * Times are kept as offsets from the monotonic clock, which does not jump.
  */
 
+import { UNCONFIRMED_LEAD_MS } from '../../timestamp/stamp.js';
 import type { GossipState, Peer } from './state.js';
 import type { Turn } from './turn.js';
 
 /** A clock that is further than this from the median of the members' clocks is wrong, ms. */
 export const CLOCK_WRONG_MS = 10_000;
 
-/** This replica's wall clock at a monotonic time, or 0 before the first word of it. */
+/** The trusted time is proven once it has held for this long. */
+const PROBATION_MS = 3_600_000;
+
+/** This replica's wall clock at a monotonic time, or 0 before the driver has reported it. */
 export function wallAt({ wallOffsetMs }: GossipState, nowMs: number): number {
   return wallOffsetMs === null ? 0 : Math.floor(nowMs + wallOffsetMs);
 }
 
-/** The driver tells the wall clock now and then. */
-export function onClock({ state, nowMs }: Turn, wallMs: number): void {
-  state.wallOffsetMs = wallMs - nowMs;
+/** Returns `wallMs` if that reading is plausible, else the best estimate that does not depend on it. */
+export function trustedTime(
+  state: GossipState,
+  nowMs: number,
+  wallMs: number = wallAt(state, nowMs),
+): number {
+  const { agreedOffsetMs, provenOffsetMs } = state.time;
+  if (agreedOffsetMs !== null) {
+    const agreedMs = Math.floor(nowMs + agreedOffsetMs);
+    return Math.abs(wallMs - agreedMs) <= CLOCK_WRONG_MS ? wallMs : agreedMs;
+  }
+  if (provenOffsetMs === null) return wallMs;
+  // A replica that starts alone cannot tell a long downtime from a clock that is ahead.
+  const provenMs = Math.floor(nowMs + provenOffsetMs);
+  return wallMs - provenMs <= UNCONFIRMED_LEAD_MS ? wallMs : provenMs;
 }
 
-/** A member's clock in its heartbeat; 0 = it does not know it yet. */
+/** Returns the trusted time without recent jumps ahead. Replicas on one machine agree on a wrong clock, too. */
+export function provenTime(state: GossipState, nowMs: number): number {
+  return Math.min(trustedTime(state, nowMs), Math.floor(nowMs + (state.time.provenOffsetMs ?? 0)));
+}
+
+/** Withdraws a proven time that turned out to be ahead. */
+export function disproveTime({ state, nowMs }: Turn): void {
+  state.time.provenOffsetMs = provenTime(state, nowMs) - nowMs;
+}
+
+/** Takes a reading of this replica's wall clock. */
+export function onClock(turn: Turn, wallMs: number): void {
+  const { state, nowMs } = turn;
+  state.wallOffsetMs = wallMs - nowMs;
+  state.time.provenOffsetMs ??= (timeOfData(state) ?? wallMs) - nowMs;
+  agreeOnTime(state);
+  proveTime(turn);
+}
+
+/** Takes a member's wall clock from its heartbeat; 0 means that the member has no reading yet. */
 export function hearClock({ state, nowMs }: Turn, peer: Peer, wallMs: number): void {
-  if (wallMs > 0 && state.wallOffsetMs !== null) {
-    peer.clockAheadMs = wallMs - wallAt(state, nowMs);
-  }
+  if (wallMs === 0) return;
+  peer.wallOffsetMs = wallMs - nowMs;
+  agreeOnTime(state);
+}
+
+/** The latest time that the stored data attest; null in a new cluster. */
+function timeOfData({ forced, latest, tuning }: GossipState): number | null {
+  const { floorMs } = forced.log;
+  const timeMs = Math.max(floorMs === 0 ? 0 : floorMs + tuning.resultTtlMs, latest.physicalMs);
+  return timeMs === 0 ? null : timeMs;
+}
+
+/** Takes the median of the clocks. A replica that is cut off keeps the last one. */
+function agreeOnTime(state: GossipState): void {
+  const { time, wallOffsetMs, membership, latest } = state;
+  if (wallOffsetMs === null) return;
+  const offsets = [wallOffsetMs, ...heardOffsets(state)];
+  if (offsets.length === 1 && membership.configuration.members.length > 1) return;
+  // The time so far breaks a tie. Before the first update, the data attest only the founder's clock.
+  const soFar = time.agreedOffsetMs ?? (latest.physicalMs === 0 ? null : time.provenOffsetMs);
+  if (offsets.length % 2 === 0 && soFar !== null) offsets.push(soFar);
+  offsets.sort((one, other) => one - other);
+  time.agreedOffsetMs = offsets[Math.ceil(offsets.length / 2) - 1] ?? null;
+}
+
+/** Proves the earliest trusted time of each period of probation. */
+function proveTime({ state, nowMs }: Turn): void {
+  const { time } = state;
+  const offsetMs = trustedTime(state, nowMs) - nowMs;
+  time.probation ??= { sinceMs: nowMs, offsetMs };
+  const { probation } = time;
+  probation.offsetMs = Math.min(probation.offsetMs, offsetMs);
+  if (nowMs - probation.sinceMs < PROBATION_MS) return;
+  // A clock that is behind disproves nothing.
+  time.provenOffsetMs = Math.max(time.provenOffsetMs ?? 0, probation.offsetMs);
+  time.probation = { sinceMs: nowMs, offsetMs };
+}
+
+/** The clocks of the other members that are connected. */
+function heardOffsets({ self, membership, peers }: GossipState): number[] {
+  return membership.configuration.members.flatMap(({ name }) =>
+    name === self.name ? [] : (peers.get(name)?.wallOffsetMs ?? []),
+  );
 }
 
 /**
  * How far this replica's clock is ahead of the median of the members' clocks, its own included, ms;
  * null when no other member is heard. Of two clocks each is half of their difference off.
  */
-export function clockAheadMs({ self, membership, peers }: GossipState): number | null {
-  const heard = membership.configuration.members.flatMap(({ name }) => {
-    const peer = name === self.name ? undefined : peers.get(name);
-    return peer?.link == null || peer.clockAheadMs === null ? [] : [peer.clockAheadMs];
-  });
-  return heard.length === 0 ? null : aheadOfMedian(heard);
+export function clockAheadMs(state: GossipState): number | null {
+  const { wallOffsetMs } = state;
+  const heard = heardOffsets(state);
+  if (wallOffsetMs === null || heard.length === 0) return null;
+  return aheadOfMedian(heard.map((offsetMs) => offsetMs - wallOffsetMs));
 }
 
 /** By how much the others' clocks are ahead of this one, to how far this one is ahead of the median of all. */

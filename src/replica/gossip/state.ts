@@ -41,8 +41,10 @@ export interface Peer {
   address: string;
   /** Its label as of what it said last; see `Acknowledged.epoch`. */
   epoch: number;
-  /** Its wall clock minus this replica's when it was heard last, ms; null before that. */
-  clockAheadMs: number | null;
+  /** Its wall clock minus this replica's monotonic clock, ms; null without a heartbeat on this connection. */
+  wallOffsetMs: number | null;
+  /** The floor in that heartbeat, whether or not the floor counts yet. */
+  toldFloorMs: number | null;
   /** The last of what it told that this state covers: its row for collection (rule A13). */
   covered: VectorTimestamp;
   /** What it told after that and this state did not cover then; null: nothing. */
@@ -159,6 +161,16 @@ export interface CollectionState {
   nextFloorMs: number;
 }
 
+/** Estimates of the time, as offsets from the monotonic clock; see `clocks.ts`. */
+export interface TimeState {
+  /** The median of the members' clocks; null until this start has heard another member. */
+  agreedOffsetMs: number | null;
+  /** Attested by the data at the start, or by a period of probation; null before the first reading. */
+  provenOffsetMs: number | null;
+  /** The current period, and the earliest trusted time in it. */
+  probation: { readonly sinceMs: number; offsetMs: number } | null;
+}
+
 export interface GossipState {
   readonly self: ReplicaIdentity;
   readonly tuning: ReplicaTuning;
@@ -219,6 +231,7 @@ export interface GossipState {
   antiEntropyLength: number;
   /** The wall clock is so far ahead of the monotonic one, ms; null before it was told. */
   wallOffsetMs: number | null;
+  readonly time: TimeState;
   /** The tick asked for. */
   wakeAtMs: number;
 }
@@ -280,6 +293,7 @@ export function emptyGossipState(
     nextAntiEntropyMs: 0,
     antiEntropyLength: 0,
     wallOffsetMs: null,
+    time: { agreedOffsetMs: null, provenOffsetMs: null, probation: null },
     wakeAtMs: Number.POSITIVE_INFINITY,
   };
 }
@@ -288,7 +302,8 @@ export const unknownPeer = (name: Name, address: string): Peer => ({
   name,
   address,
   epoch: 0,
-  clockAheadMs: null,
+  wallOffsetMs: null,
+  toldFloorMs: null,
   covered: VectorTimestamp.zero,
   uncovered: null,
   floorMs: 0,

@@ -16,7 +16,9 @@ import {
 import type { HeldUpdate } from '../../log/update-log.js';
 import type { Update } from '../../wire/messages.js';
 import type { LinkId } from '../events.js';
+import { trustedTime } from './clocks.js';
 import { whyLogIsFull } from './collect.js';
+import { floorAheadMs, stampToExceed } from './horizon.js';
 import { isMember, toldEpoch } from './label.js';
 import { appendOwn } from './store.js';
 import { send, type Turn } from './turn.js';
@@ -175,21 +177,29 @@ export const sentBefore = ({ session, n }: Pick<UpdateId, 'session' | 'n'>): str
   `update ${session}:${n} was sent before with other contents; a new update needs a new number`;
 
 /**
- * The stamp is ahead of this replica's clock, `wallMs` when the update came, and of all that was
+ * The stamp is ahead of the trusted time (the clock read `wallMs` when the update came) and of all that was
  * applied: once it were applied, no session could ever give an earlier one. Null when it is not.
  */
-export function stampAhead({ state }: Turn, { stamp }: UpdateBody, wallMs: number): string | null {
+export function stampAhead(
+  { state, nowMs }: Turn,
+  { stamp }: UpdateBody,
+  wallMs: number,
+): string | null {
   const { physicalMs } = stamp;
-  const isAhead = physicalMs > wallMs + LIMITS.stampAheadMs;
-  if (!isAhead || physicalMs <= state.latest.physicalMs) return null;
-  const ahead = Math.round((physicalMs - wallMs) / 1000);
+  const timeMs = trustedTime(state, nowMs, wallMs);
+  const isAhead = physicalMs > timeMs + LIMITS.stampAheadMs;
+  if (!isAhead || physicalMs <= stampToExceed(state).physicalMs) return null;
+  const ahead = Math.round((physicalMs - timeMs) / 1000);
   return `the update's stamp is ${ahead} s ahead of ${state.self.name}'s clock; set the client's clock right`;
 }
 
 /** The stamp is below this replica's floor: what such an update would undo may be forgotten (rule A8). */
-export function stampTooOld({ state }: Turn, { stamp }: UpdateBody): string | null {
+export function stampTooOld({ state, nowMs }: Turn, { stamp }: UpdateBody): string | null {
   const { floorMs } = state.forced.log;
   if (stamp.physicalMs >= floorMs) return null;
+  if (floorAheadMs(state, nowMs) > 0) {
+    return `${state.self.name} takes no updates of this date, because a clock is or was wrong; see \`hearsay status\``;
+  }
   const hours = Math.round(state.tuning.resultTtlMs / 3_600_000);
   return `the update is more than ${hours} h old, too old to know whether it was executed`;
 }

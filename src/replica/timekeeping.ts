@@ -1,0 +1,51 @@
+/** Follows readings of clocks through the layers: the trusted time, the stored floor, and forgetting (rule A8). */
+
+import { trace } from '../base/followed-requests.js';
+import type { Heartbeat } from '../wire/messages.js';
+import { CLOCK_WRONG_MS, hearClock, onClock, trustedTime } from './gossip/clocks.js';
+import { forgetOld, nextFloor, noteFloor, repairedFloor } from './gossip/horizon.js';
+import type { Peer } from './gossip/state.js';
+import { heartbeatAll } from './heartbeat.js';
+import { writeLog } from './order/write-log.js';
+import type { ReplicaState, ReplicaTurn } from './state.js';
+
+/** Replicas of earlier cluster versions rely on the highest floor that they have heard from a peer. */
+const FLOOR_REPAIR_VERSION = 3;
+
+export function onOwnClock(turn: ReplicaTurn, wallMs: number): void {
+  const beforeMs = trustedTime(turn.state, turn.nowMs);
+  onClock(turn, wallMs);
+  followTime(turn, beforeMs);
+  const floorMs = nextFloor(turn);
+  if (floorMs !== null) writeLog(turn, { floorMs });
+  forgetOld(turn);
+}
+
+export function onPeerClock(turn: ReplicaTurn, peer: Peer, heartbeat: Heartbeat): void {
+  const beforeMs = trustedTime(turn.state, turn.nowMs);
+  hearClock(turn, peer, heartbeat.wallMs);
+  noteFloor(turn, peer, heartbeat);
+  followTime(turn, beforeMs);
+}
+
+/** Announces a jump of the time or a repaired floor at once, so that peers hear of it before any record. */
+function followTime(turn: ReplicaTurn, beforeMs: number): void {
+  const { state, nowMs } = turn;
+  const floorMs = allKnowRepairs(state) ? repairedFloor(turn) : null;
+  if (floorMs !== null) {
+    const seconds = Math.round((state.forced.log.floorMs - floorMs) / 1000);
+    trace(turn, () => ({ event: 'repaired floor', detail: `lowered by ${seconds} s` }));
+    writeLog(turn, { floorMs });
+  }
+  const hasJumped = beforeMs > 0 && Math.abs(trustedTime(state, nowMs) - beforeMs) > CLOCK_WRONG_MS;
+  if (floorMs !== null || hasJumped) heartbeatAll(turn);
+}
+
+/** Static members never raise the cluster version, so their hellos decide. */
+function allKnowRepairs({ membership, self, peers }: ReplicaState): boolean {
+  const { version, members } = membership.configuration;
+  if (version >= FLOOR_REPAIR_VERSION) return true;
+  return members.every(
+    ({ name }) => name === self.name || (peers.get(name)?.versions[1] ?? 0) >= FLOOR_REPAIR_VERSION,
+  );
+}
