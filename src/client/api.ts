@@ -101,6 +101,10 @@ export interface MemberStatus {
   readonly counted: boolean | null;
   /** How far its wall clock is ahead of the median of the members' clocks, ms; null where it hears no other. */
   readonly clockAheadMs: number | null;
+  /** If above 0, new causal updates end as EXPIRED here: the oldest write time it accepts is so many ms ahead. */
+  readonly floorAheadMs?: number;
+  /** How far the latest write time in its data is ahead of the clocks, ms; 0 up to a minute. */
+  readonly stampsAheadMs?: number;
   /** The primary orders forced updates. */
   readonly role: 'primary' | 'backup' | null;
   /** The view it knows; null while there is none. */

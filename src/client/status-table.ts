@@ -2,6 +2,7 @@
 
 import { compareNames } from '../base/ids.js';
 import type { ClusterStatus, MemberStatus, PlainTimestamp } from './api.js';
+import { clockWarnings } from './clock-warnings.js';
 import { roleOf } from './member-words.js';
 import { printable } from './printable.js';
 
@@ -23,7 +24,7 @@ export function statusTable(service: string, status: ClusterStatus): string {
     '',
     ...aligned(rows),
     ...waits(members),
-    ...wrongClocks(members),
+    ...clockWarnings(members),
   ];
   return lines.map((line) => printable(line)).join('\n');
 }
@@ -43,20 +44,6 @@ function memberRow(member: MemberStatus): string[] {
     stateHash?.slice(0, HASH_SHOWN) ?? '-',
     valueTS === null ? '-' : shortTimestamp(valueTS),
   ];
-}
-
-/** A clock that is further than this from the others' is wrong; see rules H. */
-const CLOCK_WRONG_MS = 10_000;
-
-/** Clocks that somebody had better set right. */
-function wrongClocks(members: readonly MemberStatus[]): string[] {
-  return members.flatMap(({ name, clockAheadMs }) => {
-    if (clockAheadMs === null || Math.abs(clockAheadMs) <= CLOCK_WRONG_MS) return [];
-    const side = clockAheadMs > 0 ? 'ahead of' : 'behind';
-    return [
-      `the clock of ${name} is ${Math.round(Math.abs(clockAheadMs) / 1000)} s ${side} the others'`,
-    ];
-  });
 }
 
 /** Changes of the members and claims of identities that somebody waits for, and what for. */

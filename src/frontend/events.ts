@@ -55,6 +55,8 @@ export type FrontendEvent = {
       readonly kind: 'replica-message';
       readonly link: LinkId;
       readonly message: ReplicaMessage;
+      /** This process's wall clock; it comes with heartbeats only. */
+      readonly wallMs?: number;
     }
   /** A client that can give an update another stamp when it is sent back for one (rule A8). */
   | { readonly kind: 'client-up'; readonly client: LinkId }

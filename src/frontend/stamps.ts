@@ -6,7 +6,8 @@
 
 import { traceRequest } from '../base/followed-requests.js';
 import { LIMITS } from '../base/limits.js';
-import { compareStamps, laterStamp, type Stamp } from '../timestamp/stamp.js';
+import { compareStamps, laterStamp, type Stamp, UNCONFIRMED_LEAD_MS } from '../timestamp/stamp.js';
+import type { Heartbeat } from '../wire/messages.js';
 import {
   type FrontendState,
   isMember,
@@ -24,6 +25,19 @@ const DRIFT_MS = 1;
 
 export function hearStamp(state: FrontendState, latest: Stamp): void {
   state.latest = laterStamp(state.latest, latest);
+}
+
+/** A replica's floor trails the time that it has proven by this much. */
+const FLOOR_LAG_MS = 2 * UNCONFIRMED_LEAD_MS;
+
+/**
+ * Returns the time in a heartbeat, unless it is far ahead of both this process's clock and the replica's own floor.
+ * In a cluster of one, the front end has the only second clock.
+ */
+export function plausibleTime({ wallMs, floorMs }: Heartbeat, ownWallMs: number = wallMs): number {
+  if (floorMs === 0) return wallMs;
+  const confirmedMs = Math.max(ownWallMs, floorMs + FLOOR_LAG_MS);
+  return wallMs - confirmedMs > UNCONFIRMED_LEAD_MS ? confirmedMs : wallMs;
 }
 
 /** A replica's wall clock, by its heartbeat; 0: it does not know it yet. */

@@ -48,7 +48,7 @@ import {
   type Replica,
   unknownReplica,
 } from './state.js';
-import { hearClock, hearStamp, newRestamping } from './stamps.js';
+import { hearClock, hearStamp, newRestamping, plausibleTime } from './stamps.js';
 import { conclude, distinctPending, hedgeAfterMs, lastLatencyMs, type Turn } from './turn.js';
 
 /** A tick later than this was held up by a pause of this process (rules H). */
@@ -210,7 +210,7 @@ function onReplicaMessage(
   if (wasSilent) for (const pending of distinctPending(state)) advance(turn, pending);
   if (message.kind === 'applied') return hearStamp(state, message.latest);
   if (message.kind === 'heartbeat') {
-    hearClock(turn, replica, message.wallMs);
+    hearClock(turn, replica, plausibleTime(message, event.wallMs));
     onStatus(turn, replica, message.status);
     return onPrimary(turn, replica, message.standing.primary);
   }

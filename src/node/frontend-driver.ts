@@ -277,10 +277,14 @@ export class FrontendDriver {
       case 'forced-answered':
       case 'answer':
       case 'collected':
-      case 'heartbeat':
       case 'applied':
         this.#moves.hear(link, message);
         return this.#handle({ kind: 'replica-message', link, message, nowMs });
+      case 'heartbeat': {
+        this.#moves.hear(link, message);
+        const wallMs = this.#components.scheduler.wallMs();
+        return this.#handle({ kind: 'replica-message', link, message, nowMs, wallMs });
+      }
       case 'declined':
         if (this.#reports.onAnswer(message)) return;
         return this.#handle({ kind: 'replica-message', link, message, nowMs });

@@ -353,6 +353,7 @@ export class ReplicaDriver {
   /** The report of this replica for `hearsay status`. */
   report(withHash: boolean): Record<string, unknown> {
     return replicaReport({
+      nowMs: this.#nowMs(),
       state: this.#state,
       address: this.#ownAddress,
       pid: this.#init.pid,

@@ -1,6 +1,7 @@
 /** The report of a replica for `hearsay status`, and its figures for /metrics. */
 
-import { clockAheadMs } from '../replica/gossip/clocks.js';
+import { clockAheadMs, stampsAheadMs } from '../replica/gossip/clocks.js';
+import { floorAheadMs } from '../replica/gossip/horizon.js';
 import { logBytes } from '../replica/gossip/collect.js';
 import { isMember, toldEpoch } from '../replica/gossip/label.js';
 import { waitsFor } from '../replica/members/operators.js';
@@ -15,6 +16,7 @@ interface ReportBasis {
   readonly state: ReplicaState;
   readonly address: string;
   readonly pid: number;
+  readonly nowMs: number;
   readonly status: ReplicaStatus;
   /** Null unless it was asked for: it reads the whole state. */
   readonly stateHash: string | null;
@@ -36,6 +38,8 @@ export function replicaReport(basis: ReportBasis): Record<string, unknown> {
     logRecords: state.log.size,
     counted: state.counted,
     clockAheadMs: clockAheadMs(state),
+    floorAheadMs: floorAheadMs(state, basis.nowMs),
+    stampsAheadMs: stampsAheadMs(state, basis.nowMs),
     role: state.forced.role === 'primary' ? 'primary' : 'backup',
     mayVote: state.forced.durable.mayVote,
     epoch: toldEpoch(state),
@@ -72,6 +76,8 @@ export interface ReplicaFigures {
   readonly viewNumber: number;
   readonly isPrimary: boolean;
   readonly clockAheadMs: number;
+  readonly floorAheadMs: number;
+  readonly stampsAheadMs: number;
   readonly earlyRecords: number;
   readonly outstandingFetches: number;
   /** Questions for missing records since the start. */
@@ -114,6 +120,8 @@ export function replicaFigures(
     viewNumber: state.forced.log.view.n,
     isPrimary: state.forced.role === 'primary',
     clockAheadMs: clockAheadMs(state) ?? 0,
+    floorAheadMs: floorAheadMs(state, scheduler.monotonicMs()),
+    stampsAheadMs: stampsAheadMs(state, scheduler.monotonicMs()),
     earlyRecords: state.early.size,
     outstandingFetches: state.fetches.size,
     fetches: state.nextFetchSerial - 1,

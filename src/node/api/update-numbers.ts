@@ -72,12 +72,15 @@ export class UpdateNumbers {
   next(number: number, seen: Stamp): UpdateIdentity {
     const lane = this.#laneAt(number);
     const { latest, clockMs } = this.#init.stamps();
-    const aheadMs = seen.physicalMs - Math.max(clockMs, latest.physicalMs);
+    const timeMs = Math.max(clockMs, latest.physicalMs);
+    const aheadMs = seen.physicalMs - timeMs;
     // Others would get stamps as far ahead, which replicas refuse.
     if (aheadMs > LIMITS.stampAheadMs) {
       const message = `Hearsay-Timestamp is ${Math.round(aheadMs / 1000)} s ahead of the cluster's clock`;
       throw new HearsayError('INVALID', `${message}: no front end has given it`);
     }
+    // A stamp by a clock that was ahead would make replicas reject all later updates of the lane.
+    if (lane.given.physicalMs - timeMs > LIMITS.stampAheadMs) lane.given = ZERO_STAMP;
     lane.n++;
     lane.given = nextStamp([seen, latest].reduce(laterStamp, lane.given), clockMs);
     const { session, n, given: stamp, answered } = lane;

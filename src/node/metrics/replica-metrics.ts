@@ -69,6 +69,16 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     "How far the clock here is ahead of the median of the members' clocks; negative: behind.",
     ({ figures }) => figures.clockAheadMs / 1000,
   ),
+  gauge(
+    'hearsay_floor_ahead_seconds',
+    'How far the oldest write time that this replica accepts is in the future. Above 0, causal updates expire here.',
+    ({ figures }) => figures.floorAheadMs / 1000,
+  ),
+  gauge(
+    'hearsay_stamps_ahead_seconds',
+    'How far the latest write time in the data is ahead of the clocks; 0 up to a minute.',
+    ({ figures }) => figures.stampsAheadMs / 1000,
+  ),
   // Gossip and fetches.
   gauge('hearsay_log_records', 'Records in the update log.', ({ figures }) => figures.logRecords),
   gauge(

@@ -5,6 +5,7 @@
  * Times are kept as offsets from the monotonic clock, which does not jump.
  */
 
+import { LIMITS } from '../../base/limits.js';
 import { UNCONFIRMED_LEAD_MS } from '../../timestamp/stamp.js';
 import type { GossipState, Peer } from './state.js';
 import type { Turn } from './turn.js';
@@ -40,6 +41,12 @@ export function trustedTime(
 /** Returns the trusted time without recent jumps ahead. Replicas on one machine agree on a wrong clock, too. */
 export function provenTime(state: GossipState, nowMs: number): number {
   return Math.min(trustedTime(state, nowMs), Math.floor(nowMs + (state.time.provenOffsetMs ?? 0)));
+}
+
+/** How far the greatest stamp applied is ahead of the trusted time, ms; 0 within what clients are allowed. */
+export function stampsAheadMs(state: GossipState, nowMs: number): number {
+  const aheadMs = state.latest.physicalMs - trustedTime(state, nowMs);
+  return aheadMs > LIMITS.stampAheadMs ? aheadMs : 0;
 }
 
 /** Withdraws a proven time that turned out to be ahead. */
