@@ -6,7 +6,7 @@ import { NOW } from '../base/operation-description.js';
 import type { ForcedEntry } from '../log/forced-log.js';
 import { isAlias, type TravellingRecord, type UpdateBody } from '../log/record.js';
 import type { ForcedResult } from '../log/results-table.js';
-import type { StateDatabase } from '../ports/database.js';
+import type { Growth, StateDatabase } from '../ports/database.js';
 import type { AnswerBasis } from '../replica/effects.js';
 import type { Service } from '../service/define.js';
 import { failureText } from '../service/failure-text.js';
@@ -43,6 +43,8 @@ export class ServiceState {
   #hash: string | null = null;
   #hashing: Generator<undefined, string> | null = null;
   #uncommitted = 0;
+  /** Null after a write. */
+  #usedBytes: number | null = null;
   #isClosed = false;
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
 
@@ -141,13 +143,27 @@ export class ServiceState {
     return this.#runner.applyForced(body);
   }
 
+  /** Returns what an update would add to the state, and leaves the state as it is. */
+  growthBy(body: UpdateBody): Growth {
+    this.#stopHashing();
+    return this.#runner.growthBy(body);
+  }
+
+  /** The size of the state, which the quota bounds. */
+  get usedBytes(): number {
+    this.#usedBytes ??= this.#isClosed ? 0 : this.#database.usedBytes();
+    return this.#usedBytes;
+  }
+
   /** Deletes what was deleted before this stamp for good, in the same transaction: nobody sees a difference. */
   forget(beforeMs: number): void {
+    this.#usedBytes = null;
     this.#stopHashing();
     this.#runner.forget(stampTextFrom(beforeMs));
   }
 
   #begin(): void {
+    this.#usedBytes = null;
     this.#hash = null;
     this.#stopHashing();
     this.#uncommitted++;

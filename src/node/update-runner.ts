@@ -3,11 +3,12 @@
  * back and the replica goes on. If the machine fails, every method throws FatalError, and the replica stops.
  */
 
+import { bytesOf } from '../base/bytes.js';
 import { FatalError } from '../base/errors.js';
 import { isMachineFailure } from '../base/machine-failure.js';
 import { numberOf, type UpdateBody } from '../log/record.js';
 import type { ForcedResult } from '../log/results-table.js';
-import type { StateDatabase } from '../ports/database.js';
+import type { Growth, StateDatabase } from '../ports/database.js';
 import type { UpdateContext } from '../service/contract.js';
 import type { Service } from '../service/define.js';
 import { failureText } from '../service/failure-text.js';
@@ -15,6 +16,8 @@ import { stampText } from '../timestamp/stamp.js';
 import { DISCARD, RETRY } from '../wire/failed-updates.js';
 import { FailedUpdates } from './failed-updates.js';
 import type { TroubleLog } from './trouble-log.js';
+
+const NO_GROWTH: Growth = { rows: 0, bytes: 0 };
 
 export class UpdateRunner {
   readonly failed: FailedUpdates;
@@ -56,6 +59,23 @@ export class UpdateRunner {
     } catch (error) {
       const what = `${operation} of the service ${this.#service.name} failed and changed nothing`;
       return { kind: 'refused', message: `${what}: ${this.#report(operation, error)}` };
+    }
+  }
+
+  /** Tries an update and rolls it back. Returns what executing it would add to the state. */
+  growthBy(body: UpdateBody): Growth {
+    const { operation, args } = body;
+    if (operation === RETRY.name || operation === DISCARD.name) return NO_GROWTH;
+    const isCausal = this.#service.orderingOf(operation) === 'causal';
+    const call = [this.#database, operation, copyOf(args), contextOf(body)] as const;
+    try {
+      return this.#database.growthBy(() =>
+        isCausal ? this.#service.apply(...call) : this.#service.applyForced(...call),
+      );
+    } catch (error) {
+      if (error instanceof FatalError) throw error;
+      // A failed causal update is kept in the state.
+      return isCausal ? { rows: 1, bytes: bytesOf(args) } : NO_GROWTH;
     }
   }
 

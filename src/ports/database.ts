@@ -38,6 +38,12 @@ export interface KeptState {
   freeze(): (head: Uint8Array) => Promise<void>;
 }
 
+/** What writes add to the tables; negative if they remove more. */
+export interface Growth {
+  readonly rows: number;
+  readonly bytes: number;
+}
+
 /** The same database as the node's driver sees it: with transactions and snapshots. */
 export interface StateDatabase extends Database {
   /** While it is set, whoever reads rows for longer gets HearsayError TOO_LARGE. @default null */
@@ -53,6 +59,10 @@ export interface StateDatabase extends Database {
    * the database itself failed meanwhile (memory, storage), even if `work` caught that error.
    */
   atomically<Result>(work: () => Result): Result;
+  /** Runs `work`, undoes all its writes, and returns what they would have added. Throws what `work` throws. */
+  growthBy(work: () => void): Growth;
+  /** The size of tables and indexes, without free pages. */
+  usedBytes(): number;
   /** Commits the open transaction, if there is one. */
   commit(): void;
   /** The whole database as bytes; commits first. */

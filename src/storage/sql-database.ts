@@ -7,8 +7,9 @@
 
 import { FatalError, HearsayError } from '../base/errors.js';
 import initSqlJs from 'sql.js';
-import type { SqlRow, SqlValue, StateDatabase } from '../ports/database.js';
+import type { Growth, SqlRow, SqlValue, StateDatabase } from '../ports/database.js';
 import { expectStackRoom, isEngineFailure, sqliteMessage } from './engine-failure.js';
+import { GrowthMeter } from './growth-meter.js';
 import { RedoList, type Write } from './redo-list.js';
 import type { SqlConnection, SqlEngine, SqlStatement } from './sql-engine.js';
 
@@ -66,6 +67,8 @@ export class SqlDatabase implements StateDatabase {
   /** Set once the state may lack writes. The database is of no further use then. */
   #fault: FatalError | null = null;
   #statementsRun = 0;
+  /** Stays installed from one `growthBy` to the next, until something is written for good. */
+  #meter: GrowthMeter | null = null;
 
   constructor(engine: SqlEngine) {
     this.#engine = engine;
@@ -119,6 +122,7 @@ export class SqlDatabase implements StateDatabase {
   }
 
   exec(sql: string): void {
+    this.#removeMeter();
     // Tables may change: kept statements would go on with the columns they were prepared with.
     this.#forgetStatements();
     this.#redo = null;
@@ -127,6 +131,7 @@ export class SqlDatabase implements StateDatabase {
 
   begin(): void {
     if (this.#inTransaction) return;
+    this.#removeMeter();
     stepOnce(this.#begin);
     this.#inTransaction = true;
   }
@@ -153,6 +158,32 @@ export class SqlDatabase implements StateDatabase {
     } finally {
       this.#isAtomic = false;
     }
+  }
+
+  growthBy(work: () => void): Growth {
+    this.commit();
+    const meter = this.#meter ?? new GrowthMeter(this.#open(), this);
+    // Hidden from `begin`, which would remove it.
+    this.#meter = null;
+    try {
+      return this.atomically(() => meter.measure(work));
+    } finally {
+      this.#expectSound();
+      if (this.#inTransaction) this.#restartWith([]);
+      this.commit();
+      this.#meter = meter;
+    }
+  }
+
+  /** Triggers can change the order in which SQLite visits rows, so no real write may meet them. */
+  #removeMeter(): void {
+    this.#meter?.remove();
+    this.#meter = null;
+  }
+
+  usedBytes(): number {
+    const read = (pragma: string): number => Number(this.get(`PRAGMA ${pragma}`)?.[pragma]);
+    return (read('page_count') - read('freelist_count')) * read('page_size');
   }
 
   commit(): void {
@@ -183,6 +214,7 @@ export class SqlDatabase implements StateDatabase {
   }
 
   #letGo(): void {
+    this.#meter = null;
     this.#inTransaction = false;
     this.#redo = null;
     this.#prepared.clear();

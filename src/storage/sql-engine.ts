@@ -18,6 +18,7 @@ export interface SqlStatement {
 export interface SqlConnection {
   prepare(sql: string): SqlStatement;
   exec(sql: string): unknown;
+  create_function(name: string, call: (first: number, second: number) => void): unknown;
   getRowsModified(): number;
   /** The database as the bytes of an SQLite file. */
   export(): Uint8Array;

@@ -92,6 +92,13 @@ export class PagedConnection implements SqlConnection {
     this.#trying(() => this.#db.exec(sql));
   }
 
+  create_function(name: string, call: (first: number, second: number) => void): void {
+    this.#db.createFunction(name, (_context, first, second) => {
+      call(Number(first), Number(second));
+      return null;
+    });
+  }
+
   getRowsModified(): number {
     return this.#sqlite.capi.sqlite3_changes(this.#pointer);
   }
