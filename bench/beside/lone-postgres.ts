@@ -1,8 +1,9 @@
 /** One PostgreSQL (Debian's postgresql) on a port of its own, which a test may end and start again. */
 
+import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rename, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HOST } from './peer.js';
@@ -62,6 +63,24 @@ export class LonePostgres {
   async startAgain(): Promise<void> {
     [this.#servers, this.#server] = this.#next();
     await this.#server.startAgain();
+  }
+
+  /** Keeps the present data as a standby that receives no later commit. Restarts the server. */
+  async makeStandby(): Promise<void> {
+    await this.kill();
+    // Unlike Node's own copy, this keeps the owner, on which PostgreSQL insists.
+    execFileSync('cp', ['-a', this.#folder, join(this.#root, 'standby')]);
+    await this.startAgain();
+  }
+
+  /** Swaps the server and its standby, at the same address. */
+  async failOver(): Promise<void> {
+    await this.kill();
+    const [standby, aside] = [join(this.#root, 'standby'), join(this.#root, 'aside')];
+    await rename(this.#folder, aside);
+    await rename(standby, this.#folder);
+    await rename(aside, standby);
+    await this.startAgain();
   }
 
   async close(): Promise<void> {

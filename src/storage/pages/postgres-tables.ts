@@ -23,9 +23,18 @@ const SETTINGS = `
   SET tcp_keepalives_idle = 10; SET tcp_keepalives_interval = 5; SET tcp_keepalives_count = 3;
   SET synchronous_commit = on; SET client_min_messages = warning`;
 
+/** Leaves room in PostgreSQL's `integer` for earlier releases, which add 1 at each save. */
+const SAVE_ID_MAX = 2 ** 30;
+
+const OTHER_SAVE =
+  'the server does not hold the pages that this replica saved last. The cause is a failover to a standby that ' +
+  'lagged, a restored database, or a second process; restart the replica, and it recovers from its data directory ' +
+  'or reports what to do';
+
 interface HeadRow {
   readonly head: Uint8Array;
   readonly page_count: number;
+  /** Identifies the latest save. It is random, because two servers can count to the same number with different pages. */
   readonly saves: number;
 }
 
@@ -33,8 +42,10 @@ export class PostgresTables {
   readonly #place: PostgresPlace;
   /** Reads do not wait for a save that is under way. The writer has the lock. */
   readonly #clients: Record<'reader' | 'writer', pg.Client | null> = { reader: null, writer: null };
-  /** How often the state has been saved, since it was made. */
-  #saves = 0;
+  /** The id of the latest save that is known to be committed; 0 before the first. */
+  #savedId = 0;
+  /** The id of the latest save that was begun. The server may have committed it before its answer arrives. */
+  #begunId = 0;
 
   constructor(place: PostgresPlace) {
     this.#place = place;
@@ -55,32 +66,32 @@ export class PostgresTables {
         id integer PRIMARY KEY CHECK (id = 1),
         head bytea NOT NULL, page_count integer NOT NULL, saves integer NOT NULL)`);
     const row = await this.#head(writer);
-    this.#saves = row?.saves ?? 0;
+    this.#savedId = row?.saves ?? 0;
+    this.#begunId = this.#savedId;
     return row;
   }
 
-  /** Pages from `first` on, one after the other. */
+  /** Reads consecutive pages. The same statement reads the id of their save, since any connection may reach a standby. */
   async read(first: number, count: number): Promise<Uint8Array> {
     return this.#trying('reader', async (client) => {
-      const { rows } = await client.query<{ bytes: Uint8Array | null }>({
+      const savedBefore = this.#savedId;
+      const { rows } = await client.query<{ bytes: Uint8Array | null; saves: number | null }>({
         name: 'read',
-        text: `SELECT string_agg(bytes, '' ORDER BY number) AS bytes FROM ${this.#table('pages')}
-          WHERE number >= $1 AND number < $2`,
+        text: `SELECT string_agg(bytes, '' ORDER BY number) AS bytes, (SELECT saves FROM ${this.#table('head')})
+          FROM ${this.#table('pages')} WHERE number >= $1 AND number < $2`,
         values: [first, first + count],
       });
+      expectSave(rows[0]?.saves ?? 0, [savedBefore, this.#begunId]);
       return rows[0]?.bytes ?? new Uint8Array();
     });
   }
 
   async save({ head, pages, pageCount }: PageChanges): Promise<void> {
-    const next = this.#saves + 1;
+    const next = 1 + Math.floor(Math.random() * SAVE_ID_MAX);
+    this.#begunId = next;
     await this.#trying('writer', async (client) => {
       await client.query('BEGIN');
-      const saves = (await this.#head(client))?.saves ?? 0;
-      // One more: the connection broke when this was saved, before that was known here.
-      if (saves !== this.#saves && saves !== next) {
-        throw new TakenError('another process has written to this state');
-      }
+      expectSave((await this.#head(client))?.saves ?? 0, [this.#savedId, next]);
       for (const some of inParts([...pages])) {
         await client.query({
           name: 'write',
@@ -99,7 +110,7 @@ export class PostgresTables {
       );
       await client.query('COMMIT');
     });
-    this.#saves = next;
+    this.#savedId = next;
   }
 
   async close(): Promise<void> {
@@ -155,19 +166,24 @@ export class PostgresTables {
     for (;;) {
       const { rows } = await client.query<{ is_locked: boolean }>(text, [this.#place.schema]);
       if (rows[0]?.is_locked === true) return;
-      if (Date.now() > untilMs) throw new TakenError('another process has this state open');
+      if (Date.now() > untilMs) throw new ForeignStateError('another process has this state open');
       await pause(PAUSE_MS);
     }
   }
 }
 
-/** Somebody else has the state. */
-class TakenError extends Error {}
+/** The state on the server does not belong to this process. Another connection would not help. */
+class ForeignStateError extends Error {}
+
+/** Pages of two different saves would combine into values that no client wrote. */
+function expectSave(found: number, expected: readonly number[]): void {
+  if (!expected.includes(found)) throw new ForeignStateError(OTHER_SAVE);
+}
 
 /** The connection failed or the server ends, and not what was asked. */
 function isOfConnection(error: unknown): boolean {
   if (error instanceof pg.DatabaseError) return error.code?.startsWith('57P') === true;
-  return !(error instanceof TakenError);
+  return !(error instanceof ForeignStateError);
 }
 
 function* inParts<Item>(items: readonly Item[]): Generator<readonly Item[]> {

@@ -4,6 +4,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { FatalError } from '../../../src/base/errors.js';
 import { connect } from '../../../src/client/connect.js';
 import { findFreePorts } from '../../../src/launch/ports.js';
 import type { Running } from '../../../src/node/options.js';
@@ -59,7 +60,33 @@ describe('a state in PostgreSQL (left out where that is not installed)', () => {
     }
   });
 
-  it('is what a replica goes on with after a crash, and after a restart of PostgreSQL', async () => {
+  it('is not read from a server that has another save, after a failover or a failback', async () => {
+    const saveAndReopen = async (text: string): Promise<StateDatabase> => {
+      const database = await open('failover');
+      database.exec('CREATE TABLE IF NOT EXISTS item (id INTEGER PRIMARY KEY, text TEXT)');
+      database.begin();
+      for (let id = 0; id < 300; id++) {
+        database.run('REPLACE INTO item VALUES (?, ?)', [id, text.repeat(1000)]);
+      }
+      await database.kept?.freeze()(new Uint8Array([1]));
+      database.close();
+      return open('failover');
+    };
+    (await saveAndReopen('OLD')).close();
+    await server.makeStandby();
+    // In the second round both servers have had two saves.
+    for (const text of ['NEW', 'TWO']) {
+      const database = await saveAndReopen(text);
+      try {
+        await server.failOver();
+        expect(() => database.all('SELECT text FROM item')).to.throw(FatalError, 'failover to a');
+      } finally {
+        database.close();
+      }
+    }
+  });
+
+  it('is what a replica goes on with after a crash, a restart of PostgreSQL, and a failover', async () => {
     const data = await mkdtemp(join(tmpdir(), 'hearsay-kept-'));
     const [[port = 0] = []] = await findFreePorts('127.0.0.1', [{ from: 10_900, count: 1 }]);
     const address = `127.0.0.1:${port}`;
@@ -101,7 +128,13 @@ describe('a state in PostgreSQL (left out where that is not installed)', () => {
       await fourth.close();
       const fifth = await start(server.url);
       expect(await client.query('count', { key: 'visits' })).to.have.property('value', 4);
+      await server.makeStandby();
+      await add();
       await fifth.close();
+      await server.failOver();
+      const sixth = await start(server.url);
+      expect(await client.query('count', { key: 'visits' })).to.have.property('value', 5);
+      await sixth.close();
     } finally {
       await client.close();
       await frontend.close();
