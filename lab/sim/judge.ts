@@ -3,6 +3,7 @@
 import { digestOf } from '../../src/base/digest.js';
 import { checkHistory } from '../check/check-history.js';
 import type { History, HistoryOperation } from '../check/history.js';
+import { DIVERGED } from '../../src/node/state-comparison.js';
 import { pack } from '../../src/wire/msgpack.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
 import { clientPause } from './faults/processes.js';
@@ -72,6 +73,8 @@ export function judge(init: JudgeInit): PlayReport {
     ...(plan.faults.includes(clientPause) ? [] : recorder.overdue),
     ...world.halted.map((halt) => `a replica stopped by itself: ${halt}`),
     ...world.brokenRules(),
+    // The simulated services converge, so a report is either a false alarm or a fault of the protocol.
+    ...world.said.filter((line) => line.includes(`${DIVERGED}:`)),
     ...violations.map(({ promise, words }) => `${promise}: ${words}`),
   ];
   // What a run failed to prove matters only when it found nothing.

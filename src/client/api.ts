@@ -115,6 +115,18 @@ export interface MemberStatus {
   readonly epoch: number | null;
   /** In words, what a change of the members waits for here; null: for nothing. */
   readonly waitsFor: string | null;
+  /**
+   * Members that had another state after the same updates, at the latest comparison. This field and the
+   * following ones are absent if the member cannot be reached or runs an older release.
+   */
+  readonly differsFrom?: readonly string[];
+  /** Members at equal positions must have equal state hashes. */
+  readonly statePosition?: string;
+  readonly serviceVersion?: number;
+  /** The member from which this replica is about to be rebuilt, or null. */
+  readonly rebuildsFrom?: string | null;
+  /** Why no replica can join or be rebuilt from this member; null if one can. */
+  readonly whyNoDonor?: string | null;
 }
 
 /** The result of a change of the members. */

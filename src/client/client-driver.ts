@@ -41,6 +41,7 @@ import { nameOf, namesOf } from './known-names.js';
 import { OpenCalls } from './open-calls.js';
 import { OwnCluster } from './own-cluster.js';
 import { Patience, reconnectOf } from './reconnect.js';
+import { rebuildReplica } from './rebuild.js';
 import { retireReplica } from './retire.js';
 import { stepSession } from './session.js';
 import type { SessionCall, SessionEffect, SessionEvent } from './session-events.js';
@@ -207,6 +208,18 @@ export class SessionClient implements PageClient, BackupClient {
     return retireReplica(nameOf(name), options.force ?? false, {
       scheduler: this.#components.scheduler,
       requests: this.#sideRequests,
+      mayGoOn: () => !this.#isClosed && this.#cluster.changes === changes,
+    });
+  }
+
+  async rebuild(name: string, options: { readonly from: string }): Promise<MembersChange> {
+    const request = { kind: 'rebuild', name: nameOf(name), from: nameOf(options?.from) } as const;
+    const { changes } = this.#cluster;
+    return rebuildReplica(request.name, request.from, {
+      scheduler: this.#components.scheduler,
+      protocol: () => this.#connection.frontend?.protocol[1],
+      status: () => this.status(),
+      begin: () => this.#ask((requestId) => ({ ...request, requestId })),
       mayGoOn: () => !this.#isClosed && this.#cluster.changes === changes,
     });
   }

@@ -3,6 +3,7 @@
 import { compareNames } from '../base/ids.js';
 import type { ClusterStatus, MemberStatus, PlainTimestamp } from './api.js';
 import { clockWarnings } from './clock-warnings.js';
+import { DIVERGENCE_REMEDY, divergences } from './divergence.js';
 import { roleOf } from './member-words.js';
 import { printable } from './printable.js';
 
@@ -25,6 +26,7 @@ export function statusTable(service: string, status: ClusterStatus): string {
     ...aligned(rows),
     ...waits(members),
     ...clockWarnings(members),
+    ...divergenceLines(members),
   ];
   return lines.map((line) => printable(line)).join('\n');
 }
@@ -44,6 +46,14 @@ function memberRow(member: MemberStatus): string[] {
     stateHash?.slice(0, HASH_SHOWN) ?? '-',
     valueTS === null ? '-' : shortTimestamp(valueTS),
   ];
+}
+
+function divergenceLines(members: readonly MemberStatus[]): string[] {
+  const found = divergences(members).map((sentence) => `DIVERGED: ${sentence}`);
+  const rebuilds = members.flatMap(({ name, rebuildsFrom = null }) =>
+    rebuildsFrom === null ? [] : [`${name} is leaving to be rebuilt from ${rebuildsFrom}`],
+  );
+  return found.length === 0 ? rebuilds : ['', ...found, DIVERGENCE_REMEDY, ...rebuilds];
 }
 
 /** Changes of the members and claims of identities that somebody waits for, and what for. */

@@ -6,6 +6,7 @@
 import { compareNames, type Name } from '../base/ids.js';
 import { ERROR_CODES } from '../base/errors.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
+import type { Rebuild } from '../wire/membership-messages.js';
 import type {
   BackupPart,
   ChangeMembers,
@@ -100,7 +101,7 @@ export class ClusterReports {
   relay(
     client: LinkId,
     replica: LinkId,
-    request: SetStatus | ChangeMembers | Recover | GetBackup,
+    request: SetStatus | ChangeMembers | Recover | Rebuild | GetBackup,
   ): void {
     const { requestId } = request;
     const own = this.#question(replica, (answer) => {

@@ -5,6 +5,7 @@
  */
 
 import { FatalError, HearsayError, thrownText } from '../base/errors.js';
+import type { Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { UpdateBody } from '../log/record.js';
 import type { ReplicaHello } from '../wire/messages.js';
@@ -39,6 +40,7 @@ export interface JoinWish {
   readonly takeOver?: readonly UpdateBody[];
   /** See `JoinInit`. */
   readonly isPatient?: boolean;
+  readonly donor?: Name | null;
 }
 
 export interface JoinInit extends Asker {
@@ -46,6 +48,8 @@ export interface JoinInit extends Asker {
   readonly seeds: Seeds;
   /** The process waits also while a dead member has its name: the operator may retire that one. */
   readonly isPatient: boolean;
+  /** The only member whose snapshot will do (rule C6). @default any member */
+  readonly donor?: Name | null;
 }
 
 export interface Joined {
@@ -67,7 +71,7 @@ export class Joiner {
 
   constructor(init: JoinInit) {
     this.#init = init;
-    this.waitsFor = placesOf(init.seeds);
+    this.waitsFor = placesOf(init);
   }
 
   /**
@@ -77,7 +81,7 @@ export class Joiner {
   async join(): Promise<Joined | null> {
     while (!this.#isStopped) {
       const addresses = this.#init.seeds.addresses();
-      if (addresses.length === 0) this.waitsFor = placesOf(this.#init.seeds);
+      if (addresses.length === 0) this.waitsFor = placesOf(this.#init);
       const clusterId = await this.#clusterAt(addresses);
       for (const address of clusterId === undefined ? [] : addresses) {
         const joined = await this.#try(address, clusterId ?? null);
@@ -115,6 +119,7 @@ export class Joiner {
       }
       this.#present = conversation;
       try {
+        if (hello.name !== (this.#init.donor ?? hello.name)) return null;
         this.#expectNoLater(hello);
         this.#duplicateSinceMs = null;
         return { hello, snapshot: await this.#takeSnapshot(hello, conversation) };
@@ -127,7 +132,7 @@ export class Joiner {
       if (error instanceof Refusal) this.#onRefusal(error);
       // A replica that waits as well says for whom, perhaps for this one: the rest is left out.
       const why = thrownText(error).slice(0, WHY_LENGTH);
-      this.waitsFor = `${placesOf(this.#init.seeds)} (${address}: ${why})`;
+      this.waitsFor = `${placesOf(this.#init)} (${address}: ${why})`;
       return null;
     }
   }
@@ -193,7 +198,8 @@ export function seedsBeside(addresses: readonly string[], seeds: Seeds): Seeds {
   };
 }
 
-function placesOf(seeds: Seeds): string {
+function placesOf({ seeds, donor = null }: JoinInit): string {
+  if (donor !== null) return `${donor}, from which it is rebuilt`;
   const addresses = seeds.addresses();
   if (addresses.length > 0) return `a replica at ${addresses.join(', ')}`;
   const { trouble = null } = seeds;

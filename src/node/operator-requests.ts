@@ -7,6 +7,7 @@ import { HearsayError } from '../base/errors.js';
 import { compareNames } from '../base/ids.js';
 import { primaryOf } from '../frontend/on-forced.js';
 import type { FrontendState } from '../frontend/state.js';
+import type { Rebuild } from '../wire/membership-messages.js';
 import type {
   ChangeMembers,
   Control,
@@ -38,6 +39,7 @@ const WORDS = {
   'set-status': 'setting a status',
   'change-members': 'changing the members',
   recover: 'a recovery',
+  rebuild: 'rebuilding a replica',
   'get-backup': 'a backup',
   control: 'stopping and starting parts',
 } as const;
@@ -49,13 +51,17 @@ export class OperatorRequests {
     this.#init = init;
   }
 
-  take(link: LinkId, request: SetStatus | ChangeMembers | Recover | GetBackup | Control): void {
+  take(
+    link: LinkId,
+    request: SetStatus | ChangeMembers | Recover | Rebuild | GetBackup | Control,
+  ): void {
     const { access, send } = this.#init;
     const objection = access.objectionTo(link, WORDS[request.kind]);
     if (objection !== null) return send(link, refusalOf(request.requestId, objection));
     switch (request.kind) {
       case 'set-status':
       case 'get-backup':
+      case 'rebuild':
         return this.#toReplica(link, request);
       case 'change-members':
         return this.#changeMembers(link, request);
@@ -66,7 +72,7 @@ export class OperatorRequests {
     }
   }
 
-  #toReplica(link: LinkId, request: SetStatus | GetBackup): void {
+  #toReplica(link: LinkId, request: SetStatus | GetBackup | Rebuild): void {
     const { requestId, name } = request;
     const { state, reports, send } = this.#init;
     const replica = state.replicas.get(name);

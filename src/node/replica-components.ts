@@ -84,6 +84,8 @@ export interface ReplicaInit {
   readonly snapshotEvery?: number;
   /** Updates of an earlier identity, which are taken again once this one is a member. @default none */
   readonly resubmit?: readonly UpdateBody[];
+  /** The donor of a rebuild that an earlier start accepted (rule C6). @default null */
+  readonly rebuildsFrom?: MemberId | null;
   /** They are in this identity's log, durably, or known to be executed, or unsettled. */
   readonly onResubmitted?: () => void;
   /** Keeps updates for people that are too old to be executed. */
@@ -94,5 +96,5 @@ export interface ReplicaInit {
   /** The replica cannot go on; it has stopped. */
   readonly onHalt: (error: FatalError) => void;
   /** This identity is over: it has stopped, and let go of its journal. Only in a founded cluster. */
-  readonly onEnd?: (end: IdentityEnd) => void;
+  readonly onEnd?: (end: IdentityEnd, rebuildsFrom: Name | null) => void;
 }

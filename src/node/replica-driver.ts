@@ -20,6 +20,7 @@ import { ClockWatch } from './clock-watch.js';
 import { untilIdle } from './draining.js';
 import { type LinkId, Links } from './links.js';
 import { StatusKeeper } from './status-keeper.js';
+import { Rebuilder } from './rebuild.js';
 import { MUST_RECOVER, type RecoveredReplica, recoverReplica } from './recovery.js';
 import { identityEnd } from './own-updates.js';
 import type { ReplicaComponents, ReplicaInit } from './replica-components.js';
@@ -32,6 +33,7 @@ import { type ReplicaFigures, replicaFigures, replicaReport } from './replica-re
 import { Resubmission } from './resubmission.js';
 import { type Written, writtenToFounder } from './second-cluster.js';
 import { ServiceState } from './service-state.js';
+import { StateComparison } from './state-comparison.js';
 import { WakeTimer } from './wake-timer.js';
 import { TroubleLog } from './trouble-log.js';
 import { Watchers } from './watchers.js';
@@ -51,6 +53,8 @@ export class ReplicaDriver {
   readonly #meetings: ReplicaMeetings;
   readonly #reception: ReplicaReception;
   readonly #resubmission: Resubmission;
+  readonly #comparison: StateComparison;
+  readonly #rebuilder: Rebuilder;
   readonly #hands: Hands;
   #listener: Listener | null = null;
   #willFlush = false;
@@ -97,6 +101,9 @@ export class ReplicaDriver {
       onClock: (wallMs) => {
         this.#handle({ kind: 'clock', wallMs, nowMs: this.#nowMs() });
         this.#onConfigured();
+        if (this.#isStopped) return;
+        this.#comparison.tick();
+        this.#rebuilder.tick();
       },
       aheadMs: () => clockAheadMs(state),
       say: (level, message) => components.sink.say(level, message),
@@ -149,10 +156,31 @@ export class ReplicaDriver {
       scheduler,
       send: (link, message) => this.#links.send(link, message),
     });
+    this.#comparison = new StateComparison({
+      state,
+      scheduler,
+      service: this.#service,
+      definition: components.service.schemaHash,
+      sink: components.sink,
+      send: (link, message) => this.#links.send(link, message),
+      onFatal: (error) => this.#halt(error),
+    });
+    this.#rebuilder = new Rebuilder({
+      state,
+      scheduler,
+      donor: init.rebuildsFrom ?? null,
+      journal: components.journal,
+      sink: components.sink,
+      send: (link, message) => this.#links.send(link, message),
+      askToLeave: (donor) => this.#handle({ kind: 'rebuild', donor, nowMs: this.#nowMs() }),
+      onWriteFailure: (error) => this.#onWriteFailure(error),
+    });
     this.#reception = new ReplicaReception({
       ...{ ...components, name: init.name, links: this.#links, service: this.#service },
       ...{ watchers: this.#watchers, status: this.#status, donor: this.#disk.donor },
       ...{ state, meter: components.meter },
+      comparison: this.#comparison,
+      rebuilder: this.#rebuilder,
       isMember: () => this.isMember,
       report: (withHash) => this.report(withHash),
       handle: (event) => this.#handle(event),
@@ -188,7 +216,10 @@ export class ReplicaDriver {
         ),
       onRepaired: () => this.#onRepaired(),
       onConfigured: () => components.scheduler.soon(() => this.#onConfigured()),
-      forget: (beforeMs) => this.#service.forget(beforeMs),
+      forget: (beforeMs) => {
+        // Deleting tombstones restarts a hash, so a long one would never end. The next call deletes them.
+        if (!this.#comparison.isHashing) this.#service.forget(beforeMs);
+      },
       hangUp: (link, message) => {
         this.#links.flush();
         this.#links.close(link, { kind: 'normal', message });
@@ -231,7 +262,14 @@ export class ReplicaDriver {
 
   /** Figures for /metrics. */
   get figures(): ReplicaFigures {
-    return replicaFigures(this.#state, this.#executed, this.#links, this.#components, this.#disk);
+    return replicaFigures(
+      this.#state,
+      this.#executed,
+      this.#links,
+      this.#components,
+      this.#disk,
+      this.#comparison,
+    );
   }
 
   /** Takes no new requests, lets another replica lead, answers what it has in hand, and closes. */
@@ -288,6 +326,7 @@ export class ReplicaDriver {
   #onDown(link: LinkId): void {
     this.#disk.donor.forget(link);
     this.#watchers.stop(link);
+    this.#comparison.onLinkDown(link);
     this.#handle({ kind: 'link-down', link, nowMs: this.#nowMs() });
   }
 
@@ -359,6 +398,10 @@ export class ReplicaDriver {
       pid: this.#init.pid,
       status: this.#status.current,
       stateHash: withHash ? this.#service.hash : null,
+      comparison: this.#comparison,
+      serviceVersion: this.#components.service.version,
+      rebuildsFrom: this.#rebuilder.donor,
+      whyNoDonor: this.#service.whyNotGiven,
     });
   }
 
@@ -380,7 +423,7 @@ export class ReplicaDriver {
     this.#components.sink.say(end.reason === 'removed' ? 'info' : 'warn', end.message);
     this.#stop(end.message);
     await this.#letGo();
-    this.#init.onEnd?.(end);
+    this.#init.onEnd?.(end, this.#rebuilder.donor);
   }
 
   #stop(message: string): void {
@@ -390,6 +433,7 @@ export class ReplicaDriver {
     this.#wakeTimer.stop();
     this.#status.stop();
     this.#clock.stop();
+    this.#comparison.stop();
     this.#watchers.close();
     this.#troubles.close();
     this.#links.closeAll(message);

@@ -12,7 +12,7 @@
  */
 
 import { type FatalError, fatal, HearsayError } from '../base/errors.js';
-import { memberIdOf, originOf } from '../base/ids.js';
+import { memberIdOf, type Name, originOf } from '../base/ids.js';
 import type { UpdateBody } from '../log/record.js';
 import type { Beginning, Identity, Residence } from '../ports/replica-place.js';
 import { nextBoot } from './boot.js';
@@ -22,6 +22,7 @@ import { Joiner, type JoinWish, NO_SEEDS, seedsBeside } from './join.js';
 import type { LifeComponents, LifeInit, WantedCluster } from './life-components.js';
 import type { Hello } from '../wire/messages.js';
 import { isMissed, Lookout } from './lookout.js';
+import { readDonor } from './rebuild.js';
 import { damageWords } from './recovery.js';
 import type { IdentityEnd, ReplicaCluster, Seeds } from './replica-components.js';
 import { ReplicaDriver } from './replica-driver.js';
@@ -46,6 +47,8 @@ export class ReplicaLife {
   #lookout: Lookout | null = null;
   /** Taken over from the identity before, and not yet in this one's log. */
   #takenOver: readonly UpdateBody[] = [];
+  /** The member that the present identity was rebuilt from; null if any member could give the snapshot. */
+  #donor: Name | null = null;
   /** True while it asks whether another cluster really misses it: once at a time, however many come. */
   #asksWhoMisses = false;
   #isOver = false;
@@ -256,6 +259,7 @@ export class ReplicaLife {
     const boot = await nextBoot(journal, random);
     const memberId = memberIdOf(name, identity.nonce);
     this.#takenOver = await readUpdates(journal);
+    const rebuildsFrom = await readDonor(journal);
     const database = await openDatabase(memberId);
     if (this.#isOver) return database.close();
     try {
@@ -267,6 +271,7 @@ export class ReplicaLife {
           cluster: this.#clusterOf(identity),
           initialHash: identity.initialHash,
           advertise: this.#ownAddress,
+          rebuildsFrom,
           resubmit: this.#takenOver,
           onResubmitted: () => void this.#onResubmitted(residence),
           onUnsettled: async (bodies) => {
@@ -275,7 +280,7 @@ export class ReplicaLife {
             sink.say('error', `${what}: they are in ${where}`);
           },
           onHalt: (error) => this.#halt(error),
-          onEnd: (end) => void this.#renew(identity, end),
+          onEnd: (end, donor) => void this.#renew(identity, end, donor),
           // Later: this one may end by it, and has the caller in hand.
           onStranger: (hello) =>
             this.#components.scheduler.soon(() => void this.#onStranger(hello, residence)),
@@ -311,7 +316,14 @@ export class ReplicaLife {
   }
 
   /** An identity is over: its data are put away, and another one takes its place. */
-  async #renew(old: Identity, { reason, bodies, lost, others }: IdentityEnd): Promise<void> {
+  async #renew(
+    old: Identity,
+    { reason, bodies, lost, others }: IdentityEnd,
+    rebuildsFrom: Name | null,
+  ): Promise<void> {
+    // A learner that has to start over is still in the middle of its rebuild.
+    const startsOver = this.#driver?.isMember === false && ['behind', 'void'].includes(reason);
+    this.#donor = rebuildsFrom ?? (startsOver ? this.#donor : null);
     this.#driver = null;
     if (this.#isOver) return;
     const { place, sink } = this.#components;
@@ -321,7 +333,7 @@ export class ReplicaLife {
         const what = `${lost.length} forced updates were answered here, and are lost: another generation has gone on without them`;
         sink.say('error', `${what}; lost-forced.json in the directory that is put away has them`);
       }
-      if (reason === 'removed') {
+      if (reason === 'removed' && rebuildsFrom === null) {
         const where = await place.putAway();
         sink.say('info', `was removed from its cluster; its data are in ${where}`);
         this.#isOver = true;
@@ -337,6 +349,7 @@ export class ReplicaLife {
       seeds: this.#seedsWith(others.map(({ address }) => address)),
       clusterId: old.clusterId,
       takeOver: [...this.#takenOver, ...bodies],
+      donor: this.#donor,
     });
   }
 
@@ -351,7 +364,7 @@ export class ReplicaLife {
     const { random, sink, place } = this.#components;
     try {
       const asker = this.#asker(initialHash, replaces, clusterId);
-      this.#joiner = new Joiner({ ...asker, seeds, isPatient });
+      this.#joiner = new Joiner({ ...asker, seeds, isPatient, donor: wish.donor ?? null });
       const joined = await this.#joiner.join();
       if (joined === null || this.#isOver) return;
       const { hello, snapshot } = joined;

@@ -11,9 +11,11 @@ import type { GetBackup, GetSnapshot } from '../wire/membership-messages.js';
 import type { Hello, Message, SetStatus, Update } from '../wire/messages.js';
 import type { LinkId, Links } from './links.js';
 import type { ReplicaMeter } from './metrics/replica-meter.js';
+import type { Rebuilder } from './rebuild.js';
 import { isForCore, refusalOfMessage, updateEvent } from './replica-messages.js';
 import { declined, type ServiceState } from './service-state.js';
 import type { SnapshotDonor } from './snapshot-donor.js';
+import type { StateComparison } from './state-comparison.js';
 import { StateHasher } from './state-hasher.js';
 import type { StatusKeeper } from './status-keeper.js';
 import type { Watchers } from './watchers.js';
@@ -27,6 +29,8 @@ export interface ReplicaReceptionInit {
   readonly watchers: Watchers;
   readonly status: StatusKeeper;
   readonly donor: SnapshotDonor;
+  readonly comparison: StateComparison;
+  readonly rebuilder: Rebuilder;
   /** To look at: what it is before a message comes. */
   readonly state: ReplicaState;
   readonly meter: ReplicaMeter | undefined;
@@ -44,7 +48,7 @@ export class ReplicaReception {
   constructor(init: ReplicaReceptionInit) {
     this.#init = init;
     const { scheduler, service, handle, followDisturbance } = init;
-    this.#hasher = new StateHasher(scheduler, service);
+    this.#hasher = new StateHasher(scheduler, service, () => init.comparison.position);
     followDisturbance?.(({ gossip, delayMs }) => {
       handle({ kind: 'disturbance', gossip, delayMs, nowMs: scheduler.monotonicMs() });
     });
@@ -64,6 +68,10 @@ export class ReplicaReception {
           links.send(link, { kind: 'status-report', requestId, report: report(hash) });
         return hash ? this.#hasher.ask(answer) : answer();
       }
+      case 'state-check':
+        return this.#init.comparison.onCheck(link, message);
+      case 'rebuild':
+        return void this.#init.rebuilder.onRequest(link, message);
       case 'set-status':
         return this.#setStatus(link, message);
       case 'watch':

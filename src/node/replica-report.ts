@@ -11,6 +11,7 @@ import type { Links } from './links.js';
 import { type MemberLag, memberLags } from './metrics/member-lags.js';
 import type { ReplicaComponents } from './replica-components.js';
 import type { ReplicaDisk } from './replica-disk.js';
+import type { MemberComparison, StateComparison } from './state-comparison.js';
 
 interface ReportBasis {
   readonly state: ReplicaState;
@@ -20,6 +21,10 @@ interface ReportBasis {
   readonly status: ReplicaStatus;
   /** Null unless it was asked for: it reads the whole state. */
   readonly stateHash: string | null;
+  readonly comparison: StateComparison;
+  readonly serviceVersion: number;
+  readonly rebuildsFrom: string | null;
+  readonly whyNoDonor: string | null;
 }
 
 /** A member's part of `status --json`, but for what only others can know of it. */
@@ -35,6 +40,11 @@ export function replicaReport(basis: ReportBasis): Record<string, unknown> {
     replicaTS: state.durable.value().toJSON(),
     valueTS: state.value.value().toJSON(),
     stateHash,
+    statePosition: basis.comparison.position,
+    differsFrom: basis.comparison.members.filter(({ differs }) => differs).map(({ name }) => name),
+    serviceVersion: basis.serviceVersion,
+    rebuildsFrom: basis.rebuildsFrom,
+    whyNoDonor: basis.whyNoDonor,
     logRecords: state.log.size,
     counted: state.counted,
     clockAheadMs: clockAheadMs(state),
@@ -83,6 +93,7 @@ export interface ReplicaFigures {
   /** Questions for missing records since the start. */
   readonly fetches: number;
   readonly members: readonly MemberLag[];
+  readonly comparisons: readonly MemberComparison[];
   readonly unacknowledgedUpdates: number;
   readonly connections: number;
   readonly journalSyncs: number;
@@ -103,6 +114,7 @@ export function replicaFigures(
   links: Links,
   { journal, scheduler }: Pick<ReplicaComponents, 'journal' | 'scheduler'>,
   { writer, donor }: ReplicaDisk,
+  comparison: StateComparison,
 ): ReplicaFigures {
   return {
     epoch: state.label.epoch,
@@ -126,6 +138,7 @@ export function replicaFigures(
     outstandingFetches: state.fetches.size,
     fetches: state.nextFetchSerial - 1,
     members: memberLags(state, scheduler.wallMs()),
+    comparisons: comparison.members,
     unacknowledgedUpdates: state.unacknowledged.size,
     connections: links.size,
     journalSyncs: journal.statistics.syncs,

@@ -19,10 +19,17 @@ interface Asked {
 export class StateHasher {
   readonly #scheduler: Scheduler;
   readonly #service: Pick<ServiceState, 'readForHash'>;
+  readonly #position: () => string;
+  #positionOfLastSlice = '';
   #asked: readonly Asked[] = [];
   #isReading = false;
 
-  constructor(scheduler: Scheduler, service: Pick<ServiceState, 'readForHash'>) {
+  constructor(
+    scheduler: Scheduler,
+    service: Pick<ServiceState, 'readForHash'>,
+    position: () => string,
+  ) {
+    this.#position = position;
     this.#scheduler = scheduler;
     this.#service = service;
   }
@@ -38,11 +45,14 @@ export class StateHasher {
     const isKnown = this.#service.readForHash(
       () => this.#scheduler.monotonicMs() - beganMs >= SLICE_MS,
     );
-    this.#isReading = !isKnown;
     const answered = this.#asked.filter(({ atMs }) => isKnown || beganMs - atMs >= PATIENCE_MS);
     this.#asked = this.#asked.filter((each) => !answered.includes(each));
-    // The work goes on when nobody waits any more: the next one who asks may find it done.
-    if (!isKnown) this.#scheduler.soon(() => this.#read());
+    // Reading continues for the next request, unless updates keep restarting it: that would never end.
+    const position = this.#position();
+    this.#isReading =
+      !isKnown && (this.#asked.length > 0 || position === this.#positionOfLastSlice);
+    this.#positionOfLastSlice = position;
+    if (this.#isReading) this.#scheduler.soon(() => this.#read());
     for (const { onAnswer } of answered) onAnswer();
   }
 }

@@ -12,6 +12,7 @@ import type {
   ClaimRefused,
   Frozen,
   Handover,
+  Leave,
   Recover,
   RecoverHalt,
   RecoverHalted,
@@ -98,6 +99,7 @@ export type ReplicaEvent = {
         | ClaimRefused
         | Retired
         | Handover
+        | Leave
         | ChangeMembers
         | Recover
         | RecoverHalt
@@ -119,6 +121,8 @@ export type ReplicaEvent = {
   | { readonly kind: 'disturbance'; readonly gossip: 'on' | 'off'; readonly delayMs: number }
   /** Updates of an earlier identity of this process that nobody else has: taken again (rule D7). */
   | { readonly kind: 'resubmit'; readonly bodies: readonly UpdateBody[]; readonly wallMs: number }
+  /** This replica is to leave and be rebuilt from `donor` (rule C6). Repeated until it has left. */
+  | { readonly kind: 'rebuild'; readonly donor: MemberId }
   /** A snapshot is durable that holds the log below this position, and the forced log up to this entry. */
   | { readonly kind: 'snapshot-saved'; readonly length: number; readonly forced: number }
   /** The wall clock as it is now, told now and then (rules A8, H). */

@@ -44,6 +44,7 @@ import {
 import { onClaimGranted, onClaimRefused } from './members/claim.js';
 import { onRetired } from './members/ending.js';
 import { followLog } from './members/follow-log.js';
+import { askToLeave, onLeave } from './members/leave.js';
 import { onChangeMembers } from './members/operators.js';
 import { onRecover, onRecoverHalt, onRecoverHalted } from './members/recover.js';
 import { abortRecovery, onRelease } from './members/release.js';
@@ -108,6 +109,8 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
     case 'disturbance':
       state.delayMs = event.delayMs;
       return switchGossip(turn, event.gossip);
+    case 'rebuild':
+      return askToLeave(turn, event.donor);
     case 'resubmit':
       return resubmit(turn, event.bodies);
     case 'clock':
@@ -264,6 +267,8 @@ function onPeerMessage(turn: ReplicaTurn, peer: MemberPeer, message: PeerMessage
       return onPeerClock(turn, peer, message);
     case 'handover':
       return onHandover(turn, peer, message);
+    case 'leave':
+      return onLeave(turn, peer.memberId, message.donor);
     case 'recover-halt':
       return onRecoverHalt(turn, peer, message);
     case 'recover-halted':

@@ -144,6 +144,11 @@ export const CODECS: { readonly [Kind in MessageKind]: Codec<Kind> } = {
     body: fields({ requestId, stamp, latest: stamp, clockMs: optional(whole()) }),
   },
 
+  'state-check': {
+    number: 105,
+    since: 4,
+    body: fields({ position: text(64), hash: nullable(text(64)) }),
+  },
   'status-request': { number: 20, body: fields({ requestId, hash: flag }) },
   'status-report': { number: 21, body: fields({ requestId, report: anything }) },
   'set-status': {

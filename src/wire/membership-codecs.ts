@@ -154,6 +154,8 @@ export const MEMBERSHIP_CODECS: {
     }),
   },
   'recover-release': { number: 69, body: fields({ plan: word }) },
+  rebuild: { number: 106, since: 4, body: fields({ requestId, name, from: name }) },
+  leave: { number: 107, since: 4, body: fields({ donor: memberId }) },
   'get-snapshot': {
     number: 65,
     body: fields({ resume }),

@@ -106,6 +106,20 @@ export interface ChangeMembers {
   readonly force: boolean;
 }
 
+/** An operator asks the replica `name` to replace its state with that of `from` (rule C6). */
+export interface Rebuild {
+  readonly kind: 'rebuild';
+  readonly requestId: number;
+  readonly name: Name;
+  readonly from: Name;
+}
+
+/** The sender asks to be retired, provided that `donor` is still a member (rule C6). */
+export interface Leave {
+  readonly kind: 'leave';
+  readonly donor: MemberId;
+}
+
 /**
  * A majority is gone for good, says the operator (rules F): every member is in one of the two lists.
  * `abort` ends a recovery of this plan that was begun and not completed.
@@ -167,6 +181,8 @@ export type MembershipMessage =
   | GetBackup
   | BackupPart
   | ChangeMembers
+  | Rebuild
+  | Leave
   | Recover
   | RecoverHalt
   | RecoverHalted

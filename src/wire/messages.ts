@@ -34,7 +34,9 @@ import type {
   GetBackup,
   GetSnapshot,
   Handover,
+  Leave,
   MembersChanged,
+  Rebuild,
   Recover,
   RecoverHalt,
   RecoverHalted,
@@ -317,6 +319,15 @@ export interface Fetched {
   readonly entries: readonly ForcedEntry[];
 }
 
+/** Replicas at equal positions compare their hashes (rule A17). */
+export interface StateCheck {
+  readonly kind: 'state-check';
+  /** A digest of the sender's valueTS and of its version of the service. */
+  readonly position: string;
+  /** Null: the sender will hash its state if a peer is at this position too. */
+  readonly hash: string | null;
+}
+
 export type ClientToFrontend =
   | ClientUpdate
   | ClientQuery
@@ -325,6 +336,7 @@ export type ClientToFrontend =
   | SetStatus
   | ChangeMembers
   | Recover
+  | Rebuild
   | GetBackup
   | Control
   | Follow
@@ -349,6 +361,7 @@ export type FrontendToReplica =
   | SetStatus
   | ChangeMembers
   | Recover
+  | Rebuild
   | GetBackup
   | Watch;
 export type ReplicaToFrontend =
@@ -378,6 +391,8 @@ export type ReplicaToReplica =
   | RecoverHalt
   | RecoverHalted
   | RecoverRelease
+  | StateCheck
+  | Leave
   | Handover;
 /** A process that is no replica yet asks one for what there is. */
 export type JoinerToReplica = GetSnapshot;

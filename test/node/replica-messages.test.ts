@@ -12,13 +12,13 @@ import { KINDS } from '../wire/arbitraries.js';
 
 const FROM_FRONTENDS: readonly MessageKind[] = [
   ...(['update', 'query', 'cancel', 'change-members', 'recover'] as const),
-  ...(['status-request', 'set-status', 'watch', 'get-backup'] as const),
+  ...(['status-request', 'set-status', 'watch', 'get-backup', 'rebuild'] as const),
 ];
 const FROM_REPLICAS: readonly MessageKind[] = [
   ...(['heartbeat', 'gossip', 'gossip-acknowledged', 'fetch', 'fetched'] as const),
   ...(['forward', 'forwarded', 'pre-vote', 'vote', 'vote-answered'] as const),
   ...(['prepare', 'prepare-ok', 'nack', 'get-state', 'state', 'handover'] as const),
-  ...(['frozen', 'claim-granted', 'claim-refused', 'retired'] as const),
+  ...(['frozen', 'claim-granted', 'claim-refused', 'retired', 'leave', 'state-check'] as const),
   ...(['recover-halt', 'recover-halted', 'recover-release'] as const),
 ];
 const SENT: Readonly<Record<Hello['role'], readonly MessageKind[]>> = {
@@ -31,7 +31,7 @@ const SENT: Readonly<Record<Hello['role'], readonly MessageKind[]>> = {
 /** Those that the driver must look at before, or in place of the core. */
 const FOR_DRIVER: readonly MessageKind[] = [
   ...(['update', 'forward'] as const),
-  ...(['status-request', 'set-status', 'watch', 'get-backup'] as const),
+  ...(['status-request', 'set-status', 'watch', 'get-backup', 'rebuild', 'state-check'] as const),
 ];
 
 /** A message of this kind, as far as these functions look at it. */

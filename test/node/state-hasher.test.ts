@@ -65,6 +65,7 @@ describe('the hash of a state', () => {
         soon: (run) => void scheduler.after(20, run),
       },
       slow,
+      () => 'unchanged',
     );
     const answered: number[] = [];
     const ask = (): void => hasher.ask(() => answered.push(slicesLeft));
@@ -77,6 +78,26 @@ describe('the hash of a state', () => {
     ask();
     scheduler.runUntil(11_000);
     expect(answered.at(-1)).to.equal(0);
+  });
+
+  it('is given up when no request waits and updates keep restarting it', () => {
+    const scheduler = new VirtualScheduler();
+    let slices = 0;
+    const hasher = new StateHasher(
+      {
+        wallMs: () => 0,
+        monotonicMs: () => scheduler.monotonicMs(),
+        after: (delayMs, run) => scheduler.after(delayMs, run),
+        soon: (run) => void scheduler.after(20, run),
+      },
+      { readForHash: () => ++slices < 0 },
+      () => `after ${slices} updates`,
+    );
+    hasher.ask(() => {});
+    scheduler.runUntil(3100);
+    const slicesUntilAnswer = slices;
+    scheduler.runUntil(60_000);
+    expect(slices).to.equal(slicesUntilAnswer);
   });
 
   it('is read no more once the state is closed', () => {

@@ -346,6 +346,9 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     offset: whole,
     bytes: fc.uint8Array({ maxLength: 300 }),
   }),
+  'state-check': of('state-check', { position: digest, hash: fc.option(digest) }),
+  rebuild: of('rebuild', { requestId, name, from: name }),
+  leave: of('leave', { donor: memberId }),
   'get-backup': of('get-backup', {
     requestId,
     name,

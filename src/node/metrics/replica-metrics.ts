@@ -1,6 +1,7 @@
 /** What a replica serves at /metrics; docs/monitoring.md has the same table for people. */
 
 import type { ReplicaFigures } from '../replica-report.js';
+import type { MemberComparison } from '../state-comparison.js';
 import type { MemberLag } from './member-lags.js';
 import { type Metric, metricsOf, oldNames, type Sample } from './metric.js';
 import type { ReplicaMeter } from './replica-meter.js';
@@ -18,6 +19,14 @@ const ofMembers =
   (value: (member: MemberLag) => number) =>
   ({ figures }: ReplicaReading): readonly Sample[] =>
     figures.members.map((member) => ({ labels: { member: member.name }, value: value(member) }));
+
+const ofComparisons =
+  (value: (member: MemberComparison) => number) =>
+  ({ figures }: ReplicaReading): readonly Sample[] =>
+    figures.comparisons.map((member) => ({
+      labels: { member: member.name },
+      value: value(member),
+    }));
 
 const ofDisk =
   (key: 'freeBytes' | 'sizeBytes') =>
@@ -57,6 +66,18 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     'hearsay_member_lag_seconds',
     'Age of the oldest update that is here and, as far as is known, not at that member.',
     ofMembers(({ seconds }) => seconds),
+    ['member'],
+  ),
+  gauge(
+    'hearsay_member_diverged',
+    '1 if the latest comparison found another state at that member after the same updates, else 0.',
+    ofComparisons(({ differs }) => (differs ? 1 : 0)),
+    ['member'],
+  ),
+  gauge(
+    'hearsay_member_uncompared_seconds',
+    'Age of the changes here that have not been compared with the state of that member.',
+    ofComparisons(({ uncomparedMs }) => uncomparedMs / 1000),
     ['member'],
   ),
   gauge(

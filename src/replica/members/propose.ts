@@ -80,7 +80,7 @@ export function without(state: MembersState, gone: MemberId): Configuration {
 function retirement(turn: MembersTurn): Configuration | null {
   const { state } = turn;
   const { members } = state.membership.configuration;
-  for (const { id } of state.proposals.operators) {
+  for (const id of [...state.proposals.operators.map((each) => each.id), ...dueRebuilds(turn)]) {
     if (!members.some((each) => each.id === id)) continue;
     const next = ifAnswered(turn, without(state, id));
     if (next === null) continue;
@@ -89,6 +89,19 @@ function retirement(turn: MembersTurn): Configuration | null {
     return next;
   }
   return null;
+}
+
+/**
+ * Members that may leave for a rebuild now (rule C6). The donor must still be a member, or two replicas could
+ * wait for each other's snapshot.
+ */
+function dueRebuilds(turn: MembersTurn): MemberId[] {
+  const { proposals, membership } = turn.state;
+  const { configuration } = membership;
+  if (proposals.rebuilds.size === 0 || silentIn(turn, configuration).length > 0) return [];
+  return [...proposals.rebuilds]
+    .filter(([, donor]) => configuration.members.some(({ id }) => id === donor))
+    .map(([member]) => member);
 }
 
 /** A learner that has caught up becomes a member, beside the others or in place of a dead one. */

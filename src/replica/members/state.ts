@@ -54,6 +54,8 @@ export interface Proposals {
   /** Something has happened that may ask for the next change of the members. */
   isDue: boolean;
   readonly operators: Operator[];
+  /** Members that have asked to leave for a rebuild, each with its donor. */
+  readonly rebuilds: Map<MemberId, MemberId>;
   /** Origins are not closed before. */
   nextClosingAtMs: number;
   /** The durable logs here at the last look, and at the one before: a learner that has as much has caught up. */
@@ -161,6 +163,7 @@ export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
   proposals: {
     isDue: true,
     operators: [],
+    rebuilds: new Map(),
     nextClosingAtMs: 0,
     looked: null,
     lookedBefore: null,
