@@ -22,6 +22,7 @@ import {
   oneOf,
   optional,
   session,
+  since,
   stamp,
   text,
   timestamp,
@@ -183,6 +184,7 @@ export const CODECS: { readonly [Kind in MessageKind]: Codec<Kind> } = {
       user: text(),
       timeoutMs,
       holders: list(name, 64),
+      repeats: since(4, optional(text())),
     }),
   },
   acknowledged: {
@@ -216,6 +218,8 @@ export const CODECS: { readonly [Kind in MessageKind]: Codec<Kind> } = {
       executedView: ballot,
       latest: stamp,
       outcome: queryOutcome,
+      unshared: since(4, optional(timestamp)),
+      digest: since(4, optional(text())),
     }),
   },
   collected: {

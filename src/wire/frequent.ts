@@ -96,7 +96,7 @@ const clientUpdate: Frequent<MessageOf<'client-update'>> = {
 
 const update: Frequent<MessageOf<'update'>> = {
   write: (message, to) => {
-    to.list(12);
+    to.list(to.version < 4 ? 12 : 13);
     to.number(message.requestId);
     to.text(message.session);
     to.number(message.n);
@@ -108,9 +108,10 @@ const update: Frequent<MessageOf<'update'>> = {
     to.number(message.timeoutMs);
     to.list(message.holders.length);
     for (const holder of message.holders) to.text(holder);
+    if (to.version >= 4) to.value(message.repeats ?? null);
   },
   read: (from) => {
-    from.fields(12);
+    const length = from.fieldsBetween(12, 13);
     const requestId = anyNumber.read(from);
     const by = session.read(from);
     const n = count.read(from);
@@ -132,6 +133,7 @@ const update: Frequent<MessageOf<'update'>> = {
       timeoutMs: time.read(from),
       holders: readHolders(from),
     };
+    if (length > 12 && !from.nil()) message.repeats = words.read(from);
     if (alternative !== undefined) message.alternative = alternative;
     return message;
   },
@@ -281,7 +283,7 @@ function readPrecondition(from: FrameReader): MessageOf<'query'>['precondition']
 
 const answer: Frequent<MessageOf<'answer'>> = {
   write: (message, to) => {
-    to.list(9);
+    to.list(to.version < 4 ? 9 : 11);
     to.number(message.requestId);
     to.timestamp(message.valueTimestamp);
     to.timestamp(message.replicaTimestamp);
@@ -291,10 +293,13 @@ const answer: Frequent<MessageOf<'answer'>> = {
     ballot.write(message.executedView, to);
     stamp.write(message.latest, to);
     queryOutcome.write(message.outcome, to);
+    if (to.version < 4) return;
+    writeOptional(message.unshared, to);
+    to.value(message.digest ?? null);
   },
   read: (from) => {
-    from.fields(9);
-    return {
+    const length = from.fieldsBetween(9, 11);
+    const message: Open<MessageOf<'answer'>> = {
       kind: 'answer',
       requestId: anyNumber.read(from),
       valueTimestamp: timestamp.read(from),
@@ -306,6 +311,9 @@ const answer: Frequent<MessageOf<'answer'>> = {
       latest: stamp.read(from),
       outcome: queryOutcome.read(from),
     };
+    if (length > 9 && !from.nil()) message.unshared = timestamp.read(from);
+    if (length > 10 && !from.nil()) message.digest = words.read(from);
+    return message;
   },
 };
 

@@ -176,6 +176,8 @@ export interface Update extends RequestedUpdate {
   readonly requestId: number;
   /** The replicas it was sent to at once; the first sends the body onward (rule A11). */
   readonly holders: readonly Name[];
+  /** Set if the check was skipped: the digest of the executed update that this one must repeat (rule A9). */
+  readonly repeats?: string;
 }
 
 export interface Acknowledged {
@@ -233,6 +235,10 @@ export interface Answer {
   readonly executedView: Ballot;
   readonly latest: Stamp;
   readonly outcome: Outcome;
+  /** Entries of `valueTimestamp` that no other member is known to hold (rule A16). */
+  readonly unshared?: VectorTimestamp;
+  /** With the outcome `executed`: the digest of that update. */
+  readonly digest?: string;
 }
 
 /** The first half of an answer to a query that has to wait. */

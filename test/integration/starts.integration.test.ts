@@ -57,8 +57,8 @@ describe('parts that are started in a cluster of hungry', function () {
     expect(before.map(({ clusterVersion }) => clusterVersion)).to.deep.equal([1, 1, 1]);
     expect(await cluster.part('rm-1').end()).to.include({ exitStatus: 0 });
     cluster.part('rm-1').start();
-    await until('version 2 everywhere', async () =>
-      (await reports()).every(({ clusterVersion }) => clusterVersion === 2),
+    await until('version 3 everywhere', async () =>
+      (await reports()).every(({ clusterVersion }) => clusterVersion === 3),
     );
     const after = await cluster.agreed(...NAMES);
     expect(after.map(({ id }) => id)).to.deep.equal(before.map(({ id }) => id));

@@ -181,6 +181,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     user: text,
     timeoutMs,
     holders: fc.array(name, { maxLength: 3 }),
+    repeats: maybe(text),
   }),
   acknowledged: of('acknowledged', {
     requestId,
@@ -210,6 +211,8 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     executedView: aBallot,
     latest: aStamp,
     outcome: anOutcome,
+    unshared: maybe(aTimestamp),
+    digest: maybe(text),
   }),
   collected: of('collected', {
     requestId,
