@@ -35,8 +35,13 @@ export function freshFiles<Value>({ paths, read, onTrouble }: FreshFilesInit<Val
 /** Changes whenever a file does. */
 function stampOf(paths: readonly string[]): string {
   const stamps = paths.map((path) => {
-    const { ino, size, mtimeMs } = statSync(path, { throwIfNoEntry: false }) ?? {};
-    return [ino, size, mtimeMs].join(' ');
+    try {
+      const { ino, size, mtimeMs } = statSync(path);
+      return [ino, size, mtimeMs].join(' ');
+    } catch {
+      // Reading the file fails too, and reports why.
+      return 'unreadable';
+    }
   });
   return stamps.join();
 }

@@ -2,6 +2,7 @@
 
 import { networkInterfaces } from 'node:os';
 import { HearsayError, thrownText } from '../base/errors.js';
+import { withoutSecretPaths } from '../base/secrets.js';
 import { formatAddress, isLoopbackHost, parseAddress } from '../transport/address.js';
 import { freshFiles } from './fresh-files.js';
 import { readKeys, type SharedKey } from './shared-keys.js';
@@ -72,6 +73,9 @@ function open<Keys>(
   } catch (cause) {
     if (cause instanceof HearsayError) throw cause;
     const words = `the key file ${path} cannot be read (${thrownText(cause)})`;
-    throw new HearsayError('INVALID', `${words}: "hearsay key make FILE" makes one`, { cause });
+    throw new HearsayError(
+      'INVALID',
+      `${withoutSecretPaths(words, [path])}: "hearsay key make FILE" makes one`,
+    );
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Lets only those talk to each other who have a cluster key in common. The proof takes one more exchange
- * when a connection begins; its owners get the bare connection then, so that messages cost nothing more.
+ * when a connection begins; later messages carry nothing extra. A connection ends when its key is removed.
  * A refusal reaches the owner of a dialled connection as the last words of the other side would.
  */
 
@@ -14,6 +14,7 @@ import { parseAddress } from '../transport/address.js';
 import { timeoutWords } from '../transport/words.js';
 import { decodeFrame, encodeFrames } from '../wire/codec.js';
 import type { Message } from '../wire/messages.js';
+import { CredentialWatch } from './credential-watch.js';
 import {
   challengeFrame,
   drawNonce,
@@ -43,9 +44,11 @@ const REMEDY =
 
 export class KeyedTransport implements Transport {
   readonly #init: KeyedTransportInit;
+  readonly #watch: CredentialWatch<readonly SharedKey[]>;
 
   constructor(init: KeyedTransportInit) {
     this.#init = init;
+    this.#watch = new CredentialWatch(init.scheduler, init.keys);
   }
 
   async listen(init: ListenInit): Promise<Listener> {
@@ -81,7 +84,7 @@ export class KeyedTransport implements Transport {
         const key = keys().find(({ id }) => id === challenge?.keyId);
         if (challenge !== null && key !== undefined && isChallengeOf(key, own, challenge)) {
           connection.send(proofFrame(own, challenge, key));
-          resolve(connection);
+          resolve(this.#boundTo(key, connection));
           // The owner has set its handlers then, and the answer to its hello is still to come.
           return scheduler.soon(() => expectNamed(connection, challenge.name));
         }
@@ -91,6 +94,12 @@ export class KeyedTransport implements Transport {
       };
       connection.send(openingFrame(own, keys()));
     });
+  }
+
+  #boundTo({ id }: SharedKey, connection: Connection): Connection {
+    return this.#watch.bind(connection, (keys) =>
+      keys.some((key) => key.id === id) ? null : `the cluster key ${id} was removed`,
+    );
   }
 
   #admit(connection: Connection, { onConnection }: ListenInit, troubles: TroubleLog): void {
@@ -122,7 +131,7 @@ export class KeyedTransport implements Transport {
         if (!isProofOf(key, answer, opening, own)) {
           return refuse(unproved(opening.name), opening.name);
         }
-        onConnection(connection);
+        onConnection(this.#boundTo(key, connection));
         expectNamed(connection, opening.name);
       };
     };

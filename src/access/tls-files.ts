@@ -2,6 +2,7 @@
 
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { HearsayError, thrownText } from '../base/errors.js';
+import { withoutSecretPaths } from '../base/secrets.js';
 import { freshFiles } from './fresh-files.js';
 
 /** Paths of PEM files. */
@@ -29,6 +30,6 @@ export function openTls(
   } catch (cause) {
     const words = `TLS cannot begin with ${paths.join(', ')}: ${thrownText(cause)}`;
     const remedy = 'they must be PEM files, and the key must be that of the certificate';
-    throw new HearsayError('INVALID', `${words}; ${remedy}`, { cause });
+    throw new HearsayError('INVALID', `${withoutSecretPaths(words, paths)}; ${remedy}`);
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Lets only those speak to a front end who show a token: in their hello, or over HTTP as
- * `Authorization: Bearer TOKEN`. A connection ends when its token does.
+ * `Authorization: Bearer TOKEN`. A connection or request ends when its token does.
  */
 
 import { HearsayError } from '../base/errors.js';
@@ -14,12 +14,10 @@ import type {
 } from '../ports/transport.js';
 import type { Visitor } from '../ports/visitor.js';
 import { decodeFrame, encodeFrames } from '../wire/codec.js';
+import { CredentialWatch } from './credential-watch.js';
 import { type Admitted, endOf, readToken, type TokenKeys } from './tokens.js';
 
 type OnHttp = NonNullable<ListenInit['onHttp']>;
-
-/** How soon a token that is over ends its connections. */
-const LOOK_MS = 1000;
 
 export interface TokenGateInit {
   readonly inner: Transport;
@@ -33,9 +31,11 @@ export interface TokenGateInit {
 export class TokenGate implements Transport {
   readonly #init: TokenGateInit;
   readonly #admitted = new Map<Connection, Admitted>();
+  readonly #watch: CredentialWatch<TokenKeys>;
 
   constructor(init: TokenGateInit) {
     this.#init = init;
+    this.#watch = new CredentialWatch(init.scheduler, init.keys);
   }
 
   dial(address: string): Promise<Connection> {
@@ -47,23 +47,15 @@ export class TokenGate implements Transport {
     return this.#admitted.get(connection) ?? null;
   }
 
-  async listen(init: ListenInit): Promise<Listener> {
+  listen(init: ListenInit): Promise<Listener> {
     const { inner, asksConnections } = this.#init;
     const { onHttp, httpService, onConnection } = init;
-    const listener = await inner.listen({
+    return inner.listen({
       ...init,
       onConnection: asksConnections ? (each) => this.#ask(each, onConnection) : onConnection,
       ...(onHttp === undefined ? {} : { onHttp: this.#guarded(onHttp) }),
       ...(httpService === undefined ? {} : { httpService: this.#introducing(httpService) }),
     });
-    const stop = asksConnections ? this.#watch() : () => {};
-    return {
-      address: listener.address,
-      close: () => {
-        stop();
-        return listener.close();
-      },
-    };
   }
 
   #guarded(onHttp: OnHttp): OnHttp {
@@ -82,7 +74,11 @@ export class TokenGate implements Transport {
         if (request.objection !== null) return service.answer(request);
         if (visitor instanceof HearsayError)
           return service.answer({ ...request, objection: visitor.message });
-        return service.answer({ ...request, visitor });
+        return service.answer({
+          ...request,
+          visitor,
+          signal: this.#signalFor(visitor, request.signal),
+        });
       },
     };
   }
@@ -90,7 +86,7 @@ export class TokenGate implements Transport {
   /** Who asks with this header, or why he may not. */
   async #visitorBy(
     authorization: string | readonly string[] | undefined,
-  ): Promise<Visitor | HearsayError> {
+  ): Promise<Admitted | HearsayError> {
     const [, token] = /^Bearer +(\S+)$/i.exec(String(authorization ?? '')) ?? [];
     try {
       return await readToken(this.#init.keys(), token);
@@ -111,8 +107,10 @@ export class TokenGate implements Transport {
       if (isOver) return;
       this.#admitted.set(connection, admitted);
       onConnection(connection);
+      const stop = this.#onTokenEnd(admitted, (error) => turnOut(connection, error));
       const { onClose } = connection;
       connection.onClose = (error) => {
+        stop();
         this.#admitted.delete(connection);
         onClose(error);
       };
@@ -127,18 +125,20 @@ export class TokenGate implements Transport {
     };
   }
 
-  #watch(): () => void {
-    const { scheduler, keys } = this.#init;
-    const look = (): void => {
-      const present = keys();
-      for (const [connection, admitted] of this.#admitted) {
-        const error = endOf(admitted, present, scheduler.wallMs());
-        if (error !== null) turnOut(connection, error);
-      }
-      timer = scheduler.after(LOOK_MS, look);
-    };
-    let timer = scheduler.after(LOOK_MS, look);
-    return () => timer.cancel();
+  /** Returns a signal that aborts when the client has gone, or with the error when the token ends. */
+  #signalFor(admitted: Admitted, gone: AbortSignal): AbortSignal {
+    if (gone.aborted) return gone;
+    const ended = new AbortController();
+    const stop = this.#onTokenEnd(admitted, (error) => ended.abort(error));
+    gone.addEventListener('abort', () => {
+      stop();
+      ended.abort(gone.reason);
+    });
+    return ended.signal;
+  }
+
+  #onTokenEnd(admitted: Admitted, end: (error: HearsayError) => void): () => void {
+    return this.#watch.add((keys) => endOf(admitted, keys, this.#init.scheduler.wallMs()), end);
   }
 }
 

@@ -3,7 +3,7 @@
  * that key also has the tokens that were revoked, so that one file is all there is to copy.
  */
 
-import { decodeJwt, errors, type JWTPayload, jwtVerify, SignJWT } from 'jose';
+import { decodeJwt, errors, jwtVerify, type JWTVerifyResult, SignJWT } from 'jose';
 import { HearsayError } from '../base/errors.js';
 import type { Visitor } from '../ports/visitor.js';
 import { readKeys, type SharedKey } from './shared-keys.js';
@@ -30,6 +30,8 @@ export interface TokenKeys {
 /** A visitor, and how long he is one. */
 export interface Admitted extends Visitor {
   readonly id: string;
+  /** The key that signed the token. */
+  readonly keyId: string;
   readonly bornS: number;
   readonly untilMs: number;
 }
@@ -87,7 +89,7 @@ export async function readToken(
   if (token === undefined || token === '') {
     throw unauthorized(`a token is needed here (--token, or HEARSAY_TOKEN): ${REMEDY}`);
   }
-  const admitted = admittedBy(await verified(keys, token));
+  const admitted = admittedBy(await verified(keys, token.trim()));
   if (revoked.some((each) => isMeant(each, admitted))) {
     throw unauthorized(`this token of ${admitted.user} was revoked: ${REMEDY}`);
   }
@@ -97,15 +99,18 @@ export async function readToken(
 /** Why somebody who was admitted is so no more, or null. */
 export function endOf(
   admitted: Admitted,
-  { revoked }: TokenKeys,
+  { keys, revoked }: TokenKeys,
   nowMs: number,
 ): HearsayError | null {
   if (nowMs >= admitted.untilMs) return unauthorized(`this token has expired: ${REMEDY}`);
+  if (!keys.some(({ id }) => id === admitted.keyId)) {
+    return unauthorized(`the key that signed this token was removed: ${REMEDY}`);
+  }
   if (!revoked.some((each) => isMeant(each, admitted))) return null;
   return unauthorized(`this token of ${admitted.user} was revoked: ${REMEDY}`);
 }
 
-async function verified(keys: readonly SharedKey[], token: string): Promise<JWTPayload> {
+async function verified(keys: readonly SharedKey[], token: string): Promise<JWTVerifyResult> {
   const keyOf = ({ kid }: { readonly kid?: string | undefined }): Uint8Array => {
     const key = keys.find(({ id }) => id === kid);
     if (key !== undefined) return secretOf(key);
@@ -117,7 +122,7 @@ async function verified(keys: readonly SharedKey[], token: string): Promise<JWTP
       audience: AUDIENCE,
       requiredClaims: ['sub', 'exp', 'jti'],
     };
-    return (await jwtVerify(token, keyOf, options)).payload;
+    return await jwtVerify(token, keyOf, options);
   } catch (error) {
     if (error instanceof errors.JWTExpired) throw unauthorized(`this token has expired: ${REMEDY}`);
     if (!(error instanceof errors.JOSEError)) throw error;
@@ -125,8 +130,16 @@ async function verified(keys: readonly SharedKey[], token: string): Promise<JWTP
   }
 }
 
-function admittedBy({ sub = '', jti = '', iat = 0, exp = 0, role }: JWTPayload): Admitted {
-  return { user: sub, isAdministrator: role === 'admin', id: jti, bornS: iat, untilMs: exp * 1000 };
+function admittedBy({ payload, protectedHeader: { kid = '' } }: JWTVerifyResult): Admitted {
+  const { sub = '', jti = '', iat = 0, exp = 0, role } = payload;
+  return {
+    user: sub,
+    isAdministrator: role === 'admin',
+    id: jti,
+    keyId: kid,
+    bornS: iat,
+    untilMs: exp * 1000,
+  };
 }
 
 const isMeant = (revoked: Revocation, { id, user, bornS }: Admitted): boolean =>

@@ -17,7 +17,7 @@ declare const location: { readonly protocol: string } | undefined;
 
 /**
  * Connects to the first of several front ends that answers and begins a session there; see `connect` of
- * the main entry. A browser finds nobody by itself: `where` are addresses, `ws://HOST:PORT`.
+ * the main entry. A browser finds nobody by itself: `where` are addresses, `ws://HOST:PORT` or `wss://HOST:PORT`.
  */
 export async function connect<Known extends Service = Service>(
   where: string | readonly string[],
@@ -25,11 +25,14 @@ export async function connect<Known extends Service = Service>(
 ): Promise<ClientOf<Known, PageClient>> {
   const urls = typeof where === 'string' ? [where] : where;
   if (urls.length === 0) throw new HearsayError('INVALID', 'no front end was named');
-  const isSecure = typeof location !== 'undefined' && location.protocol === 'https:';
+  const tls = {
+    always: typeof location !== 'undefined' && location.protocol === 'https:',
+    byDefault: urls.some((url) => url.startsWith('wss://')),
+  };
   const components = {
     scheduler: new RealScheduler(),
     random: new SystemRandom(),
-    transport: new BrowserTransport((url) => new WebSocket(url), isSecure),
+    transport: new BrowserTransport((url) => new WebSocket(url), tls),
   };
   const client = new SessionClient(components, urls, nanoid<SessionId>(), withTokenUser(options));
   try {

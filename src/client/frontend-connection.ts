@@ -6,6 +6,7 @@
 
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { Random } from '../base/random.js';
+import { withoutSecrets } from '../base/secrets.js';
 import type { Discovery } from '../ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Connection, Transport } from '../ports/transport.js';
@@ -123,7 +124,8 @@ export class FrontendConnection {
   learn(addresses: readonly string[]): void {
     const given = new Set(this.#given.map(plain));
     const others = addresses.filter((address) => !given.has(plain(address)));
-    if (others.length > 0) this.#told = others;
+    // Only the program may choose `ws://`: an announced address must not turn TLS off.
+    if (others.length > 0) this.#told = others.map((address) => address.replace(/^ws:\/\//, ''));
   }
 
   ready(timeoutMs: number): Promise<void> {
@@ -131,7 +133,7 @@ export class FrontendConnection {
     return new Promise((resolve, reject) => {
       const timer = this.#components.scheduler.after(timeoutMs, () => {
         const given = this.#given;
-        const where = given.length === 0 ? '' : ` at ${given.join(', ')}`;
+        const where = given.length === 0 ? '' : ` at ${given.map(withoutSecrets).join(', ')}`;
         this.#refuse(new HearsayError('UNAVAILABLE', `no front end${where}: ${this.#lastTrouble}`));
       });
       this.#waiter = { resolve, reject, timer };

@@ -2,6 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { openTls } from '../access/tls-files.js';
+import { HearsayError } from '../base/errors.js';
 import type { Random } from '../base/random.js';
 import type { Discovery, Registration } from '../ports/discovery.js';
 import type { Scheduler } from '../ports/scheduler.js';
@@ -61,5 +62,13 @@ function postFor(
 /** Its file is read for each login, so that it may change. */
 function passwordOf({ password }: EtcdAccount): () => string {
   if (typeof password === 'string') return () => password;
-  return () => readFileSync(password.file, 'utf8').trimEnd();
+  return () => {
+    try {
+      return readFileSync(password.file, 'utf8').trimEnd();
+    } catch (error) {
+      // The name stays out of the message: it may be the password itself.
+      const { code } = error as NodeJS.ErrnoException;
+      throw new HearsayError('INVALID', `cannot read the file that ?password=FILE names (${code})`);
+    }
+  };
 }

@@ -5,6 +5,7 @@
 
 import type { TlsFiles } from '../access/tls-files.js';
 import { HearsayError } from '../base/errors.js';
+import { withoutSecrets } from '../base/secrets.js';
 import { formatAddress, type HostAndPort, parseAddress } from '../transport/address.js';
 
 export type DiscoveryPlace =
@@ -39,7 +40,7 @@ const SCHEME = /^([a-z][a-z0-9+.-]*):\/\/(.*)$/i;
 const PREFIX = /^[A-Za-z0-9_.-]+(?:\/[A-Za-z0-9_.-]+)*$/;
 
 /** `USER:PASSWORD@`, hosts, prefix, and what is said of TLS. */
-const ETCD = /^(?:([^@/]*)@)?([^/?]*)(?:\/([^?]*?)\/?)?(?:\?(.*))?$/;
+const ETCD = /^(?:([^/]*)@)?([^/?]*)(?:\/([^?]*?)\/?)?(?:\?(.*))?$/;
 
 /** Reads it. Throws HearsayError INVALID; `what` names the flag or argument in the message. */
 export function readPlace(what: string, text: string): DiscoveryPlace {
@@ -77,6 +78,7 @@ export function readPlace(what: string, text: string): DiscoveryPlace {
 }
 
 function addressesIn(what: string, text: string): string[] {
+  if (text.includes('@')) throw wrong(what, text, 'only etcd:// takes USER:PASSWORD@');
   const addresses = text.split(',').map((part) => {
     const parsed = parseAddress(part);
     if (parsed === null) throw wrong(what, text, `${JSON.stringify(part)} is no HOST:PORT`);
@@ -126,7 +128,8 @@ function accountIn(what: string, text: string, { password: file }: Said): EtcdAc
 }
 
 /** The text, without a password in it. */
-const shown = (text: string): string => JSON.stringify(text.replace(/:[^:@/]*@/, ':…@'));
+const shown = (text: string): string =>
+  JSON.stringify(withoutSecrets(text.replace(/:(?!\/\/).*@/, ':…@')));
 
 const wrong = (what: string, text: string, why: string): HearsayError =>
   new HearsayError('INVALID', `${what} must be ${DISCOVERY_FORM}, not ${shown(text)}: ${why}`);

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { pino } from 'pino';
+import { watchingAuthorities } from '../access/authority-watch.js';
 import { openKeys, openTokenKeys, placeToListen, tokenKeyOf } from '../access/key-files.js';
 import { KeyedTransport } from '../access/keyed-transport.js';
 import { TokenGate } from '../access/token-gate.js';
@@ -75,8 +76,10 @@ export function waysOf(
   const place = placeToListen({ listen, clusterKey, insecure });
   const onTrouble = (words: string): void => sink.say('warn', words);
   const identity = tls === null ? null : openTls(tls, onTrouble);
-  const webSockets = new WebSocketTransport({}, identity && { identity, isMutual: guards });
-  const inner = disturbable(options, scheduler, telling(webSockets, { scheduler, sink }));
+  const access = identity && { identity, isMutual: guards };
+  const webSockets = new WebSocketTransport({}, access);
+  const trusted = access === null ? webSockets : watchingAuthorities(webSockets, access, scheduler);
+  const inner = disturbable(options, scheduler, telling(trusted, { scheduler, sink }));
   const keys = clusterKey === null ? null : openKeys(clusterKey, onTrouble);
   const keyed = keys && new KeyedTransport({ inner, scheduler, name: nameOf(name), keys, guards });
   const transport = keyed ?? inner;

@@ -57,7 +57,7 @@ export interface HttpRequest {
   readonly objection: string | null;
   /** Who asks, where that has to be shown; null or left out: nobody wants to know. */
   readonly visitor?: Visitor | null;
-  /** Aborted when whoever asked has gone. */
+  /** Aborted when the client has gone, or with a HearsayError as the reason when the client's token has ended. */
   readonly signal: AbortSignal;
   /** Reads the body; null: it is longer than `LIMITS.httpBodyBytes`. */
   readonly readBody: () => Promise<Uint8Array | null>;

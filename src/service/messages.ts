@@ -1,12 +1,18 @@
 /** Words for messages to people: a value that came, and the names that were perhaps meant. */
 
+import { withoutSecrets } from '../base/secrets.js';
+
 /** Characters of a value that a message repeats. */
 const SHOWN_LENGTH = 60;
 
-/** A value as a message shows it: JSON, cut short where it is long. */
+/** A secret that begins in the shown part ends within so many characters. */
+const SCANNED_LENGTH = 1200;
+
+/** A value as a message shows it: JSON, without secrets, cut short where it is long. */
 export function show(value: unknown): string {
   // Numbers and undefined have no JSON in part: NaN would read as null.
-  const text = typeof value === 'number' ? String(value) : (JSON.stringify(value) ?? String(value));
+  const json = typeof value === 'number' ? String(value) : (JSON.stringify(value) ?? String(value));
+  const text = withoutSecrets(json.slice(0, SCANNED_LENGTH));
   return text.length <= SHOWN_LENGTH ? text : `${text.slice(0, SHOWN_LENGTH)}…`;
 }
 

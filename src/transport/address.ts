@@ -3,6 +3,8 @@
  * hosts stand in brackets. What is no address is refused in words, before any system call sees it.
  */
 
+import { withoutSecrets } from '../base/secrets.js';
+
 export interface HostAndPort {
   readonly host: string;
   readonly port: number;
@@ -29,3 +31,10 @@ export function formatAddress({ host, port }: HostAndPort): string {
 /** True for names and numbers by which only this machine is reached. */
 export const isLoopbackHost = (host: string): boolean =>
   /^(?:localhost|127\.[\d.]+|::1)$/i.test(host);
+
+/** The scheme to dial: the one that the address names, or else the default. */
+export const schemeOf = (address: string, tlsByDefault: boolean): 'ws' | 'wss' =>
+  address.startsWith('wss://') || (tlsByDefault && !address.startsWith('ws://')) ? 'wss' : 'ws';
+
+export const undialable = (address: string): Error =>
+  new Error(`"${withoutSecrets(address)}" is no address to dial: give ${ADDRESS_FORM}`);

@@ -5,7 +5,7 @@
 
 import { HearsayError } from '../base/errors.js';
 import type { CloseReason, Connection, Listener, Transport } from '../ports/transport.js';
-import { ADDRESS_FORM, formatAddress, parseAddress } from './address.js';
+import { formatAddress, parseAddress, schemeOf, undialable } from './address.js';
 import { expectFits, type TransportLimits, withDefaults } from './transport-limits.js';
 import { CLOSE_CODES, closeMessage, ownCloseWords, peerCloseWords, timeoutWords } from './words.js';
 
@@ -31,15 +31,21 @@ const PAGE_CLOSE_CODE = 4000;
 /** The browser does not say why a connection failed: no page may find out who listens where. */
 const NO_REASON = 1006;
 
+interface BrowserTls {
+  /** The page came over HTTPS, so the browser allows no plain connection. */
+  readonly always: boolean;
+  /** Addresses without a scheme, such as those that front ends announce, are dialled with TLS. */
+  readonly byDefault: boolean;
+}
+
 export class BrowserTransport implements Transport {
   readonly #open: OpenWebSocket;
-  readonly #scheme: 'ws' | 'wss';
+  readonly #tls: BrowserTls;
   readonly #limits: TransportLimits;
 
-  /** `isSecure`: the page came over HTTPS, so its connections have to be encrypted as well. */
-  constructor(open: OpenWebSocket, isSecure: boolean) {
+  constructor(open: OpenWebSocket, tls: BrowserTls) {
     this.#open = open;
-    this.#scheme = isSecure ? 'wss' : 'ws';
+    this.#tls = tls;
     this.#limits = withDefaults({});
   }
 
@@ -49,13 +55,12 @@ export class BrowserTransport implements Transport {
 
   dial(address: string): Promise<Connection> {
     const parsed = parseAddress(address);
-    if (parsed === null) {
-      return Promise.reject(new Error(`"${address}" is no address to dial: give ${ADDRESS_FORM}`));
-    }
+    if (parsed === null) return Promise.reject(undialable(address));
     const remote = formatAddress(parsed);
+    const scheme = this.#tls.always ? 'wss' : schemeOf(address, this.#tls.byDefault);
     const { dialMs } = this.#limits;
     return new Promise((resolve, reject) => {
-      const webSocket = this.#open(`${this.#scheme}://${remote}`);
+      const webSocket = this.#open(`${scheme}://${remote}`);
       webSocket.binaryType = 'arraybuffer';
       const deadline = setTimeout(() => {
         reject(new Error(timeoutWords(remote, dialMs)));

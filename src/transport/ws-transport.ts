@@ -12,7 +12,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Socket } from 'node:net';
 import type { WebSocket } from 'ws';
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
-import { ADDRESS_FORM, formatAddress, parseAddress } from './address.js';
+import { formatAddress, parseAddress, schemeOf, undialable } from './address.js';
 import { Heartbeat } from './heartbeat.js';
 import { dialWords, errorCodeOf, timeoutWords } from './words.js';
 import { WebSocketConnection } from './ws-connection.js';
@@ -60,15 +60,11 @@ export class WebSocketTransport implements Transport {
   /** The same with these headers in the request. */
   dialWith(address: string, asked: Readonly<Record<string, string>>): Promise<Dialled> {
     const parsed = parseAddress(address);
-    if (parsed === null) {
-      return Promise.reject(new Error(`"${address}" is no address to dial: give ${ADDRESS_FORM}`));
-    }
+    if (parsed === null) return Promise.reject(undialable(address));
     const remote = formatAddress(parsed);
     const { dialMs } = this.limits;
     return new Promise((resolve, reject) => {
-      const isSecure =
-        address.startsWith('wss:') || (this.#tls !== null && !address.startsWith('ws:'));
-      const url = `${isSecure ? 'wss' : 'ws'}://${remote}`;
+      const url = `${schemeOf(address, this.#tls !== null)}://${remote}`;
       const webSocket = openWebSocket(url, this.limits, this.#tls?.identity(), asked);
       let upgrade: { readonly socket: Socket; readonly headers: IncomingHttpHeaders } | null = null;
       let late = false;

@@ -118,6 +118,20 @@ describe('a replica with a cluster key', () => {
     expect(served.map(({ frames }) => frames)).to.deep.equal([[hello('fe-1')]]);
   });
 
+  for (const side of ['replica', 'frontend'] as const) {
+    it(`ends a connection when the ${side} removes its key`, async () => {
+      const keys = { replica: [OLD], frontend: [OLD] };
+      await serve(keyed((world = new MemoryWorld()), 'rm-1', keys.replica));
+      const heard = await come(keyed(world, 'fe-1', keys.frontend));
+      keys[side].push(NEW);
+      await world.passMs(1100);
+      expect(heard.ends).to.equal(0);
+      keys[side].shift();
+      await world.passMs(1100);
+      expect([heard.ends, served[0]?.ends]).to.deep.equal([1, 1]);
+    });
+  }
+
   it('never says the key, nor does the other side', async () => {
     const lines: string[] = [];
     await come(keyed(world, 'fe-1', [OLD], recording(world.network.transport('fe-1'), lines)));

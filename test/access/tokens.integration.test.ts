@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { chromium } from 'playwright-core';
-import { drawSecret, type SharedKey } from '../../src/access/shared-keys.js';
+import { drawSecret, keyOf, type SharedKey } from '../../src/access/shared-keys.js';
 import { makeToken, readTokenKeys } from '../../src/access/tokens.js';
 import type { Client } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
@@ -152,6 +152,34 @@ describe('a front end that asks for tokens', () => {
       expect(page.url()).not.to.include('token');
     } finally {
       await browser.close();
+    }
+  });
+
+  it('ends an HTTP watch whose token is revoked, expires or loses its key', async () => {
+    const keys = readFileSync(file, 'utf8');
+    const spare = drawSecret();
+    writeFileSync(file, `${keys}\n${spare}\n`);
+    const watch = async (signer: SharedKey, id: string, forMs: number): Promise<Response> => {
+      const token = await makeToken(
+        signer,
+        { user: 'ann', role: 'user', untilMs: Date.now() + forMs },
+        id,
+      );
+      return fetch(`${url.replace('ws:', 'http:')}/v1/watch/orders`, {
+        headers: { authorization: `Bearer ${token}` },
+      });
+    };
+    const kept = readTokenKeys(keys, file).keys[0] as SharedKey;
+    const watches = {
+      'was revoked': await watch(kept, 'a', 600_000),
+      'was removed': await watch(keyOf(spare), 'b', 600_000),
+      'has expired': await watch(kept, 'c', 3000),
+    };
+    writeFileSync(file, `${keys}\nrevoked a 9999999999\n`);
+    for (const [reason, response] of Object.entries(watches)) {
+      expect(await response.text()).to.match(
+        new RegExp(`event: failed\n.*UNAUTHORIZED.*${reason}`),
+      );
     }
   });
 

@@ -14,3 +14,26 @@ export function userOf({ objection, visitor = null }: HttpRequest, named: string
   if (objection !== null) throw new HearsayError('UNAUTHORIZED', objection);
   return named === '' && visitor !== null ? visitor.user : named;
 }
+
+/** Settles like `work`, or rejects with UNAUTHORIZED as soon as the request's token ends. */
+export function whileAuthorized<Result>(
+  { signal }: HttpRequest,
+  work: Promise<Result>,
+  { mayWrite }: { readonly mayWrite: boolean },
+): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    signal.addEventListener('abort', () => {
+      const reason: unknown = signal.reason;
+      if (!(reason instanceof HearsayError)) return;
+      reject(new HearsayError(reason.code, reason.message, { definite: !mayWrite }));
+    });
+    work.then(resolve, reject);
+  });
+}
+
+/** Throws if the token ended, or the client left, while the request was being read. */
+export function expectOpen({ signal }: HttpRequest): void {
+  if (!signal.aborted) return;
+  if (signal.reason instanceof HearsayError) throw signal.reason;
+  throw new HearsayError('UNAVAILABLE', 'the client closed the connection', { definite: true });
+}

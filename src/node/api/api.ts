@@ -5,10 +5,11 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { HttpAnswer, HttpRequest, HttpService } from '../../ports/transport.js';
-import { userOf } from './access.js';
+import { expectOpen, userOf, whileAuthorized } from './access.js';
 import { errorAnswer, jsonAnswer } from './answers.js';
 import { argumentsIn, type AskedOptions, readArguments, readOptions } from './asked.js';
 import { type CallInit, Calls } from './calls.js';
+import { isEventSource, reconnectAnswer } from './event-stream.js';
 import { openApiOf } from './openapi.js';
 
 type Asked = 'query' | 'update' | 'lookup' | 'watch';
@@ -42,7 +43,9 @@ export class Api implements HttpService {
       return await this.#route(request);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      return errorAnswer(error);
+      return error.retriable && isEventSource(request)
+        ? reconnectAnswer(error)
+        : errorAnswer(error);
     }
   }
 
@@ -73,11 +76,13 @@ export class Api implements HttpService {
     const operation = service.operations.find((each) => each.name === name && each.kind === kind);
     const args = what === 'watch' ? argumentsIn(options.args) : await readArguments(request);
     if (operation === undefined) return errorAnswer(unknownTo(service, kind, name), {}, 404);
+    expectOpen(request);
     if (!request.accepted()) {
       const message = 'no room for another connection: try again in 1 s';
       throw new HearsayError('OVERLOADED', message, { definite: true });
     }
-    return this.#calls[what]({ request, operation, args, options, user });
+    const answer = this.#calls[what]({ request, operation, args, options, user });
+    return whileAuthorized(request, answer, { mayWrite: what === 'update' });
   }
 }
 

@@ -11,11 +11,13 @@ import { ChangingAnswers } from '../../client/changing-answers.js';
 import type { Service } from '../../service/define.js';
 import { forgetClosed, learn } from '../../frontend/past.js';
 import { compareStamps, laterStamp } from '../../timestamp/stamp.js';
+import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
 import type { Answered, Arguments, Failed } from '../../wire/messages.js';
 import type { AskedHere } from '../asked-here.js';
 import type { ClientAnswer, ClientRequest } from '../request-check.js';
 import { errorAnswer, jsonAnswer } from './answers.js';
 import type { AskedOptions } from './asked.js';
+import { dataEvent, eventStream } from './event-stream.js';
 import { readSeen, type Seen, seenText } from './seen.js';
 import {
   keyText,
@@ -93,15 +95,9 @@ export class Calls {
     const first = await answers.next();
     if (first.done === true) throw new HearsayError('UNAVAILABLE', 'this front end is stopping');
     // A browser that has lost the connection comes back with the last id, to whatever front end.
-    const eventOf = (told: Read['told']): string =>
-      `id: ${this.#told(seen)['Hearsay-Timestamp']}\ndata: ${JSON.stringify(told)}\n\n`;
-    return {
-      status: 200,
-      contentType: 'text/event-stream',
-      body: `retry: 500\n\n${eventOf(first.value)}`,
-      more: eventsFrom(answers, eventOf),
-      lifeSign: ':\n\n',
-    };
+    return eventStream(request, first.value, answers, (told) =>
+      dataEvent(seenText(this.#init.frontend.clusterId, seen), told),
+    );
   }
 
   close(): void {
@@ -201,26 +197,14 @@ export class Calls {
   }
 
   #told(seen: Seen): Readonly<Record<string, string>> {
-    return { 'Hearsay-Timestamp': seenText(this.#init.frontend.clusterId, seen) };
+    const { clusterId } = this.#init.frontend;
+    return clusterId === UNKNOWN_CLUSTER ? {} : { 'Hearsay-Timestamp': seenText(clusterId, seen) };
   }
 
   #failed(failed: Failed, seen: Seen): HttpAnswer {
     // A refusal in the order of forced updates is a result: the session has seen all before it.
     if (failed.timestamp !== undefined) learn(seen, failed.timestamp);
     return errorAnswer(failed, this.#told(seen));
-  }
-}
-
-/** An error that does not pass is the last event. */
-async function* eventsFrom<Told>(
-  answers: AsyncIterable<Told>,
-  eventOf: (told: Told) => string,
-): AsyncGenerator<string> {
-  try {
-    for await (const told of answers) yield eventOf(told);
-  } catch (error) {
-    if (!(error instanceof HearsayError)) throw error;
-    yield `event: failed\ndata: ${errorAnswer(error).body}\n`;
   }
 }
 

@@ -11,6 +11,7 @@ import { show } from '../../service/messages.js';
 import { learn, type Past } from '../../frontend/past.js';
 import { laterStamp, PHYSICAL_MAX_MS, type Stamp, ZERO_STAMP } from '../../timestamp/stamp.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
 
 export interface Seen extends Past {
   /** The greatest stamp that the session was shown. */
@@ -37,7 +38,7 @@ export function seenText(clusterId: string, { prev, alternative, stamp, lane }: 
 
 /**
  * Reads the texts of one session, or of several whose pasts are to count together, separated by commas. Throws
- * HearsayError INVALID for what no front end of this cluster has given.
+ * HearsayError INVALID for what no front end of this cluster has given, and UNAVAILABLE while the cluster is unknown.
  */
 export function readSeen(clusterId: string, texts: string): Seen {
   const seen = nothingSeen();
@@ -45,6 +46,13 @@ export function readSeen(clusterId: string, texts: string): Seen {
     if (text === '') continue;
     const [, cluster = '', stamp = '', lane = '', first, second] = FORM.exec(text) ?? [];
     if (first === undefined) throw notGiven(text);
+    // Older front ends return this empty timestamp before they know their cluster.
+    if (cluster === UNKNOWN_CLUSTER && first === '') continue;
+    if (clusterId === UNKNOWN_CLUSTER) {
+      const message =
+        'this front end has not reached a replica yet: retry with the same Hearsay-Timestamp';
+      throw new HearsayError('UNAVAILABLE', message, { definite: true });
+    }
     if (cluster !== clusterId) {
       const message =
         `Hearsay-Timestamp is of cluster ${cluster}, and ${clusterId} is served here: leave it out to ` +

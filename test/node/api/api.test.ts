@@ -1,6 +1,7 @@
 /** What requests over HTTP become, and what is said of wrong ones. */
 
 import { expect } from 'chai';
+import { HearsayError } from '../../../src/base/errors.js';
 import type { Origin } from '../../../src/base/ids.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
@@ -23,7 +24,7 @@ const updated: ClientAnswer = {
 
 /** A front end that keeps what it is asked, and says what a test wants. */
 class FakeFrontend {
-  readonly clusterId = 'cluster-1';
+  clusterId = 'cluster-1';
   readonly stamps = { latest: ZERO_STAMP, clockMs: STAMP.physicalMs };
   readonly asked: ClientRequest[] = [];
   readonly movers = new Set<() => void>();
@@ -157,6 +158,53 @@ describe('the HTTP service of a front end', () => {
     expect(await last).to.have.property('done', true);
     api.close();
     expect(frontend.movers.size).to.equal(0);
+  });
+
+  describe('before it knows its cluster', () => {
+    const seen = 'cluster-1/5.0/3/rm-1.ab~cd:1';
+
+    beforeEach(() => {
+      frontend.clusterId = '?';
+      frontend.answers = () => ({
+        kind: 'failed',
+        requestId: 1,
+        code: 'UNAVAILABLE',
+        message: 'no replica',
+        definite: true,
+      });
+    });
+
+    it('asks a session to retry, and returns no timestamp', async () => {
+      for (const headers of [{}, { 'hearsay-timestamp': seen }]) {
+        const answer = await ask(apiOf('kv'), '/v1/query/get', { body: {}, headers });
+        expect(answer.status).to.equal(503);
+        expect(answer.headers).not.to.have.property('Hearsay-Timestamp');
+      }
+    });
+
+    it('makes an EventSource reconnect, and returns 503 to other watchers', async () => {
+      for (const headers of [{ 'last-event-id': seen }, { accept: 'text/event-stream' }]) {
+        const answer = await ask(apiOf('kv'), '/v1/watch/get', { headers });
+        expect(answer).to.include({ status: 200, contentType: 'text/event-stream' });
+        expect(answer.body).to.match(/^retry: 500\n: UNAVAILABLE: .*\n$/);
+      }
+      expect((await ask(apiOf('kv'), '/v1/watch/get')).status).to.equal(503);
+    });
+  });
+
+  it('accepts the empty timestamp of an older front end that knew no cluster', async () => {
+    const headers = { 'hearsay-timestamp': '?/0.0/3/' };
+    expect((await ask(apiOf('kv'), '/v1/update/set', { body: {}, headers })).status).to.equal(200);
+  });
+
+  it('ends a waiting update with its token, and leaves the outcome open', async () => {
+    const token = new AbortController();
+    frontend.ask = () =>
+      new Promise(() => token.abort(new HearsayError('UNAUTHORIZED', 'revoked')));
+    const update = async () =>
+      (await ask(apiOf('kv'), '/v1/update/set', { body: {}, signal: token.signal })).body;
+    expect(await update()).to.include('"revoked","definite":false');
+    expect(await update(), 'ended before it was sent').to.include('"revoked","definite":true');
   });
 
   it('tells errors by their codes, and the place of a refusal that has one', async () => {
