@@ -3,16 +3,22 @@
  * handshake only, so every connection that the removed authority could have admitted has to repeat the handshake.
  */
 
+import type { SecureContextOptions } from 'node:tls';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { Connection, Transport } from '../ports/transport.js';
-import type { TlsAccess } from '../transport/secure-door.js';
 import { CredentialWatch } from './credential-watch.js';
 
 const CERTIFICATE = /-----BEGIN[^-]+-----[^-]+-----END/g;
 
+interface Trust {
+  readonly identity: () => Pick<SecureContextOptions, 'ca'>;
+  /** Peers that connect are checked against the authorities too. */
+  readonly isMutual: boolean;
+}
+
 export function watchingAuthorities(
   inner: Transport,
-  { identity, isMutual }: TlsAccess,
+  { identity, isMutual }: Trust,
   scheduler: Scheduler,
 ): Transport {
   const authorities = (): readonly string[] => String(identity().ca ?? '').match(CERTIFICATE) ?? [];
