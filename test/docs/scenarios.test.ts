@@ -10,33 +10,15 @@ function scenariosOf(file: string): number[] {
   return [...mentions].flatMap(([, list = '']) => list.split(/, | and /).map(Number));
 }
 
-/** What the tests say: a line a scenario, `13: a.test.ts b.test.ts`. */
-function shownByTests(): string[] {
-  const files = new Map<number, Set<string>>();
-  for (const file of filesIn('test', '.test.ts')) {
-    if (file.startsWith('test/docs/')) continue;
-    for (const scenario of scenariosOf(file)) {
-      files.set(scenario, (files.get(scenario) ?? new Set()).add(file));
-    }
-  }
-  return [...files]
-    .sort(([one], [other]) => one - other)
-    .map(([scenario, shownBy]) => `${scenario}: ${[...shownBy].sort().join(' ')}`);
-}
+describe(`the scenarios in ${PAGE}`, () => {
+  const listed = tableRows(PAGE, 'Scenarios').map(([scenario]) => Number(scenario));
 
-describe('the map from scenarios to tests', () => {
-  it('is what the tests say', () => {
-    const told = tableRows(PAGE)
-      .filter(([scenario = '']) => /^\d+$/.test(scenario))
-      .map(([scenario, , shownBy = '']) => {
-        const files = [...shownBy.matchAll(/`([^`]+)`/g)].map((match) => `test/${match[1]}`);
-        return `${scenario}: ${files.sort().join(' ')}`;
-      });
-    expect(told, `correct the table in ${PAGE}`).to.deep.equal(shownByTests());
+  it('are exactly those that tests cite', () => {
+    const tests = filesIn('test', '.test.ts').filter((file) => !file.startsWith('test/docs/'));
+    expect([...new Set(tests.flatMap(scenariosOf))]).to.have.members(listed);
   });
 
-  it('has all that this version promises to survive', () => {
-    const scenarios = shownByTests().map((line) => Number(line.split(':')[0]));
-    expect([...new Set(scenarios)]).to.deep.equal(Array.from({ length: 25 }, (_, i) => i + 1));
+  it('are all that this version promises to survive', () => {
+    expect(listed).to.deep.equal(Array.from({ length: 25 }, (_, index) => index + 1));
   });
 });

@@ -311,6 +311,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     id: 'founder-does-not-listen',
     rule: 'C1',
     about: 'a founder founds at once where it was told no address, though members miss it',
+    seed: 39,
     wrappers: [
       wrap<typeof lookout>('src/node/lookout.ts', {
         Lookout: (Lookout) =>

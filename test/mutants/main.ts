@@ -6,7 +6,6 @@
 
 import { parseArgs } from 'node:util';
 import { END_SIGNALS } from '../../src/launch/surroundings.js';
-import { tableRows } from '../docs/pages.js';
 import { testFails } from './directed.js';
 import { type DirectedTest, type Mutant, namesOf } from './mutant.js';
 import { MUTANTS, mutantOf } from './mutants.js';
@@ -47,13 +46,10 @@ interface Outcome {
   readonly seed: number | null;
 }
 
-async function tryMutant(
-  { id, test }: Mutant,
-  options: Options,
-  signal: AbortSignal,
-): Promise<Outcome> {
+async function tryMutant(mutant: Mutant, options: Options, signal: AbortSignal): Promise<Outcome> {
+  const { id, test } = mutant;
   if (test !== undefined && !options.simulator) return tryTest(id, test, signal);
-  const found = await findSeed(id, options, signal);
+  const found = await findSeed(mutant, options, signal);
   if (found === null) return { isFound: false, by: 'NOT FOUND', seed: null };
   const { seed, problem } = found;
   // What the product fails as well without the bug is not the mutant's fault.
@@ -65,14 +61,13 @@ async function tryMutant(
 
 const only = (seed: number) => ({ from: seed, seeds: 1, jobs: 1 });
 
-/** Looks first at the seed that found the mutant last time, as the table in docs/testing.md has it. */
+/** Tries the seed that last found the mutant, then all others. */
 async function findSeed(
-  mutant: string,
+  { id: mutant, seed }: Mutant,
   { seeds, jobs }: Options,
   signal: AbortSignal,
 ): Promise<Finding | null> {
-  const known = Number(tableRows('docs/testing.md').find(([id]) => id === mutant)?.[4]);
-  const found = known > 0 ? await simulate({ mutant, ...only(known), signal }) : null;
+  const found = seed === undefined ? null : await simulate({ mutant, ...only(seed), signal });
   return found ?? simulate({ mutant, from: 1, seeds, jobs, signal });
 }
 

@@ -59,6 +59,8 @@ export interface Mutant {
   readonly wrappers: readonly Wrapper[];
   /** Finds it, where chance hardly does; the simulator is not asked then. */
   readonly test?: DirectedTest;
+  /** For a mutant without a test: the simulator's seed that last found it. */
+  readonly seed?: number;
 }
 
 /** A test of a scene that is set up on purpose: it fails with the bug, and passes without. */

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { read, ROOT, tableRows } from '../docs/pages.js';
-import { namesOf, type Rule } from './mutant.js';
+import { read, ROOT } from '../docs/pages.js';
+import type { Rule } from './mutant.js';
 import { MUTANTS } from './mutants.js';
 
 /** Rules that a violation stood behind (marked † in the brief), as far as they are built. */
@@ -43,18 +43,10 @@ describe('mutants', () => {
     expect(NEEDED.filter((rule) => !broken.has(rule))).to.deep.equal([]);
   });
 
-  it('are in docs/testing.md, each with what is broken and what finds it', () => {
-    const told = tableRows('docs/testing.md').filter(([id]) =>
-      MUTANTS.some((each) => each.id === id),
-    );
-    expect(told.map(([id, rule, about]) => [id, rule, about])).to.deep.equal(
-      MUTANTS.map(({ id, rule, about }) => [id, rule, about]),
-    );
-    for (const [id, , , foundBy = '', seed = ''] of told) {
-      const test = MUTANTS.find((each) => each.id === id)?.test;
-      if (test === undefined) expect(Number(seed), id).to.be.within(1, 2000);
-      else expect([foundBy, seed], id).to.deep.equal([namesOf(test), '-']);
-      expect(foundBy, id).to.not.equal('');
+  it('name either a directed test or a seed that finds them', () => {
+    for (const { id, test, seed } of MUTANTS) {
+      if (test === undefined) expect(seed, id).to.be.within(1, 2000);
+      else expect(seed, id).to.equal(undefined);
     }
   });
 

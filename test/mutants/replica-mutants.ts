@@ -70,6 +70,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     id: 'durable-at-begin-of-write',
     rule: 'A2',
     about: 'records count as durable when their write begins',
+    seed: 1,
     wrappers: [
       wrap<typeof journalWriter>('src/node/journal-writer.ts', {
         JournalWriter: (JournalWriter) =>
@@ -163,6 +164,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     id: 'order-of-arrival',
     rule: 'A3',
     about: 'records are stored and executed in the order in which they arrive, whatever their prev',
+    seed: 3,
     wrappers: [
       arrivingAs(({ state }, record) => {
         const isNext = record.seq === state.received.get(record.origin) + 1;
@@ -174,6 +176,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     id: 'early-stored',
     rule: 'A3',
     about: 'a record that came early is stored without what its prev names, and executed later',
+    seed: 3,
     wrappers: [
       wrap<typeof store>('src/replica/gossip/store.ts', {
         storeArrived: (storeArrived) => (turn, from, records) => {
@@ -255,6 +258,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     id: 'mark-moved-by-client',
     rule: 'A5',
     about: 'updates that the client has answered or given up count as executed',
+    seed: 244,
     wrappers: [
       aroundReplica((step) => {
         const answered = new WeakMap<object, Map<string, number>>();

@@ -135,6 +135,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     id: 'stamp-by-own-clock',
     rule: 'A8',
     about: 'sessions give stamps by their own clocks, and front ends take every stamp as it is',
+    seed: 54,
     wrappers: [
       aroundSession((step) => (state, event) => {
         state.clock = null;
