@@ -1,7 +1,6 @@
 /** The cluster under test: the program's own launcher starts its parts, each a process of its own. */
 
 import { join } from 'node:path';
-import { DEFAULT_ADMINISTRATOR } from '../src/launch/forms.js';
 import { openClusterFolder } from '../src/launch/founding.js';
 import { LocalCluster } from '../src/launch/local-cluster.js';
 import { findFreePorts } from '../src/launch/ports.js';
@@ -49,7 +48,6 @@ export async function startBenchCluster(init: BenchClusterInit): Promise<BenchCl
       service: kv.name,
       data,
       initial: null,
-      administrator: DEFAULT_ADMINISTRATOR,
       settings: {},
       gossipLog,
       page: false,

@@ -165,6 +165,19 @@ const TABLE = {
       ...['access/tls-files', 'node:dns', 'node:fs', 'node:http', 'node:https', 'node:tls'],
     ],
   },
+  flags: { may: ['base', 'discovery/place', 'service/messages', 'transport/address'] },
+  'lab/commands': {
+    may: [
+      'base',
+      'client',
+      'flags',
+      'launch',
+      'observe',
+      'lab/check',
+      'lab/sim/run-seeds',
+      'node:*',
+    ],
+  },
   launch: {
     may: [
       ...['base', 'client', 'client/connect', 'client/session', 'service', 'storage', 'ports'],
@@ -178,15 +191,15 @@ const TABLE = {
         'node/initial-state',
         'node/restored-past',
         'node/snapshot',
-        'lab/check',
-        'type:lab/sim/options',
+        'flags',
+        'node/run',
         'launch/own-service',
         'access/shared-keys',
         'access/tokens',
       ],
       'node:*',
     ],
-    main: ['node/run'],
+    main: ['lab/commands'],
   },
   // Loads what somebody names on the command line.
   // The command's own way to import, where it is bundled.
@@ -203,6 +216,9 @@ const TABLE = {
   },
   // What the simulator's world is given from outside.
   'lab/sim/components': { may: ['lab/sim', 'storage', 'service', 'service/hungry', 'type:ports'] },
+  'lab/sim/run-seeds': {
+    may: ['observe', 'lab/check', 'lab/sim', 'lab/sim/components', 'lab/sim/crew', 'node:*'],
+  },
   'lab/sim/crew': { may: ['lab/sim', 'node:worker_threads'] },
   // The simulator's world around somebody's own service.
   'lab/own-service': {

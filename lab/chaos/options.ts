@@ -1,33 +1,10 @@
-/**
- * The command line of chaos. Flags are a table, so that reading them, refusing wrong ones and the help
- * text cannot disagree. Pure: words in, options or a HearsayError INVALID out.
- */
+/** The command line of `npm run chaos`. */
 
-import { parseArgs } from 'node:util';
-import { HearsayError } from '../../src/base/errors.js';
-import { oneOf, wholeNumber } from '../../src/launch/values.js';
+import { helpText as helpOf } from '../../src/flags/help.js';
+import { flag, readValues, toggle, usageError, type Values } from '../../src/flags/options.js';
+import { splitWords } from '../../src/flags/split.js';
+import { listOf, oneOf, seed, text, valueType, wholeNumber } from '../../src/flags/values.js';
 import { alternatives, show } from '../../src/service/messages.js';
-import type { ServiceName } from '../sim/workloads/workload.js';
-
-export interface ChaosOptions {
-  readonly minutes: number;
-  /** Decides which faults strike whom and what clients do; not when processes do what. */
-  readonly seed: number;
-  readonly replicas: number;
-  readonly frontends: number;
-  readonly clients: number;
-  readonly service: ServiceName;
-  /** All parts have a cluster key and certificates, and all links are encrypted. */
-  readonly secure: boolean;
-  /** Names of fault kinds. */
-  readonly faults: readonly string[];
-  /** Keep history, story, data and logs also when all went well. */
-  readonly keep: boolean;
-}
-
-const SERVICES = ['kv', 'movies', 'hungry'] as const;
-
-const SEED_MAX = 999_999_999;
 
 /** Ten processes are started again in a minute at most: all replicas can be killed at once. */
 const REPLICAS_MAX = 9;
@@ -36,30 +13,30 @@ const FRONTENDS_MAX = 9;
 const CLIENTS_MAX = 20;
 const MINUTES_MAX = 24 * 60;
 
-/** `0.4`, `20`. */
-const MINUTES = /^[0-9]{1,4}(?:\.[0-9]{1,3})?$/;
+const minutes = valueType(`a number above 0, at most ${MINUTES_MAX}`, (typed) => {
+  const value = Number(typed);
+  return /^\d+(?:\.\d{1,3})?$/.test(typed) && value > 0 && value <= MINUTES_MAX ? value : undefined;
+});
 
-interface Flag {
-  /** Stands for the value in help; null for a switch. */
-  readonly value: string | null;
-  readonly about: string;
-}
-
-const FLAGS: Readonly<Record<string, Flag>> = {
-  minutes: { value: 'N', about: 'how long faults strike, 0.4 for instance (default 2)' },
-  seed: { value: 'N', about: 'decides which faults strike whom (default: drawn)' },
-  replicas: { value: 'N', about: 'replicas (default 3)' },
-  frontends: { value: 'N', about: 'front ends (default 2)' },
-  clients: { value: 'N', about: 'clients (default 6)' },
-  service: { value: SERVICES.join('|'), about: 'the service (default kv)' },
-  secure: { value: null, about: 'with a cluster key, and TLS on every link' },
-  faults: {
-    value: 'NAME,…',
-    about: 'kinds of faults (default: all that so many replicas survive)',
-  },
-  keep: { value: null, about: 'keep history, story, data and logs also when all went well' },
-  help: { value: null, about: 'show this' },
+const FLAGS = {
+  minutes: flag('--minutes N', 'how long to inject faults, for example 0.4', minutes).default(2),
+  seed: flag('--seed N', 'determines the faults and the requests (default: random)', seed),
+  replicas: flag('--replicas N', 'number of replicas', wholeNumber(1, REPLICAS_MAX)).default(3),
+  frontends: flag('--frontends N', 'number of front ends', wholeNumber(1, FRONTENDS_MAX)).default(
+    2,
+  ),
+  clients: flag('--clients N', 'number of clients', wholeNumber(1, CLIENTS_MAX)).default(6),
+  service: flag('--service', 'the service', oneOf(['kv', 'movies', 'hungry'])).default('kv'),
+  secure: toggle('--secure', 'use a cluster key, and TLS on every connection'),
+  faults: flag(
+    '--faults NAME,…',
+    'kinds of faults (default: all that the replicas can survive)',
+    listOf(text),
+  ),
+  keep: toggle('--keep', 'keep the history, data and logs of a successful run too'),
 };
+
+export type ChaosOptions = Required<Values<typeof FLAGS>>;
 
 /** A kind of fault, as far as it can be chosen. */
 export interface FaultChoice {
@@ -76,106 +53,39 @@ export interface ReadFlagsInit {
 
 /** Null asks for help. Throws HearsayError INVALID, with a message for people. */
 export function readFlags(words: readonly string[], init: ReadFlagsInit): ChaosOptions | null {
-  const flags = collect(words);
-  if (flags.has('help')) return null;
-  const number = (name: string, byDefault: number, least: number, most: number): number =>
-    wholeNumber(`--${name}`, flags.get(name) ?? String(byDefault), least, most);
-  const service = oneOf('--service', flags.get('service') ?? 'kv', SERVICES);
-  const replicas = number('replicas', 3, 1, REPLICAS_MAX);
+  const given = splitWords('chaos', FLAGS, words);
+  if (given.has('--help')) return null;
+  const values = readValues(FLAGS, given);
   return {
-    minutes: minutes(flags.get('minutes') ?? '2'),
-    seed: flags.has('seed') ? number('seed', 0, 0, SEED_MAX) : init.drawSeed(),
-    replicas,
-    frontends: number('frontends', 2, 1, FRONTENDS_MAX),
-    clients: number('clients', 6, 1, CLIENTS_MAX),
-    service,
-    secure: flags.has('secure'),
-    faults: faults(flags.get('faults'), init.faults, replicas),
-    keep: flags.has('keep'),
+    ...values,
+    seed: values.seed ?? init.drawSeed(),
+    faults: faults(values.faults, init.faults, values.replicas),
   };
 }
 
-export function helpText(faults: readonly FaultChoice[]): string {
-  const rows = Object.entries(FLAGS).map(([name, { value, about }]) => ({
-    left: `--${name}${value === null ? '' : ` ${value}`}`,
-    about,
-  }));
-  const width = Math.max(...rows.map(({ left }) => left.length));
-  return [
-    'usage: npm run chaos -- [FLAGS]',
-    '',
-    'A cluster of real processes under faults, with clients at work; checkers judge what they saw.',
-    '',
-    ...rows.map(({ left, about }) => `  ${left.padEnd(width)}  ${about}`),
-    '',
+export const helpText = (faults: readonly FaultChoice[]): string =>
+  helpOf('npm run chaos --', FLAGS, [
+    'Injects faults into a cluster of real processes, and checks what its clients observe.',
     `Kinds of faults: ${faults.map(({ name }) => name).join(', ')}.`,
-    'Exit status: 0 all promises held; 1 one was broken, or the run proved nothing; 2 wrong arguments.',
-  ].join('\n');
-}
-
-/** The flags given, by name; a switch has the empty text. */
-function collect(words: readonly string[]): Map<string, string> {
-  const options = Object.fromEntries(
-    Object.entries(FLAGS).map(([name, { value }]) => [
-      name,
-      { type: value === null ? ('boolean' as const) : ('string' as const) },
-    ]),
-  );
-  const { tokens } = parseArgs({
-    args: [...words],
-    options,
-    strict: false,
-    allowPositionals: true,
-    tokens: true,
-  });
-  const flags = new Map<string, string>();
-  for (const token of tokens) {
-    if (token.kind === 'option-terminator') continue;
-    if (token.kind === 'positional') throw wrong(`${show(token.value)} is no flag`);
-    const { name, value } = token;
-    const flag = Object.hasOwn(FLAGS, name) ? FLAGS[name] : undefined;
-    if (flag === undefined) throw wrong(unknownFlag(token.rawName));
-    if (flags.has(name)) throw wrong(`--${name} is given twice`);
-    if (flag.value === null && value !== undefined) throw wrong(`--${name} takes no value`);
-    if (flag.value !== null && (value === undefined || value === '' || value.startsWith('-'))) {
-      throw wrong(`--${name} needs a value: --${name} ${flag.value}`);
-    }
-    flags.set(name, value ?? '');
-  }
-  return flags;
-}
-
-function minutes(text: string): number {
-  const value = Number(text);
-  if (MINUTES.test(text) && value > 0 && value <= MINUTES_MAX) return value;
-  throw wrong(`--minutes must be a number above 0, at most ${MINUTES_MAX}, not ${show(text)}`);
-}
+    'Exit status: 0 all guarantees held, 1 a guarantee failed or the run proved nothing, 2 wrong arguments.',
+  ]);
 
 function faults(
-  text: string | undefined,
+  wanted: readonly string[] | undefined,
   known: readonly FaultChoice[],
   replicas: number,
 ): readonly string[] {
   const possible = known.filter(({ replicasAtLeast }) => replicas >= replicasAtLeast);
-  if (text === undefined) return possible.map(({ name }) => name);
-  const chosen = [...new Set(text.split(','))];
+  if (wanted === undefined) return possible.map(({ name }) => name);
+  const chosen = [...new Set(wanted)];
   for (const name of chosen) {
     if (possible.some((kind) => kind.name === name)) continue;
     const kind = known.find((each) => each.name === name);
     if (kind !== undefined) {
-      throw wrong(`${name} takes ${kind.replicasAtLeast} replicas or more, not ${replicas}`);
+      throw usageError(`${name} takes ${kind.replicasAtLeast} replicas or more, not ${replicas}`);
     }
     const names = known.map((each) => each.name);
-    throw wrong(`there is no fault ${show(name)}; ${alternatives(name, names)}`);
+    throw usageError(`there is no fault ${show(name)}; ${alternatives(name, names)}`);
   }
   return chosen;
 }
-
-const unknownFlag = (typed: string): string =>
-  `there is no flag ${typed}; ${alternatives(
-    typed,
-    Object.keys(FLAGS).map((name) => `--${name}`),
-  )}`;
-
-const wrong = (message: string): HearsayError =>
-  new HearsayError('INVALID', `${message} (--help shows all flags)`);

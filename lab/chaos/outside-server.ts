@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { settingFlag } from '../../src/launch/forms.js';
+import { settingFlag } from '../../src/launch/process-flags.js';
 import type { Outside } from '../../src/service/contract.js';
 
 const HOST = '127.0.0.1';
@@ -37,7 +37,7 @@ export class OutsideServer {
   get words(): readonly string[] {
     const { port } = this.#server.address() as AddressInfo;
     return Object.keys(this.#outside.settings).flatMap((setting) => [
-      `--${settingFlag(setting)}`,
+      settingFlag(setting),
       `http://${HOST}:${port}/${setting}`,
     ]);
   }

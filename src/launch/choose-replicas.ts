@@ -4,8 +4,11 @@
  */
 
 import { FatalError } from '../base/errors.js';
-import { REPLICAS_MAX } from './forms.js';
 import { type ClusterFolder, replicaName } from './founding.js';
+
+/** More processes on one machine add no protection. */
+export const FRONTENDS_MAX = 16;
+export const REPLICAS_MAX = 16;
 
 export interface ChosenReplicas {
   /** Numbers of those to start, the lowest first. */

@@ -3,24 +3,24 @@
 import { readFileSync } from 'node:fs';
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { ClientOptions } from '../client/api.js';
-import type { Credentials } from './command.js';
+import type { Environment } from '../flags/options.js';
 
-type Environment = Record<string, string | undefined>;
-
-/** Puts what the command line says where everything looks for it. */
-export function noteCredentials({ token, ca }: Credentials, environment: Environment): void {
-  if (token !== undefined) environment['HEARSAY_TOKEN'] = token;
-  if (ca !== undefined) environment['HEARSAY_TLS_CA'] = ca;
+export interface Credentials {
+  /** A file of CA certificates. */
+  readonly ca?: string;
+  /** A token, or a file that contains one. */
+  readonly token?: string;
 }
 
 /** What every token looks like, and hardly any file. */
 const TOKEN = /^eyJ[\w-]+\.[\w-]+\.[\w-]+$/;
 
 /** Throws HearsayError INVALID where a file is not there. */
-export function credentialsFrom({
-  HEARSAY_TLS_CA: ca,
-  HEARSAY_TOKEN: token,
-}: Environment): Pick<ClientOptions, 'ca' | 'token'> {
+export function credentialsFrom(
+  flags: Credentials,
+  environment: Environment,
+): Pick<ClientOptions, 'ca' | 'token'> {
+  const { ca = environment['HEARSAY_TLS_CA'], token = environment['HEARSAY_TOKEN'] } = flags;
   return {
     ...(ca ? { ca: textOf(ca) } : {}),
     ...(token ? { token: TOKEN.test(token) ? token : textOf(token).trim() } : {}),

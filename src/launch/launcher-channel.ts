@@ -5,12 +5,11 @@ import type { Disturbed } from '../client/api.js';
 import type { Disturbance, FollowDisturbance } from '../ports/disturbance.js';
 import type { ControlAction } from '../wire/messages.js';
 import type { Controlled, LauncherMessage, PartMessage } from './part.js';
-import type { Launcher } from './run-part.js';
 
 /** What is used of the process of a part. */
 export type PartChannel = Pick<NodeJS.Process, 'connected' | 'on' | 'send'>;
 
-export class LauncherChannel implements Launcher {
+export class LauncherChannel {
   readonly #process: PartChannel;
   readonly #asked = new Map<number, (answer: Controlled) => void>();
   readonly #followers: ((disturbance: Disturbance) => void)[] = [];

@@ -6,10 +6,11 @@
 
 import { join } from 'node:path';
 import type { Random } from '../base/random.js';
-import { settingFlag } from './forms.js';
+import { type Values, writeWords } from '../flags/options.js';
 import { type Founding, replicaName } from './founding.js';
 import type { Part } from './part.js';
 import type { FindFreePorts } from './ports.js';
+import { FRONTEND_FLAGS, REPLICA_FLAGS, settingFlag } from './process-flags.js';
 import type { SupervisedPartComponents } from './supervised-part.js';
 import { StartError, Supervisor } from './supervisor.js';
 
@@ -27,7 +28,9 @@ const STARTS_MAX = 16;
 const PAUSE_MIN_MS = 300;
 const PAUSE_DRAWN_MS = 400;
 
-export interface LocalClusterInit {
+/** The flags of replicas and front ends are passed on to them. */
+export interface LocalClusterInit
+  extends Partial<Values<typeof REPLICA_FLAGS & typeof FRONTEND_FLAGS>> {
   readonly frontends: number;
   /** Numbers of the replicas. */
   readonly replicas: readonly number[];
@@ -41,15 +44,8 @@ export interface LocalClusterInit {
   readonly initial: string | null;
   /** Size of the state that replicas begin with: a large one takes its time. @default 0 */
   readonly stateBytes?: number;
-  /** For front ends: the administrator's name, and the settings of lookups that were given. */
-  readonly administrator: string;
+  /** The service's settings. */
   readonly settings: Readonly<Record<string, string>>;
-  /** Where replicas keep their state, as `--state` has it. @default in memory */
-  readonly state?: string | null;
-  readonly gossipLog: 'on' | 'off';
-  readonly page: boolean;
-  /** @default true */
-  readonly metrics?: boolean;
   readonly restart: boolean;
   /** Each message between two parts takes so much longer. @default 0 */
   readonly slowMs?: number;
@@ -151,62 +147,46 @@ export function partsOf(
   frontendPorts: readonly number[],
   replicaPorts: readonly number[],
 ): Part[] {
-  const { service, data, initial, gossipLog, page, administrator, settings } = init;
-  const { metrics = true, state = null } = init;
+  const { data, initial, settings } = init;
   const replicas = init.replicas.map((number, index) =>
     place(replicaName(number), replicaPorts[index] ?? 0),
   );
   const frontends = frontendPorts.map((port, index) => place(`fe-${index + 1}`, port));
-  const uncounted = metrics ? [] : ['--no-metrics'];
-  const common = ['--service', service, '--gossip-log', gossipLog, ...uncounted];
-  const storage = [
-    ...(data === null ? ['--ephemeral'] : ['--data', data]),
-    ...(state === null ? [] : ['--state', state]),
-  ];
-  const logs = data === null ? [] : ['--log-dir', join(data, 'log')];
-  const given = Object.entries(settings).map(([name, value]) => `--${settingFlag(name)}=${value}`);
-  const requests = [`--admin=${administrator}`, ...given, ...(page ? [] : ['--no-page'])];
-  const cluster = clusterWords(replicas, founding);
+  // The id keeps a process from joining another cluster that took one of these ports first.
+  const cluster =
+    founding === null
+      ? { members: replicas }
+      : { join: replicas.map(({ address }) => address), clusterId: founding.clusterId };
+  const logDirectory = data === null ? null : join(data, 'log');
+  const shared = { ...init, ...cluster };
   const replicaPart = ({ name, address }: Place): Part => ({
     name,
     address,
     get words() {
-      const own = ['replica', '--name', name, '--listen', address];
       const founds = name === founding?.founder && !founding.isDone;
-      const begins = founds && initial !== null ? ['--import', initial] : [];
-      return [...own, ...common, ...storage, ...begins, ...cluster(name)];
+      const words = writeWords(REPLICA_FLAGS, {
+        ...shared,
+        name,
+        listen: address,
+        ephemeral: data === null,
+        importFrom: founds ? initial : null,
+        init: founds,
+        replace: founding !== null && !founds,
+        ownsAll: founding !== null,
+      });
+      return ['replica', ...words];
     },
   });
   const frontendPart = ({ name, address }: Place): Part => ({
     name,
     address,
     words: [
-      ...['frontend', '--name', name, '--listen', address],
-      ...[...common, ...cluster(null), ...logs, ...requests],
+      'frontend',
+      ...writeWords(FRONTEND_FLAGS, { ...shared, name, listen: address, logDirectory }),
+      ...Object.entries(settings).map(([setting, value]) => `${settingFlag(setting)}=${value}`),
     ],
   });
   return [...replicas.map(replicaPart), ...frontends.map(frontendPart)];
-}
-
-/**
- * What the next start of a replica, or of a front end (null), is told of the cluster: its id as well, for
- * another cluster may listen where one of these parts has not begun to. Every replica may take its own place without the data it had: the launcher owns the folders, so nobody else can have it.
- */
-function clusterWords(
-  replicas: readonly Place[],
-  founding: Founding | null,
-): (replica: string | null) => readonly string[] {
-  if (founding === null) {
-    const members = replicas.map(({ name, address }) => `${name}=${address}`).join(',');
-    return () => ['--members', members];
-  }
-  const addresses = replicas.map(({ address }) => address).join(',');
-  const join = ['--join', addresses, '--cluster-id', founding.clusterId];
-  return (replica) => {
-    if (replica === null) return join;
-    const founds = replica === founding.founder && !founding.isDone;
-    return [...join, '--owns-all', founds ? '--init' : '--replace'];
-  };
 }
 
 interface Place {

@@ -4,38 +4,32 @@
  * modules are loaded when it is run: `hearsay query` needs no database.
  */
 
-import { readFileSync } from 'node:fs';
-import * as zlib from 'node:zlib';
+import { LAB_COMMANDS } from '../../lab/commands/index.js';
 import { FatalError } from '../base/errors.js';
 import { RealScheduler, SystemRandom } from '../node/system.js';
-import type { FrontendOptions, ReplicaOptions } from '../node/options.js';
-import { readCommand } from './arguments.js';
-import { serviceFileIn } from './read-words.js';
-import type { Command } from './command.js';
-import { credentialsFrom, noteCredentials } from './credentials.js';
+import { runCommandLine } from './command-line.js';
 import { expectUtf8 } from './command-words.js';
+import { COMMANDS } from './commands/index.js';
+import { credentialsFrom } from './credentials.js';
 import { errorText, exitStatusOf } from './errors.js';
-import { hasTerminal } from './hangup.js';
 import { LauncherChannel } from './launcher-channel.js';
+import { manifest } from './package.js';
 import { troubleAt } from './ports.js';
-import { type RunPartComponents, runPart } from './run-part.js';
 import { END_SIGNALS, outlivesTerminal, type Surroundings } from './surroundings.js';
-import { help } from './usage.js';
-
-const scheduler = new RealScheduler();
-
-const environment = { ...process.env };
+import * as zlib from 'node:zlib';
 
 const surroundings: Surroundings = {
   stdin: process.stdin,
   stdout: process.stdout,
   stderr: process.stderr,
-  environment,
-  scheduler,
+  environment: process.env,
+  scheduler: new RealScheduler(),
   random: new SystemRandom(),
-  async connect(urls, options) {
+  launcher: process.send === undefined ? null : new LauncherChannel(process),
+  die,
+  async connect(urls, options, credentials = {}) {
     const { connectForBackup } = await import('../client/connect.js');
-    return connectForBackup(urls, { ...options, ...credentialsFrom(environment) });
+    return connectForBackup(urls, { ...options, ...credentialsFrom(credentials, process.env) });
   },
   async runningClusters() {
     const { runningClusters } = await import('./running-clusters.js');
@@ -61,117 +55,6 @@ let lostOutput: NodeJS.ErrnoException | null = null;
 process.stdout.on('error', (error) => {
   lostOutput ??= error;
 });
-
-/** Null unless a launcher started this process. */
-const launcher = process.send === undefined ? null : new LauncherChannel(process);
-
-const disturbable = launcher === null ? {} : { followDisturbance: launcher.followDisturbance };
-
-/** What parts take from the environment where their command line says nothing. */
-const usual = {
-  clusterKey: process.env.HEARSAY_CLUSTER_KEY || null,
-  tokenKey: process.env.HEARSAY_TOKEN_KEY || null,
-};
-
-/** Its launcher asks a process what it waits for; a person who started one by hand is told. */
-const speaks = launcher === null;
-
-async function run(command: Command): Promise<number> {
-  switch (command.kind) {
-    case 'help':
-      return print(help(command.command, command.service));
-    case 'version':
-      return print(version());
-    case 'up':
-      return (await import('./up.js')).runUp(command, surroundings);
-    case 'replica': {
-      const { runReplica } = await import('../node/run-replica.js');
-      return runPart(
-        (onRemoved) =>
-          runReplica(
-            { ...usual, ...command.options, ...disturbable, speaks },
-            { onHalt: die, onRemoved },
-          ),
-        partComponents(hasFiles(command.options)),
-      );
-    }
-    case 'frontend': {
-      const { runFrontend } = await import('../node/run-frontend.js');
-      const control = launcher === null ? {} : { control: launcher.control };
-      return runPart(
-        () => runFrontend({ ...usual, ...command.options, ...control, ...disturbable, speaks }),
-        partComponents(hasFiles(command.options)),
-      );
-    }
-    case 'client':
-      return (await import('./client.js')).runClient(command, surroundings);
-    case 'query':
-    case 'update':
-      return (await import('./operation.js')).runOperation(command, surroundings);
-    case 'status':
-      return (await import('./status.js')).runStatus(command, surroundings);
-    case 'retire':
-      return (await import('./retire.js')).runRetire(command, surroundings);
-    case 'recover':
-      return (await import('./recover.js')).runRecover(command, surroundings);
-    case 'log':
-      return (await import('./log.js')).runLog(command, surroundings);
-    case 'trace':
-      return (await import('./trace.js')).runTrace(command, surroundings);
-    case 'backup':
-      return (await import('./backup.js')).runBackup(command, surroundings);
-    case 'restore':
-      return (await import('./restore.js')).runRestore(command, surroundings);
-    case 'export':
-      return (await import('./export.js')).runExport(command, surroundings);
-    case 'verify':
-      return (await import('./verify.js')).runVerify(command, surroundings);
-    case 'import':
-      return (await import('./import.js')).runImport(command, surroundings);
-    case 'sim': {
-      const { runSim } = await import('../../lab/sim/main.js');
-      return runSim(command, { ...surroundings, nowMs: () => scheduler.monotonicMs() });
-    }
-    case 'completion':
-      return print((await import('./completion.js')).completionScript(command.shell));
-    case 'key':
-      return (await import('./key.js')).runKey(command, surroundings);
-    case 'new':
-      return (await import('./new.js')).runNew(command, surroundings);
-    case 'token':
-      return (await import('./token.js')).runToken(command, surroundings);
-    case 'check':
-      return (await import('./check.js')).runCheck(command, surroundings);
-  }
-}
-
-/** `files`: it has some that it looks at again, so that SIGHUP ends it with its terminal only. */
-function partComponents(files: boolean): RunPartComponents {
-  const hadTerminal = files && hasTerminal();
-  const onEndSignal: Surroundings['onEndSignal'] = (listener) =>
-    surroundings.onEndSignal((signal) => {
-      const isRequest = files && signal === 'SIGHUP' && process.platform !== 'win32';
-      if (!isRequest || (hadTerminal && !hasTerminal())) listener(signal);
-    });
-  return { launcher, scheduler, onEndSignal };
-}
-
-function hasFiles(options: ReplicaOptions | FrontendOptions): boolean {
-  const { clusterKey, tokenKey, tls = null } = { ...usual, ...options };
-  return [clusterKey, tokenKey, tls].some((file) => file !== null);
-}
-
-function print(text: string): number {
-  process.stdout.write(`${text}\n`);
-  return 0;
-}
-
-function manifest(): { readonly version: string; readonly engines: { readonly node: string } } {
-  const text = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8');
-  return JSON.parse(text) as ReturnType<typeof manifest>;
-}
-
-const version = (): string => manifest().version;
 
 /** npm installs the package for an older Node as well, with no more than a warning. */
 function expectNode(): void {
@@ -206,11 +89,7 @@ async function main(): Promise<void> {
   const words = process.argv.slice(2);
   expectNode();
   expectUtf8(words);
-  const file = serviceFileIn(words);
-  const own = file === null ? null : await (await import('./own-service.js')).loadService(file);
-  const command = readCommand(words, own);
-  noteCredentials(command.credentials ?? {}, environment);
-  const status = await run(command);
+  const status = await runCommandLine({ ...COMMANDS, ...LAB_COMMANDS }, words, surroundings);
   // What was written to a pipe may still be on its way, and word that it was not written comes after that.
   process.stdout.write('', () => setImmediate(() => end(status, lostOutput)));
 }

@@ -6,15 +6,11 @@
 
 import { statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { fileURLToPath, pathToFileURL } from 'node:url';
+import { pathToFileURL } from 'node:url';
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { Service } from '../service/define.js';
-import { services } from '../service/registry.js';
-import type { OwnService } from './command.js';
-import { settingFlag, settingWithoutFlag } from './forms.js';
-
-/** This package, as npm can install it elsewhere. */
-const PACKAGE = fileURLToPath(new URL('../../../', import.meta.url));
+import { serviceByName, services } from '../service/registry.js';
+import { PACKAGE } from './package.js';
 
 /** A module may wait for something while it is loaded, but not for ever. */
 const LOAD_LIMIT_MS = 20_000;
@@ -44,12 +40,16 @@ const MEMBERS: Readonly<Record<Exclude<keyof Service, 'schemaOf'>, string>> = {
   visibleState: 'function',
 };
 
+/** Whether the value of `--service` is a path. The name of a service has no dot or slash. */
+export const isServiceFile = (nameOrFile: string): boolean => /[./\\]/.test(nameOrFile);
+
 /**
- * Loads the file at `path`. Throws HearsayError INVALID, with cause and remedy, when it cannot be loaded, when
- * it exports no service or several, and for a service that the command line could not tell from another.
+ * Returns the built-in service of that name, or loads the service in that file. Rejects with HearsayError
+ * INVALID unless the file exports exactly one service whose name differs from the built-in names.
  */
-export async function loadService(path: string): Promise<OwnService> {
-  const file = resolve(path);
+export async function loadService(nameOrFile: string): Promise<Service> {
+  if (!isServiceFile(nameOrFile)) return serviceByName(nameOrFile);
+  const file = resolve(nameOrFile);
   if (!statSync(file, { throwIfNoEntry: false })?.isFile()) {
     throw invalid(
       `there is no file ${file}: --service takes the path of a module that exports one`,
@@ -61,14 +61,7 @@ export async function loadService(path: string): Promise<OwnService> {
       `the service in ${file} is called ${service.name}, as one that comes with hearsay: give it another name`,
     );
   }
-  const setting = settingWithoutFlag(service);
-  if (setting !== undefined) {
-    throw invalid(
-      `the setting ${setting} of the service in ${file} could not be given, since --${settingFlag(setting)} ` +
-        'means something else: give it another name',
-    );
-  }
-  return { file, service };
+  return service;
 }
 
 async function load(file: string): Promise<Readonly<Record<string, unknown>>> {

@@ -5,13 +5,78 @@
 
 import { resolve } from 'node:path';
 import { HearsayError } from '../base/errors.js';
-import type { BackupClient, ClientOptions } from '../client/api.js';
-import { printable } from '../client/printable.js';
+import type { BackupClient, Client, ClientOptions, MembersChange } from '../client/api.js';
+import { printable, printableJson } from '../client/printable.js';
+import { readPlace } from '../discovery/place.js';
+import { flag, forbid, group, type Option, type Values } from '../flags/options.js';
+import { address, listOf, type ValueType } from '../flags/values.js';
 import { serviceByName } from '../service/registry.js';
-import type { ClusterHere, WantedFrontends } from './command.js';
-import { DEFAULT_FRONTEND } from './forms.js';
+import { errorText, exitStatusOf } from './errors.js';
+import { isServiceFile, loadService } from './own-service.js';
+import { serviceName } from './process-flags.js';
 import type { RunningCluster } from './running-clusters.js';
 import type { Surroundings } from './surroundings.js';
+
+/** `ws://HOST:PORT`, or `wss://HOST:PORT` if that scheme was typed. */
+const frontendUrl: ValueType<string> = {
+  parse: (typed, label) =>
+    `${typed.startsWith('wss:') ? 'wss' : 'ws'}://${address.parse(typed, label)}`,
+};
+
+const frontendUrls = listOf(frontendUrl, (url) => [url.replace(/^wss?:\/\//, '')]);
+
+/** A discovery source in the form that `connect` takes. A plain list of addresses becomes URLs. */
+const frontendSource: ValueType<readonly string[]> = {
+  parse(typed, label) {
+    const source = readPlace(label, typed);
+    if (source.kind !== 'seeds') return [typed];
+    return source.addresses.map(
+      (each) => `${typed.includes(`wss://${each}`) ? 'wss' : 'ws'}://${each}`,
+    );
+  },
+};
+
+const CLUSTER_FLAGS = {
+  frontends: flag(
+    '--frontend URL,…',
+    'front ends to try, in this order (default: those of the local cluster)',
+    frontendUrls,
+  ),
+  discover: flag(
+    '--discover SOURCE',
+    'look up the front ends in dns://NAME:PORT or etcd://HOST:PORT/PREFIX',
+    frontendSource,
+  ),
+  service: flag(
+    '--service NAME|FILE',
+    'choose the local cluster that runs this service',
+    serviceName,
+  ),
+  data: flag('--data DIR', 'choose the local cluster with this data folder'),
+  token: flag('--token TOKEN|FILE', 'client token to authenticate with (default $HEARSAY_TOKEN)'),
+  ca: flag('--tls-ca FILE', 'CA certificates to trust (default $HEARSAY_TLS_CA)'),
+};
+
+export type ClusterChoice = Values<typeof CLUSTER_FLAGS>;
+
+/** The flags of every command that connects to a running cluster. */
+export const CLUSTER: Option<ClusterChoice> = group(CLUSTER_FLAGS, (choice, given) => {
+  const why = 'use one way to find the front ends';
+  forbid(given, '--frontend', ['--discover', '--service', '--data'], why);
+  forbid(given, '--discover', ['--service', '--data'], why);
+  return choice;
+});
+
+/** Selects among the clusters that `hearsay up` runs on this machine. Null matches every cluster. */
+interface ClusterHere {
+  readonly service: string | null;
+  readonly serviceFile?: string;
+  readonly data: string | null;
+}
+
+type WantedFrontends = readonly string[] | ClusterHere;
+
+const DEFAULT_FRONTEND = 'ws://127.0.0.1:7100';
 
 /** A front end that starts at the same time as the command gets this long to listen, ms. */
 const PATIENCE_MS = 700;
@@ -29,12 +94,19 @@ type World = Pick<
  * for `patienceMs`, and with INVALID where it cannot be told which of several clusters is meant.
  */
 export async function reach(
-  wanted: WantedFrontends,
+  choice: ClusterChoice,
   options: ClientOptions,
   world: World,
   patienceMs = PATIENCE_MS,
 ): Promise<BackupClient> {
-  return world.connect(await findFrontends(wanted, world, patienceMs), options);
+  const wanted = choice.frontends ?? choice.discover ?? (await localFilter(choice));
+  return world.connect(await findFrontends(wanted, world, patienceMs), options, choice);
+}
+
+async function localFilter(choice: ClusterChoice): Promise<ClusterHere> {
+  const { service = null, data = null } = choice;
+  if (service === null || !isServiceFile(service)) return { service, data };
+  return { service: (await loadService(service)).name, serviceFile: resolve(service), data };
 }
 
 async function findFrontends(
@@ -153,3 +225,58 @@ function oneOf(first: RunningCluster, ready: readonly RunningCluster[]): Found {
 /** `movies at ws://127.0.0.1:7100`, and where its data are when they are kept. */
 const describe = ({ service, data, frontends: [first = ''] }: RunningCluster): string =>
   `${service} at ${first}${data === null ? '' : ` with data in ${data}`}`;
+
+interface Asking {
+  readonly cluster: ClusterChoice;
+  readonly options?: ClientOptions;
+  /** How long to wait for somebody to listen there, ms; else for less than a second. */
+  readonly patienceMs?: number | undefined;
+  readonly json: boolean;
+}
+
+/** The answer goes to stdout, errors to stderr or, with `--json`, as objects to stdout. */
+export async function printAnswer(
+  { cluster, options = {}, patienceMs, json }: Asking,
+  surroundings: Surroundings,
+  ask: (client: BackupClient) => Promise<string>,
+): Promise<number> {
+  const { stdout, stderr } = surroundings;
+  try {
+    const client = await reach(cluster, options, surroundings, patienceMs);
+    try {
+      stdout.write(`${await ask(client)}\n`);
+    } finally {
+      await client.close();
+    }
+    return 0;
+  } catch (error) {
+    if (json && error instanceof HearsayError) {
+      const { code, message, definite } = error;
+      stdout.write(`${printableJson({ error: { code, message, definite } })}\n`);
+    } else {
+      stderr.write(`${errorText(error)}\n`);
+    }
+    return exitStatusOf(error);
+  }
+}
+
+/**
+ * The longest that it waits, ms: a replica hands over what it holds, and every other one that may hold
+ * something of it has to answer.
+ */
+export const CHANGE_TIMEOUT_MS = 60_000;
+
+/** Prints what came of it; answers the exit status. */
+export const changeMembers = (
+  { cluster, json }: Asking,
+  surroundings: Surroundings,
+  change: (client: Client) => Promise<MembersChange>,
+): Promise<number> =>
+  printAnswer(
+    { cluster, options: { timeoutMs: CHANGE_TIMEOUT_MS }, json },
+    surroundings,
+    async (client) => {
+      const changed = await change(client);
+      return json ? printableJson(changed) : printable(changed.message);
+    },
+  );

@@ -5,11 +5,12 @@
  * processes, Ctrl-C and its own end, is the launcher's to handle.
  */
 
+import { closeSync, openSync } from 'node:fs';
 import { FatalError } from '../base/errors.js';
-import type { Running } from '../node/options.js';
+import type { FrontendOptions, Running } from '../node/options.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { Obstacle, PartMessage } from './part.js';
-import type { EndSignal } from './surroundings.js';
+import type { EndSignal, Surroundings } from './surroundings.js';
 
 /** What is left of the 5 s is for the process itself to end. */
 const ORPHAN_LIMIT_MS = 4500;
@@ -90,4 +91,36 @@ export function obstacleOf(error: unknown): Obstacle | null {
     if (kind !== undefined) return { kind, message: error.message };
   }
   return null;
+}
+
+/** Connects a process to its launcher. A process without a launcher reports its progress on stderr. */
+export function launcherOptions({
+  launcher,
+}: Surroundings): Pick<FrontendOptions, 'speaks' | 'control' | 'followDisturbance'> {
+  if (launcher === null) return { speaks: true };
+  return { control: launcher.control, followDisturbance: launcher.followDisturbance };
+}
+
+/** If the process has key or certificate files, SIGHUP reloads them. It ends the process only if the terminal closed. */
+export function withReloadSignal(
+  { clusterKey, tokenKey, tls }: Pick<FrontendOptions, 'clusterKey' | 'tokenKey' | 'tls'>,
+  surroundings: Surroundings,
+): RunPartComponents {
+  if ((clusterKey ?? tokenKey ?? tls) == null || process.platform === 'win32') return surroundings;
+  const hadTerminal = hasTerminal();
+  const onEndSignal: Surroundings['onEndSignal'] = (listener) =>
+    surroundings.onEndSignal((signal) => {
+      if (signal !== 'SIGHUP' || (hadTerminal && !hasTerminal())) listener(signal);
+    });
+  return { ...surroundings, onEndSignal };
+}
+
+/** Whether this process has a terminal, whatever its streams are. */
+function hasTerminal(): boolean {
+  try {
+    closeSync(openSync('/dev/tty', 'r'));
+    return true;
+  } catch {
+    return false;
+  }
 }

@@ -5,7 +5,7 @@
 
 import { HearsayError } from '../base/errors.js';
 import type { Client } from '../client/api.js';
-import { CHANGE_TIMEOUT_MS } from './change-members.js';
+import { CHANGE_TIMEOUT_MS } from './reach.js';
 import type { LocalCluster } from './local-cluster.js';
 import type { Surroundings } from './surroundings.js';
 

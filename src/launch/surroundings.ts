@@ -7,6 +7,8 @@ import type { Readable, Writable } from 'node:stream';
 import type { Random } from '../base/random.js';
 import type { BackupClient, Client, ClientOptions } from '../client/api.js';
 import type { Scheduler } from '../ports/scheduler.js';
+import type { Credentials } from './credentials.js';
+import type { LauncherChannel } from './launcher-channel.js';
 import type { RunningCluster } from './running-clusters.js';
 
 /** Signals by which a person, a system or a closed terminal ends a process. */
@@ -27,7 +29,11 @@ export function outlivesTerminal(
 
 export type MaybeTerminal = { readonly isTTY?: boolean };
 
-export type Connect = (urls: readonly string[], options?: ClientOptions) => Promise<BackupClient>;
+export type Connect = (
+  urls: readonly string[],
+  options?: ClientOptions,
+  credentials?: Credentials,
+) => Promise<BackupClient>;
 
 /** The full-screen client, while it has the terminal. */
 export interface Terminal {
@@ -42,6 +48,10 @@ export interface Surroundings {
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly scheduler: Scheduler;
   readonly random: Random;
+  /** Null unless a launcher started this process. */
+  readonly launcher: LauncherChannel | null;
+  /** Prints the error and exits with its status. */
+  readonly die: (error: unknown) => never;
   readonly connect: Connect;
   /** Clusters that `up` runs on this machine for this user. */
   readonly runningClusters: () => Promise<readonly RunningCluster[]>;

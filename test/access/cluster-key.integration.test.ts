@@ -4,20 +4,19 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { runKey } from '../../src/launch/key.js';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
+import { runLine } from '../launch/command-line.js';
 import { hearsay, HearsayProcess } from '../launch/hearsay-process.js';
 
 describe('a cluster with a key', () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-cluster-key-'));
   const atReplicas = join(folder, 'replicas.key');
   const atFrontends = join(folder, 'frontends.key');
-  const make = (action: 'make' | 'add') =>
-    runKey({ kind: 'key', action, file: atReplicas }, { stdout: { write: () => true } as never });
+  const make = (action: 'make' | 'add') => runLine(['key', action, atReplicas]);
   let cluster: ProcessCluster;
 
   before(async () => {
-    make('make');
+    await make('make');
     copyFileSync(atReplicas, atFrontends);
     cluster = await ProcessCluster.start({
       ...{ replicas: 2, frontends: 1, meet: 'join' },
@@ -35,7 +34,7 @@ describe('a cluster with a key', () => {
   it('serves, and goes on while the key is changed', async () => {
     const client = await cluster.client();
     await client.update('set', { key: 'a', value: 1 }, { minCopies: 2 });
-    make('add');
+    await make('add');
     const [young = ''] = readFileSync(atReplicas, 'utf8').trim().split('\n').slice(-1);
     writeFileSync(atFrontends, young);
     await cluster.kill('fe-1');

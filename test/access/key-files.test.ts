@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { openKeys, placeToListen } from '../../src/access/key-files.js';
 import { drawSecret, KEYS_MAX, readKeys } from '../../src/access/shared-keys.js';
-import { runKey } from '../../src/launch/key.js';
+import { outputOf, refusalOf } from '../launch/command-line.js';
 
 type Interfaces = ReturnType<typeof networkInterfaces>;
 
@@ -47,8 +47,7 @@ describe('a key file', () => {
   let folder: string;
   let file: string;
   let told: string[];
-  const stdout = { write: (text: string) => told.push(text) } as never;
-  const run = (action: 'make' | 'add') => runKey({ kind: 'key', action, file }, { stdout });
+  const run = async (action: 'make' | 'add') => told.push(await outputOf(['key', action, file]));
   const open = () => openKeys(file, (words) => told.push(words));
 
   beforeEach(() => {
@@ -59,19 +58,19 @@ describe('a key file', () => {
 
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('is made by one command, for its owner alone, and named without its secret', () => {
-    run('make');
+  it('is made by one command, for its owner alone, and named without its secret', async () => {
+    await run('make');
     const [key] = open()();
     expect(told.join()).to.include(key?.id).and.not.include(key?.secret);
     if (process.platform !== 'win32') expect(statSync(file).mode & 0o777).to.equal(0o600);
-    expect(() => run('make')).to.throw(/is there already: "hearsay key add"/);
+    expect(await refusalOf(run('make'), 'REFUSED')).to.match(/is there already: "hearsay key add"/);
   });
 
-  it('changes what a running process knows, and a damaged one does not', () => {
-    run('make');
+  it('changes what a running process knows, and a damaged one does not', async () => {
+    await run('make');
     const keys = open();
     const [old] = keys();
-    run('add');
+    await run('add');
     expect(keys()).to.have.length(2);
     expect(keys()[0]).to.deep.equal(old);
     const [, young] = keys();
@@ -89,11 +88,11 @@ describe('a key file', () => {
     expect(keys()).to.deep.equal([young]);
   });
 
-  it('has keys that cannot be guessed, and not too many', () => {
+  it('has keys that cannot be guessed, and not too many', async () => {
     const full = Array.from({ length: KEYS_MAX }, drawSecret).join('\n');
     expect(readKeys(`# two\r\n\r\n${full}`, 'F')).to.have.length(KEYS_MAX);
     writeFileSync(file, full);
-    expect(() => run('add')).to.throw(/8 at most are read: take old ones out/);
+    expect(await refusalOf(run('add'))).to.match(/8 at most are read: take old ones out/);
     expect(() => readKeys('\n# none\n', 'F')).to.throw(/^F has no key: make one with/);
     for (const weak of ['secret', 'correct horse battery staple and so on']) {
       expect(() => readKeys(weak, 'F'), weak).to.throw(/key 1 in F is not of 32/);

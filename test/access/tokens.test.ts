@@ -6,12 +6,9 @@ import { SignJWT } from 'jose';
 import { openTokenKeys, tokenKeyOf } from '../../src/access/key-files.js';
 import { drawSecret, keyOf } from '../../src/access/shared-keys.js';
 import { makeToken, readToken, type TokenWish } from '../../src/access/tokens.js';
-import { SeededRandom } from '../../src/base/random.js';
-import { readCommand } from '../../src/launch/arguments.js';
-import type { TokenCommand } from '../../src/launch/command.js';
-import { runKey } from '../../src/launch/key.js';
-import { runToken } from '../../src/launch/token.js';
 import { RealScheduler } from '../../src/node/system.js';
+import { refusalOf, runLine } from '../launch/command-line.js';
+import { FakeSurroundings } from '../launch/fake-surroundings.js';
 
 const key = keyOf(drawSecret());
 const keys = { keys: [key], revoked: [] };
@@ -85,21 +82,15 @@ describe('a token', () => {
 describe('hearsay token', () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-token-'));
   const file = join(folder, 'token.key');
-  let printed: string[] = [];
-  const stream = { write: (text: string) => printed.push(text) } as never;
-  const world = {
-    environment: { HEARSAY_TOKEN_KEY: file },
-    ...{ random: new SeededRandom(1), scheduler: new RealScheduler() },
-    ...{ stdout: stream, stderr: { write: () => true } as never },
-  };
+  const world = Object.assign(new FakeSurroundings(), { scheduler: new RealScheduler() });
+  world.environment['HEARSAY_TOKEN_KEY'] = file;
 
   async function run(...words: string[]): Promise<string> {
-    printed = [];
-    await runToken(readCommand(['token', ...words]) as TokenCommand, world);
-    return printed.join('').trim();
+    await runLine(['token', ...words], world);
+    return world.stdout.text.trim();
   }
 
-  before(() => runKey({ kind: 'key', action: 'make', file }, { stdout: stream }));
+  before(() => runLine(['key', 'make', file]));
   after(() => rmSync(folder, { recursive: true, force: true }));
 
   it('revokes one token, or all of a user, in a file that front ends look at', async () => {
@@ -120,14 +111,14 @@ describe('hearsay token', () => {
   });
 
   for (const [words, why] of [
-    [['make'], /for whom the token is: --user USER/],
+    [['make'], /token make needs --user USER/],
     [['make', '--user', '1', '--role', 'root'], /--role must be user or admin/],
     [['make', '--user', '1', '--days', '0'], /--days must be a whole number from 1 to 3650/],
-    [['revoke'], /say which token/],
+    [['revoke'], /needs either a token/],
     [['steal'], /the action must be make or revoke/],
   ] as const) {
-    it(`refuses "${words.join(' ')}"`, () => {
-      expect(() => readCommand(['token', ...words])).to.throw(why);
+    it(`refuses "${words.join(' ')}"`, async () => {
+      expect(await refusalOf(run(...words))).to.match(why);
     });
   }
 });

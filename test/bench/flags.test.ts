@@ -67,7 +67,7 @@ describe('bench flags', () => {
   const WRONG: readonly (readonly [string, RegExp])[] = [
     ['--onyl mix', /no flag --onyl; did you mean --only\?/],
     ['--toString', /no flag --toString/],
-    ['updates', /"updates" is no flag/],
+    ['updates', /unexpected argument "updates"/],
     ['--seconds', /--seconds needs a value: --seconds N/],
     ['--seconds 0', /--seconds must be a whole number from 1 to 600/],
     ['--seed 1 --seed 2', /--seed is given twice/],
@@ -94,13 +94,13 @@ describe('bench flags', () => {
   }
 
   it('knows every flag that its help names', () => {
-    const named = [...helpText().matchAll(/^ {2}--([a-z-]+)/gm)].map(([, name]) => name);
+    const named = [...helpText().matchAll(/^ {2}(?:-h, )?--([a-z-]+)/gm)].map(([, name]) => name);
     expect(named).to.include.members(['seconds', 'profile', 'json', 'help']);
     for (const name of named) {
       try {
         readFlags([`--${name}`]);
       } catch (error) {
-        expect(String(error)).not.to.contain('there is no flag');
+        expect(String(error)).not.to.contain('has no flag');
       }
     }
   });

@@ -42,8 +42,8 @@ describe('the flags of chaos', () => {
   }
 
   const refused: Readonly<Record<string, string>> = {
-    now: '"now" is no flag',
-    '--minuts 3': 'there is no flag --minuts; did you mean --minutes?',
+    now: 'unexpected argument "now"',
+    '--minuts 3': 'chaos has no flag --minuts; did you mean --minutes?',
     '--minutes': '--minutes needs a value: --minutes N',
     '--minutes --keep': '--minutes needs a value',
     '--minutes 0': '--minutes must be a number above 0, at most 1440, not "0"',

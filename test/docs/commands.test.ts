@@ -1,8 +1,8 @@
-import { expect } from 'chai';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { COMMANDS, FORMS } from '../../src/launch/forms.js';
+import { expect } from 'chai';
 import { PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
+import { COMMANDS, flagsOf } from '../launch/command-line.js';
 import { allPages, blocks, filesIn, prose, read, ROOT } from './pages.js';
 
 interface Manifest {
@@ -41,7 +41,7 @@ describe('commands on the pages', () => {
         const known = COMMANDS.find((each) => each === command);
         expect(known, `${page}: hearsay ${command}`).not.to.equal(undefined);
         if (known === undefined) continue;
-        const flags = FORMS[known].flags.map(({ name }) => name);
+        const flags = flagsOf(known);
         for (const [, flag = ''] of rest.split('#')[0]?.matchAll(/ --([a-z-]+)/g) ?? []) {
           expect(flags, `${page}: hearsay ${command} --${flag}`).to.include(flag);
           count++;

@@ -3,10 +3,8 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { MemberStatus } from '../../src/client/api.js';
-import { readCommand } from '../../src/launch/arguments.js';
-import { runRecover } from '../../src/launch/recover.js';
-import { runRetire } from '../../src/launch/retire.js';
-import { FakeSurroundings, fakeClient } from './fake-surroundings.js';
+import { runLine } from './command-line.js';
+import { fakeClient, FakeSurroundings } from './fake-surroundings.js';
 
 describe('commands that change the members', () => {
   let world: FakeSurroundings;
@@ -15,12 +13,7 @@ describe('commands that change the members', () => {
     world = new FakeSurroundings();
   });
 
-  function run(line: string): Promise<number> {
-    const command = readCommand(line.split(' '));
-    if (command.kind === 'retire') return runRetire(command, world);
-    if (command.kind === 'recover') return runRecover(command, world);
-    throw new Error(`${command.kind} changes no members`);
-  }
+  const run = (line: string): Promise<number> => runLine(line, world);
 
   describe('hearsay retire', () => {
     it('says what came of it', async () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { readCommand } from '../../src/launch/arguments.js';
 import { expectUtf8 } from '../../src/launch/command-words.js';
+import { optionsOf, refusalOf } from './command-line.js';
 
 const CAFE = 'value=caf\uFFFD';
 
@@ -28,10 +28,9 @@ describe('the words of a command line', () => {
     expect(() => expectUtf8([CAFE], () => null)).to.throw(HearsayError, 'no UTF-8');
   });
 
-  it('are refused with a long dash, which programs put in place of two', () => {
+  it('are refused with a long dash, which programs put in place of two', async () => {
     for (const dash of ['—', '–']) {
-      expect(() => readCommand(['up', '1', '3', `${dash}ephemeral`])).to.throw(
-        HearsayError,
+      expect(await refusalOf(optionsOf(`up 1 3 ${dash}ephemeral`))).to.include(
         `${dash}ephemeral begins with a long dash: write --ephemeral`,
       );
     }

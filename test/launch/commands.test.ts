@@ -4,13 +4,9 @@ import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { MemberStatus } from '../../src/client/api.js';
 import { statusTable } from '../../src/client/status-table.js';
-import { readCommand } from '../../src/launch/arguments.js';
-import { runClient } from '../../src/launch/client.js';
-import type { Command } from '../../src/launch/command.js';
-import { runOperation } from '../../src/launch/operation.js';
-import { runStatus } from '../../src/launch/status.js';
+import { runLine } from './command-line.js';
 import { settle } from './fake-parts.js';
-import { FakeSurroundings, fakeClient } from './fake-surroundings.js';
+import { fakeClient, FakeSurroundings } from './fake-surroundings.js';
 
 describe('commands that talk to a front end', () => {
   let world: FakeSurroundings;
@@ -19,20 +15,7 @@ describe('commands that talk to a front end', () => {
     world = new FakeSurroundings();
   });
 
-  function run(line: string): Promise<number> {
-    const command: Command = readCommand(line.split(' '));
-    switch (command.kind) {
-      case 'query':
-      case 'update':
-        return runOperation(command, world);
-      case 'status':
-        return runStatus(command, world);
-      case 'client':
-        return runClient(command, world);
-      default:
-        throw new Error(`${command.kind} does not talk to a front end`);
-    }
-  }
+  const run = (line: string): Promise<number> => runLine(line, world);
 
   describe('hearsay query and update', () => {
     it('print the value or the result', async () => {

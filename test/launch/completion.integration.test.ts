@@ -5,10 +5,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { completionScript, type Shell } from '../../src/launch/completion.js';
+import { outputOf } from './command-line.js';
 
 /** Loads the script ($1), then completes the last of the other words, which may be empty. */
-const ASKING: Readonly<Record<Shell, string>> = {
+const ASKING = {
   bash: 'source "$1"; shift; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _hearsay; printf "%s\\n" "${COMPREPLY[@]}"',
   zsh: 'source "$1"; shift; emulate sh; COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _hearsay; printf "%s\\n" "${COMPREPLY[@]}"',
   fish: 'source $argv[1]; complete -C $argv[2]',
@@ -40,9 +40,9 @@ describe('hearsay completion', () => {
     describe(`in ${shell}`, () => {
       let folder: string;
 
-      before(function () {
+      before(async function () {
         folder = mkdtempSync(join(tmpdir(), 'hearsay-completion-'));
-        writeFileSync(join(folder, 'script'), `${completionScript(shell)}\n`);
+        writeFileSync(join(folder, 'script'), await outputOf(['completion', shell]));
         if (spawnSync(shell, ['-c', 'true']).status === 0) return;
         // A machine for tests has to have it; others may do without.
         if (process.env.CI !== undefined) throw new Error(`this test needs ${shell}`);

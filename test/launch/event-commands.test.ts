@@ -1,12 +1,10 @@
 /** The commands that read what the processes noted: `hearsay log` and `hearsay trace`. */
 
 import { expect } from 'chai';
-import { readCommand } from '../../src/launch/arguments.js';
-import { runLog } from '../../src/launch/log.js';
-import { runTrace } from '../../src/launch/trace.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
+import { runLine } from './command-line.js';
 import { settle } from './fake-parts.js';
-import { EVENT, FakeSurroundings, fakeClient } from './fake-surroundings.js';
+import { EVENT, fakeClient, FakeSurroundings } from './fake-surroundings.js';
 
 describe('commands that show events', () => {
   let world: FakeSurroundings;
@@ -15,12 +13,7 @@ describe('commands that show events', () => {
     world = new FakeSurroundings();
   });
 
-  function run(line: string): Promise<number> {
-    const command = readCommand(line.split(' '));
-    if (command.kind === 'log') return runLog(command, world);
-    if (command.kind === 'trace') return runTrace(command, world);
-    throw new Error(`${command.kind} shows no events`);
-  }
+  const run = (line: string): Promise<number> => runLine(line, world);
 
   describe('hearsay log', () => {
     let tell: (event: TraceEvent) => void;
@@ -120,6 +113,7 @@ describe('commands that show events', () => {
     it('can be stopped while it connects', async () => {
       world.client = null;
       const done = run('log');
+      await settle();
       world.signal('SIGINT');
       expect(await done).to.equal(0);
     });

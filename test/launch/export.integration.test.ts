@@ -1,12 +1,10 @@
 /** A service's data as files for other programs; an import reads them again. */
 
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { runExport } from '../../src/launch/export.js';
-import { runRestore } from '../../src/launch/restore.js';
 import { prepareInitialState } from '../../src/node/initial-state.js';
 import { encodeSnapshot } from '../../src/node/snapshot.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
@@ -14,7 +12,7 @@ import type { Service } from '../../src/service/define.js';
 import { serviceByName } from '../../src/service/registry.js';
 import { writeBackup } from '../../src/storage/backup-file.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
-import { FakeSurroundings } from './fake-surroundings.js';
+import { runLine } from './command-line.js';
 import { PROGRAM } from './hearsay-process.js';
 
 const TAGS = [
@@ -67,7 +65,7 @@ describe('hearsay export', () => {
   }
 
   const run = (to: string, format: 'sqlite' | 'csv') =>
-    runExport({ kind: 'export', to, format, backup, frontends: [] }, new FakeSurroundings());
+    runLine(['export', to, '--format', format, '--backup', backup]);
 
   it('gives tables that an import reads as the same state', async () => {
     const movies = serviceByName('movies');
@@ -102,10 +100,7 @@ describe('hearsay export', () => {
     expect(full.status).to.equal(4);
     expect(String(full.stderr)).to.contain('cannot write the initial state').and.contain('EFBIG');
     expect(readdirSync(to)).to.deep.equal(['lock']);
-    const restored = await runRestore(
-      { kind: 'restore', file: backup, data: to },
-      new FakeSurroundings(),
-    );
+    const restored = await runLine(['restore', backup, '--data', to]);
     expect(restored).to.equal(0);
   });
 

@@ -24,6 +24,10 @@ export class FakeSurroundings implements Surroundings {
   readonly environment: Record<string, string> = {};
   readonly scheduler = new VirtualScheduler();
   readonly random = new SeededRandom(7);
+  readonly launcher = null;
+  readonly die = (error: unknown): never => {
+    throw error;
+  };
   /** What was connected to, and how. */
   readonly connections: { readonly urls: readonly string[]; readonly options: ClientOptions }[] =
     [];

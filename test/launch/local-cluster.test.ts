@@ -1,14 +1,14 @@
 /** Which parts a local cluster has, and how its start gets round what stands in the way. */
 
 import { expect } from 'chai';
+import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { readCommand } from '../../src/launch/arguments.js';
 import { Founding } from '../../src/launch/founding.js';
 import { LocalCluster, type LocalClusterInit, partsOf } from '../../src/launch/local-cluster.js';
 import type { Obstacle, Part } from '../../src/launch/part.js';
 import type { PortsWanted } from '../../src/launch/ports.js';
 import { StartError } from '../../src/launch/supervisor.js';
-import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import { optionsOf } from './command-line.js';
 import { FakeParts, settle } from './fake-parts.js';
 
 const founding = new Founding({ clusterId: 'c', founder: 'rm-1', founded: true }, null);
@@ -29,64 +29,59 @@ const INIT: LocalClusterInit = {
 
 describe('the parts of a local cluster', () => {
   const parts = (change: Partial<LocalClusterInit>, begun: Founding | null = founding) =>
-    partsOf({ ...INIT, ...change }, begun, [7100], [7200, 7203]).map(({ words }) =>
-      readCommand(words),
+    Promise.all(
+      partsOf({ ...INIT, ...change }, begun, [7100], [7200, 7203]).map(({ words }) =>
+        optionsOf(words),
+      ),
     );
 
-  it('are started with command lines that the program understands', () => {
+  it('are started with command lines that the program understands', async () => {
     const join = ['127.0.0.1:7200', '127.0.0.1:7203'];
-    const logs = { gossipLog: 'on', logDirectory: '/d/log' };
+    const logs = { gossipLog: 'on' };
     const cluster = { service: 'kv', clusterId: 'c', members: [], join, discover: null };
     const common = { ...cluster, ...logs, advertise: null, clockOffsetMs: 0 };
     const own = { data: '/d', importFrom: null, gossip: 'on', gossipIntervalMs: 1000 };
     const replica = { ...common, ...own, init: false, replace: true, ownsAll: true };
-    expect(parts({})).to.deep.equal([
-      { kind: 'replica', options: { ...replica, name: 'rm-1', listen: '127.0.0.1:7200' } },
-      { kind: 'replica', options: { ...replica, name: 'rm-2', listen: '127.0.0.1:7203' } },
-      {
-        kind: 'frontend',
-        options: {
-          ...common,
-          administrator: 'admin',
-          settings: {},
-          page: true,
-          name: 'fe-1',
-          listen: '127.0.0.1:7100',
-        },
-      },
-    ]);
+    const [first, second, frontend] = await parts({});
+    expect(first).to.deep.include({ ...replica, name: 'rm-1', listen: '127.0.0.1:7200' });
+    expect(second).to.deep.include({ ...replica, name: 'rm-2', listen: '127.0.0.1:7203' });
+    expect(frontend).to.deep.include({
+      ...common,
+      administrator: 'admin',
+      settings: {},
+      page: true,
+      name: 'fe-1',
+      listen: '127.0.0.1:7100',
+      logDirectory: '/d/log',
+    });
   });
 
-  it('have the numbers that they are given', () => {
-    const names = parts({ replicas: [2, 5] }).map((command) =>
-      command.kind === 'replica' ? command.options.name : command.kind,
-    );
-    expect(names).to.deep.equal(['rm-2', 'rm-5', 'frontend']);
+  it('have the numbers that they are given', async () => {
+    const names = (await parts({ replicas: [2, 5] })).map(({ name }) => name);
+    expect(names).to.deep.equal(['rm-2', 'rm-5', 'fe-1']);
   });
 
   it('found a cluster once, all under its id: later starts of the founder join like any other', async () => {
     const begun = new Founding({ clusterId: 'c', founder: 'rm-1', founded: false }, null);
     const [founder, other] = partsOf(INIT, begun, [], [7200, 7203]);
-    const tellsOf = (part: Part | undefined) => {
-      const command = readCommand(part?.words ?? []);
-      if (command.kind !== 'replica') return null;
-      const { init, clusterId, replace } = command.options;
+    const tellsOf = async (part: Part | undefined) => {
+      const { init, clusterId, replace } = await optionsOf(part?.words ?? []);
       return { init, clusterId, replace };
     };
     const joins = { init: false, clusterId: 'c', replace: true };
-    expect(tellsOf(founder)).to.deep.equal({ init: true, clusterId: 'c', replace: false });
-    expect(tellsOf(other)).to.deep.equal(joins);
+    expect(await tellsOf(founder)).to.deep.equal({ init: true, clusterId: 'c', replace: false });
+    expect(await tellsOf(other)).to.deep.equal(joins);
     await begun.finish();
-    expect(tellsOf(founder)).to.deep.equal(joins);
+    expect(await tellsOf(founder)).to.deep.equal(joins);
   });
 
-  it('go on with the members that --members gave', () => {
+  it('go on with the members that --members gave', async () => {
     const members = [
       { name: 'rm-1', address: '127.0.0.1:7200' },
       { name: 'rm-2', address: '127.0.0.1:7203' },
     ];
-    for (const command of parts({}, null)) {
-      expect(command).to.have.property('options').that.deep.include({ members, join: [] });
+    for (const command of await parts({}, null)) {
+      expect(command).to.deep.include({ members, join: [] });
     }
   });
 
@@ -94,25 +89,19 @@ describe('the parts of a local cluster', () => {
     const begun = new Founding({ clusterId: 'c', founder: 'rm-1', founded: false }, null);
     const none = { data: null, logDirectory: null, gossipLog: 'off' };
     const told = () => parts({ data: null, initial: '/ml', gossipLog: 'off' }, begun);
-    const [founder, other, frontend] = told();
-    expect(founder)
-      .to.have.property('options')
-      .that.includes({ ...none, importFrom: '/ml' });
-    expect(other)
-      .to.have.property('options')
-      .that.includes({ ...none, importFrom: null });
-    expect(frontend).to.have.property('options').that.includes({ logDirectory: null });
+    const [founder, other, frontend] = await told();
+    expect(founder).to.include({ ...none, importFrom: '/ml' });
+    expect(other).to.include({ ...none, importFrom: null });
+    expect(frontend).to.include({ logDirectory: null });
     await begun.finish();
-    expect(told()[0])
-      .to.have.property('options')
-      .that.includes({ ...none, importFrom: null });
+    expect((await told())[0]).to.include({ ...none, importFrom: null });
   });
 
-  it('are told what front ends are to know, whatever is in it', () => {
+  it('are told what front ends are to know, whatever is in it', async () => {
     const settings = { postcodesIo: 'http://h:1/?a=b' };
     const told = { service: 'hungry', administrator: '--the boss', settings };
-    const frontend = parts(told).at(-1);
-    expect(frontend).to.have.property('options').that.deep.include(told);
+    const frontend = (await parts(told)).at(-1);
+    expect(frontend).to.deep.include(told);
   });
 });
 

@@ -2,10 +2,9 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { expect } from 'chai';
-import { HearsayError } from '../../src/base/errors.js';
-import { runNew } from '../../src/launch/new.js';
-import { sourceOf } from '../../src/launch/package-source.js';
+import { sourceOf } from '../../src/launch/package.js';
 import { ROOT } from '../docs/pages.js';
+import { outputOf, refusalOf } from './command-line.js';
 
 describe('hearsay new', () => {
   let folder: string;
@@ -14,15 +13,10 @@ describe('hearsay new', () => {
   });
   afterEach(() => rmSync(folder, { recursive: true }));
 
-  const run = (path: string): string => {
-    let told = '';
-    const write = (text: string) => (told += text);
-    runNew({ kind: 'new', folder: join(folder, path) }, { stdout: { write } } as never);
-    return told;
-  };
+  const run = (path: string): Promise<string> => outputOf(['new', join(folder, path)]);
 
-  it('writes the example under the name that is asked for, and says how to go on', () => {
-    const told = run('deep/guest-book');
+  it('writes the example under the name that is asked for, and says how to go on', async () => {
+    const told = await run('deep/guest-book');
     const project = join(folder, 'deep/guest-book');
     expect(readdirSync(project).toSorted()).to.deep.equal([
       ...['.gitignore', 'README.md', 'guest-book.js', 'guest-book.test.js', 'package.json'],
@@ -39,20 +33,22 @@ describe('hearsay new', () => {
     expect(told).to.match(/ {2}cd .*guest-book\n {2}npm install\n {2}npm test\n {2}npm start\n$/);
   });
 
-  it('takes an empty folder, and changes nothing in one that is not', () => {
+  it('takes an empty folder, and changes nothing in one that is not', async () => {
     mkdirSync(join(folder, 'list'));
-    run('list');
+    await run('list');
     const before = readdirSync(join(folder, 'list'));
     writeFileSync(join(folder, 'list/list.js'), 'mine');
-    expect(() => run('list')).to.throw(HearsayError, /is not empty: .*"hearsay new list-2"/);
+    expect(await refusalOf(run('list'), 'REFUSED')).to.match(
+      /is not empty: .*"hearsay new list-2"/,
+    );
     expect(readdirSync(join(folder, 'list'))).to.deep.equal(before);
     expect(readFileSync(join(folder, 'list/list.js'), 'utf8')).to.equal('mine');
   });
 
-  it('refuses names that a service or its project cannot have, and leaves no folder', () => {
-    expect(() => run('Shopping List')).to.throw(HearsayError, /lower-case letter.*shopping-list"$/);
+  it('refuses names that a service or its project cannot have, and leaves no folder', async () => {
+    expect(await refusalOf(run('Shopping List'))).to.match(/lower-case letter.*shopping-list"$/);
     for (const taken of ['kv', 'zod', 'hearsay']) {
-      expect(() => run(taken), taken).to.throw(HearsayError, /take another one/);
+      expect(await refusalOf(run(taken)), taken).to.match(/take another one/);
     }
     expect(readdirSync(folder)).to.deep.equal([]);
   });

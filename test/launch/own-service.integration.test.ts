@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { loadService } from '../../src/launch/own-service.js';
-import { HearsayProcess, hearsay } from './hearsay-process.js';
+import { optionsOf } from './command-line.js';
+import { hearsay, HearsayProcess } from './hearsay-process.js';
 import { tickets } from './tickets-service.js';
 
 const FILE = fileURLToPath(new URL('tickets-service.js', import.meta.url));
@@ -87,9 +88,9 @@ describe('a service of one’s own', function () {
 
   it('is the default export, or the only service that is exported', async () => {
     const one = write('one.mjs', `export const a = 1; export { tickets as b } from '${FILE}';`);
-    expect((await loadService(one)).service).to.equal(tickets);
+    expect(await loadService(one)).to.equal(tickets);
     const main = `export { tickets as default } from '${FILE}'; export { kv } from '${LIBRARY}';`;
-    expect((await loadService(write('main.mjs', main))).service).to.equal(tickets);
+    expect(await loadService(write('main.mjs', main))).to.equal(tickets);
   });
 
   const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> = {
@@ -106,7 +107,7 @@ describe('a service of one’s own', function () {
     'whose setting has no flag of its own': [
       `import { tickets } from '${FILE}';
        export default { ...tickets, settings: { noPage: { default: '', about: '' } } };`,
-      /the setting noPage .* since --no-page means something else/,
+      /the setting noPage .* conflicts with hearsay's flag --no-page/,
     ],
     'made by another version': [
       `import { tickets } from '${FILE}';
@@ -121,7 +122,7 @@ describe('a service of one’s own', function () {
   for (const [what, [text, message]] of Object.entries(wrong)) {
     it(`says what is wrong with a file ${what}`, async () => {
       const path = write(`${what.replaceAll(' ', '-')}.mjs`, text);
-      const error = await loadService(path).catch((thrown: unknown) => thrown);
+      const error = await optionsOf(['up', '--service', path]).catch((thrown: unknown) => thrown);
       expect(error).to.have.property('code', 'INVALID');
       expect(error).to.have.property('message').that.matches(message).and.contains(path);
     });

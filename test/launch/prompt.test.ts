@@ -1,10 +1,9 @@
 /** Line mode at a terminal without full screen: typed keys in, what stands there out. */
 
 import { expect } from 'chai';
-import { readCommand } from '../../src/launch/arguments.js';
-import { runClient } from '../../src/launch/client.js';
+import { runLine } from './command-line.js';
 import { settle } from './fake-parts.js';
-import { FakeSurroundings, fakeClient } from './fake-surroundings.js';
+import { fakeClient, FakeSurroundings } from './fake-surroundings.js';
 
 describe('the prompt', () => {
   let world: FakeSurroundings;
@@ -20,11 +19,7 @@ describe('the prompt', () => {
     });
   });
 
-  const open = (line = 'client 7 --no-screen'): Promise<number> => {
-    const command = readCommand(line.split(' '));
-    if (command.kind !== 'client') throw new Error(`${command.kind} has no prompt`);
-    return runClient(command, world);
-  };
+  const open = (line = 'client 7 --no-screen'): Promise<number> => runLine(line, world);
 
   /** Types keys once something stands there that did not before. */
   async function type(keys: string, after: RegExp): Promise<void> {

@@ -2,8 +2,7 @@
 
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import type { WantedFrontends } from '../../src/launch/command.js';
-import { reach } from '../../src/launch/reach.js';
+import { type ClusterChoice, reach } from '../../src/launch/reach.js';
 import { settle } from './fake-parts.js';
 import { FakeSurroundings } from './fake-surroundings.js';
 
@@ -11,7 +10,7 @@ const USUAL = 'ws://127.0.0.1:7100';
 const MOVIES = { service: 'movies', data: '/data/movies', frontends: [USUAL] };
 const FOOD = { service: 'hungry', data: null, frontends: ['ws://127.0.0.1:7101'] };
 const OTHER = { service: 'movies', data: '/data/other', frontends: ['ws://127.0.0.1:7102'] };
-const ANY = { service: null, data: null };
+const ANY = {};
 
 describe('finding the cluster that a command is for', () => {
   let world: FakeSurroundings;
@@ -21,7 +20,7 @@ describe('finding the cluster that a command is for', () => {
   });
 
   /** The URLs that are connected to, or the error; `meanwhile` is called at each look, every 50 ms. */
-  async function found(wanted: WantedFrontends, meanwhile = () => {}, patienceMs?: number) {
+  async function found(wanted: ClusterChoice, meanwhile = () => {}, patienceMs?: number) {
     let outcome: readonly string[] | HearsayError | null = null;
     reach(wanted, {}, world, patienceMs).then(
       () => {
@@ -51,13 +50,16 @@ describe('finding the cluster that a command is for', () => {
 
   it('takes what was named, whatever runs here', async () => {
     world.clusters = [FOOD];
-    expect(await found(['ws://h:1', 'ws://h:2'])).to.deep.equal(['ws://h:1', 'ws://h:2']);
+    expect(await found({ frontends: ['ws://h:1', 'ws://h:2'] })).to.deep.equal([
+      'ws://h:1',
+      'ws://h:2',
+    ]);
   });
 
   it('chooses among several by service and by data', async () => {
     world.clusters = [OTHER, MOVIES, FOOD];
-    expect(await found({ service: 'hungry', data: null })).to.deep.equal(FOOD.frontends);
-    expect(await found({ service: null, data: '/data/other' })).to.deep.equal(OTHER.frontends);
+    expect(await found({ service: 'hungry' })).to.deep.equal(FOOD.frontends);
+    expect(await found({ data: '/data/other' })).to.deep.equal(OTHER.frontends);
   });
 
   it('asks the one at the usual address where nothing is chosen, and tells a person', async () => {
@@ -83,7 +85,7 @@ describe('finding the cluster that a command is for', () => {
     expect(String(error)).to.contain(`${USUAL}: nobody listens there; "hearsay up" starts`);
     expect(world.scheduler.monotonicMs()).to.be.below(1000);
     expect(world.connections).to.deep.equal([]);
-    expect(String(await found({ service: 'kv', data: null }))).to.contain(
+    expect(String(await found({ service: 'kv' }))).to.contain(
       '"hearsay up --service kv" starts one',
     );
   });
@@ -91,7 +93,9 @@ describe('finding the cluster that a command is for', () => {
   it('names what runs here where another address was given', async () => {
     world.clusters = [FOOD];
     world.troubles.set('ws://h:1', 'there is no such host');
-    expect(String(await found(['ws://h:1']))).to.match(/no such host; here runs hungry at .*7101/);
+    expect(String(await found({ frontends: ['ws://h:1'] }))).to.match(
+      /no such host; here runs hungry at .*7101/,
+    );
   });
 
   it('waits as long as it was told to', async () => {
@@ -99,7 +103,7 @@ describe('finding the cluster that a command is for', () => {
     const meanwhile = (): void => {
       if (world.scheduler.monotonicMs() > 5000) world.troubles.clear();
     };
-    expect(await found(['ws://h:1'], meanwhile, 8000)).to.deep.equal(['ws://h:1']);
+    expect(await found({ frontends: ['ws://h:1'] }, meanwhile, 8000)).to.deep.equal(['ws://h:1']);
   });
 
   it('waits for a cluster that is starting, and for a front end that comes back', async () => {

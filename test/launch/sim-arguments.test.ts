@@ -1,19 +1,15 @@
 /** Reading the command lines of `sim` and `check`. */
 
 import { expect } from 'chai';
-import { HearsayError } from '../../src/base/errors.js';
-import { readCommand } from '../../src/launch/arguments.js';
-
-const read = (line: string) => readCommand(line.split(' '));
+import { optionsOf, refusalOf } from './command-line.js';
 
 const SIM = {
-  kind: 'sim',
   from: 1,
   seeds: 1,
   hasKey: false,
   jobs: null,
   keepGoing: false,
-  trace: null,
+  trace: false,
   history: null,
   json: false,
 };
@@ -23,8 +19,8 @@ describe('reading a command line of proof', () => {
     sim: SIM,
     'sim --seed 17': { ...SIM, from: 17 },
     'sim --key --seed 17': { ...SIM, from: 17, hasKey: true },
-    'sim --seed 17 --trace': { ...SIM, from: 17, trace: 'text' },
-    'sim --seed 17 --format shiviz': { ...SIM, from: 17, trace: 'shiviz' },
+    'sim --seed 17 --trace': { ...SIM, from: 17, trace: true },
+    'sim --seed 17 --format shiviz': { ...SIM, from: 17, format: 'shiviz' },
     'sim --seed 999999999 --history h --json': {
       ...SIM,
       from: 999_999_999,
@@ -38,15 +34,15 @@ describe('reading a command line of proof', () => {
       jobs: 2,
       keepGoing: true,
     },
-    'check history.jsonl': { kind: 'check', file: 'history.jsonl', json: false },
-    'check --json history.jsonl': { kind: 'check', file: 'history.jsonl', json: true },
+    'check history.jsonl': { file: 'history.jsonl', json: false },
+    'check --json history.jsonl': { file: 'history.jsonl', json: true },
   };
   for (const [line, command] of Object.entries(understood)) {
-    it(`understands ${line}`, () => expect(read(line)).to.deep.equal(command));
+    it(`understands ${line}`, async () => expect(await optionsOf(line)).to.deep.equal(command));
   }
 
   const refused: Readonly<Record<string, RegExp>> = {
-    'sim 17': /"17" is one word too many/,
+    'sim 17': /unexpected argument "17"/,
     'sim --seed -1': /--seed/,
     'sim --seed 1000000000': /--seed.*999999999/,
     'sim --seeds 0': /--seeds/,
@@ -55,13 +51,11 @@ describe('reading a command line of proof', () => {
     'sim --seeds 2 --history h': /--history is for one seed/,
     'sim --trace --format xml': /text, json or shiviz|text\|json\|shiviz/,
     check: /the file to check is missing/,
-    'check one two': /"two" is one word too many/,
+    'check one two': /unexpected argument "two"/,
   };
   for (const [line, message] of Object.entries(refused)) {
-    it(`refuses ${line}`, () => {
-      expect(() => read(line))
-        .to.throw(HearsayError, message)
-        .with.property('code', 'INVALID');
+    it(`refuses ${line}`, async () => {
+      expect(await refusalOf(optionsOf(line))).to.match(message);
     });
   }
 });

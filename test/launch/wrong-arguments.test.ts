@@ -1,10 +1,7 @@
 /** Command lines that are refused: what is wrong with each, in the words of the message. */
 
 import { expect } from 'chai';
-import { HearsayError } from '../../src/base/errors.js';
-import { readCommand } from '../../src/launch/arguments.js';
-
-const read = (line: string) => readCommand(line.split(' ').filter((word) => word !== ''));
+import { optionsOf, refusalOf } from './command-line.js';
 
 const PLAIN = 'replica --name rm-1 --listen 127.0.0.1:7200 --service kv';
 const REPLICA = `${PLAIN} --members`;
@@ -17,13 +14,13 @@ describe('reading a wrong command line', () => {
     upp: 'there is no command "upp"; did you mean up',
     reset: 'there is no command "reset"; ',
     restore: 'the file to restore is missing',
-    'backup a b': '"b" is one word too many',
+    'backup a b': 'unexpected argument "b"',
     retire: 'the name of the replica to retire is missing',
-    'retire RM3': 'NAME must be a lower-case letter',
-    'retire rm-3 rm-4': '"rm-4" is one word too many',
+    'retire RM3': 'NAME, the name of the replica to retire, must be a lower-case letter',
+    'retire rm-3 rm-4': 'unexpected argument "rm-4"',
     'client 7 --user 8': 'the user is named twice, "7" and --user "8"',
     'client --discover nowhere://h': 'nowhere:// is not known',
-    'client --discover dns://h:1 --frontend h:1': '--discover finds the front ends',
+    'client --discover dns://h:1 --frontend h:1': '--frontend cannot be combined with --discover',
     'help upp': 'there is no command "upp"',
     'up 0 4': 'FE, the number of front ends, must be a whole number from 1 to 16, not "0"',
     'up a b': 'FE, the number of front ends, must be a whole number from 1 to 16, not "a"',
@@ -34,16 +31,15 @@ describe('reading a wrong command line', () => {
     'up 1.5': 'not "1.5"',
     'up 1e1': 'not "1e1"',
     'up -1 4': 'up has no flag -1',
-    'up 1 3 42 43': '"43" is one word too many',
+    'up 1 3 42 43': 'unexpected argument "43"',
     'up --imprt x': 'up has no flag --imprt; did you mean --import?',
     'up --Data x': 'did you mean --data?',
     'up --data': '--data needs a value: --data DIR',
     'up --data=': '--data needs a value',
     'up --data --ephemeral': '--data needs a value',
     'up --data a --data b': '--data is given twice',
-    'up --ephemeral --data a': '--ephemeral keeps nothing, so it does not go with --data',
-    'up --ephemeral --state postgres://h/d':
-      '--ephemeral keeps nothing, so it does not go with --state',
+    'up --ephemeral --data a': '--ephemeral cannot be combined with --data',
+    'up --ephemeral --state postgres://h/d': '--ephemeral cannot be combined with --state',
     'up --state mysql://h/d':
       '--state must be a URL such as postgres://user@host:5432/database, not "mysql://h/d"',
     'up --no-client=yes': '--no-client takes no value, not "yes"',
@@ -56,7 +52,7 @@ describe('reading a wrong command line', () => {
       '--postcodes-io must be an address such as https://api.postcodes.io, not "nowhere"',
     [`${REPLICA} rm-1=h:1 --ephemeral --admin boss`]: 'replica has no flag --admin',
     'up --admin=': '--admin needs a value: --admin USER',
-    query: 'query needs the name of one',
+    query: 'the name of the query is missing',
     'query get key=a --timeout 0': '--timeout must be a whole number from 1 to 60000, not "0"',
     'query get key=a --timeout 60001': 'not "60001"',
     'query get key=a --consistency stale': 'must be causal, fresh or auto, not "stale"',
@@ -64,19 +60,19 @@ describe('reading a wrong command line', () => {
     'query get --frontend nowhere': '--frontend must be HOST:PORT',
     'query get --frontend a:1,a:1': '--frontend names a:1 twice',
     'query get --frontend h:65536': '--frontend must be HOST:PORT',
-    'client 1 2': '"2" is one word too many',
+    'client 1 2': 'unexpected argument "2"',
     'status rm-1': 'active|overloaded|offline|random|auto',
     'status rm-1 asleep': 'must be active, overloaded, offline, random or auto, not "asleep"',
-    'status RM1 auto': 'NAME must be a lower-case letter',
+    'status RM1 auto': 'NAME, the replica to change, must be a lower-case letter',
     'log --since yesterday':
       '--since must be a length of time such as 30s, 5m or 2h, not "yesterday"',
     'log --kind rumour':
       '--kind must be update, query, gossip, fetch, order, members or process, not "rumour"',
     'log --format xml': '--format must be text, json or shiviz, not "xml"',
-    'log now': '"now" is one word too many',
-    'import --data d': 'the folder to import is missing',
-    'import folder': 'import needs --data DIR',
-    [`${REPLICA} rm-2=h:1 --data d`]: '--members must name rm-1, this replica, as well',
+    'log now': 'unexpected argument "now"',
+    'import --data d': 'the folder or zip file to import is missing',
+    'import folder': '--data DIR is missing',
+    [`${REPLICA} rm-2=h:1 --data d`]: '--members must include this replica, rm-1',
     [`${REPLICA} rm-1=h:1`]: 'replica needs --data DIR or --ephemeral',
     [`${REPLICA} rm-1=h:1,rm-1=h:2 --data d`]: '--members names rm-1 twice',
     [`${REPLICA} rm-1=h:1,rm-2=h:1 --data d`]: '--members names h:1 twice',
@@ -87,25 +83,25 @@ describe('reading a wrong command line', () => {
       '--clock-offset must be a whole number from -315360000000 to 315360000000, not "soon"',
     [`${FRONTEND} --join h:1 --clock-offset 315360000001`]: 'not "315360000001"',
     [`${FRONTEND} --join h:1 --clock-offset=-0`]: 'not "-0"',
-    'replica --listen h:1': 'replica needs --name NAME',
+    'replica --listen h:1': '--name NAME is missing',
     [`${PLAIN} --ephemeral`]: 'replica needs --init, --join, --discover or --members',
     [`${PLAIN} --ephemeral --join h:1 --discover dns://h:1`]:
-      '--join and --discover do not go together',
-    [`${REPLICA} rm-1=h:1 --ephemeral --join h:1`]: '--members and --join do not go together',
-    [`${REPLICA} rm-1=h:1 --ephemeral --init`]: 'it does not go with --init',
-    [`${REPLICA} rm-1=h:1 --ephemeral --replace`]: 'it does not go with --replace',
+      '--join cannot be combined with --discover',
+    [`${REPLICA} rm-1=h:1 --ephemeral --join h:1`]: '--members cannot be combined with --join',
+    [`${REPLICA} rm-1=h:1 --ephemeral --init`]: '--members cannot be combined with --init',
+    [`${REPLICA} rm-1=h:1 --ephemeral --replace`]: '--members cannot be combined with --replace',
     [`${PLAIN} --ephemeral --replace`]: 'replica needs --init, --join, --discover or --members',
     [`${PLAIN} --ephemeral --join h:1 --versions 2,1`]:
       'the highest of --versions must be a whole number from 2 to 1000, not "1"',
     [`${PLAIN} --ephemeral --join h:1 --versions 1,2,3`]: 'not "1,2,3"',
+    toString: 'there is no command "toString"',
+    [`${FRONTEND} --join h:1 --tls-ca c`]: 'TLS needs both --tls-cert and --tls-key',
     [FRONTEND]: 'frontend needs --join, --discover or --members',
-    [`${FRONTEND} --members rm-1=h:1 --join h:1`]: '--members and --join do not go together',
+    [`${FRONTEND} --members rm-1=h:1 --join h:1`]: '--members cannot be combined with --join',
   };
   for (const [line, message] of Object.entries(refused)) {
-    it(`refuses: ${line}`, () => {
-      expect(() => read(line))
-        .to.throw(HearsayError, message)
-        .with.property('code', 'INVALID');
+    it(`refuses: ${line}`, async () => {
+      expect(await refusalOf(optionsOf(line))).to.include(message);
     });
   }
 });

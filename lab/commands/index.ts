@@ -1,0 +1,7 @@
+import type { Commands } from '../../src/launch/command.js';
+
+/** The commands of `hearsay` that need the laboratory. */
+export const LAB_COMMANDS: Commands = {
+  sim: async () => (await import('./sim.js')).simCommand,
+  check: async () => (await import('./check.js')).checkCommand,
+};

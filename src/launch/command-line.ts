@@ -1,0 +1,105 @@
+/** Turns the words after `hearsay` into a command with its options, and runs it. */
+
+import { parseArgs } from 'node:util';
+import { HearsayError } from '../base/errors.js';
+import {
+  type Environment,
+  readValues,
+  rest,
+  syntaxOf,
+  type Table,
+  type Values,
+} from '../flags/options.js';
+import { splitWords } from '../flags/split.js';
+import type { Service } from '../service/define.js';
+import { alternatives, show } from '../service/messages.js';
+import { type Command, type Commands, tableOf } from './command.js';
+import { commandHelp, overview, serviceHelp } from './help.js';
+import { loadService } from './own-service.js';
+import { manifest } from './package.js';
+import { SERVICE, settingFlag } from './process-flags.js';
+import type { Surroundings } from './surroundings.js';
+
+/** A text to print, or a command to run. */
+export type Invocation = string | { readonly command: Command; readonly options: Values<Table> };
+
+/** Returns the exit status. */
+export async function runCommandLine(
+  commands: Commands,
+  words: readonly string[],
+  surroundings: Surroundings,
+): Promise<number> {
+  const invocation = await readCommandLine(commands, words, surroundings.environment);
+  if (typeof invocation !== 'string') {
+    return invocation.command.run(invocation.options, surroundings, commands);
+  }
+  surroundings.stdout.write(`${invocation}\n`);
+  return 0;
+}
+
+/** Rejects with HearsayError INVALID if the words are wrong. */
+export async function readCommandLine(
+  commands: Commands,
+  [name, ...words]: readonly string[],
+  environment: Environment,
+): Promise<Invocation> {
+  if (name === undefined) {
+    throw new HearsayError('INVALID', 'a command is missing; "hearsay help" lists the commands');
+  }
+  if (name === '--version') return manifest().version;
+  if (['help', '--help', '-h'].includes(name)) return help(commands, words);
+  const command = await loadCommand(commands, name);
+  const service = typeof command.options === 'function' ? await serviceIn(words) : undefined;
+  if (service !== undefined) {
+    // `up` passes the settings on to its front ends, so their flags count too.
+    for (const each of [command, await loadCommand(commands, 'frontend')]) {
+      rejectShadowedSetting(service, serviceWordIn(words), tableOf(each, service));
+    }
+  }
+  const table = tableOf(command, service);
+  const given = splitWords(name, table, words);
+  if (given.has('--help')) return commandHelp(name, command, await serviceIn(words));
+  const options = readValues(table, given, environment);
+  command.check?.(options, given);
+  return { command, options };
+}
+
+const HELP_OPTIONS = { names: rest('COMMAND', 'the command to describe'), service: SERVICE };
+
+async function help(commands: Commands, words: readonly string[]): Promise<string> {
+  const [name] = readValues(HELP_OPTIONS, splitWords('help', HELP_OPTIONS, words)).names;
+  const service = await serviceIn(words);
+  if (name !== undefined) return commandHelp(name, await loadCommand(commands, name), service);
+  return service === undefined ? overview(commands) : serviceHelp(service);
+}
+
+function loadCommand(commands: Commands, name: string): Promise<Command> {
+  const load = Object.hasOwn(commands, name) ? commands[name] : undefined;
+  if (load !== undefined) return load();
+  const hint = alternatives(name, Object.keys(commands));
+  throw new HearsayError('INVALID', `there is no command ${show(name)}; ${hint}`);
+}
+
+/** Finds the value of `--service`, or ''. It is needed first, because the service's settings add flags. */
+function serviceWordIn(words: readonly string[]): string {
+  const options = { service: { type: 'string' } } as const;
+  const { service } = parseArgs({ args: [...words], options, strict: false }).values;
+  return typeof service === 'string' && !service.startsWith('-') ? service : '';
+}
+
+async function serviceIn(words: readonly string[]): Promise<Service | undefined> {
+  const nameOrFile = serviceWordIn(words);
+  return nameOrFile === '' ? undefined : loadService(nameOrFile);
+}
+
+function rejectShadowedSetting(service: Service, file: string, table: Table): void {
+  const flags = ['--help', ...syntaxOf(table).map(({ name }) => name)];
+  for (const setting of Object.keys(service.settings)) {
+    const flag = settingFlag(setting);
+    if (flags.indexOf(flag) === flags.lastIndexOf(flag)) continue;
+    throw new HearsayError(
+      'INVALID',
+      `the setting ${setting} of the service in ${file} conflicts with hearsay's flag ${flag}: rename the setting`,
+    );
+  }
+}

@@ -1,0 +1,128 @@
+/** The client in this terminal: full screen where there is one, else a prompt; without a terminal line by line. */
+
+import type { Client } from '../../client/api.js';
+import { runLines } from '../../client/line-mode.js';
+import { argument, flag, toggle, usageError, type Values } from '../../flags/options.js';
+import { show } from '../../service/messages.js';
+import { command } from '../command.js';
+import { Notices } from '../notices.js';
+import { servePrompt } from '../prompt.js';
+import { CLUSTER, type ClusterChoice, reach } from '../reach.js';
+import { readLines } from '../read-lines.js';
+import type { Surroundings } from '../surroundings.js';
+
+/** Not every line had its answer. */
+const UNANSWERED = 3;
+
+/** The MovieLens data has the users 1 to 610. */
+const DRAWN_USERS = 610;
+
+/** The options that `client` and `up` share. */
+export const CLIENT_OPTIONS = {
+  userArgument: argument(
+    'USER',
+    `the client's user (default: a random user from 1 to ${DRAWN_USERS})`,
+  ),
+  user: flag('--user USER', 'same as the argument USER'),
+  screen: toggle('--no-screen', 'use a prompt instead of the full screen'),
+  json: toggle('--json', 'in line mode, print JSON objects instead of bare values'),
+};
+
+type ClientFlags = Values<typeof CLIENT_OPTIONS>;
+
+export const clientCommand = command({
+  about: 'opens a client: full screen in a terminal, line by line otherwise',
+  options: { ...CLIENT_OPTIONS, cluster: CLUSTER },
+  check: checkUser,
+  run: (options, surroundings) =>
+    serveClient(
+      options,
+      interruption(surroundings),
+      new Notices(surroundings.stderr),
+      surroundings,
+    ),
+});
+
+export function checkUser({ userArgument, user }: ClientFlags): void {
+  if (userArgument === undefined || user === undefined) return;
+  throw usageError(`the user is named twice, ${show(userArgument)} and --user ${show(user)}`);
+}
+
+/** A user of the shipped data, and says which; none where a token names one. */
+function drawUser(
+  { token }: ClusterChoice,
+  { random, environment }: Pick<Surroundings, 'random' | 'environment'>,
+  notices: Notices,
+): string {
+  if (token ?? environment['HEARSAY_TOKEN']) return '';
+  const user = String(1 + random.below(DRAWN_USERS));
+  notices.say(`user ${user}`);
+  return user;
+}
+
+/** Resolves at the first signal to end, or when nobody reads the output any more. */
+export function interruption({
+  onEndSignal,
+  onOutputClosed,
+}: Pick<Surroundings, 'onEndSignal' | 'onOutputClosed'>): Promise<'interrupted'> {
+  return new Promise((resolve) => {
+    onEndSignal(() => resolve('interrupted'));
+    onOutputClosed(() => resolve('interrupted'));
+  });
+}
+
+/** Serves the user until there is no more input, the user leaves, or an interruption. */
+export async function serveClient(
+  options: ClientFlags & { readonly cluster: ClusterChoice },
+  interrupted: Promise<'interrupted'>,
+  notices: Notices,
+  surroundings: Surroundings,
+): Promise<number> {
+  const { cluster, json, screen } = options;
+  const user = options.user ?? options.userArgument ?? drawUser(cluster, surroundings, notices);
+  const client = await Promise.race([reach(cluster, { user }, surroundings), interrupted]);
+  if (client === 'interrupted') return UNANSWERED;
+  try {
+    const shown = screen ? await serveScreen(client, interrupted, notices, surroundings) : 'none';
+    if (shown === 'left') return 0;
+    if (surroundings.stdin.isTTY === true && surroundings.stdout.isTTY === true) {
+      return await servePrompt(client, { json, interrupted }, notices, surroundings);
+    }
+    const status = await Promise.race([serveLines(client, json, surroundings), interrupted]);
+    return status === 'interrupted' ? UNANSWERED : status;
+  } finally {
+    await client.close();
+  }
+}
+
+/** The full-screen client, where there is a terminal; a signal is a way to leave like any other. */
+async function serveScreen(
+  client: Client,
+  interrupted: Promise<'interrupted'>,
+  notices: Notices,
+  { openTerminal }: Surroundings,
+): Promise<'left' | 'none'> {
+  let leave: () => void = () => {};
+  const left = new Promise<void>((resolve) => {
+    leave = resolve;
+  });
+  const terminal = await openTerminal(client, leave);
+  if (terminal === null) return 'none';
+  notices.showIn(terminal);
+  await Promise.race([left, interrupted]);
+  notices.showIn(null);
+  terminal.close();
+  return 'left';
+}
+
+function serveLines(
+  client: Client,
+  json: boolean,
+  { stdin, stdout }: Surroundings,
+): Promise<number> {
+  return runLines(client, {
+    lines: readLines(stdin),
+    json,
+    write: (text) => void stdout.write(text),
+  });
+}

@@ -1,0 +1,22 @@
+import { usageError } from '../../flags/options.js';
+import { command } from '../command.js';
+import { loadService } from '../own-service.js';
+import { FRONTEND_FLAGS, locatesCluster, serviceSettings } from '../process-flags.js';
+import { launcherOptions, runPart, withReloadSignal } from '../run-part.js';
+
+export const frontendCommand = command({
+  about: 'runs one front end',
+  notes: ['A front end passes client requests to the replicas. It stores no data.'],
+  options: (service) => ({ ...FRONTEND_FLAGS, settings: serviceSettings(service) }),
+
+  check(_options, given) {
+    if (!locatesCluster(given)) throw usageError('frontend needs --join, --discover or --members');
+  },
+
+  async run(flags, surroundings) {
+    const { runFrontend } = await import('../../node/run-frontend.js');
+    const service = await loadService(flags.service);
+    const options = { ...flags, ...launcherOptions(surroundings), service };
+    return runPart(() => runFrontend(options), withReloadSignal(options, surroundings));
+  },
+});

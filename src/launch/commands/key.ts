@@ -1,0 +1,59 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { drawSecret, keyOf, readKeys } from '../../access/shared-keys.js';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import { printable } from '../../client/printable.js';
+import { argument } from '../../flags/options.js';
+import { oneOf } from '../../flags/values.js';
+import { command } from '../command.js';
+
+const HEAD =
+  '# Whoever has this file may be a replica. One key a line; the first one both sides have counts.';
+
+export const keyCommand = command({
+  about: 'creates a key file for a cluster, or adds a key to the file',
+  notes: [
+    'To rotate the key without downtime, add a key and copy the file to all machines. Then delete the ' +
+      'line of the old key on all machines. Running processes reload the file.',
+  ],
+  options: {
+    action: argument('make|add', 'the action', oneOf(['make', 'add'])).required(),
+    file: argument('FILE', 'the key file').required(),
+  },
+
+  run({ action, file }, { stdout }) {
+    const secret = drawSecret();
+    if (action === 'make') write(file, `${HEAD}\n${secret}\n`, 'wx');
+    else write(file, withKey(textOf(file), secret, file), 'w');
+    const words = `${file} has the new key ${keyOf(secret).id}: copy it to every machine of the cluster`;
+    stdout.write(`${printable(words)}\n`);
+    return 0;
+  },
+});
+
+/** The text with one more key. Throws HearsayError INVALID where it holds something else, or too many. */
+function withKey(text: string, secret: string, file: string): string {
+  const longer = `${text.trimEnd()}\n${secret}\n`;
+  readKeys(text, file);
+  readKeys(longer, file);
+  return longer;
+}
+
+function textOf(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (cause) {
+    throw new FatalError(`cannot read ${file}: ${thrownText(cause)}`, { cause });
+  }
+}
+
+function write(file: string, text: string, flag: 'w' | 'wx'): void {
+  try {
+    writeFileSync(file, text, { flag, mode: 0o600 });
+  } catch (cause) {
+    if (cause instanceof Error && 'code' in cause && cause.code === 'EEXIST') {
+      const words = `${file} is there already: "hearsay key add" puts a new key beside the old one`;
+      throw new HearsayError('REFUSED', words);
+    }
+    throw new FatalError(`cannot write ${file}: ${thrownText(cause)}`, { cause });
+  }
+}

@@ -1,0 +1,111 @@
+import { printable } from '../../client/printable.js';
+import { flag } from '../../flags/options.js';
+import { duration, listOf, oneOf, onOrOff, processName } from '../../flags/values.js';
+import { EVENT_KINDS, isChosen } from '../../observe/event-filter.js';
+import { createFormatter, EVENT_FORMATS } from '../../observe/formatter.js';
+import { Unrepeated } from '../../observe/unrepeated.js';
+import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import type { TraceEvent } from '../../wire/messages.js';
+import { command } from '../command.js';
+import { CLUSTER, reach } from '../reach.js';
+import { recentEvents } from '../recent-events.js';
+
+export const logCommand = command({
+  about: "follows the cluster's updates, queries and gossip until Ctrl-C",
+  notes: [
+    'The output starts with the last 1,000 events of each process. The shiviz format prints only at the end, after Ctrl-C.',
+  ],
+  options: {
+    format: flag('--format', 'output format', oneOf(EVENT_FORMATS)).default('text'),
+    hosts: flag(
+      '--from NAME,…',
+      'only events of these replicas and front ends',
+      listOf(processName),
+    ).default([]),
+    kinds: flag(
+      '--kind KIND,…',
+      `only events of these kinds: ${EVENT_KINDS.join(', ')}`,
+      listOf(oneOf(EVENT_KINDS)),
+    ).default([]),
+    id: flag('--id ID', 'only events of this update or message').default(null),
+    sinceAgoMs: flag('--since TIME', 'only events of the last 30s, 5m, 2h …', duration).default(
+      null,
+    ),
+    follow: flag('--follow', 'keep printing new events', onOrOff).default('on'),
+    cluster: CLUSTER,
+  },
+
+  async run({ cluster, format, follow, sinceAgoMs, hosts, kinds, id }, surroundings) {
+    const { scheduler, stdout, stderr, onEndSignal, onOutputClosed } = surroundings;
+    let isOutputOpen = true;
+    const ended = new Promise<void>((resolve) => {
+      onEndSignal(() => resolve());
+      onOutputClosed(() => {
+        isOutputOpen = false;
+        resolve();
+      });
+    });
+    const print = (text: string | null): void => {
+      if (text !== null && isOutputOpen) stdout.write(`${text}\n`);
+    };
+    const client = await Promise.race([reach(cluster, {}, surroundings), ended]);
+    if (client === undefined) return 0;
+    const sinceMs = sinceAgoMs === null ? null : scheduler.wallMs() - sinceAgoMs;
+    const filter = { hosts, kinds, id, sinceMs };
+    const formatter = createFormatter(format);
+    if (follow === 'off') {
+      const events = await recentEvents(client, scheduler);
+      for (const event of events) if (isChosen(event, filter)) print(formatter.add(event));
+      print(formatter.end());
+      await client.close();
+      return 0;
+    }
+    if (format === 'shiviz') stderr.write('gathering events; Ctrl-C prints them\n');
+    client.onFrontend((frontend) => {
+      stderr.write(
+        frontend === null ? 'connection lost\n' : `connected to ${printable(frontend)}\n`,
+      );
+    });
+    const live = new InOrder((event) => print(formatter.add(event)), scheduler);
+    const told = new Unrepeated();
+    const stopWatching = client.watch((event) => {
+      if (isChosen(event, filter) && told.isNew(event)) live.add(event);
+    });
+    await ended;
+    stopWatching();
+    live.flush();
+    print(formatter.end());
+    await client.close();
+    return 0;
+  },
+});
+
+/** Events of one process come in order, those of several in turns: they wait this long for each other. */
+const GATHER_MS = 300;
+
+/** Passes events of several processes on in the order of their time. */
+class InOrder {
+  readonly #pass: (event: TraceEvent) => void;
+  readonly #scheduler: Scheduler;
+  #gathered: TraceEvent[] = [];
+  #timer: TimerHandle | null = null;
+
+  constructor(pass: (event: TraceEvent) => void, scheduler: Scheduler) {
+    this.#pass = pass;
+    this.#scheduler = scheduler;
+  }
+
+  add(event: TraceEvent): void {
+    this.#gathered.push(event);
+    this.#timer ??= this.#scheduler.after(GATHER_MS, () => this.flush());
+  }
+
+  flush(): void {
+    this.#timer?.cancel();
+    this.#timer = null;
+    const events = this.#gathered;
+    this.#gathered = [];
+    // Equal times stay in the order in which they came: that of their process.
+    for (const event of events.sort((a, b) => a.at - b.at)) this.#pass(event);
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * `hearsay new`: writes a small project with a service, its tests and what runs them, to begin from. It is the
+ * shopping list of examples/, under the name that is asked for.
+ */
+
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join, relative, resolve } from 'node:path';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import { printable } from '../../client/printable.js';
+import { argument } from '../../flags/options.js';
+import { show } from '../../service/messages.js';
+import { services } from '../../service/registry.js';
+import { command } from '../command.js';
+import { manifest, PACKAGE, sourceOf } from '../package.js';
+
+/** The example's name, wherever it stands in its files. */
+const EXAMPLE = 'shopping-list';
+
+/** As services are named; npm takes these too. */
+const NAME = /^[a-z][a-z0-9-]{0,31}$/;
+
+export const newCommand = command({
+  about: 'creates a small project with your own service and its tests',
+  notes: [
+    'Example: "hearsay new shopping-list". The project goes into the folder NAME, which must be new or empty.',
+  ],
+  options: { folder: argument('NAME', 'the name of the project').required() },
+
+  run({ folder }, { stdout }) {
+    const path = resolve(folder);
+    const name = basename(path);
+    checkName(name);
+    const files = { ...exampleAs(name), ...settingsOf(name, path) };
+    try {
+      mkdirSync(path, { recursive: true });
+      if (readdirSync(path).length > 0) {
+        const remedy = `name a new one, as in "hearsay new ${name}-2", or empty it`;
+        throw new HearsayError('REFUSED', `the folder ${path} is not empty: ${remedy}`);
+      }
+      for (const [file, text] of Object.entries(files)) {
+        writeFileSync(join(path, file), text, { flag: 'wx' });
+      }
+    } catch (cause) {
+      if (cause instanceof HearsayError) throw cause;
+      const words = `the project cannot be written to ${path}: ${thrownText(cause)}; name another folder`;
+      throw new FatalError(words, { cause });
+    }
+    const way = relative('', path) || '.';
+    const enter = way === '.' ? [] : [`  cd ${/\s/.test(way) ? `"${way}"` : way}`];
+    const next = [...enter, '  npm install', '  npm test', '  npm start'];
+    stdout.write(printable(`${name} is in ${path}. Go on with`));
+    stdout.write(`\n\n${next.map(printable).join('\n')}\n`);
+    return 0;
+  },
+});
+
+function checkName(name: string): void {
+  if (!NAME.test(name)) {
+    throw new HearsayError(
+      'INVALID',
+      `a service's name is a lower-case letter, then up to 31 letters, digits or "-", not ${show(name)}: ` +
+        `name the folder so, as in "hearsay new ${EXAMPLE}"`,
+    );
+  }
+  const { dependencies } = manifest();
+  if (services.has(name) || name === 'hearsay' || name in dependencies) {
+    throw new HearsayError('INVALID', `${name} is the name of something else: take another one`);
+  }
+}
+
+function exampleAs(name: string): Record<string, string> {
+  const folder = join(PACKAGE, 'examples', EXAMPLE);
+  const files = readdirSync(folder).map((file) => [
+    file.replace(EXAMPLE, name),
+    readFileSync(join(folder, file), 'utf8').replaceAll(EXAMPLE, name),
+  ]);
+  return Object.fromEntries(files) as Record<string, string>;
+}
+
+/** What npm and Git read. */
+function settingsOf(name: string, path: string): Record<string, string> {
+  const project = {
+    ...{ name, version: '1.0.0', private: true, type: 'module' },
+    scripts: {
+      start: `hearsay up --service ${name}.js --data data`,
+      test: `node --test ${name}.test.js`,
+    },
+    dependencies: { hearsay: sourceOf(PACKAGE, path), zod: manifest().dependencies['zod'] },
+    // A new project needs none of their scripts, and npm asks otherwise.
+    allowScripts: { hearsay: false, 'classic-level': false, 'msgpackr-extract': false },
+  };
+  return {
+    'package.json': `${JSON.stringify(project, null, 2)}\n`,
+    '.gitignore': 'node_modules\ndata\n',
+  };
+}

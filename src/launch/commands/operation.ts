@@ -1,0 +1,100 @@
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import type { Client } from '../../client/api.js';
+import { answerWords } from '../../client/line-mode.js';
+import { argument, flag, rest, toggle } from '../../flags/options.js';
+import { oneOf, text, wholeNumber } from '../../flags/values.js';
+import { named } from '../../service/arguments.js';
+import { alternatives, show } from '../../service/messages.js';
+import { services } from '../../service/registry.js';
+import { command, type Command } from '../command.js';
+import { CLUSTER, printAnswer } from '../reach.js';
+
+type Kind = 'query' | 'update';
+
+const DEFAULT_TIMEOUT_MS = 10_000;
+
+export const queryCommand = operationCommand('query');
+export const updateCommand = operationCommand('update');
+
+function operationCommand(kind: Kind): Command {
+  const builtIn = [...services.values()].flatMap(({ operations }) => operations);
+  const suggestions = builtIn.filter((each) => each.kind === kind).map(({ name }) => name);
+  return command({
+    about: `runs one ${kind} and prints its result`,
+    notes: ['Exit status: 0 done, 1 refused, 2 wrong arguments, 3 no answer.'],
+    options: {
+      operation: argument('NAME', `the name of the ${kind}`, { ...text, suggestions }).required(),
+      words: rest('key=value…', 'its arguments: text as it is, all other values as JSON'),
+      user: flag('--user USER', 'the user who sends the request').default(''),
+      consistency: flag(
+        '--consistency',
+        'read level of a query',
+        oneOf(['causal', 'fresh', 'auto']),
+      ).default('auto'),
+      minCopies: flag(
+        '--min-copies',
+        'report an error if fewer replicas stored the update',
+        oneOf([1, 2]),
+      ).default(1),
+      timeoutMs: flag(
+        '--timeout MS',
+        `time to wait for the answer, ${DEFAULT_TIMEOUT_MS} by default`,
+        wholeNumber(1, LIMITS.timeoutMs),
+      ),
+      json: toggle('--json', 'print the result with its timestamp, or the error, as a JSON object'),
+      cluster: CLUSTER,
+    },
+
+    run({ operation, words, cluster, json, timeoutMs, ...clientOptions }, surroundings) {
+      const options = { ...clientOptions, timeoutMs: timeoutMs ?? DEFAULT_TIMEOUT_MS };
+      // An explicit --timeout also applies to the wait for a front end to listen.
+      return printAnswer(
+        { cluster, options, json, patienceMs: timeoutMs },
+        surroundings,
+        (client) => {
+          expectKind(client, kind, operation);
+          return answer(client, operation, words, json);
+        },
+      );
+    },
+  });
+}
+
+async function answer(
+  client: Client,
+  operation: string,
+  words: readonly string[],
+  json: boolean,
+): Promise<string> {
+  const line = await answerWords(client, [operation, ...words], json);
+  if (line === 'quit') throw new HearsayError('INVALID', 'quit is no operation');
+  if (line.error !== null) throw withShellHint(line.error, words);
+  return line.text;
+}
+
+/** Says how to keep JSON whole where a shell has taken its quotes away, or made words of `{…,…}`. */
+function withShellHint(error: HearsayError, words: readonly string[]): HearsayError {
+  const names = words.map((word) => word.split('=', 1)[0] ?? '');
+  const changed = names.find(
+    (name, index) => names.indexOf(name) < index || /^\w+=[[{][^"]*$/.test(words[index] ?? ''),
+  );
+  if (error.code !== 'INVALID' || changed === undefined) return error;
+  const hint = `a shell changes JSON: put single quotes around the whole word, '${changed}=…'`;
+  return new HearsayError('INVALID', `${error.message} (${hint})`);
+}
+
+/** `query` must not write, and a line's other words (`help`) are no operations. */
+function expectKind(client: Client, kind: Kind, name: string): void {
+  const found = named(name, client.operations);
+  if (found?.kind === kind) return;
+  if (found !== undefined) {
+    const message = `${found.name} is one of the ${found.kind === 'query' ? 'queries' : 'updates'}: hearsay ${found.kind} ${found.name} …`;
+    throw new HearsayError('INVALID', message);
+  }
+  const names = client.operations.map((operation) => operation.name);
+  throw new HearsayError(
+    'INVALID',
+    `${client.service} has no ${kind} ${show(name)}; ${alternatives(name, names)}`,
+  );
+}

@@ -1,0 +1,74 @@
+/**
+ * `hearsay restore`: makes the beginning of a new cluster out of a backup. The founder begins with it, and all others
+ * take a copy of what the founder has: so the cluster may be of any size.
+ */
+
+import { existsSync, readdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { HearsayError } from '../../base/errors.js';
+import { clusterIdAfter } from '../../base/ids.js';
+import { printable } from '../../client/printable.js';
+import { argument, flag } from '../../flags/options.js';
+import { pastOf } from '../../node/restored-past.js';
+import { decodeSnapshot } from '../../node/snapshot.js';
+import { services } from '../../service/registry.js';
+import { readBackup } from '../../storage/backup-file.js';
+import { readInitialState, writeInitialState } from '../../storage/initial-state.js';
+import { command } from '../command.js';
+import { defaultData } from '../default-data.js';
+import { nameCluster, takeFolder } from '../founding.js';
+import { Notices } from '../notices.js';
+
+/** Characters that tell two clusters apart which began with the same backup. */
+const CLUSTER_NONCE = 16;
+
+/** The initial state is known by the backup's hash, cut to the length of others. */
+const STATE_HASH = 32;
+
+export const restoreCommand = command({
+  about: 'prepares a data folder for a new cluster from a backup',
+  notes: [
+    'Afterwards, start a cluster of any size on that folder with "hearsay up" or "hearsay replica --init". ' +
+      'A folder that already holds a cluster is never changed.',
+  ],
+  options: {
+    file: argument('FILE', 'the file to restore').required(),
+    data: flag('--data DIR', 'folder to restore into (default: the folder of "hearsay up")'),
+  },
+
+  async run({ file, data: wanted }, { stdout, stderr, random }) {
+    const { header, snapshot, hash } = await readBackup(file);
+    const { service, schemaHash, clusterId, takenAt } = header;
+    const { state, database } = decodeSnapshot(snapshot);
+    const data =
+      wanted === undefined ? await defaultData(service, new Notices(stderr).say) : resolve(wanted);
+    const unlock = await takeFolder(data);
+    try {
+      const stateHash = hash.slice(0, STATE_HASH);
+      await expectFree(data, stateHash);
+      const restored = { clusterId, takenAt, past: pastOf(state) };
+      await writeInitialState(data, { service, schemaHash, stateHash, database, restored });
+      await nameCluster(data, clusterIdAfter(clusterId, random.nonce(CLUSTER_NONCE)));
+    } finally {
+      await unlock();
+    }
+    const where = wanted === undefined ? '' : ` --data ${wanted}`;
+    const chosen = services.has(service) ? service : 'FILE';
+    const next = `start it with as many replicas as you like: hearsay up 1 3 --service ${chosen}${where}`;
+    stdout.write(`${printable(`${data} begins with ${service} as of ${takenAt}; ${next}`)}\n`);
+    return 0;
+  },
+});
+
+/** Nothing that is there is lost. The same backup may be restored again where nothing has begun with it. */
+async function expectFree(data: string, stateHash: string): Promise<void> {
+  const replicas = readdirSync(data).filter((name) => existsSync(join(data, name, 'hearsay.json')));
+  if (replicas.length > 0) {
+    const message = `${data} holds a cluster (${replicas.join(', ')}), and stays as it is: choose another --data, or move it away`;
+    throw new HearsayError('INVALID', message);
+  }
+  const begun = await readInitialState(data);
+  if (begun === null || begun.stateHash === stateHash) return;
+  const message = `${data} holds an initial state already, and stays as it is: choose another --data, or move it away`;
+  throw new HearsayError('INVALID', message);
+}

@@ -1,0 +1,137 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import {
+  isOutdated,
+  makeToken,
+  readTokenKeys,
+  type Revocation,
+  revocationLine,
+  saidBy,
+} from '../../access/tokens.js';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import { printable } from '../../client/printable.js';
+import { argument, flag, usageError, type Values } from '../../flags/options.js';
+import { oneOf, wholeNumber } from '../../flags/values.js';
+import { command } from '../command.js';
+import type { Surroundings } from '../surroundings.js';
+
+const DAY_MS = 86_400_000;
+const ID_LENGTH = 12;
+
+/** Every token expires, so that a leaked token is not valid forever. */
+const TOKEN_DAYS_MAX = 3650;
+
+const OPTIONS = {
+  action: argument('make|revoke', 'the action', oneOf(['make', 'revoke'])).required(),
+  token: argument('TOKEN', 'the token to revoke, or its id').default(null),
+  user: flag(
+    '--user USER',
+    "make: the token's user; revoke: revoke all tokens of this user",
+  ).default(null),
+  role: flag('--role', 'an admin may also manage the cluster', oneOf(['user', 'admin'])).default(
+    'user',
+  ),
+  days: flag('--days N', 'days until the token expires', wholeNumber(1, TOKEN_DAYS_MAX)).default(
+    30,
+  ),
+  keyFile: flag(
+    '--token-key FILE',
+    'key that signs tokens (default $HEARSAY_TOKEN_KEY, else $HEARSAY_CLUSTER_KEY)',
+  ),
+};
+
+type TokenOptions = Values<typeof OPTIONS>;
+
+export const tokenCommand = command({
+  about: 'creates or revokes a client token',
+  notes: [
+    '"make" prints the token. "revoke" records the revocation in the key file: copy that file to all front ends.',
+  ],
+  options: OPTIONS,
+
+  check({ action, token, user }) {
+    if (action === 'make' && (user === null || token !== null)) {
+      throw usageError('token make needs --user USER and no further argument');
+    }
+    if (action === 'revoke' && (user === null) === (token === null)) {
+      throw usageError('token revoke needs either a token, its id or --user USER');
+    }
+  },
+
+  run(options, surroundings) {
+    const { environment } = surroundings;
+    const file =
+      options.keyFile || environment['HEARSAY_TOKEN_KEY'] || environment['HEARSAY_CLUSTER_KEY'];
+    if (file === undefined || file === '') {
+      const words =
+        'no key is named that signs tokens: give --token-key FILE, or set HEARSAY_TOKEN_KEY';
+      throw new HearsayError('INVALID', `${words}; "hearsay key make FILE" makes one`);
+    }
+    return options.action === 'make'
+      ? make(options, file, surroundings)
+      : revoke(options, file, surroundings);
+  },
+});
+
+async function make(
+  { user, role, days }: TokenOptions,
+  file: string,
+  { random, scheduler, stdout, stderr }: Surroundings,
+): Promise<number> {
+  const { keys } = readTokenKeys(textOf(file), file);
+  const [key] = keys;
+  if (key === undefined || user === null) throw new HearsayError('INVALID', 'say for whom');
+  const id = random.nonce(ID_LENGTH);
+  const untilMs = scheduler.wallMs() + days * DAY_MS;
+  const token = await makeToken(key, { user, role, untilMs }, id);
+  stdout.write(`${token}\n`);
+  const until = new Date(untilMs).toISOString().slice(0, 10);
+  stderr.write(`${printable(`token ${id} of ${user}, role ${role}, until ${until}`)}\n`);
+  return 0;
+}
+
+function revoke(
+  { token, user }: TokenOptions,
+  file: string,
+  { scheduler, stdout }: Surroundings,
+): number {
+  const nowMs = scheduler.wallMs();
+  const text = textOf(file);
+  readTokenKeys(text, file);
+  const revoked = user === null ? ofToken(token ?? '', nowMs) : ofUser(user, nowMs);
+  const lines = text
+    .trimEnd()
+    .split('\n')
+    .filter((line) => !isOutdated(line, nowMs));
+  try {
+    writeFileSync(file, [...lines, revocationLine(revoked), ''].join('\n'));
+  } catch (cause) {
+    throw new FatalError(`cannot write ${file}: ${thrownText(cause)}`, { cause });
+  }
+  const what =
+    'id' in revoked ? `token ${revoked.id} counts` : `all tokens of ${revoked.user} count`;
+  stdout.write(`${printable(`${what} no more where ${file} is: copy it to all front ends`)}\n`);
+  return 0;
+}
+
+function ofToken(token: string, nowMs: number): Revocation {
+  const { id, untilMs } = saidBy(token) ?? { id: token, untilMs: nowMs + TOKEN_DAYS_MAX * DAY_MS };
+  if (/^[a-z0-9]+$/i.test(id)) return { id, untilS: Math.ceil(untilMs / 1000) };
+  throw new HearsayError(
+    'INVALID',
+    'that is no token, and no id that "hearsay token make" has told',
+  );
+}
+
+const ofUser = (user: string, nowMs: number): Revocation => ({
+  user,
+  atS: Math.floor(nowMs / 1000),
+});
+
+function textOf(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (cause) {
+    const words = `cannot read ${file} (${thrownText(cause)}): "hearsay key make" makes one`;
+    throw new HearsayError('INVALID', words, { cause });
+  }
+}

@@ -1,0 +1,38 @@
+/** Facts about this package: its folder, its manifest, and the source that npm installed it from. */
+
+import { existsSync, readFileSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+
+/** The package's folder. The bundles lie as deep below it as this module, so the path holds for them too. */
+export const PACKAGE = fileURLToPath(new URL('../../../', import.meta.url)).replace(/[\\/]$/, '');
+
+interface Manifest {
+  readonly version: string;
+  readonly engines: { readonly node: string };
+  readonly dependencies: Readonly<Record<string, string>>;
+}
+
+export const manifest = (): Manifest =>
+  JSON.parse(readFileSync(join(PACKAGE, 'package.json'), 'utf8')) as Manifest;
+
+interface Lock {
+  readonly packages: Readonly<
+    Record<string, { readonly version?: string; readonly resolved?: string }>
+  >;
+}
+
+/** What stands behind the name of the package at `place` in the package.json of a project at `project`. */
+export function sourceOf(place: string, project: string): string {
+  const fileAt = (path: string): string => `file:${relative(project, path).replaceAll('\\', '/')}`;
+  const modules = dirname(place);
+  // npm writes here what it has installed. A checkout lies elsewhere.
+  const lock = join(modules, '.package-lock.json');
+  if (basename(modules) !== 'node_modules' || !existsSync(lock)) return fileAt(place);
+  const { packages } = JSON.parse(readFileSync(lock, 'utf8')) as Lock;
+  const { version = '', resolved = '' } = packages[`node_modules/${basename(place)}`] ?? {};
+  if (resolved.startsWith('git')) return resolved;
+  if (resolved.startsWith('http')) return `^${version}`;
+  const [, file] = /^file:(.*)/.exec(resolved) ?? [];
+  return fileAt(file === undefined ? place : resolve(dirname(modules), file));
+}

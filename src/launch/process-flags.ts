@@ -1,0 +1,232 @@
+/** The flags of replicas and front ends. Each key names the option that the process receives. */
+
+import {
+  flag,
+  forbid,
+  type Given,
+  group,
+  type Option,
+  toggle,
+  usageError,
+} from '../flags/options.js';
+import {
+  address,
+  discoverySource,
+  either,
+  listOf,
+  onOrOff,
+  processName,
+  text,
+  type ValueType,
+  valueType,
+  wholeNumber,
+  wrongValue,
+} from '../flags/values.js';
+import type { Address } from '../node/options.js';
+import type { Service } from '../service/define.js';
+import { services } from '../service/registry.js';
+import { isWebAddress, settingsOf } from '../service/settings.js';
+
+export const DEFAULT_SERVICE = 'movies';
+export const DEFAULT_ADMINISTRATOR = 'admin';
+
+const HOUR_MS = 3_600_000;
+const TEN_YEARS_MS = 10 * 365 * 24 * HOUR_MS;
+const VERSION_MAX = 1000;
+
+export const serviceName: ValueType<string> = { ...text, suggestions: [...services.keys()] };
+
+const member: ValueType<Address> = {
+  format: ({ name, address }) => `${name}=${address}`,
+  parse(typed, label) {
+    const [name = '', location] = typed.split(/=(.*)/s);
+    if (location === undefined) throw wrongValue(label, 'NAME=HOST:PORT,…', typed);
+    return { name: processName.parse(name, label), address: address.parse(location, label) };
+  },
+};
+
+const members = listOf(member, ({ name, address }) => [name, address]);
+const addresses = listOf(address, (each) => [each]);
+
+const versionRange: ValueType<readonly [number, number]> = {
+  parse(typed, label) {
+    const [low = '', high = low, ...surplus] = typed.split(',');
+    if (surplus.length > 0) throw wrongValue(label, 'LOW,HIGH', typed);
+    const lowest = wholeNumber(1, VERSION_MAX).parse(low, `the lowest of ${label}`);
+    return [lowest, wholeNumber(lowest, VERSION_MAX).parse(high, `the highest of ${label}`)];
+  },
+};
+
+const postgresUrl = valueType('a URL such as postgres://user@host:5432/database', (typed) =>
+  /^postgres(?:ql)?:\/\//.test(typed) && URL.canParse(typed) ? typed : undefined,
+);
+
+export const SERVICE = flag(
+  '--service NAME|FILE',
+  either([...services.keys(), 'the file of your own service']),
+  serviceName,
+);
+
+const TLS = group(
+  {
+    cert: flag('--tls-cert FILE', 'encrypt all connections with this certificate (PEM)'),
+    key: flag('--tls-key FILE', 'private key of the certificate'),
+    ca: flag('--tls-ca FILE', "CA certificates to trust (default: the system's)"),
+  },
+  (files) => {
+    const { cert, key } = files;
+    if (cert !== undefined && key !== undefined) return { ...files, cert, key };
+    if (Object.keys(files).length === 0) return null;
+    throw usageError('TLS needs both --tls-cert and --tls-key');
+  },
+);
+
+const IDENTITY = {
+  name: flag('--name NAME', 'unique name, such as rm-1 or fe-1', processName).required(),
+  listen: flag(
+    '--listen HOST:PORT',
+    'address to bind; port 0 picks a free port',
+    address,
+  ).required(),
+  advertise: flag(
+    '--advertise HOST:PORT',
+    'address that peers and clients dial, if it differs from --listen',
+    address,
+  ).default(null),
+  service: SERVICE.required(),
+};
+
+const CLUSTER = {
+  join: flag('--join HOST:PORT,…', 'one or more replicas of the cluster', addresses).default([]),
+  discover: flag(
+    '--discover SOURCE',
+    'look up the replicas in dns://NAME:PORT or etcd://HOST:PORT/PREFIX',
+    discoverySource,
+  ).default(null),
+  members: flag(
+    '--members NAME=HOST:PORT,…',
+    'all replicas of a cluster with static membership',
+    members,
+  ).default([]),
+  clusterId: flag(
+    '--cluster-id ID',
+    'accept only the cluster with this id, which "hearsay status" shows',
+  ).default(null),
+};
+
+const SECURITY = {
+  clusterKey: flag(
+    '--cluster-key FILE',
+    'shared key that replicas and front ends authenticate with',
+  ).defaultFrom('HEARSAY_CLUSTER_KEY'),
+  tokenKey: flag('--token-key FILE', 'require client tokens signed with this key').defaultFrom(
+    'HEARSAY_TOKEN_KEY',
+  ),
+  tls: TLS,
+  insecure: toggle('--insecure', 'run without a key even if other machines can connect'),
+};
+
+const DIAGNOSTICS = {
+  logDirectory: flag(
+    '--log-dir DIR',
+    'folder for NAME.jsonl and NAME.gossip.jsonl (default: DIR/log for a replica with --data DIR, else no files)',
+  ).default(null),
+  gossipLog: flag('--gossip-log', 'write the event log NAME.gossip.jsonl', onOrOff).default('on'),
+  metrics: toggle('--no-metrics', 'do not collect metrics or serve /metrics'),
+  clockOffsetMs: flag(
+    '--clock-offset MS',
+    'for tests: set the clock ahead, or back with --clock-offset=-MS',
+    wholeNumber(-TEN_YEARS_MS, TEN_YEARS_MS),
+  ).default(0),
+};
+
+export const REPLICA_FLAGS = {
+  ...IDENTITY,
+  init: toggle('--init', 'create a new cluster, unless the replica finds an existing one'),
+  ...CLUSTER,
+  replace: toggle('--replace', 'if there is no data, replace the dead replica of the same name'),
+  ownsAll: toggle(
+    '--owns-all',
+    'set by "hearsay up", which owns all data folders: treat missing data as lost for good',
+  ),
+  data: flag('--data DIR', 'store the data in DIR/NAME').default(null),
+  ephemeral: toggle('--ephemeral', 'store nothing on disk: the data is lost on exit'),
+  state: flag(
+    '--state URL',
+    'keep the state in PostgreSQL (postgres://…) instead of memory',
+    postgresUrl,
+  ),
+  importFrom: flag('--import DIR', 'build the initial state from this folder or zip file').default(
+    null,
+  ),
+  gossip: flag(
+    '--gossip',
+    'send gossip; if off, replicas only fetch updates on demand',
+    onOrOff,
+  ).default('on'),
+  gossipIntervalMs: flag(
+    '--gossip-interval MS',
+    'time between rounds of periodic gossip',
+    wholeNumber(1, HOUR_MS),
+  ).default(1000),
+  ...SECURITY,
+  ...DIAGNOSTICS,
+  versions: flag(
+    '--versions LOW,HIGH',
+    'for upgrade tests: support only these cluster versions',
+    versionRange,
+  ),
+};
+
+export const FRONTEND_FLAGS = {
+  ...IDENTITY,
+  ...CLUSTER,
+  administrator: flag(
+    '--admin USER',
+    "the user who may run the service's administrator operations",
+  ).default(DEFAULT_ADMINISTRATOR),
+  clientRate: flag(
+    '--client-rate N',
+    'limit each client connection to N requests a second (default: no limit)',
+    wholeNumber(1, 1_000_000),
+  ),
+  page: toggle('--no-page', 'do not serve the web page'),
+  ...SECURITY,
+  ...DIAGNOSTICS,
+};
+
+/** Whether a flag locates the cluster. Rejects a command line with several such flags. */
+export function locatesCluster(given: Given): boolean {
+  const [first, ...others] = ['--members', '--join', '--discover'].filter((name) =>
+    given.has(name),
+  );
+  if (first !== undefined) forbid(given, first, others, 'use one way to find the cluster');
+  return first !== undefined;
+}
+
+export const checkStorageFlags = (given: Given): void =>
+  forbid(given, '--ephemeral', ['--data', '--state'], 'an ephemeral replica stores nothing');
+
+/** The flag for a setting of a service: `postcodesIo` becomes `--postcodes-io`. */
+export const settingFlag = (setting: string): `--${string}` =>
+  `--${setting.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`;
+
+export function settingFlagsOf(
+  ...all: readonly Service[]
+): Record<string, Option<string | undefined>> {
+  const flags = all.flatMap(({ name, settings }) =>
+    Object.entries(settings).map(([setting, { default: usual, about }]) => {
+      const usage = `${settingFlag(setting)} ${isWebAddress(usual) ? 'URL' : 'TEXT'}` as const;
+      return [setting, flag(usage, `${name}: ${about} (default ${usual})`)] as const;
+    }),
+  );
+  return Object.fromEntries(flags);
+}
+
+/** Declares the settings of `service`. Those of the other built-in services appear in help and are rejected. */
+export const serviceSettings = (service: Service): Option<Readonly<Record<string, string>>> =>
+  group(settingFlagsOf(...services.values(), service), (values) => {
+    const settings = values as Readonly<Record<string, string>>;
+    settingsOf(service, settings, settingFlag);
+    return settings;
+  });
