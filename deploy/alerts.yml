@@ -36,6 +36,16 @@ groups:
           summary: '{{ $labels.member }} is {{ $value | humanizeDuration }} behind'
           description: It can be reached and does not catch up. Look at its processor, its disk and its network.
 
+      - alert: HearsayReplicasDiverged
+        expr: max by (job) (hearsay_member_diverged) == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: Replicas have different states after the same updates
+          description: >-
+            Clients get different answers. `hearsay status` names the replicas. Fix the service, then run
+            `hearsay rebuild NAME --from PEER`.
+
       - alert: HearsayDiskSlow
         expr: >-
           histogram_quantile(0.99, sum by (job, process, le) (rate(hearsay_journal_sync_seconds_bucket[5m]))) > 0.25

@@ -15,6 +15,8 @@ const UTF8_BYTES_MAX = 3;
 
 /** Rows between two pauses: less than a millisecond's work. */
 const ROWS_A_STEP = 500;
+/** Large rows end a step sooner. */
+const BYTES_A_STEP = 256 * 1024;
 
 /** The digest of what `statements` answer, in their order. */
 export function hashOfState(db: Required<Database>, statements: readonly string[]): string {
@@ -33,13 +35,16 @@ export function* hashingOfState(
 ): Generator<undefined, string> {
   const writer = new DigestWriter();
   let rows = 0;
+  let pausedAtBytes = 0;
   for (const statement of statements) {
     writer.length('S', yield* count(db, statement));
     for (const values of db.walk(statement)) {
       writer.length('R', values.length);
       for (const value of values) writer.value(value);
       rows += 1;
-      if (rows % ROWS_A_STEP === 0) yield;
+      if (rows % ROWS_A_STEP !== 0 && writer.digested - pausedAtBytes < BYTES_A_STEP) continue;
+      pausedAtBytes = writer.digested;
+      yield;
     }
   }
   return writer.finish();
@@ -70,6 +75,8 @@ class DigestWriter {
   readonly #chunk = new Uint8Array(CHUNK_BYTES);
   readonly #view = new DataView(this.#chunk.buffer);
   #used = 0;
+  /** Bytes that have gone into the digest. */
+  digested = 0;
 
   length(letter: string, length: number): void {
     this.#letter(letter);
@@ -116,10 +123,12 @@ class DigestWriter {
     this.length(letter, bytes.length);
     this.#flush();
     this.#digest.update(bytes);
+    this.digested += bytes.length;
   }
 
   #flush(): void {
     this.#digest.update(this.#chunk.subarray(0, this.#used));
+    this.digested += this.#used;
     this.#used = 0;
   }
 }

@@ -37,6 +37,13 @@ describe('the hash of a state', () => {
     expect(state.hash).to.equal(kv.stateHash(database));
   });
 
+  it('is read in more slices if rows are large', () => {
+    database.run('UPDATE entries SET value = ? WHERE key LIKE ?', ['x'.repeat(60_000), '%0']);
+    let slices = 1;
+    while (!state.readForHash(() => true)) slices += 1;
+    expect(slices).to.be.greaterThan(90);
+  });
+
   it('begins anew after a change, and after an export', () => {
     expect(state.readForHash(() => true)).to.equal(false);
     state.apply(body(ROWS + 1));

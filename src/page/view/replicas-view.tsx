@@ -2,6 +2,7 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MemberStatus } from '../../browser.js';
+import { DIVERGENCE_REMEDY, divergences } from '../../client/divergence.js';
 import type { ControlAction } from '../../wire/messages.js';
 import type { Cluster } from './cluster.js';
 
@@ -33,19 +34,26 @@ export function ReplicasView({ cluster }: { cluster: Cluster }) {
   const members = (cluster.status?.members ?? []).toSorted((one, other) =>
     one.name.localeCompare(other.name, 'en', { numeric: true }),
   );
+  const diverged = divergences(members);
   return (
     <section class="card replicas" aria-label="Replicas">
       <header>
         <h2>Replicas</h2>
         <p class="hint">
-          {cluster.areAlike === null
-            ? ''
-            : cluster.areAlike
-              ? 'All have the same state.'
-              : 'Their states differ, though they applied the same!'}
+          {cluster.areAlike === true && diverged.length === 0 ? 'All have the same state.' : ''}
         </p>
         {cluster.disturbed === null ? null : <GossipSwitch cluster={cluster} />}
       </header>
+      {diverged.length === 0 ? null : (
+        <div class="diverged" role="alert">
+          {diverged.map((sentence) => (
+            <p key={sentence} class="trouble">
+              <b>Diverged:</b> {sentence}.
+            </p>
+          ))}
+          <p>{DIVERGENCE_REMEDY}</p>
+        </div>
+      )}
       <ul>
         {members.map((member) => (
           <ReplicaView key={member.name} cluster={cluster} member={member} />

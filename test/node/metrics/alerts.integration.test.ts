@@ -18,6 +18,7 @@ const reachable = (process: string, member: string): string =>
   of('hearsay_member_reachable', `process="${process}",member="${member}"`);
 
 const lag = of('hearsay_member_lag_seconds', 'process="rm-1",member="rm-2"');
+const diverged = of('hearsay_member_diverged', 'process="rm-1",member="rm-2"');
 const primary = of('hearsay_primary', 'process="rm-1"');
 const free = of('hearsay_disk_free_bytes', 'process="rm-1"');
 const log = of('hearsay_log_records', 'process="rm-1"');
@@ -34,6 +35,7 @@ const WELL: SeriesOfValues = {
   [reachable('fe-1', 'rm-2')]: '1x40',
   [reachable('rm-1', 'rm-2')]: '0x40',
   [lag]: '25x40',
+  [diverged]: '0x40',
   [primary]: '1x40',
   [of('hearsay_primary', 'process="rm-2"')]: '0x40',
   [free]: '15x40',
@@ -72,6 +74,7 @@ const CASES: readonly Case[] = [
     but: { [lag]: '0+60x40' },
     fires: ['HearsayMemberLags'],
   },
+  { when: 'states differ', but: { [diverged]: '1x40' }, fires: ['HearsayReplicasDiverged'] },
   { when: 'nobody leads', but: { [primary]: '0x40' }, fires: ['HearsayNoPrimary'] },
   {
     when: 'some writes take long',
@@ -103,7 +106,7 @@ describe('alert rules', () => {
     const rules = [...read('deploy/alerts.yml').matchAll(/- alert: (\w+)/g)].map(
       ([, name]) => name,
     );
-    expect(rules).to.have.length(7);
+    expect(rules).to.have.length(8);
     expect(new Set(CASES.flatMap(({ fires }) => fires))).to.deep.equal(new Set(rules));
   });
 
