@@ -3,7 +3,7 @@
  * itself; what others did to the same host meanwhile it leaves alone.
  */
 
-import { clockFaults } from './faults/clocks.js';
+import { clockFaults, farClockJump } from './faults/clocks.js';
 import { diskFaults } from './faults/disks.js';
 import type { FaultKind } from './faults/fault.js';
 import { founderFaults } from './faults/founders.js';
@@ -21,6 +21,7 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   ...networkFaults,
   ...diskFaults,
   ...clockFaults,
+  farClockJump,
   ...memberFaults,
   ...identityFaults,
   ...founderFaults,

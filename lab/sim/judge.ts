@@ -73,6 +73,7 @@ export function judge(init: JudgeInit): PlayReport {
     ...(plan.faults.includes(clientPause) ? [] : recorder.overdue),
     ...world.halted.map((halt) => `a replica stopped by itself: ${halt}`),
     ...world.brokenRules(),
+    ...clockDamage(world),
     // The simulated services converge, so a report is either a false alarm or a fault of the protocol.
     ...world.said.filter((line) => line.includes(`${DIVERGED}:`)),
     ...violations.map(({ promise, words }) => `${promise}: ${words}`),
@@ -88,6 +89,20 @@ export function judge(init: JudgeInit): PlayReport {
     digest: digestOf(pack([describePlan(plan), history, figures])),
     events: world.events,
   };
+}
+
+/** Several clocks at once may jump by an hour, and a majority moves the stamps. Only one clock jumps further. */
+const STAMPS_AHEAD_MAX_MS = 24 * 3_600_000;
+
+/** What wrong clocks have left behind, now that they are right again (rule A8). */
+function clockDamage({ replicas }: World): string[] {
+  return replicas.flatMap(({ name, driver }) => {
+    if (driver === null) return [];
+    const { floorAheadMs, stampsAheadMs } = driver.figures;
+    if (floorAheadMs > 0) return [`a clock left the floor of ${name} ${floorAheadMs} ms ahead`];
+    if (stampsAheadMs <= STAMPS_AHEAD_MAX_MS) return [];
+    return [`a clock left the stamps of ${name} ${stampsAheadMs} ms ahead`];
+  });
 }
 
 /** Why a run without violation proves nothing. */

@@ -87,10 +87,15 @@ function drawFaults(
   replicas: number,
 ): readonly FaultKind[] {
   const possible = FAULT_KINDS.filter((kind) => replicas >= leastReplicas(kind, members));
-  const ofMembers = possible.filter(({ isOfMembers }) => isOfMembers === true);
-  const others = possible.filter(({ isOfMembers }) => isOfMembers !== true);
-  if (members === 'fixed') return someOf(random, others, 6);
-  return [...someOf(random, ofMembers, 2), ...someOf(random, others, 3)];
+  const added = possible.filter(
+    ({ name, inOneSeedOf }) =>
+      inOneSeedOf !== undefined && random.child(name).chance(1, inOneSeedOf),
+  );
+  const pool = possible.filter(({ inOneSeedOf }) => inOneSeedOf === undefined);
+  const ofMembers = pool.filter(({ isOfMembers }) => isOfMembers === true);
+  const others = pool.filter(({ isOfMembers }) => isOfMembers !== true);
+  if (members === 'fixed') return [...someOf(random, others, 6), ...added];
+  return [...someOf(random, ofMembers, 2), ...someOf(random, others, 3), ...added];
 }
 
 /** One line for people. */

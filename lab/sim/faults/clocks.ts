@@ -1,10 +1,15 @@
 /** Wall clocks that jump and drift, at clients, front ends and replicas. */
 
 import type { Host } from '../host.js';
-import { drawMs, type FaultKind, type Scene } from './fault.js';
+import { drawMs, type FaultKind, type Scene, someReplica } from './fault.js';
+import { between, cutFor } from './network.js';
 
 const SECOND_MS = 1000;
 const HOUR_MS = 3600 * SECOND_MS;
+const DAY_MS = 24 * HOUR_MS;
+
+/** A clock that was set right before has been read, and heard in heartbeats, after this long. */
+const HEARD_MS = 2 * SECOND_MS;
 
 /** Somebody with a clock. */
 const someClock = ({ world, random, players }: Scene): Host =>
@@ -22,6 +27,51 @@ const jump: FaultKind = {
     clock.stepClock(byMs);
     await world.pause(drawMs(random, 100, 3000));
     clock.stepClock(-byMs);
+    return true;
+  },
+};
+
+/**
+ * Sets the clock of one machine days or years off, and right again. The machine has a replica and perhaps a front
+ * end. Meanwhile it may be cut off, and its replica may restart.
+ */
+export const farClockJump: FaultKind = {
+  name: 'far clock jump',
+  replicasAtLeast: 2,
+  // Two wrong clocks can be a majority.
+  isAlone: true,
+  inOneSeedOf: 11,
+  async strike(scene) {
+    const { world, random } = scene;
+    const replica = someReplica(scene);
+    // A replica without data or peers has nothing to check its clock against.
+    if (replica?.driver?.isCounted !== true || replica.driver.figures.members.length === 0)
+      return false;
+    await world.pause(HEARD_MS);
+    const machine: Host[] = random.chance(1, 2)
+      ? [replica, random.pick(world.frontends)]
+      : [replica];
+    const inside = machine.map(({ name }) => name);
+    const outside = [...world.replicas, ...world.frontends]
+      .map(({ name }) => name)
+      .filter((name) => !inside.includes(name));
+    const days = random.pick([3, 365, 365, -3, -365]);
+    const isCutOff = random.chance(1, 2);
+    scene.note(
+      `the clock of ${inside.join(' and ')} jumps by ${days} days${isCutOff ? ', cut off' : ''}`,
+    );
+    for (const host of machine) host.stepClock(days * DAY_MS);
+    const lasting = cutFor(
+      scene,
+      isCutOff ? between(inside, outside) : [],
+      drawMs(random, 1500, 4000),
+    );
+    if (random.chance(1, 2)) {
+      await replica.crash();
+      await scene.bringUp(replica);
+    }
+    await lasting;
+    for (const host of machine) host.stepClock(-days * DAY_MS);
     return true;
   },
 };

@@ -17,6 +17,8 @@ export interface FaultKind {
   readonly robs?: boolean;
   /** No other fault is under way meanwhile. @default false */
   readonly isAlone?: boolean;
+  /** The kind is added to a plan by a draw of its own, so the seeds that tests name keep their other faults. */
+  readonly inOneSeedOf?: number;
   /**
    * Strikes, and is over when the promise resolves. Answers false when nothing could be struck now:
    * such a strike does not count.

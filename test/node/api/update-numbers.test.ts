@@ -11,6 +11,7 @@ describe('ids of updates over HTTP', () => {
   let scheduler: VirtualScheduler;
   let numbers: UpdateNumbers;
   let latest: Stamp;
+  let clockMs: number;
 
   const wait = (ms: number): Promise<void> =>
     passing(scheduler, new Promise((resolve) => void scheduler.after(ms, resolve)));
@@ -18,10 +19,11 @@ describe('ids of updates over HTTP', () => {
   beforeEach(() => {
     scheduler = new VirtualScheduler();
     latest = ZERO_STAMP;
+    clockMs = CLOCK_MS;
     numbers = new UpdateNumbers({
       scheduler,
       random: new SeededRandom(1),
-      stamps: () => ({ latest, clockMs: CLOCK_MS }),
+      stamps: () => ({ latest, clockMs }),
     });
   });
 
@@ -36,6 +38,13 @@ describe('ids of updates over HTTP', () => {
     expect(compareStamps(second.stamp, latest)).to.be.greaterThan(0);
     expect(compareStamps(third.stamp, seen)).to.be.greaterThan(0);
     expect(numbers.next(4, ZERO_STAMP).session).not.to.equal(first.session);
+  });
+
+  it('return to the clock after it was ahead', () => {
+    clockMs = CLOCK_MS + 86_400_000;
+    numbers.next(3, ZERO_STAMP);
+    clockMs = CLOCK_MS;
+    expect(numbers.next(3, ZERO_STAMP).stamp.physicalMs).to.equal(CLOCK_MS);
   });
 
   it('are not drawn into the future by a timestamp that nobody gave', () => {
