@@ -33,6 +33,8 @@ export interface Plan {
   readonly snapshotEvery: number;
   /** Records that a log keeps for a member that lacks them; null: as in production. */
   readonly logLimit: number | null;
+  /** Hot keys and cells get large values, and the logs a small byte limit. */
+  readonly hasLargeValues: boolean;
   readonly network: MemoryNetworkInit;
   /** Heals all but one replica first, and requires progress of the rest. */
   readonly healsInTwoSteps: boolean;
@@ -75,6 +77,8 @@ export function drawPlan(seed: number): Plan {
     gossipIntervalMs: random.pick([200, 1000]),
     snapshotEvery: random.pick([5, 30, 50_000]),
     logLimit: members === 'founded' ? random.pick([null, 40, 200]) : null,
+    hasLargeValues:
+      members === 'founded' && service === 'kv' && random.child('values').chance(2, 3),
     network: { minDelayMs, maxDelayMs: minDelayMs + random.pick([0, 2, 15]) },
     healsInTwoSteps: replicas >= 3 && random.chance(1, 4),
   };
@@ -101,9 +105,10 @@ function drawFaults(
 /** One line for people. */
 export function describePlan(plan: Plan): string {
   const { members, replicas, frontends, clients, service, workloads, faults } = plan;
+  const values = plan.hasLargeValues ? ' with large values' : '';
   const are = members === 'founded' ? 'founded' : 'given';
   return (
-    `${replicas} replicas (${are}), ${frontends} front ends, ${clients} clients of ${service}: ` +
+    `${replicas} replicas (${are}), ${frontends} front ends, ${clients} clients of ${service}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms`

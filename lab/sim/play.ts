@@ -8,6 +8,7 @@ import type { HistoryOperation } from '../check/history.js';
 import type { Client } from '../../src/client/api.js';
 import { canElect, converge, shrinks } from './liveness.js';
 import { judge, type PlayReport } from './judge.js';
+import { awaitSmallLogs, LOG_BYTES_LIMIT, VALUE_BYTES_MAX, watchLogBytes } from './log-bytes.js';
 import { Nemesis } from './nemesis.js';
 import { drawPlan, type Plan } from './plan.js';
 import { SimulatedPlayer } from './players.js';
@@ -83,7 +84,11 @@ class Run {
     const { service, initialState, outside } = components.services[plan.service];
     const { seed, members, replicas, frontends, network, snapshotEvery } = plan;
     const { gossipIntervalMs, logLimit } = plan;
-    const tuning = { gossipIntervalMs, ...(logLimit === null ? {} : { logLimit }) };
+    const tuning = {
+      gossipIntervalMs,
+      ...(logLimit === null ? {} : { logLimit }),
+      ...(plan.hasLargeValues ? { logBytesLimit: LOG_BYTES_LIMIT } : {}),
+    };
     this.#plan = plan;
     this.#world = new World(
       {
@@ -149,6 +154,7 @@ class Run {
         ...{ world, recorder, random, number, steps, timeoutMs },
         // What is left to be shown is mostly a fault that has not struck yet: clients need not hurry.
         thinkMs: () => (this.#isOvertime() ? thinkMs * OVERTIME_THINKING : thinkMs),
+        paddingMax: this.#plan.hasLargeValues ? VALUE_BYTES_MAX : 0,
         ...{ isCareful, isOver, mayBeStuck },
       });
     });
@@ -177,7 +183,13 @@ class Run {
     this.#nemesis = nemesis;
     world.expectsHalt = (host) => nemesis.onHalt(host);
     const load = this.#players.map((player) => player.play());
-    await world.until(Promise.all([...load, nemesis.strikeUntilOver()]));
+    await world.until(Promise.all([...load, nemesis.strikeUntilOver(), this.#watchLogs()]));
+  }
+
+  async #watchLogs(): Promise<void> {
+    if (!this.#plan.hasLargeValues) return;
+    const excess = await watchLogBytes(this.#world, () => this.#isOver());
+    if (excess !== null) this.#problems.push(`under faults: ${excess}`);
   }
 
   #isOvertime(): boolean {
@@ -212,6 +224,8 @@ class Run {
     }
     const { trouble, tookMs } = await shrinks(this.#world);
     if (trouble !== null) this.#problems.push(`nothing shrinks in ${tookMs} ms: ${trouble}`);
+    const excess = this.#plan.hasLargeValues ? await awaitSmallLogs(this.#world) : null;
+    if (excess !== null) this.#problems.push(`at rest: ${excess}`);
   }
 
   async #healAllButOne(nemesis: Nemesis): Promise<void> {

@@ -21,6 +21,7 @@ export interface PlayerInit {
   readonly steps: readonly Step[];
   readonly timeoutMs: number;
   readonly thinkMs: () => number;
+  readonly paddingMax: number;
   /** Most of its updates ask for two copies: others may be taken back. */
   readonly isCareful: boolean;
   readonly isOver: () => boolean;
@@ -95,9 +96,9 @@ export class SimulatedPlayer implements Movable {
   }
 
   #asPlayer(): Player {
-    const { recorder, random, number, timeoutMs, isCareful } = this.#init;
+    const { recorder, random, number, timeoutMs, isCareful, paddingMax } = this.#init;
     return {
-      ...{ number, random, timeoutMs, isCareful },
+      ...{ number, random, timeoutMs, isCareful, paddingMax },
       caller: recorder.recording(this.#host.client, this.#label()),
       newValue: () => `${number}-${++this.#values}`,
     };

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import type { Origin } from '../../src/base/ids.js';
+import { LIMITS } from '../../src/base/limits.js';
 import { compareStamps } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { TestSession, failures, kindsOf, sentQuery, sentUpdate, sentUpdates } from './support.js';
@@ -65,6 +66,21 @@ describe('what a session sends', () => {
     session.query(2);
     session.answered(2, { timestamp: ts(2) });
     expect(sentQuery(session.query(3)).prev.equals(ts(4))).to.equal(true);
+  });
+
+  it('is at most what a front end accepts of a pipeline, and the rest follows in order', () => {
+    const session = new TestSession({ pipeline: true });
+    const value = 'x'.repeat(100_000);
+    const calls = Array.from({ length: 200 }, (_, call) => call);
+    const sent = calls.flatMap((call) =>
+      sentUpdates(session.update(call, { args: { call, value } })),
+    );
+    expect(sent.length * value.length).to.be.within(
+      LIMITS.connectionBytes / 4,
+      LIMITS.connectionBytes,
+    );
+    for (const { requestId } of sent) sent.push(...sentUpdates(session.updated(requestId)));
+    expect(sent.map(({ args }) => args['call'])).to.deep.equal(calls);
   });
 
   it('has stamps later than its own ones, though the clock stands still or goes back', () => {

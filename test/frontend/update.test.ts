@@ -332,6 +332,27 @@ describe('the limits of a front end', () => {
     expect(reply(frontend.update({ requestId: 5000, prev }), 'failed').code).to.equal('OVERLOADED');
   });
 
+  it('bound the bytes of one connection and of all, until those requests end', () => {
+    const frontend = new TestFrontend();
+    const args = { value: 'x'.repeat(100_000) };
+    const acceptedBytes = (client: number): number => {
+      for (let n = 0; ; n++) {
+        const request = clientUpdate({ requestId: n, args });
+        const update = { client, request, ordering: 'causal', hasPrecondition: false } as const;
+        const effects = frontend.step({ kind: 'client-update', ...update });
+        if (asked(effects, 'update').length === 0) return n * 100_000;
+      }
+    };
+    const first = acceptedBytes(1001);
+    expect(first).to.be.closeTo(LIMITS.connectionBytes, 200_000);
+    expect(first + acceptedBytes(1002) + acceptedBytes(1003)).to.be.closeTo(
+      LIMITS.queueBytes,
+      200_000,
+    );
+    frontend.step({ kind: 'client-down', client: 1001 });
+    expect(acceptedBytes(1004)).to.equal(first);
+  });
+
   it('bound the requests of all connections', () => {
     const frontend = new TestFrontend();
     let effects = frontend.query();

@@ -5,7 +5,14 @@
  */
 
 import type { Random } from '../../../src/base/random.js';
-import { type Player, queryOptions, type Step, updateOptions, type Workload } from './workload.js';
+import {
+  paddedValue,
+  type Player,
+  queryOptions,
+  type Step,
+  updateOptions,
+  type Workload,
+} from './workload.js';
 
 const NEWEST = 4;
 
@@ -22,7 +29,7 @@ export const forcedCells: Workload = {
   begin(random) {
     const keys = Array.from({ length: 1 + random.below(3) }, (_, index) => `cell/${index}`);
     const put: Step = async (player) => {
-      const args = { key: player.random.pick(keys), value: player.newValue() };
+      const args = { key: player.random.pick(keys), value: paddedValue(player) };
       await player.caller.update('put', args, updateOptions(player));
     };
     const swap: Step = async (player) => {

@@ -4,7 +4,14 @@
  */
 
 import type { Random } from '../../../src/base/random.js';
-import { type Player, queryOptions, type Step, updateOptions, type Workload } from './workload.js';
+import {
+  paddedValue,
+  type Player,
+  queryOptions,
+  type Step,
+  updateOptions,
+  type Workload,
+} from './workload.js';
 
 /** The greatest limit that `scan` takes. */
 const SCAN_MOST = 1000;
@@ -15,8 +22,8 @@ const DIGITS = 26;
 /** A reader takes one of the newest, where others still write. */
 const NEWEST = 6;
 
-const set = (player: Player, key: string) =>
-  player.caller.update('set', { key, value: player.newValue() }, updateOptions(player));
+const set = (player: Player, key: string, value = player.newValue()) =>
+  player.caller.update('set', { key, value }, updateOptions(player));
 
 const get = (player: Player, key: string) =>
   player.caller.query('get', { key }, queryOptions(player));
@@ -40,7 +47,7 @@ export const hotKeys: Workload = {
   begin(random) {
     const keys = Array.from({ length: 1 + random.below(5) }, (_, index) => `hot/${index}`);
     const write: Step = async (player) => {
-      await set(player, player.random.pick(keys));
+      await set(player, player.random.pick(keys), paddedValue(player));
     };
     const read: Step = async (player) => {
       await get(player, player.random.pick(keys));

@@ -21,6 +21,14 @@ export interface Player {
   readonly isCareful: boolean;
   /** A value that nobody else writes, anywhere. */
   newValue(): string;
+  /** The greatest length of a padded value. @default 0, no padding */
+  readonly paddingMax?: number;
+}
+
+/** Like `newValue`, but large in some runs. Only for keys that are overwritten: a scan must fit into one answer. */
+export function paddedValue(player: Player): string {
+  const { paddingMax = 0, random } = player;
+  return player.newValue().padEnd(paddingMax === 0 ? 0 : random.below(paddingMax), '.');
 }
 
 /** One thing a client does: one request, or a few that belong together. */
