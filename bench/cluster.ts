@@ -1,11 +1,16 @@
 /** The cluster under test: the program's own launcher starts its parts, each a process of its own. */
 
 import { join } from 'node:path';
-import { openClusterFolder } from '../src/launch/founding.js';
-import { LocalCluster } from '../src/launch/local-cluster.js';
+import { connectForBackup } from '../src/client/connect.js';
+import {
+  checkReadiness,
+  spawnChild,
+  type SpawnChild,
+} from '../src/launch/cluster/child-process.js';
+import { LocalCluster } from '../src/launch/cluster/local-cluster.js';
+import { planCluster } from '../src/launch/cluster/plan.js';
+import { Supervisor } from '../src/launch/cluster/supervisor.js';
 import { findFreePorts } from '../src/launch/ports.js';
-import { askWhetherReady, startPart } from '../src/launch/start-part.js';
-import { prepareInitialState } from '../src/node/initial-state.js';
 import { RealScheduler, SystemRandom } from '../src/node/system.js';
 import { kv } from '../src/service/kv/kv.js';
 import type { BenchProcess } from './figures.js';
@@ -35,52 +40,34 @@ export interface BenchClusterInit {
 export async function startBenchCluster(init: BenchClusterInit): Promise<BenchCluster> {
   const { gossipLog, say, frontends: frontendCount = 1, replicas = 3 } = init;
   const data = join(init.data, 'cluster');
-  await prepareInitialState({ service: kv, data, importFrom: null, onProgress: () => {} });
   const random = new SystemRandom();
-  const { founding } = await openClusterFolder(data, random);
+  const scheduler = new RealScheduler();
+  const plan = await planCluster({ service: kv, replicas, data, importFrom: null }, random);
   // By name: a part that had to be started again has the process of its last start.
   const processes = new Map<string, BenchProcess>();
+  const spawnAndRecord: SpawnChild = (spec, observer) => {
+    const child = spawnChild(spec, observer);
+    const { name, role, address } = spec;
+    processes.set(name, { name, role, pid: child.pid, address });
+    return child;
+  };
+  const newRunner = (): Supervisor =>
+    new Supervisor(
+      { spawnChild: spawnAndRecord, checkReadiness, scheduler, say },
+      { restart: false },
+    );
   const cluster = new LocalCluster(
-    {
-      frontends: frontendCount,
-      replicas: Array.from({ length: replicas }, (_, index) => index + 1),
-      founding: () => founding,
-      service: kv.name,
-      data,
-      initial: null,
-      settings: {},
-      gossipLog,
-      page: false,
-      restart: false,
-    },
-    {
-      startPart: (part, observer) => {
-        const started = startPart(part, observer);
-        const { name, address } = part;
-        const role = part.words[0] === 'frontend' ? 'frontend' : 'replica';
-        processes.set(name, { name, role, pid: started.pid, address });
-        return started;
-      },
-      askWhetherReady,
-      findFreePorts,
-      scheduler: new RealScheduler(),
-      random,
-      say,
-    },
+    { frontends: frontendCount, service: kv.name, data, gossipLog, page: false },
+    plan,
+    { newRunner, connect: connectForBackup, findFreePorts, scheduler, random },
   );
-  try {
-    const frontends = await cluster.start();
-    return {
-      frontends,
-      processes: [...processes.values()].sort((a, b) => (a.name < b.name ? -1 : 1)),
-      stop: () => cluster.stop(),
-      kill: () => {
-        cluster.kill();
-        return cluster.stop();
-      },
-    };
-  } catch (error) {
-    await cluster.stop();
-    throw error;
-  }
+  return {
+    frontends: await cluster.start(),
+    processes: [...processes.values()].sort((a, b) => (a.name < b.name ? -1 : 1)),
+    stop: () => cluster.stop(),
+    kill: () => {
+      cluster.runner.kill();
+      return cluster.stop();
+    },
+  };
 }

@@ -203,7 +203,7 @@ async function keepShippedStates() {
   for (const service of services.values()) await keepShippedState(service);
 }
 
-for (const command of ['src/launch/main.js', `${PROGRAM}/main.js`]) {
+for (const command of ['src/main.js', `${PROGRAM}/main.js`]) {
   if (existsSync(join(dist, command))) chmodSync(join(dist, command), 0o755);
 }
 if (command !== null) await keepCompiled(program, command.files);

@@ -200,7 +200,6 @@ const TABLE = {
       ],
       'node:*',
     ],
-    main: ['lab/commands'],
   },
   // Loads what somebody names on the command line.
   // The command's own way to import, where it is bundled.
@@ -228,20 +227,22 @@ const TABLE = {
   // Real processes, as the launcher would start them.
   'lab/processes': {
     may: [
-      ...['access/shared-keys', 'client', 'client/connect', 'launch/part', 'launch/ports'],
+      ...[
+        'access/shared-keys',
+        'client',
+        'client/connect',
+        'launch/cluster/child-process',
+        'launch/package',
+        'launch/ports',
+      ],
       ...['selfsigned', 'node:*'],
     ],
   },
   // Real processes, real disks and real links under faults.
   'lab/chaos': { may: ['*'] },
-  // The whole in one process, and what of it is a library.
-  cluster: { may: ['*'] },
-  'start-cluster': { may: ['cluster'] },
-  'check-convergence': { may: ['base', 'service', 'storage', 'workload'] },
-  // A second entry, for the tests of services.
-  workload: { may: ['base', 'ports', 'service'].map(typesOf), typesOnly: true },
-  simulate: { may: ['base', 'type:service', 'workload', 'lab/own-service'] },
-  testing: { may: ['type:base', 'type:service', 'check-convergence', 'simulate', 'workload'] },
+  // The entry points of the package.
+  main: { may: ['*'] },
+  testing: { may: ['base', 'type:ports', 'service', 'storage', 'lab/own-service'] },
   index: { may: ['*'] },
 };
 

@@ -1,7 +1,7 @@
 /**
  * The `hearsay` command in one file instead of some five hundred, which Node needs most of a start to find and
  * load; and beside it what V8 made of that file, taken from a cluster that lives for a moment at the end of the
- * build, so that no later start compiles it again (src/launch/quick-main.ts). dist/src/launch/main.js is the
+ * build, so that no later start compiles it again (src/launch/quick-main.ts). dist/src/main.js is the
  * same command, module by module.
  */
 
@@ -57,7 +57,7 @@ export async function bundleCommand(root, folder) {
   };
   const bundled = await build({
     ...common,
-    entryPoints: ['src/launch/main.ts'],
+    entryPoints: ['src/main.ts'],
     entryNames: 'command-[hash]',
     outExtension: { '.js': '.cjs' },
     format: 'cjs',

@@ -4,13 +4,15 @@
  * @module
  */
 
+import type { Cluster, ClusterOptions } from './launch/cluster/api.js';
+
 export type { Random } from './base/random.js';
-export { checkConvergence } from './check-convergence.js';
-export type { ConvergenceOptions } from './check-convergence.js';
+export { checkConvergence } from './testing/check-convergence.js';
+export type { ConvergenceOptions } from './testing/check-convergence.js';
 export type { ConvergenceSummary, RandomUpdate } from './service/convergence.js';
 export { HearsayError } from './base/errors.js';
 export type { ErrorCode } from './base/errors.js';
-export type { Cluster, ClusterOptions } from './cluster.js';
+export type { Cluster, ClusterOptions } from './launch/cluster/api.js';
 export { connect } from './client/connect.js';
 export type {
   Client,
@@ -54,5 +56,15 @@ export type { Delivery } from './service/hungry/deliveries.js';
 export { hungry } from './service/hungry/hungry.js';
 export { kv } from './service/kv/kv.js';
 export { movies } from './service/movies/movies.js';
-export { startCluster } from './start-cluster.js';
 export type { TraceEvent } from './wire/messages.js';
+
+/**
+ * Starts a cluster in this process; resolves once all its replicas are members and its parts have found
+ * each other. Rejects with HearsayError INVALID for wrong numbers or data, and with an error that says why
+ * when a part cannot start; what had started is then stopped again.
+ */
+export async function startCluster(options: ClusterOptions): Promise<Cluster> {
+  // The databases and servers that this loads take as long as all the rest.
+  const { startInProcess } = await import('./launch/cluster/in-process.js');
+  return startInProcess(options);
+}

@@ -4,10 +4,72 @@
  * @module
  */
 
-export { checkConvergence } from './check-convergence.js';
-export type { ConvergenceOptions } from './check-convergence.js';
+import { HearsayError } from './base/errors.js';
+import type { Service } from './service/define.js';
+import type { Workload } from './testing/workload.js';
+
+export { checkConvergence } from './testing/check-convergence.js';
+export type { ConvergenceOptions } from './testing/check-convergence.js';
 export type { Random } from './base/random.js';
 export type { ConvergenceSummary, RandomUpdate } from './service/convergence.js';
-export { simulate } from './simulate.js';
-export type { SimulationOptions, SimulationSummary } from './simulate.js';
-export type { AskOf, PromisesOf, UpdateOf, Workload } from './workload.js';
+export type { AskOf, PromisesOf, UpdateOf, Workload } from './testing/workload.js';
+
+export interface SimulationOptions {
+  /** The first seed: a whole number, which decides everything that happens. @default 1 */
+  readonly seed?: number;
+  /** How many are played, each with another cluster and other faults. @default 5, or 1 where `seed` is given */
+  readonly seeds?: number;
+}
+
+/** What was tried, for a test to see that it was something. */
+export interface SimulationSummary {
+  readonly seeds: number;
+  /** Updates that were done; refused ones do not count. */
+  readonly updates: number;
+  /** Queries that were answered. */
+  readonly queries: number;
+  /** Times that a replica died, a link was cut, a clock went wrong, and so on. */
+  readonly faults: number;
+}
+
+const SEEDS = 5;
+const SEED_MAX = 2 ** 32 - 1;
+
+/**
+ * Runs replicas, front ends and clients of a service while the network is cut and processes die, and looks
+ * after each update whether replicas that have executed the same updates are in the same state, and whether
+ * the workload's promises hold. Rejects with a story of the first seed that shows a mistake: who wrote what,
+ * what was cut off, where replicas differ. Resolves with what was tried.
+ */
+export async function simulate<Known extends Service>(
+  service: Known,
+  workload: Workload<Known>,
+  options: SimulationOptions = {},
+): Promise<SimulationSummary> {
+  const first = wholeNumber('seed', options.seed ?? 1, 0);
+  const count = wholeNumber('seeds', options.seeds ?? (options.seed === undefined ? SEEDS : 1), 1);
+  const { playService } = await import('../lab/own-service/play.js');
+  const sum = { seeds: 0, updates: 0, queries: 0, faults: 0 };
+  let refusal: string | null = null;
+  for (let seed = first; seed < first + count; seed++) {
+    const played = await playService(service, workload, seed);
+    sum.seeds++;
+    sum.updates += played.updates;
+    sum.queries += played.queries;
+    sum.faults += played.faults;
+    refusal ??= played.refusal;
+  }
+  if (sum.updates > 0) return sum;
+  throw new HearsayError(
+    'INVALID',
+    `this proves nothing: no update that makeUpdate drew was done (${refusal ?? 'none was answered'})`,
+  );
+}
+
+function wholeNumber(name: string, value: number, least: number): number {
+  if (Number.isInteger(value) && value >= least && value <= SEED_MAX) return value;
+  throw new HearsayError(
+    'INVALID',
+    `${name} must be a whole number from ${least} to ${SEED_MAX}, not ${value}`,
+  );
+}

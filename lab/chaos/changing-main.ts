@@ -3,47 +3,44 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
+import { HearsayError } from '../../src/base/errors.js';
+import { helpText } from '../../src/flags/help.js';
+import { flag, readValues } from '../../src/flags/options.js';
+import { splitWords } from '../../src/flags/split.js';
+import { oneOf } from '../../src/flags/values.js';
 import { END_SIGNALS } from '../../src/launch/surroundings.js';
 import { SystemRandom } from '../../src/node/system.js';
 import { runChanging } from './changing/run.js';
-import { SCENARIOS } from './changing/scenarios.js';
+import { type Scenario, SCENARIOS } from './changing/scenarios.js';
 import { inWords } from './figures.js';
 import { writeHistory } from './history.js';
+import { FLAGS as CHAOS } from './options.js';
 
-const USAGE = `npm run chaos:members -- [--scenario NAME] [--service kv|hungry] [--seed N] [--minutes M=2] [--secure] [--keep]
-
-${Object.entries(SCENARIOS)
-  .map(([name, { about }]) => `  ${name.padEnd(6)} ${about}`)
-  .join('\n')}
-`;
+const FLAGS = {
+  scenario: flag(
+    '--scenario NAME',
+    'how the members change',
+    oneOf(Object.keys(SCENARIOS)),
+  ).default('grow'),
+  service: flag('--service', 'the service', oneOf(['kv', 'hungry'])).default('kv'),
+  seed: CHAOS.seed,
+  minutes: CHAOS.minutes,
+  isSecure: CHAOS.secure,
+  keep: CHAOS.keep,
+};
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`);
 
 async function main(words: readonly string[]): Promise<number> {
-  const { values } = parseArgs({
-    args: [...words],
-    options: {
-      scenario: { type: 'string', default: 'grow' },
-      service: { type: 'string', default: 'kv' },
-      seed: { type: 'string' },
-      minutes: { type: 'string', default: '2' },
-      secure: { type: 'boolean', default: false },
-      keep: { type: 'boolean', default: false },
-      help: { type: 'boolean', default: false },
-    },
-  });
-  const { service, secure: isSecure } = values;
-  const scenario = SCENARIOS[values.scenario];
-  const seed =
-    values.seed === undefined ? new SystemRandom().below(1_000_000) : Number(values.seed);
-  const minutes = Number(values.minutes);
-  const isKnown = service === 'kv' || service === 'hungry';
-  const isSound = Number.isSafeInteger(seed) && minutes > 0;
-  if (values.help || scenario === undefined || !isKnown || !isSound) {
-    (values.help ? process.stdout : process.stderr).write(USAGE);
-    return values.help ? 0 : 2;
+  const given = splitWords('chaos:members', FLAGS, words);
+  if (given.has('--help')) {
+    const scenarios = Object.entries(SCENARIOS).map(([name, { about }]) => `${name}: ${about}`);
+    say(helpText('npm run chaos:members --', FLAGS, scenarios));
+    return 0;
   }
+  const values = readValues(FLAGS, given);
+  const { service, isSecure, minutes, seed = new SystemRandom().below(1_000_000) } = values;
+  const scenario = SCENARIOS[values.scenario] as Scenario;
   for (const name of END_SIGNALS) process.once(name, () => process.exit(130));
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-members-'));
   say(`${values.scenario}, ${service}, seed ${seed}: ${scenario.about}`);
@@ -65,4 +62,8 @@ async function main(words: readonly string[]): Promise<number> {
   return problems.length === 0 ? 0 : 1;
 }
 
-process.exitCode = await main(process.argv.slice(2));
+process.exitCode = await main(process.argv.slice(2)).catch((error: unknown) => {
+  if (!(error instanceof HearsayError) || error.code !== 'INVALID') throw error;
+  process.stderr.write(`${error.message}\n`);
+  return 2;
+});

@@ -18,7 +18,7 @@ const minutes = valueType(`a number above 0, at most ${MINUTES_MAX}`, (typed) =>
   return /^\d+(?:\.\d{1,3})?$/.test(typed) && value > 0 && value <= MINUTES_MAX ? value : undefined;
 });
 
-const FLAGS = {
+export const FLAGS = {
   minutes: flag('--minutes N', 'how long to inject faults, for example 0.4', minutes).default(2),
   seed: flag('--seed N', 'determines the faults and the requests (default: random)', seed),
   replicas: flag('--replicas N', 'number of replicas', wholeNumber(1, REPLICAS_MAX)).default(3),

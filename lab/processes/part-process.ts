@@ -9,12 +9,14 @@ import { existsSync, readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
 import { get } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { fileURLToPath } from 'node:url';
-import { describeEnding, type Ending, type PartMessage } from '../../src/launch/part.js';
+import {
+  type ChildMessage,
+  describeEnding,
+  type Ending,
+} from '../../src/launch/cluster/child-process.js';
+import { PROGRAM } from '../../src/launch/package.js';
 import type { Credentials } from './credentials.js';
 import { until } from './until.js';
-
-const PROGRAM = fileURLToPath(new URL('../../src/program/main.js', import.meta.url));
 
 /** A process that was asked to end and is still there then is broken; it is killed. */
 const END_PATIENCE_MS = 30_000;
@@ -123,7 +125,7 @@ export class PartProcess {
     this.#child = child;
     this.#watch.note(`${[this.name, ...more].join(' ')} starts as process ${child.pid}`);
     child.stderr?.setEncoding('utf8').on('data', (text: string) => this.#onPrinted(text));
-    child.on('message', (message) => this.#onMessage(message as PartMessage));
+    child.on('message', (message) => this.#onMessage(message as ChildMessage));
     child.on('error', (error) => this.#watch.onProblem(`${this.name}: ${error.message}`));
     this.#ended = new Promise((resolve) => {
       child.once('close', (exitStatus, signal) => {
@@ -265,7 +267,7 @@ export class PartProcess {
     this.#watch.onProblem(`${this.name} printed: ${text.trim()}`);
   }
 
-  #onMessage(message: PartMessage): void {
+  #onMessage(message: ChildMessage): void {
     this.#told += `${JSON.stringify(message)}\n`;
     if (message.kind === 'listening') this.#hasListened = true;
     else if (message.kind === 'cannot-start') {

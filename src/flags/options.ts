@@ -205,6 +205,13 @@ export function readValues<T extends Table>(
   return Object.fromEntries(entries.filter(([, value]) => value !== undefined)) as Values<T>;
 }
 
+/** Completes `values` with the defaults of the table. Ignores the environment. */
+export function withDefaults<T extends Table>(table: T, values: Partial<Values<T>>): Values<T> {
+  const known: Readonly<Record<string, unknown>> = values;
+  const missing = Object.entries(table).filter(([key]) => known[key] === undefined);
+  return { ...values, ...readValues(Object.fromEntries(missing), new Map()) } as Values<T>;
+}
+
 /** Writes the command line that parses to `values`. Ignores keys that the table does not declare. */
 export function writeWords<T extends Table>(table: T, values: Partial<Values<T>>): string[] {
   return Object.entries(table).flatMap(([key, option]) => {

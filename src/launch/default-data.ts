@@ -7,13 +7,11 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { cp, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { FatalError } from '../base/errors.js';
 import { hasCode, makeDirectory } from '../storage/atomic-file.js';
 import { lockFolder, reasonOf } from '../storage/level-database.js';
+import { PACKAGE } from './package.js';
 import { PRIVATE, userData } from './user-folder.js';
-
-const PACKAGE = fileURLToPath(new URL('../../../', import.meta.url));
 
 /** Where package managers keep several versions, each in a folder of its own with `node_modules` in it. */
 const VERSIONS_BESIDE = ['.pnpm', '_npx'];

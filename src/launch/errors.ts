@@ -2,7 +2,7 @@
 
 import { ERROR_CODES, FatalError, HearsayError } from '../base/errors.js';
 import { printable } from '../client/printable.js';
-import { StartError } from './supervisor.js';
+import { StartError } from './cluster/runner.js';
 
 export function exitStatusOf(error: unknown): number {
   if (error instanceof HearsayError) return ERROR_CODES[error.code].exitStatus;

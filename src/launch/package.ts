@@ -7,6 +7,9 @@ import { fileURLToPath } from 'node:url';
 /** The package's folder. The bundles lie as deep below it as this module, so the path holds for them too. */
 export const PACKAGE = fileURLToPath(new URL('../../../', import.meta.url)).replace(/[\\/]$/, '');
 
+/** The bundled `hearsay` command. */
+export const PROGRAM = fileURLToPath(new URL('../program/main.js', import.meta.url));
+
 interface Manifest {
   readonly version: string;
   readonly engines: { readonly node: string };

@@ -3,12 +3,14 @@
  * real ones; tests hand in their own.
  */
 
+import { readFileSync } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
+import { HearsayError, thrownText } from '../base/errors.js';
 import type { Random } from '../base/random.js';
 import type { BackupClient, Client, ClientOptions } from '../client/api.js';
+import type { Environment } from '../flags/options.js';
 import type { Scheduler } from '../ports/scheduler.js';
-import type { Credentials } from './credentials.js';
-import type { LauncherChannel } from './launcher-channel.js';
+import type { LauncherChannel } from './cluster/launcher-channel.js';
 import type { RunningCluster } from './running-clusters.js';
 
 /** Signals by which a person, a system or a closed terminal ends a process. */
@@ -63,4 +65,34 @@ export interface Surroundings {
   readonly onEndSignal: (listener: (signal: EndSignal) => void) => void;
   /** The reader of standard output is gone: nothing more can be told it. */
   readonly onOutputClosed: (listener: () => void) => void;
+}
+
+export interface Credentials {
+  /** A file of CA certificates. */
+  readonly ca?: string;
+  /** A token, or a file that contains one. */
+  readonly token?: string;
+}
+
+/** What every token looks like, and hardly any file. */
+const TOKEN = /^eyJ[\w-]+\.[\w-]+\.[\w-]+$/;
+
+/** Throws HearsayError INVALID where a file is not there. */
+export function credentialsFrom(
+  flags: Credentials,
+  environment: Environment,
+): Pick<ClientOptions, 'ca' | 'token'> {
+  const { ca = environment['HEARSAY_TLS_CA'], token = environment['HEARSAY_TOKEN'] } = flags;
+  return {
+    ...(ca ? { ca: textOf(ca) } : {}),
+    ...(token ? { token: TOKEN.test(token) ? token : textOf(token).trim() } : {}),
+  };
+}
+
+function textOf(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (cause) {
+    throw new HearsayError('INVALID', `cannot read ${file}: ${thrownText(cause)}`, { cause });
+  }
 }

@@ -1,13 +1,12 @@
 /** The requests on the pages, as typed, and the client in Python: against one cluster. */
 
-import { expect } from 'chai';
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
-import type { Cluster } from '../../src/cluster.js';
+import { expect } from 'chai';
+import { type Cluster, startCluster } from '../../src/index.js';
 import { STATUS_OF } from '../../src/node/api/answers.js';
 import { movies } from '../../src/service/movies/movies.js';
-import { startCluster } from '../../src/start-cluster.js';
 import { blocks, read, ROOT, tableRows } from './pages.js';
 
 const run = promisify(execFile);

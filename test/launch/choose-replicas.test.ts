@@ -2,8 +2,7 @@
 
 import { expect } from 'chai';
 import { FatalError } from '../../src/base/errors.js';
-import { chooseReplicas } from '../../src/launch/choose-replicas.js';
-import { Founding } from '../../src/launch/founding.js';
+import { chooseReplicas, Founding } from '../../src/launch/cluster/plan.js';
 
 const founding = new Founding({ clusterId: 'c', founder: 'rm-1', founded: true }, null);
 

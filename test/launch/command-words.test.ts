@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { expectUtf8 } from '../../src/launch/command-words.js';
+import { expectUtf8 } from '../../src/launch/command-line.js';
 import { optionsOf, refusalOf } from './command-line.js';
 
 const CAFE = 'value=caf\uFFFD';

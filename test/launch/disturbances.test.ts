@@ -61,7 +61,12 @@ describe('the supervisor does to a part what somebody who watches wants', () => 
 
   it('cuts parts off from those on the other side, and from nobody on theirs', async () => {
     const world = new World();
-    const second = { name: 'rm-2', address: '127.0.0.1:7201', words: ['replica'] };
+    const second = {
+      name: 'rm-2',
+      address: '127.0.0.1:7201',
+      role: 'replica' as const,
+      flags: () => ({}),
+    };
     await world.supervisor.start([...PARTS, second]);
     expect((await wish(world, 'cut-off')).cutOff).to.deep.equal(['rm-1']);
     const others = ['127.0.0.1:7100', '127.0.0.1:7201'];

@@ -1,25 +1,25 @@
 /** Parts of a cluster that exist only in a test: it decides what they say and when they end. */
 
 import type {
+  Child,
+  ChildObserver,
   Ending,
   LauncherMessage,
-  Part,
-  PartObserver,
-  PartProcess,
-  StartPart,
-} from '../../src/launch/part.js';
+  SpawnChild,
+} from '../../src/launch/cluster/child-process.js';
+import type { ProcessSpec } from '../../src/launch/cluster/runner.js';
 
-export class FakeProcess implements PartProcess {
-  readonly part: Part;
+export class FakeProcess implements Child {
+  readonly part: ProcessSpec;
   readonly pid: number;
-  readonly observer: PartObserver;
+  readonly observer: ChildObserver;
   /** What it was asked to do. */
   readonly asked: ('terminate' | 'kill' | 'pause' | 'resume')[] = [];
   readonly told: LauncherMessage[] = [];
   /** It ends when it is asked to. */
   obeys = true;
 
-  constructor(part: Part, pid: number, observer: PartObserver) {
+  constructor(part: ProcessSpec, pid: number, observer: ChildObserver) {
     this.part = part;
     this.pid = pid;
     this.observer = observer;
@@ -59,7 +59,7 @@ export class FakeParts {
   onStart: (process: FakeProcess) => void = (process) =>
     process.observer.onMessage({ kind: 'listening' });
 
-  readonly startPart: StartPart = (part, observer) => {
+  readonly spawnChild: SpawnChild = (part, observer) => {
     const process = new FakeProcess(part, 100 + this.started.length, observer);
     this.started.push(process);
     // As with a real process, nothing comes from it before the caller has it.

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { FatalError } from '../../src/base/errors.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { type ClusterFolder, openClusterFolder } from '../../src/launch/founding.js';
+import { type ClusterFolder, openClusterFolder } from '../../src/launch/cluster/plan.js';
 
 describe('the founding of a cluster in a data folder', () => {
   let data: string;

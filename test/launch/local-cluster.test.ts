@@ -2,38 +2,68 @@
 
 import { expect } from 'chai';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import { HearsayError } from '../../src/base/errors.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { Founding } from '../../src/launch/founding.js';
-import { LocalCluster, type LocalClusterInit, partsOf } from '../../src/launch/local-cluster.js';
-import type { Obstacle, Part } from '../../src/launch/part.js';
+import { commandLineOf } from '../../src/launch/cluster/child-process.js';
+import { LocalCluster, type LocalClusterOptions } from '../../src/launch/cluster/local-cluster.js';
+import { type ClusterPlan, Founding } from '../../src/launch/cluster/plan.js';
+import { type Obstacle, type Runner, StartError } from '../../src/launch/cluster/runner.js';
+import { Supervisor } from '../../src/launch/cluster/supervisor.js';
+import { retireSurplus } from '../../src/launch/commands/up.js';
 import type { PortsWanted } from '../../src/launch/ports.js';
-import { StartError } from '../../src/launch/supervisor.js';
 import { optionsOf } from './command-line.js';
 import { FakeParts, settle } from './fake-parts.js';
+import { fakeClient, FakeSurroundings } from './fake-surroundings.js';
 
 const founding = new Founding({ clusterId: 'c', founder: 'rm-1', founded: true }, null);
 
-const INIT: LocalClusterInit = {
+type Init = LocalClusterOptions & ClusterPlan;
+
+const INIT: Init = {
   frontends: 1,
-  replicas: [1, 2],
+  replicas: ['rm-1', 'rm-2'],
   founding: () => founding,
   service: 'kv',
   data: '/d',
-  initial: null,
+  founderImport: null,
   administrator: 'admin',
   settings: {},
   gossipLog: 'on',
   page: true,
-  restart: true,
+  surplus: [],
+  stateBytes: 0,
 };
 
-describe('the parts of a local cluster', () => {
-  const parts = (change: Partial<LocalClusterInit>, begun: Founding | null = founding) =>
-    Promise.all(
-      partsOf({ ...INIT, ...change }, begun, [7100], [7200, 7203]).map(({ words }) =>
-        optionsOf(words),
-      ),
-    );
+/** Starts a cluster whose runner only records the command lines and the exits that it is asked to await. */
+async function recorded(
+  change: Partial<Init>,
+  world = new FakeSurroundings(),
+  events: string[] = [],
+) {
+  const lines: string[][] = [];
+  const runner: Runner = {
+    start: async (specs) => void lines.push(...specs.map(commandLineOf)),
+    removed: async (name) => void events.push(`${name} ended`),
+    stop: async () => {},
+  };
+  const init = { ...INIT, ...change };
+  const { connect, random, scheduler } = world;
+  const cluster = new LocalCluster(init, init, {
+    connect,
+    random,
+    scheduler,
+    newRunner: () => runner,
+    findFreePorts: async () => [[7100], [7200, 7203]],
+  });
+  await cluster.start();
+  return { cluster, lines };
+}
+
+describe('the processes of a local cluster', () => {
+  async function parts(change: Partial<Init>, begun: Founding | null = founding) {
+    const { lines } = await recorded({ ...change, founding: () => begun });
+    return Promise.all(lines.map((line) => optionsOf(line)));
+  }
 
   it('are started with command lines that the program understands', async () => {
     const join = ['127.0.0.1:7200', '127.0.0.1:7203'];
@@ -57,22 +87,19 @@ describe('the parts of a local cluster', () => {
   });
 
   it('have the numbers that they are given', async () => {
-    const names = (await parts({ replicas: [2, 5] })).map(({ name }) => name);
+    const names = (await parts({ replicas: ['rm-2', 'rm-5'] })).map(({ name }) => name);
     expect(names).to.deep.equal(['rm-2', 'rm-5', 'fe-1']);
   });
 
   it('found a cluster once, all under its id: later starts of the founder join like any other', async () => {
     const begun = new Founding({ clusterId: 'c', founder: 'rm-1', founded: false }, null);
-    const [founder, other] = partsOf(INIT, begun, [], [7200, 7203]);
-    const tellsOf = async (part: Part | undefined) => {
-      const { init, clusterId, replace } = await optionsOf(part?.words ?? []);
-      return { init, clusterId, replace };
-    };
+    const { cluster, lines } = await recorded({ founding: () => begun });
+    const [founder = [], other = []] = lines;
+    const [founderAgain = []] = cluster.processes.map(commandLineOf);
     const joins = { init: false, clusterId: 'c', replace: true };
-    expect(await tellsOf(founder)).to.deep.equal({ init: true, clusterId: 'c', replace: false });
-    expect(await tellsOf(other)).to.deep.equal(joins);
-    await begun.finish();
-    expect(await tellsOf(founder)).to.deep.equal(joins);
+    expect(await optionsOf(founder)).to.include({ init: true, clusterId: 'c', replace: false });
+    expect(await optionsOf(other)).to.include(joins);
+    expect(await optionsOf(founderAgain)).to.include(joins);
   });
 
   it('go on with the members that --members gave', async () => {
@@ -88,12 +115,11 @@ describe('the parts of a local cluster', () => {
   it('that keep nothing write no logs, and begin with an import once: who founds has it', async () => {
     const begun = new Founding({ clusterId: 'c', founder: 'rm-1', founded: false }, null);
     const none = { data: null, logDirectory: null, gossipLog: 'off' };
-    const told = () => parts({ data: null, initial: '/ml', gossipLog: 'off' }, begun);
+    const told = () => parts({ data: null, founderImport: '/ml', gossipLog: 'off' }, begun);
     const [founder, other, frontend] = await told();
     expect(founder).to.include({ ...none, importFrom: '/ml' });
     expect(other).to.include({ ...none, importFrom: null });
     expect(frontend).to.include({ logDirectory: null });
-    await begun.finish();
     expect((await told())[0]).to.include({ ...none, importFrom: null });
   });
 
@@ -120,18 +146,21 @@ describe('starting a local cluster', () => {
   const findFreePorts = async (_host: string, wanted: readonly PortsWanted[]) =>
     wanted.map(({ count }) => Array.from({ length: count }, () => nextPort++));
 
-  const makeCluster = (change: Partial<LocalClusterInit> = {}): LocalCluster =>
-    new LocalCluster(
-      { ...INIT, ...change },
-      {
-        startPart: parts.startPart,
-        askWhetherReady: async () => null,
-        findFreePorts,
-        scheduler,
-        random: new SeededRandom(1),
-        say: (line) => said.push(line),
-      },
-    );
+  function makeCluster(change: Partial<Init> = {}): LocalCluster {
+    const init = { ...INIT, ...change };
+    const { connect, random } = new FakeSurroundings();
+    const newRunner = () =>
+      new Supervisor(
+        {
+          spawnChild: parts.spawnChild,
+          checkReadiness: async () => null,
+          scheduler,
+          say: (line) => said.push(line),
+        },
+        { restart: true },
+      );
+    return new LocalCluster(init, init, { connect, random, scheduler, findFreePorts, newRunner });
+  }
 
   /** The first replica fails to start this many times. */
   function obstruct(kind: Obstacle['kind'], times: number): void {
@@ -177,7 +206,7 @@ describe('starting a local cluster', () => {
   it('founds a cluster of one replica, after which no other has to start', async () => {
     const begun = new Founding({ clusterId: 'c', founder: 'rm-1', founded: false }, null);
     parts.onStart = (process) => process.observer.onMessage({ kind: 'listening' });
-    const cluster = makeCluster({ replicas: [1], founding: () => begun });
+    const cluster = makeCluster({ replicas: ['rm-1'], founding: () => begun });
     expect(await cluster.start()).to.deep.equal(['ws://127.0.0.1:9000']);
   });
 
@@ -243,5 +272,56 @@ describe('starting a local cluster', () => {
     await passTime();
     expect(await failed).to.be.instanceOf(StartError);
     expect(parts.started.filter(({ part }) => part.name === 'rm-1')).to.have.length(1);
+  });
+});
+
+describe('taking out surplus replicas', () => {
+  let world: FakeSurroundings;
+  /** What happened, in order. */
+  let events: string[];
+
+  beforeEach(() => {
+    world = new FakeSurroundings();
+    events = [];
+  });
+
+  async function run(...surplus: string[]): Promise<void> {
+    const { cluster } = await recorded({}, world, events);
+    await retireSurplus(cluster, surplus, (line) => events.push(line));
+  }
+
+  it('happens one by one, each said and ended before the next', async () => {
+    world.client = fakeClient({
+      retire: async (name) => {
+        events.push(`retire ${name}`);
+        return { epoch: 2, message: '' };
+      },
+      close: async () => void events.push('closed'),
+    });
+    await run('rm-5', 'rm-4');
+    expect(events).to.deep.equal([
+      ...['retire rm-5', 'rm-5 ended'],
+      ...['retire rm-4', 'rm-4 ended'],
+      'closed',
+    ]);
+  });
+
+  it('stops at one that cannot be taken out, and says why', async () => {
+    world.client = fakeClient({
+      retire: () => Promise.reject(new HearsayError('TIMEOUT', 'no primary')),
+    });
+    await run('rm-5', 'rm-4');
+    expect(events).to.deep.equal(['could not retire all of rm-5, rm-4: no primary']);
+  });
+
+  it('says so when no front end answers', async () => {
+    world.client = new HearsayError('UNAVAILABLE', 'nobody is there');
+    await run('rm-2');
+    expect(events).to.deep.equal(['could not retire all of rm-2: nobody is there']);
+  });
+
+  it('connects to nobody where there is nothing to do', async () => {
+    await run();
+    expect(world.connections).to.deep.equal([]);
   });
 });

@@ -2,10 +2,9 @@
 
 import { expect } from 'chai';
 import { FatalError, HearsayError } from '../../src/base/errors.js';
+import { StartError } from '../../src/launch/cluster/runner.js';
 import { errorText, exitStatusOf } from '../../src/launch/errors.js';
-import { Notices } from '../../src/launch/notices.js';
-import { progressShower, showingProgress } from '../../src/launch/progress.js';
-import { StartError } from '../../src/launch/supervisor.js';
+import { Notices, progressShower, showingProgress } from '../../src/launch/notices.js';
 import { FakeSurroundings } from './fake-surroundings.js';
 
 describe('notices', () => {

@@ -77,7 +77,9 @@ describe('startCluster', function () {
     await cluster.kill('rm-1');
     const error: unknown = await cluster.start('rm-1').catch((reason: unknown) => reason);
     expect(error).to.be.instanceOf(HearsayError).with.property('code', 'INVALID');
-    expect(error).to.have.property('message').that.contains('nobody has what rm-1 lost');
+    expect(error)
+      .to.have.property('message')
+      .that.contains('rm-1 lost its data, and no running replica has a copy');
     await stop();
   });
 

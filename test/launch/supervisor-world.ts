@@ -1,13 +1,14 @@
 /** A supervisor on virtual time, with processes that only exist in the test. */
 
-import type { Ending } from '../../src/launch/part.js';
-import { Supervisor } from '../../src/launch/supervisor.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
+import type { Ending } from '../../src/launch/cluster/child-process.js';
+import type { ProcessSpec } from '../../src/launch/cluster/runner.js';
+import { Supervisor } from '../../src/launch/cluster/supervisor.js';
 import { FakeParts, settle } from './fake-parts.js';
 
-export const PARTS = [
-  { name: 'rm-1', address: '127.0.0.1:7200', words: ['replica'] },
-  { name: 'fe-1', address: '127.0.0.1:7100', words: ['frontend'] },
+export const PARTS: readonly ProcessSpec[] = [
+  { name: 'rm-1', address: '127.0.0.1:7200', role: 'replica', flags: () => ({}) },
+  { name: 'fe-1', address: '127.0.0.1:7100', role: 'frontend', flags: () => ({}) },
 ];
 
 export const KILLED: Ending = { exitStatus: null, signal: 'SIGKILL' };
@@ -24,8 +25,8 @@ export class World {
   constructor(restart = true, stateBytes = 0) {
     this.supervisor = new Supervisor(
       {
-        startPart: this.parts.startPart,
-        askWhetherReady: async () => this.waitsFor,
+        spawnChild: this.parts.spawnChild,
+        checkReadiness: async () => this.waitsFor,
         scheduler: this.scheduler,
         say: (line) => this.said.push(line),
       },

@@ -1,7 +1,7 @@
 /** The supervisor on virtual time, with processes that only exist in the test. */
 
 import { expect } from 'chai';
-import { StartError } from '../../src/launch/supervisor.js';
+import { StartError } from '../../src/launch/cluster/runner.js';
 import { type FakeProcess, settle } from './fake-parts.js';
 import { ended, KILLED, PARTS, startedWorld, World } from './supervisor-world.js';
 
@@ -130,7 +130,9 @@ describe('the supervisor', () => {
 
   it('starts more parts beside those that run', async () => {
     const world = await startedWorld();
-    await world.supervisor.start([{ name: 'rm-2', address: '127.0.0.1:7201', words: ['replica'] }]);
+    await world.supervisor.start([
+      { name: 'rm-2', address: '127.0.0.1:7201', role: 'replica' as const, flags: () => ({}) },
+    ]);
     expect(world.parts.started.map(({ part }) => part.name)).to.deep.equal([
       'rm-1',
       'fe-1',
@@ -249,7 +251,12 @@ describe('the supervisor', () => {
   it('starts nothing after it was stopped', async () => {
     const world = await startedWorld();
     await world.supervisor.stop();
-    const more = { name: 'rm-2', address: '127.0.0.1:7201', words: ['replica'] };
+    const more = {
+      name: 'rm-2',
+      address: '127.0.0.1:7201',
+      role: 'replica' as const,
+      flags: () => ({}),
+    };
     expect(await rejection(world.supervisor.start([more]))).to.have.property('obstacle', null);
     expect(world.starts).to.equal(2);
   });

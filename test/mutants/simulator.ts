@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { PROJECT } from '../tooling/project-copy.js';
 import { type Run, runNode } from './planted.js';
 
-const COMMAND = join(PROJECT, 'dist/src/launch/main.js');
+const COMMAND = join(PROJECT, 'dist/src/main.js');
 
 export interface Simulation extends Run {
   readonly from: number;

@@ -4,8 +4,8 @@ import type { Database } from '../../src/ports/database.js';
 import { type Json, type Refusal, refuse } from '../../src/service/contract.js';
 import { defineService, type Service } from '../../src/service/define.js';
 import { hungry } from '../../src/service/hungry/hungry.js';
-import { simulate } from '../../src/simulate.js';
-import type { Workload } from '../../src/workload.js';
+import { simulate } from '../../src/testing.js';
+import type { Workload } from '../../src/testing/workload.js';
 import { randomHungryUpdate } from './hungry/random-hungry-update.js';
 
 const LAST_WRITER = `

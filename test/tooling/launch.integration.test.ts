@@ -49,7 +49,7 @@ function freshProject(): ProjectCopy {
     'src/launch/quick-main.ts',
     ...['tsconfig.json', 'package.json', 'package-lock.json'],
   ]);
-  project.write('src/launch/main.ts', STAND_IN);
+  project.write('src/main.ts', STAND_IN);
   project.write('db/data.csv', 'a\n');
   project.write('fake-bin/npm', NPM);
   chmodSync(project.path('fake-bin/npm'), 0o755);
@@ -103,7 +103,7 @@ describe('launch.sh', () => {
       project.run(process.execPath, ['scripts/prepare.mjs'], {
         env: { ...environment(), npm_lifecycle_event: name, npm_command: 'run' },
       });
-    const hasTypes = (): boolean => existsSync(project.path('dist/src/launch/main.d.ts'));
+    const hasTypes = (): boolean => existsSync(project.path('dist/src/main.d.ts'));
     await launch([]);
     expect(toolsOf('npm-ci.json')).to.deep.equal(['esbuild', 'preact']);
     await npmScript('prebuild');
@@ -127,9 +127,9 @@ describe('launch.sh', () => {
 
   it('builds again after a change, even if a start died while it built', async () => {
     await launch([]);
-    project.write('src/launch/main.ts', "process.stdout.write('changed');\n");
+    project.write('src/main.ts', "process.stdout.write('changed');\n");
     const ahead = new Date(Date.now() + 1000);
-    utimesSync(project.path('src/launch/main.ts'), ahead, ahead);
+    utimesSync(project.path('src/main.ts'), ahead, ahead);
     project.write('.launch-lock', '99999999');
     const { status, stdout, stderr } = await launch([]);
     expect(status, stderr).to.equal(0);
@@ -146,7 +146,7 @@ describe('launch.sh', () => {
 
   it('says what failed and starts nothing when the build or npm fails', async () => {
     project.write('src/broken.ts', 'const = 1;\n');
-    project.write('src/launch/main.ts', "import '../broken.js';\n");
+    project.write('src/main.ts', "import './broken.js';\n");
     const build = await launch([]);
     expect(build).to.include({ status: 1, stdout: '' });
     expect(build.stderr).to.include('src/broken.ts').and.to.include('build.mjs --product` failed');

@@ -129,7 +129,7 @@ describe('build and test scripts', () => {
     const text = `${PASSES}export const kept = 1;\n`;
     project.write('test/one.test.ts', text);
     project.write('test/gone.test.ts', text);
-    project.write('src/launch/main.ts', 'export {};\n');
+    project.write('src/main.ts', 'export {};\n');
     await build();
     expect(lastLineOf(await test('unit'))).to.equal('2 passed, 0 failed');
 

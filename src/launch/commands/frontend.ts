@@ -2,7 +2,7 @@ import { usageError } from '../../flags/options.js';
 import { command } from '../command.js';
 import { loadService } from '../own-service.js';
 import { FRONTEND_FLAGS, locatesCluster, serviceSettings } from '../process-flags.js';
-import { launcherOptions, runPart, withReloadSignal } from '../run-part.js';
+import { launcherOptions, runProcess, withReloadSignal } from '../run-process.js';
 
 export const frontendCommand = command({
   about: 'runs one front end',
@@ -17,6 +17,6 @@ export const frontendCommand = command({
     const { runFrontend } = await import('../../node/run-frontend.js');
     const service = await loadService(flags.service);
     const options = { ...flags, ...launcherOptions(surroundings), service };
-    return runPart(() => runFrontend(options), withReloadSignal(options, surroundings));
+    return runProcess(() => runFrontend(options), withReloadSignal(options, surroundings));
   },
 });

@@ -6,7 +6,7 @@ import { command } from '../command.js';
 import { Notices } from '../notices.js';
 import { loadService } from '../own-service.js';
 import { DEFAULT_SERVICE, SERVICE } from '../process-flags.js';
-import { showingProgress } from '../progress.js';
+import { showingProgress } from '../notices.js';
 
 export const importCommand = command({
   about: 'checks initial data and builds the initial state, without starting a cluster',

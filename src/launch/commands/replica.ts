@@ -3,7 +3,7 @@ import { forbid, usageError } from '../../flags/options.js';
 import { command } from '../command.js';
 import { loadService } from '../own-service.js';
 import { checkStorageFlags, locatesCluster, REPLICA_FLAGS } from '../process-flags.js';
-import { launcherOptions, runPart, withReloadSignal } from '../run-part.js';
+import { launcherOptions, runProcess, withReloadSignal } from '../run-process.js';
 
 export const replicaCommand = command({
   about: 'runs one replica',
@@ -35,7 +35,7 @@ export const replicaCommand = command({
       service: await loadService(flags.service),
       logDirectory: flags.logDirectory ?? (flags.data === null ? null : join(flags.data, 'log')),
     };
-    return runPart(
+    return runProcess(
       (onRemoved) => runReplica(options, { onHalt: surroundings.die, onRemoved }),
       withReloadSignal(options, surroundings),
     );

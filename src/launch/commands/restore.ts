@@ -16,7 +16,7 @@ import { readBackup } from '../../storage/backup-file.js';
 import { readInitialState, writeInitialState } from '../../storage/initial-state.js';
 import { command } from '../command.js';
 import { defaultData } from '../default-data.js';
-import { nameCluster, takeFolder } from '../founding.js';
+import { nameCluster, lockDataFolder } from '../cluster/plan.js';
 import { Notices } from '../notices.js';
 
 /** Characters that tell two clusters apart which began with the same backup. */
@@ -42,7 +42,7 @@ export const restoreCommand = command({
     const { state, database } = decodeSnapshot(snapshot);
     const data =
       wanted === undefined ? await defaultData(service, new Notices(stderr).say) : resolve(wanted);
-    const unlock = await takeFolder(data);
+    const unlock = await lockDataFolder(data);
     try {
       const stateHash = hash.slice(0, STATE_HASH);
       await expectFree(data, stateHash);

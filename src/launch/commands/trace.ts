@@ -6,7 +6,7 @@ import { wayLines } from '../../observe/way-text.js';
 import { type Way, Ways } from '../../observe/ways.js';
 import { command, JSON_OUTPUT } from '../command.js';
 import { CLUSTER, printAnswer } from '../reach.js';
-import { recentEvents } from '../recent-events.js';
+import { recentEvents } from './log.js';
 
 export const traceCommand = command({
   about: 'shows the path of one update through the cluster',

@@ -6,17 +6,18 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { HearsayError } from '../../base/errors.js';
 import { argument, flag, toggle, type Values } from '../../flags/options.js';
 import { wholeNumber } from '../../flags/values.js';
-import { prepareInitialState } from '../../node/initial-state.js';
 import type { Service } from '../../service/define.js';
-import { chooseReplicas, FRONTENDS_MAX, REPLICAS_MAX } from '../choose-replicas.js';
+import { checkReadiness, spawnChild } from '../cluster/child-process.js';
+import { LocalCluster } from '../cluster/local-cluster.js';
+import { FRONTENDS_MAX, lockDataFolder, planCluster, REPLICAS_MAX } from '../cluster/plan.js';
+import { Supervisor } from '../cluster/supervisor.js';
 import { command } from '../command.js';
 import { defaultData } from '../default-data.js';
-import { Founding, openClusterFolder, replicaName, takeFolder } from '../founding.js';
-import { LocalCluster } from '../local-cluster.js';
-import { Notices } from '../notices.js';
-import { isServiceFile, loadService } from '../own-service.js';
+import { Notices, showingProgress } from '../notices.js';
+import { loadService } from '../own-service.js';
 import { findFreePorts } from '../ports.js';
 import {
   checkStorageFlags,
@@ -26,11 +27,7 @@ import {
   SERVICE,
   serviceSettings,
 } from '../process-flags.js';
-import { showingProgress } from '../progress.js';
 import { ClusterNote } from '../running-clusters.js';
-import { expectSameBeginning } from '../same-beginning.js';
-import { shrink } from '../shrink.js';
-import { askWhetherReady, startPart } from '../start-part.js';
 import type { Surroundings } from '../surroundings.js';
 import { checkUser, CLIENT_OPTIONS, interruption, serveClient } from './client.js';
 
@@ -87,120 +84,92 @@ export const upCommand = command({
 });
 
 async function runUp(options: UpOptions, surroundings: Surroundings): Promise<number> {
+  const { scheduler, random, stdin, stderr } = surroundings;
   const service = await loadService(options.service);
   const interrupted = interruption(surroundings);
-  const notices = new Notices(surroundings.stderr);
-  let whatGoesOn = (): string => `looks at the data of ${service.name} …`;
-  const isReady = notices.breakSilence(surroundings.scheduler, () => whatGoesOn());
-  const data = await folderOf(options, service, notices);
-  const unlock = data === null ? null : await takeFolder(data);
+  const notices = new Notices(stderr);
+  const { say } = notices;
+  let activity = (): string => `reading the data of ${service.name} …`;
+  const stopReporting = notices.breakSilence(scheduler, () => activity());
+  const data = await dataFolder(options, service, say);
+  const unlock = data === null ? null : await lockDataFolder(data);
   const note = new ClusterNote();
-  const told = { service: service.name, data };
-  await note.write({ ...told, frontends: [] });
-  const initial = data ?? (await scratchFolder(options));
-  const forget = async (): Promise<void> => {
-    if (initial !== null && initial !== data) await rm(initial, { recursive: true, force: true });
+  await note.write({ service: service.name, data, frontends: [] });
+  const importFrom = options.importFrom === null ? null : resolve(options.importFrom);
+  const scratch =
+    data === null && importFrom !== null ? await mkdtemp(join(tmpdir(), 'hearsay-import-')) : null;
+  const removeScratch = async (): Promise<void> => {
+    if (scratch !== null) await rm(scratch, { recursive: true, force: true });
   };
+  let cluster: LocalCluster<Supervisor> | undefined;
   try {
-    const places = { data, initial };
-    const preparing = prepareCluster(options, service, places, notices, surroundings);
-    const prepared = await Promise.race([preparing, interrupted]);
-    if (prepared === 'interrupted') return NOT_READY;
-    const { cluster, surplus } = prepared;
-    whatGoesOn = () => `${cluster.progress} …`;
-    try {
-      void interrupted.then(() => surroundings.onEndSignal(() => cluster.kill()));
-      const frontends = await Promise.race([cluster.start(), interrupted]);
-      if (frontends === 'interrupted') return NOT_READY;
-      await note.write({ ...told, frontends });
-      await forget();
-      whatGoesOn = () => `takes ${surplus.join(', ')} out of the cluster …`;
-      const shrunk = shrink({ surplus, frontends, cluster, say: notices.say }, surroundings);
-      if ((await Promise.race([shrunk, interrupted])) === 'interrupted') return NOT_READY;
-      if (options.page) notices.say(`page ${(frontends[0] ?? '').replace('ws:', 'http:')}/`);
-      isReady();
-      notices.say('ready');
-      if (!options.withClient) {
-        await interrupted;
-        return 0;
-      }
-      const client = { ...options, cluster: { frontends } };
-      const status = await serveClient(client, interrupted, notices, surroundings);
-      const { stdin } = surroundings;
-      if (stdin.isTTY !== true && !stdin.readableDidRead) notices.say(WITHOUT_INPUT);
-      return status;
-    } finally {
-      await cluster.stop();
+    const request = { ...options, service, data, importFrom, scratch, onNotice: say };
+    const planning = showingProgress(importFrom ?? '', stderr, (onProgress) =>
+      planCluster({ ...request, onProgress }, random),
+    );
+    const plan = await Promise.race([planning, interrupted]);
+    if (plan === 'interrupted') return NOT_READY;
+
+    cluster = new LocalCluster({ ...options, data }, plan, {
+      ...surroundings,
+      findFreePorts,
+      newRunner: () =>
+        new Supervisor(
+          { spawnChild, checkReadiness, scheduler, say },
+          { ...options, stateBytes: plan.stateBytes },
+        ),
+    });
+    activity = () => `starting ${cluster?.runner.notReady.join(', ') || 'the cluster'} …`;
+    // A second signal ends the wait for a clean stop.
+    void interrupted.then(() => surroundings.onEndSignal(() => cluster?.runner.kill()));
+    const frontends = await Promise.race([cluster.start(), interrupted]);
+    if (frontends === 'interrupted') return NOT_READY;
+    await note.write({ service: service.name, data, frontends });
+    await removeScratch();
+
+    activity = () => `retiring ${plan.surplus.join(', ')} …`;
+    const retiring = retireSurplus(cluster, plan.surplus, say);
+    if ((await Promise.race([retiring, interrupted])) === 'interrupted') return NOT_READY;
+
+    if (options.page) say(`page ${(frontends[0] ?? '').replace('ws:', 'http:')}/`);
+    stopReporting();
+    say('ready');
+    if (!options.withClient) {
+      await interrupted;
+      return 0;
     }
+    const client = { ...options, cluster: { frontends } };
+    const status = await serveClient(client, interrupted, notices, surroundings);
+    if (stdin.isTTY !== true && !stdin.readableDidRead) say(WITHOUT_INPUT);
+    return status;
   } finally {
-    isReady();
+    stopReporting();
+    await cluster?.stop();
     note.remove();
-    await forget();
+    await removeScratch();
     await unlock?.();
   }
 }
 
-/** Where an import is kept until a cluster has begun with it that keeps nothing; null: there is none. */
-async function scratchFolder({ importFrom }: UpOptions): Promise<string | null> {
-  return importFrom === null ? null : mkdtemp(join(tmpdir(), 'hearsay-import-'));
-}
-
-/** Null: nothing is kept. */
-async function folderOf(
+async function dataFolder(
   { data, ephemeral }: UpOptions,
   { name }: Service,
-  { say }: Notices,
+  say: Notices['say'],
 ): Promise<string | null> {
   if (ephemeral) return null;
   return data === undefined ? defaultData(name, say) : resolve(data);
 }
 
-interface Prepared {
-  readonly cluster: LocalCluster;
-  /** Replicas to be taken out once they are all there, the highest number first. */
-  readonly surplus: readonly string[];
-}
-
-interface Places {
-  /** Null: nothing is kept. */
-  readonly data: string | null;
-  /** The folder of the initial state; null: the founder takes the shipped one. */
-  readonly initial: string | null;
-}
-
-/** Sees to what all replicas begin with, and which there are; starts nothing yet. */
-async function prepareCluster(
-  options: UpOptions,
-  service: Service,
-  { data, initial }: Places,
-  notices: Notices,
-  { scheduler, random, stderr }: Surroundings,
-): Promise<Prepared> {
-  const importFrom = options.importFrom === null ? null : resolve(options.importFrom);
-  const onNotice = notices.say;
-  const prepare = (onProgress: (done: number) => void) =>
-    prepareInitialState({ service, data: initial, importFrom, onProgress, onNotice });
-  const begun = initial === null ? null : await showingProgress(importFrom ?? '', stderr, prepare);
-  const folder = data === null ? null : await openClusterFolder(data, random);
-  const found = folder ?? { replicas: [], founding: Founding.ephemeral(random) };
-  if (data !== null && importFrom !== null && begun !== null) {
-    const { stateHash } = begun;
-    const beginning = { data, service: service.name, replicas: found.replicas, stateHash };
-    await expectSameBeginning(beginning);
+/** A replica that cannot leave stays in the cluster, and the next `up` tries again. */
+export async function retireSurplus(
+  cluster: LocalCluster,
+  surplus: readonly string[],
+  say: Notices['say'],
+): Promise<void> {
+  try {
+    await cluster.retire(surplus);
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+    say(`could not retire all of ${surplus.join(', ')}: ${error.message}`);
   }
-  const { replicas, surplus, notice } = chooseReplicas(options.replicas, found, data ?? '');
-  if (notice !== null) notices.say(notice);
-  const cluster = new LocalCluster(
-    {
-      ...options,
-      replicas,
-      founding: () => (folder === null ? Founding.ephemeral(random) : folder.founding),
-      service: isServiceFile(options.service) ? resolve(options.service) : service.name,
-      data,
-      initial: data === null ? initial : null,
-      stateBytes: begun?.database.length ?? 0,
-    },
-    { startPart, askWhetherReady, findFreePorts, scheduler, random, say: notices.say },
-  );
-  return { cluster, surplus: surplus.map(replicaName) };
 }

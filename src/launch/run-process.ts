@@ -6,29 +6,23 @@
  */
 
 import { closeSync, openSync } from 'node:fs';
-import { FatalError } from '../base/errors.js';
 import type { FrontendOptions, Running } from '../node/options.js';
 import type { Scheduler } from '../ports/scheduler.js';
-import type { Obstacle, PartMessage } from './part.js';
+import type { ChildMessage } from './cluster/child-process.js';
+import { obstacleOf } from './cluster/runner.js';
 import type { EndSignal, Surroundings } from './surroundings.js';
 
 /** What is left of the 5 s is for the process itself to end. */
 const ORPHAN_LIMIT_MS = 4500;
 
-/** What the launcher may get round, by waiting or by choosing another port, by the system's code. */
-const OBSTACLES: ReadonlyMap<unknown, Obstacle['kind']> = new Map([
-  ['EADDRINUSE', 'address-in-use'],
-  ['LEVEL_LOCKED', 'directory-in-use'],
-]);
-
 /** The channel to the launcher. */
 export interface Launcher {
   /** Resolves once the message has left this process, or cannot. */
-  tell(message: PartMessage): Promise<void>;
+  tell(message: ChildMessage): Promise<void>;
   onGone(listener: () => void): void;
 }
 
-export interface RunPartComponents {
+export interface ProcessComponents {
   /** Null for a process that was started by hand. */
   readonly launcher: Launcher | null;
   readonly scheduler: Scheduler;
@@ -39,9 +33,9 @@ export interface RunPartComponents {
 export type StartServing = (onRemoved: () => void) => Promise<Running>;
 
 /** Serves, and gives the exit status at the end. Throws what `start` throws, and what `close` throws. */
-export async function runPart(
+export async function runProcess(
   start: StartServing,
-  { launcher, scheduler, onEndSignal }: RunPartComponents,
+  { launcher, scheduler, onEndSignal }: ProcessComponents,
 ): Promise<number> {
   const asked = new Promise<void>((resolve) => {
     onEndSignal((signal) => {
@@ -83,16 +77,6 @@ async function serve(
   return 0;
 }
 
-/** Null for an error that the launcher cannot get round. */
-export function obstacleOf(error: unknown): Obstacle | null {
-  if (!(error instanceof FatalError)) return null;
-  for (let { cause } = error as Error; cause instanceof Error; { cause } = cause) {
-    const kind = 'code' in cause ? OBSTACLES.get(cause.code) : undefined;
-    if (kind !== undefined) return { kind, message: error.message };
-  }
-  return null;
-}
-
 /** Connects a process to its launcher. A process without a launcher reports its progress on stderr. */
 export function launcherOptions({
   launcher,
@@ -105,7 +89,7 @@ export function launcherOptions({
 export function withReloadSignal(
   { clusterKey, tokenKey, tls }: Pick<FrontendOptions, 'clusterKey' | 'tokenKey' | 'tls'>,
   surroundings: Surroundings,
-): RunPartComponents {
+): ProcessComponents {
   if ((clusterKey ?? tokenKey ?? tls) == null || process.platform === 'win32') return surroundings;
   const hadTerminal = hasTerminal();
   const onEndSignal: Surroundings['onEndSignal'] = (listener) =>

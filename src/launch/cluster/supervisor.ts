@@ -1,14 +1,14 @@
 /** Keeps the parts of a local cluster running together: all of them start, and all of them end. */
 
-import { Disturbances } from './disturbances.js';
-import type { Controlled, Obstacle, Part } from './part.js';
+import type { ControlAction } from '../../wire/messages.js';
+import type { ControlReply, DisturbanceMessage } from './child-process.js';
+import { type ProcessSpec, type Runner, StartError } from './runner.js';
 import {
+  type ControlRequest,
   type GivenUp,
-  SupervisedPart,
-  type SupervisedPartComponents,
-  type Wish,
-} from './supervised-part.js';
-import type { ControlAction } from '../wire/messages.js';
+  SupervisedProcess,
+  type SupervisorComponents,
+} from './supervised-process.js';
 
 /** A cluster in which nothing has moved for so long will hardly become ready: a large log is read in seconds. */
 const START_LIMIT_MS = 120_000;
@@ -18,20 +18,6 @@ const GRACE_MS = 10_000;
 
 /** What reading or saving a large state adds to both, on a machine that is busy besides. */
 const STATE_BYTES_A_MS = 2000;
-
-/** The cluster did not start. */
-export class StartError extends Error {
-  override readonly name = 'StartError';
-  readonly exitStatus: number;
-  /** What stood in the way, where it may be got round. */
-  readonly obstacle: Obstacle | null;
-
-  constructor(message: string, exitStatus: number, obstacle: Obstacle | null) {
-    super(message);
-    this.exitStatus = exitStatus;
-    this.obstacle = obstacle;
-  }
-}
 
 const stopped = (): StartError => new StartError('stopped while it was starting', 3, null);
 
@@ -50,12 +36,12 @@ export interface SupervisorInit {
   readonly slowMs?: number;
 }
 
-export class Supervisor {
-  readonly #components: SupervisedPartComponents;
+export class Supervisor implements Runner {
+  readonly #components: SupervisorComponents;
   readonly #restart: boolean;
   readonly #startLimitMs: number;
   readonly #graceMs: number;
-  #parts: readonly SupervisedPart[] = [];
+  #parts: readonly SupervisedProcess[] = [];
   #isStopped = false;
   /** Null while nothing starts. */
   #starting: Starting | null = null;
@@ -63,7 +49,7 @@ export class Supervisor {
   readonly #awaited = new Map<string, () => void>();
   readonly #disturbances: Disturbances;
 
-  constructor(components: SupervisedPartComponents, init: SupervisorInit) {
+  constructor(components: SupervisorComponents, init: SupervisorInit) {
     this.#components = components;
     this.#restart = init.restart;
     this.#disturbances = new Disturbances(init.slowMs ?? 0);
@@ -76,7 +62,7 @@ export class Supervisor {
    * Starts these parts beside those that run, says each that is ready, and resolves once all are. Rejects
    * with StartError when one has given up before, or after two minutes in which nothing moved; `stop` is still to be called.
    */
-  async start(parts: readonly Part[]): Promise<void> {
+  async start(parts: readonly ProcessSpec[]): Promise<void> {
     const { scheduler } = this.#components;
     if (this.#isStopped) throw stopped();
     if (parts.length === 0) return;
@@ -147,21 +133,21 @@ export class Supervisor {
     for (const part of this.#parts) part.kill();
   }
 
-  #supervise(part: Part): SupervisedPart {
-    const onReady = ({ name, address }: Part, pid: number): void => {
+  #supervise(part: ProcessSpec): SupervisedProcess {
+    const onReady = ({ name, address }: ProcessSpec, pid: number): void => {
       this.#components.say(`${name} pid ${pid} ws://${address}`);
       this.#starting?.notReady.delete(name);
       if (this.#starting?.notReady.size === 0) this.#starting.resolve();
     };
     const onGivenUp = (givenUp: GivenUp): void => this.#onGivenUp(supervised, givenUp);
-    const onControl = (wish: Wish): Controlled => this.#control(wish);
+    const onControl = (wish: ControlRequest): ControlReply => this.#control(wish);
     const disturbance = () => this.#disturbances.of(part.name, this.#parts);
     const init = { part, restart: this.#restart, onReady, onGivenUp, onControl, disturbance };
-    const supervised = new SupervisedPart(init, this.#components);
+    const supervised = new SupervisedProcess(init, this.#components);
     return supervised;
   }
 
-  #control({ id, name, action }: Wish): Controlled {
+  #control({ id, name, action }: ControlRequest): ControlReply {
     const trouble = action === 'look' ? null : this.#disturb(name, action);
     const held = this.#parts.flatMap((each) =>
       each.held === null ? [] : [[each.name, each.held] as const],
@@ -179,13 +165,13 @@ export class Supervisor {
     if (part === undefined || !(isForAll || name.startsWith('rm-'))) {
       return `there is no ${isForAll ? 'part' : 'replica'} ${name}`;
     }
-    if (!Disturbances.isOne(action)) return part.control(action);
+    if (!isDisturbance(action)) return part.control(action);
     this.#disturbances.change(name, action);
-    for (const each of this.#parts) each.tellDisturbance();
+    for (const each of this.#parts) each.sendDisturbance();
     return null;
   }
 
-  #onGivenUp(part: SupervisedPart, { what, exitStatus, obstacle, isRemoved }: GivenUp): void {
+  #onGivenUp(part: SupervisedProcess, { what, exitStatus, obstacle, isRemoved }: GivenUp): void {
     if (isRemoved) {
       this.#components.say(`${part.name} is out of the cluster; it is not started again`);
       this.#parts = this.#parts.filter((each) => each !== part);
@@ -213,5 +199,50 @@ export class Supervisor {
       .map(({ name, waitsFor }) => `${name} (waits for ${waitsFor})`);
     const message = `not ready after ${Math.round(afterMs / 1000)} s: ${waiting.join(', ')}`;
     return new StartError(message, 4, null);
+  }
+}
+
+type Action = Extract<ControlAction, 'gossip-off' | 'gossip-on' | 'cut-off' | 'connect'>;
+
+const isDisturbance = (action: ControlAction): action is Action =>
+  ['gossip-off', 'gossip-on', 'cut-off', 'connect'].includes(action);
+
+/** The faults that a user has injected: replicas without gossip, and one partition. They survive restarts. */
+class Disturbances {
+  readonly #silent = new Set<string>();
+  readonly #cutOff = new Set<string>();
+  readonly #delayMs: number;
+
+  /** Each message between two parts takes `delayMs` longer. */
+  constructor(delayMs: number) {
+    this.#delayMs = delayMs;
+  }
+
+  get silent(): readonly string[] {
+    return [...this.#silent];
+  }
+
+  get cutOff(): readonly string[] {
+    return [...this.#cutOff];
+  }
+
+  change(name: string, action: Action): void {
+    if (action === 'gossip-off') this.#silent.add(name);
+    else if (action === 'gossip-on') this.#silent.delete(name);
+    else if (action === 'cut-off') this.#cutOff.add(name);
+    else this.#cutOff.delete(name);
+  }
+
+  /** What comes of it for one of these parts. */
+  of(name: string, parts: readonly Pick<ProcessSpec, 'name' | 'address'>[]): DisturbanceMessage {
+    const side = this.#cutOff.has(name);
+    return {
+      kind: 'disturbance',
+      gossip: this.#silent.has(name) ? 'off' : 'on',
+      delayMs: this.#delayMs,
+      cutOff: parts
+        .filter((part) => this.#cutOff.has(part.name) !== side)
+        .map(({ address }) => address),
+    };
   }
 }

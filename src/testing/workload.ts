@@ -1,9 +1,9 @@
 /** What the author of a service says of it, so that tests can use it as clients would. */
 
-import type { Random } from './base/random.js';
-import type { Source } from './ports/source.js';
-import type { RandomUpdate } from './service/convergence.js';
-import type { Service, TypedService } from './service/define.js';
+import type { Random } from '../base/random.js';
+import type { Source } from '../ports/source.js';
+import type { RandomUpdate } from '../service/convergence.js';
+import type { Service, TypedService } from '../service/define.js';
 
 /** What an operation takes and gives, by its name. */
 type Queries = Readonly<Record<string, { readonly args: unknown; readonly value: unknown }>>;

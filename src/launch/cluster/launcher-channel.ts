@@ -1,27 +1,27 @@
 /** A part's end of the channel to the launcher that started it. */
 
-import { HearsayError } from '../base/errors.js';
-import type { Disturbed } from '../client/api.js';
-import type { Disturbance, FollowDisturbance } from '../ports/disturbance.js';
-import type { ControlAction } from '../wire/messages.js';
-import type { Controlled, LauncherMessage, PartMessage } from './part.js';
+import { HearsayError } from '../../base/errors.js';
+import type { Disturbed } from '../../client/api.js';
+import type { Disturbance, FollowDisturbance } from '../../ports/disturbance.js';
+import type { ControlAction } from '../../wire/messages.js';
+import type { ControlReply, LauncherMessage, ChildMessage } from './child-process.js';
 
 /** What is used of the process of a part. */
-export type PartChannel = Pick<NodeJS.Process, 'connected' | 'on' | 'send'>;
+export type IpcChannel = Pick<NodeJS.Process, 'connected' | 'on' | 'send'>;
 
 export class LauncherChannel {
-  readonly #process: PartChannel;
-  readonly #asked = new Map<number, (answer: Controlled) => void>();
+  readonly #process: IpcChannel;
+  readonly #asked = new Map<number, (answer: ControlReply) => void>();
   readonly #followers: ((disturbance: Disturbance) => void)[] = [];
   #disturbance: Disturbance | null = null;
   #next = 1;
 
-  constructor(process: PartChannel) {
+  constructor(process: IpcChannel) {
     this.#process = process;
     process.on('message', (message) => this.#onMessage(message as LauncherMessage));
   }
 
-  tell(message: PartMessage): Promise<void> {
+  tell(message: ChildMessage): Promise<void> {
     return new Promise((resolve) => {
       if (this.#process.connected) this.#process.send?.(message, () => resolve());
       else resolve();
@@ -45,7 +45,7 @@ export class LauncherChannel {
   /** Has something done to a part. Rejects with HearsayError INVALID where it cannot be. */
   readonly control = async (name: string, action: ControlAction): Promise<Disturbed> => {
     const id = this.#next++;
-    const answered = new Promise<Controlled>((resolve) => this.#asked.set(id, resolve));
+    const answered = new Promise<ControlReply>((resolve) => this.#asked.set(id, resolve));
     await this.tell({ kind: 'control', id, name, action });
     const { disturbed, trouble } = await answered;
     if (trouble !== null) throw new HearsayError('INVALID', trouble);

@@ -2,14 +2,14 @@
 
 import { expect } from 'chai';
 import { FatalError, HearsayError } from '../../src/base/errors.js';
-import type { PartMessage } from '../../src/launch/part.js';
-import { runPart, type StartServing } from '../../src/launch/run-part.js';
+import type { ChildMessage } from '../../src/launch/cluster/child-process.js';
+import { runProcess, type StartServing } from '../../src/launch/run-process.js';
 import type { Running } from '../../src/node/options.js';
 import { settle } from './fake-parts.js';
 import { FakeSurroundings } from './fake-surroundings.js';
 
 class World extends FakeSurroundings {
-  readonly told: PartMessage[] = [];
+  readonly told: ChildMessage[] = [];
   closes = 0;
   /** Closing takes for ever. */
   hangs = false;
@@ -31,11 +31,11 @@ class World extends FakeSurroundings {
 
   run(start: StartServing, hasLauncher = true): Promise<number> {
     const launcher = {
-      tell: async (message: PartMessage) => void this.told.push(message),
+      tell: async (message: ChildMessage) => void this.told.push(message),
       onGone: (listener: () => void) => void this.#onGone.push(listener),
     };
     const { scheduler, onEndSignal } = this;
-    return runPart(start, { launcher: hasLauncher ? launcher : null, scheduler, onEndSignal });
+    return runProcess(start, { launcher: hasLauncher ? launcher : null, scheduler, onEndSignal });
   }
 
   /** Whether it has ended, and how. */

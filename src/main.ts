@@ -4,18 +4,21 @@
  * modules are loaded when it is run: `hearsay query` needs no database.
  */
 
-import { LAB_COMMANDS } from '../../lab/commands/index.js';
-import { FatalError } from '../base/errors.js';
-import { RealScheduler, SystemRandom } from '../node/system.js';
-import { runCommandLine } from './command-line.js';
-import { expectUtf8 } from './command-words.js';
-import { COMMANDS } from './commands/index.js';
-import { credentialsFrom } from './credentials.js';
-import { errorText, exitStatusOf } from './errors.js';
-import { LauncherChannel } from './launcher-channel.js';
-import { manifest } from './package.js';
-import { troubleAt } from './ports.js';
-import { END_SIGNALS, outlivesTerminal, type Surroundings } from './surroundings.js';
+import { LAB_COMMANDS } from '../lab/commands/index.js';
+import { FatalError } from './base/errors.js';
+import { LauncherChannel } from './launch/cluster/launcher-channel.js';
+import { expectUtf8, runCommandLine } from './launch/command-line.js';
+import { COMMANDS } from './launch/commands/index.js';
+import { errorText, exitStatusOf } from './launch/errors.js';
+import { manifest } from './launch/package.js';
+import { troubleAt } from './launch/ports.js';
+import {
+  credentialsFrom,
+  END_SIGNALS,
+  outlivesTerminal,
+  type Surroundings,
+} from './launch/surroundings.js';
+import { RealScheduler, SystemRandom } from './node/system.js';
 import * as zlib from 'node:zlib';
 
 const surroundings: Surroundings = {
@@ -28,17 +31,17 @@ const surroundings: Surroundings = {
   launcher: process.send === undefined ? null : new LauncherChannel(process),
   die,
   async connect(urls, options, credentials = {}) {
-    const { connectForBackup } = await import('../client/connect.js');
+    const { connectForBackup } = await import('./client/connect.js');
     return connectForBackup(urls, { ...options, ...credentialsFrom(credentials, process.env) });
   },
   async runningClusters() {
-    const { runningClusters } = await import('./running-clusters.js');
+    const { runningClusters } = await import('./launch/running-clusters.js');
     return runningClusters();
   },
   troubleAt,
   async openTerminal(client, onQuit) {
     if (!process.stdin.isTTY || !process.stdout.isTTY) return null;
-    const { hasTerminal, runTerminal } = await import('../client/ui/main.js');
+    const { hasTerminal, runTerminal } = await import('./client/ui/main.js');
     return hasTerminal() ? runTerminal(client, { onQuit }) : null;
   },
   onEndSignal(listener) {

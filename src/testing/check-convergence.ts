@@ -1,7 +1,7 @@
 /** The convergence kit for a service's own tests, with all that it needs. */
 
-import type { ConvergenceInit, ConvergenceSummary } from './service/convergence.js';
-import type { Service } from './service/define.js';
+import type { ConvergenceInit, ConvergenceSummary } from '../service/convergence.js';
+import type { Service } from '../service/define.js';
 import type { PromisesOf } from './workload.js';
 
 export interface ConvergenceOptions<Known extends Service = Service>
@@ -21,9 +21,9 @@ export async function checkConvergence<Known extends Service>(
   service: Known,
   { seed = 1, ...init }: ConvergenceOptions<Known>,
 ): Promise<ConvergenceSummary> {
-  const { convergenceProperty } = await import('./service/convergence.js');
-  const { openSqlDatabase } = await import('./storage/sql-database.js');
-  const { SeededRandom } = await import('./base/random.js');
+  const { convergenceProperty } = await import('../service/convergence.js');
+  const { openSqlDatabase } = await import('../storage/sql-database.js');
+  const { SeededRandom } = await import('../base/random.js');
   const database = await openSqlDatabase();
   try {
     return convergenceProperty(service, { ...init, database, random: new SeededRandom(seed) });

@@ -4,20 +4,19 @@
  * and so is one that was taken out of the cluster.
  */
 
-import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import type { ControlAction } from '../wire/messages.js';
+import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import type { ControlAction } from '../../wire/messages.js';
 import {
-  type AskWhetherReady,
-  type Controlled,
-  type DisturbanceTold,
+  type CheckReadiness,
+  type Child,
+  type ChildMessage,
+  type ControlReply,
   describeEnding,
+  type DisturbanceMessage,
   type Ending,
-  type Obstacle,
-  type Part,
-  type PartMessage,
-  type PartProcess,
-  type StartPart,
-} from './part.js';
+  type SpawnChild,
+} from './child-process.js';
+import type { Obstacle, ProcessSpec } from './runner.js';
 
 /** Wrong arguments, and data or a place that it cannot use: the next start would end the same way. */
 const FINAL_STATUSES: readonly (number | null)[] = [2, 4];
@@ -46,32 +45,32 @@ export interface GivenUp {
 /** What is done to a process itself. */
 type BreakAction = Extract<ControlAction, 'kill' | 'pause' | 'resume' | 'stop' | 'start'>;
 
-export type Wish = Extract<PartMessage, { readonly kind: 'control' }>;
+export type ControlRequest = Extract<ChildMessage, { readonly kind: 'control' }>;
 
-export interface SupervisedPartInit {
-  readonly part: Part;
+export interface SupervisedInit {
+  readonly part: ProcessSpec;
   readonly restart: boolean;
   /** It answers; `pid` is new with every start. */
-  readonly onReady: (part: Part, pid: number) => void;
+  readonly onReady: (part: ProcessSpec, pid: number) => void;
   readonly onGivenUp: (givenUp: GivenUp) => void;
   /** It passes on what somebody wants to be done to a part. */
-  readonly onControl: (wish: Wish) => Controlled;
+  readonly onControl: (wish: ControlRequest) => ControlReply;
   /** What is done to its messages. */
-  readonly disturbance: () => DisturbanceTold;
+  readonly disturbance: () => DisturbanceMessage;
 }
 
-export interface SupervisedPartComponents {
-  readonly startPart: StartPart;
-  readonly askWhetherReady: AskWhetherReady;
+export interface SupervisorComponents {
+  readonly spawnChild: SpawnChild;
+  readonly checkReadiness: CheckReadiness;
   readonly scheduler: Scheduler;
   /** Tells the person at the terminal one line. */
   readonly say: (line: string) => void;
 }
 
-export class SupervisedPart {
-  readonly #init: SupervisedPartInit;
-  readonly #components: SupervisedPartComponents;
-  #process: PartProcess | null = null;
+export class SupervisedProcess {
+  readonly #init: SupervisedInit;
+  readonly #components: SupervisorComponents;
+  #process: Child | null = null;
   #startedMs = 0;
   #nextPauseMs = FIRST_PAUSE_MS;
   /** What this start named as the reason for its end. */
@@ -91,7 +90,7 @@ export class SupervisedPart {
   #stopped: Promise<void> | null = null;
   #onStopped: () => void = () => {};
 
-  constructor(init: SupervisedPartInit, components: SupervisedPartComponents) {
+  constructor(init: SupervisedInit, components: SupervisorComponents) {
     this.#init = init;
     this.#components = components;
   }
@@ -115,21 +114,21 @@ export class SupervisedPart {
   }
 
   start(): void {
-    const { startPart, scheduler, say } = this.#components;
+    const { spawnChild, scheduler, say } = this.#components;
     this.#startedMs = scheduler.monotonicMs();
     this.#obstacle = null;
     this.#isLate = false;
     this.#waits.clear();
-    this.#process = startPart(this.#init.part, {
+    this.#process = spawnChild(this.#init.part, {
       onMessage: (message) => this.#onMessage(message),
       // Some of what it prints carries its name already.
       onLine: (line) => say(line.startsWith(`${this.name}: `) ? line : `${this.name}: ${line}`),
       onEnd: (ending) => this.#onEnd(ending),
     });
-    this.tellDisturbance();
+    this.sendDisturbance();
   }
 
-  tellDisturbance(): void {
+  sendDisturbance(): void {
     this.#process?.tell(this.#init.disturbance());
   }
 
@@ -187,10 +186,10 @@ export class SupervisedPart {
     return killed !== null;
   }
 
-  #onMessage(message: PartMessage): void {
+  #onMessage(message: ChildMessage): void {
     switch (message.kind) {
       case 'listening':
-        this.#askWhetherReady();
+        this.#checkReadiness();
         break;
       case 'cannot-start':
         this.#obstacle = message.obstacle;
@@ -204,10 +203,10 @@ export class SupervisedPart {
     }
   }
 
-  #askWhetherReady(): void {
-    const { askWhetherReady, scheduler } = this.#components;
+  #checkReadiness(): void {
+    const { checkReadiness, scheduler } = this.#components;
     const asked = this.#process;
-    void askWhetherReady(this.#init.part).then((waitsFor) => {
+    void checkReadiness(this.#init.part).then((waitsFor) => {
       if (asked === null || this.#process !== asked || this.#stopped !== null) return;
       if (waitsFor === null) {
         this.#init.onReady(this.#init.part, asked.pid);
@@ -216,7 +215,7 @@ export class SupervisedPart {
         if (!this.#waits.has(waitsFor)) this.#movedMs = scheduler.monotonicMs();
         this.#waits.add(waitsFor);
         this.#sayWhenLate();
-        this.#timer = scheduler.after(ASK_AGAIN_MS, () => this.#askWhetherReady());
+        this.#timer = scheduler.after(ASK_AGAIN_MS, () => this.#checkReadiness());
       }
     });
   }

@@ -1,0 +1,279 @@
+/**
+ * Decides from a data folder which replicas a local cluster has and whether it must be founded (rule C1).
+ *
+ * `cluster.json` is written before the founder starts, and marked `founded` before any other process starts.
+ * After that the folder is never founded again: two clusters with one id would each believe to hold all data.
+ */
+
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { FatalError, HearsayError } from '../../base/errors.js';
+import type { Random } from '../../base/random.js';
+import { prepareInitialState } from '../../node/initial-state.js';
+import type { Service } from '../../service/define.js';
+import { hasCode, makeDirectory, writeFileAtomically } from '../../storage/atomic-file.js';
+import { readIdentity } from '../../storage/data-directory.js';
+import { lockFolder, reasonOf } from '../../storage/level-database.js';
+
+/** More processes on one machine add no protection. */
+export const FRONTENDS_MAX = 16;
+export const REPLICAS_MAX = 16;
+
+const CLUSTER_FILE = 'cluster.json';
+/** What a replica's folder holds once it is made. */
+const IDENTITY_FILE = 'hearsay.json';
+
+/** Characters of a cluster's id: 36^20, so that no two are ever the same by chance. */
+const CLUSTER_ID = 20;
+
+/** The replica that founds: the others join it. */
+const FOUNDER = 1;
+
+export const replicaName = (number: number): string => `rm-${number}`;
+
+export interface PlanRequest {
+  readonly service: Service;
+  readonly replicas: number;
+  /** Null for an ephemeral cluster. */
+  readonly data: string | null;
+  readonly importFrom: string | null;
+  /** A temporary folder in which to build the import of an ephemeral cluster. Without it the founder builds it. */
+  readonly scratch?: string | null;
+  readonly onProgress?: (done: number) => void;
+  readonly onNotice?: (line: string) => void;
+}
+
+export interface ClusterPlan {
+  readonly replicas: readonly string[];
+  /** The replicas to retire after the start, highest number first. */
+  readonly surplus: readonly string[];
+  /** Called for each attempt to start, since an ephemeral cluster begins anew. Null for static membership. */
+  readonly founding: () => Founding | null;
+  /** The founder's `--import`. Null if the initial state is in the data folder or ships with the service. */
+  readonly founderImport: string | null;
+  readonly stateBytes: number;
+}
+
+/** Builds the initial state and chooses the replicas. No other launcher may use the folder: see `lockDataFolder`. */
+export async function planCluster(request: PlanRequest, random: Random): Promise<ClusterPlan> {
+  const { service, data, importFrom, scratch = null } = request;
+  const stateFolder = data ?? scratch;
+  const state =
+    stateFolder === null
+      ? null
+      : await prepareInitialState({ onProgress: () => {}, ...request, data: stateFolder });
+  const folder =
+    data === null
+      ? { replicas: [], founding: Founding.ephemeral(random) }
+      : await openClusterFolder(data, random);
+  if (data !== null && importFrom !== null && state !== null) {
+    await expectSameInitialState(data, service.name, folder.replicas, state.stateHash);
+  }
+  const { replicas, surplus, notice } = chooseReplicas(request.replicas, folder, data ?? '');
+  if (notice !== null) request.onNotice?.(notice);
+  return {
+    replicas: replicas.map(replicaName),
+    surplus: surplus.map(replicaName),
+    founding: () => (data === null ? Founding.ephemeral(random) : folder.founding),
+    founderImport: data === null ? (scratch ?? importFrom) : null,
+    stateBytes: state?.database.length ?? 0,
+  };
+}
+
+interface ClusterFile {
+  readonly clusterId: string;
+  readonly founder: string;
+  readonly founded: boolean;
+}
+
+/** Who founds a cluster, under which id, and whether that is done. */
+export class Founding {
+  readonly clusterId: string;
+  /** Name of the replica that founds. */
+  readonly founder: string;
+  readonly #file: string | null;
+  #isDone: boolean;
+
+  /** `file` is where it is noted; null: nowhere. */
+  constructor({ clusterId, founder, founded }: ClusterFile, file: string | null) {
+    this.clusterId = clusterId;
+    this.founder = founder;
+    this.#isDone = founded;
+    this.#file = file;
+  }
+
+  /** Of a cluster that keeps nothing. */
+  static ephemeral(random: Random): Founding {
+    return new Founding(drawn(random), null);
+  }
+
+  /** The first configuration is durable, and no replica may found this cluster again. */
+  get isDone(): boolean {
+    return this.#isDone;
+  }
+
+  /** To be called once the founder is there and before anybody writes; durable once it resolves. */
+  async finish(): Promise<void> {
+    const { clusterId, founder } = this;
+    if (this.#file !== null) await writeCluster(this.#file, { clusterId, founder, founded: true });
+    this.#isDone = true;
+  }
+}
+
+/** Makes a data folder where it is missing and keeps other launchers out of it until the answer is called. Throws FatalError. */
+export async function lockDataFolder(data: string): Promise<() => Promise<void>> {
+  try {
+    await makeDirectory(data);
+  } catch (cause) {
+    throw new FatalError(`cannot use the data directory ${data}: ${reasonOf(cause)}`, { cause });
+  }
+  return lockFolder(data);
+}
+
+/** What a data folder says of the cluster in it. */
+export interface ClusterFolder {
+  /** Null: its members were given by `--members`, once for all. */
+  readonly founding: Founding | null;
+  /** Numbers of the replicas that have a folder there, the lowest first. */
+  readonly replicas: readonly number[];
+}
+
+/** Looks into a folder, and begins to found a cluster where there is none. Throws FatalError. */
+export async function openClusterFolder(data: string, random: Random): Promise<ClusterFolder> {
+  const replicas = replicasIn(data);
+  const file = join(data, CLUSTER_FILE);
+  const found = readCluster(file);
+  if (found !== null) return { founding: new Founding(found, file), replicas };
+  // What has no identity yet was never anybody's.
+  const isMade = (number: number): boolean =>
+    existsSync(join(data, replicaName(number), IDENTITY_FILE));
+  if (replicas.some(isMade)) return { founding: null, replicas };
+  const begun = drawn(random);
+  await writeCluster(file, begun);
+  return { founding: new Founding(begun, file), replicas };
+}
+
+const drawn = (random: Random): ClusterFile => ({
+  clusterId: random.nonce(CLUSTER_ID),
+  founder: replicaName(FOUNDER),
+  founded: false,
+});
+
+/** Folders that were put away have other names. */
+function replicasIn(data: string): number[] {
+  const numbers = readdirSync(data).flatMap((name) => {
+    const number = /^rm-([1-9][0-9]{0,3})$/.exec(name)?.[1];
+    return number === undefined ? [] : [Number(number)];
+  });
+  return numbers.sort((one, other) => one - other);
+}
+
+/** Names the cluster that a folder is to begin, in place of a drawn one; durable once it resolves. */
+export const nameCluster = (data: string, clusterId: string): Promise<void> =>
+  writeCluster(join(data, CLUSTER_FILE), {
+    clusterId,
+    founder: replicaName(FOUNDER),
+    founded: false,
+  });
+
+/** Null = there is none. */
+function readCluster(file: string): ClusterFile | null {
+  let text: string;
+  try {
+    text = readFileSync(file, 'utf8');
+  } catch (cause) {
+    if (hasCode(cause, 'ENOENT')) return null;
+    throw new FatalError(`cannot read ${file}: ${reasonOf(cause)}`, { cause });
+  }
+  const found = parseCluster(text);
+  if (found !== null) return found;
+  throw new FatalError(
+    `${file} is damaged: put it back from a copy, or write ` +
+      '{"clusterId":"ID","founder":"rm-1","founded":true} to it, with the id in hearsay.json of a replica there',
+  );
+}
+
+function parseCluster(text: string): ClusterFile | null {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    return null;
+  }
+  if (typeof value !== 'object' || value === null) return null;
+  const { clusterId, founder, founded } = value as Partial<Record<keyof ClusterFile, unknown>>;
+  return typeof clusterId === 'string' &&
+    typeof founder === 'string' &&
+    typeof founded === 'boolean'
+    ? { clusterId, founder, founded }
+    : null;
+}
+
+async function writeCluster(file: string, cluster: ClusterFile): Promise<void> {
+  const text = `${JSON.stringify(cluster, null, 2)}\n`;
+  await writeFileAtomically(file, [Buffer.from(text)]).catch((cause: unknown) => {
+    throw new FatalError(`cannot write ${file}: ${reasonOf(cause)}`, { cause });
+  });
+}
+
+export interface ChosenReplicas {
+  /** Numbers of those to start, the lowest first. */
+  readonly replicas: readonly number[];
+  /** Numbers of those to take out again once all are there, the highest first. */
+  readonly surplus: readonly number[];
+  /** What is different from what was asked for, in words; null = nothing. */
+  readonly notice: string | null;
+}
+
+/** `place` names the folder in messages. Throws FatalError where there are more than can be started. */
+export function chooseReplicas(
+  wanted: number,
+  { replicas: earlier, founding }: ClusterFolder,
+  place: string,
+): ChosenReplicas {
+  const highest = earlier.at(-1) ?? 0;
+  if (highest > REPLICAS_MAX) {
+    throw new FatalError(
+      `${place} holds rm-${highest}, and at most ${REPLICAS_MAX} replicas can be started: choose another --data`,
+    );
+  }
+  if (founding === null) {
+    const replicas = numbersTo(highest);
+    const members = replicas.map(replicaName).join(', ');
+    const notice =
+      `the members of the cluster in ${place} were given by --members and stay ${members}; ` +
+      'another --data makes one that can grow and shrink';
+    return { replicas, surplus: [], notice };
+  }
+  if (earlier.length > wanted) {
+    const notice =
+      `${place} holds ${earlier.length} replicas: all of them are started, then those with the ` +
+      'highest numbers are taken out, one by one';
+    return { replicas: earlier, surplus: earlier.slice(wanted).reverse(), notice };
+  }
+  const free = numbersTo(REPLICAS_MAX).filter((number) => !earlier.includes(number));
+  const added = free.slice(0, wanted - earlier.length);
+  const replicas = [...earlier, ...added].sort((one, other) => one - other);
+  return { replicas, surplus: [], notice: null };
+}
+
+const numbersTo = (last: number): number[] => Array.from({ length: last }, (_, index) => index + 1);
+
+/** Throws HearsayError INVALID where a replica began otherwise, FatalError where its data are no use. */
+async function expectSameInitialState(
+  data: string,
+  service: string,
+  replicas: readonly number[],
+  stateHash: string,
+): Promise<void> {
+  for (const name of replicas.map(replicaName)) {
+    const path = join(data, name);
+    const identity = await readIdentity({ path, service, name });
+    if (identity === null || identity.initialHash === stateHash) continue;
+    throw new HearsayError(
+      'INVALID',
+      `${path} began with another initial state (${identity.initialHash}) than the import gives ` +
+        `(${stateHash}): choose another --data, or leave the import out to go on with what is there`,
+    );
+  }
+}
