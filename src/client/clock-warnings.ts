@@ -9,7 +9,7 @@ const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 
 export function clockWarnings(members: readonly MemberStatus[]): string[] {
-  return [...members.flatMap(wrongClock), ...members.flatMap(floorAhead), ...stampsAhead(members)];
+  return [...members.flatMap(wrongClock), ...floorsAhead(members), ...stampsAhead(members)];
 }
 
 function wrongClock({ name, clockAheadMs }: MemberStatus): string[] {
@@ -20,12 +20,17 @@ function wrongClock({ name, clockAheadMs }: MemberStatus): string[] {
   ];
 }
 
-function floorAhead({ name, floorAheadMs = 0 }: MemberStatus): string[] {
-  if (floorAheadMs === 0) return [];
-  return [
-    `${name} rejects causal updates as EXPIRED for the next ${span(floorAheadMs)}, because a clock is or was wrong`,
-    'it repairs itself once the clocks are right and every member is upgraded and running, or retired',
-  ];
+function floorsAhead(members: readonly MemberStatus[]): string[] {
+  const lines = members.flatMap(({ name, floorAheadMs = 0 }) =>
+    floorAheadMs === 0
+      ? []
+      : [
+          `${name} rejects causal updates as EXPIRED for the next ${span(floorAheadMs)}, because a clock is or was wrong`,
+        ],
+  );
+  const remedy =
+    'set the clocks right, and upgrade and start (or retire) every member; the repair is then automatic';
+  return lines.length === 0 ? [] : [...lines, remedy];
 }
 
 function stampsAhead(members: readonly MemberStatus[]): string[] {
