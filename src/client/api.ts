@@ -4,6 +4,7 @@
 
 import type { OperationDescription } from '../base/operation-description.js';
 import type { Service, TypedService } from '../service/define.js';
+import type { FailedUpdatesPage } from '../wire/failed-updates.js';
 import type {
   BackupPart,
   ClusterIdentity,
@@ -97,6 +98,8 @@ export interface MemberStatus {
   readonly logRecords: number | null;
   /** Records known of anywhere that this member does not hold. */
   readonly lagRecords: number | null;
+  /** Causal updates whose `apply` failed at this member, and that wait for a retry or a discard. */
+  readonly failedUpdates?: number | null;
   /** The replica counts for fresh queries; false while it catches up after its start. */
   readonly counted: boolean | null;
   /** How far its wall clock is ahead of the median of the members' clocks, ms; null where it hears no other. */
@@ -268,6 +271,12 @@ export interface BackupClient extends Client {
   readonly cluster: Pick<ClusterIdentity, 'clusterId' | 'service' | 'schemaHash'> | null;
   /** The next piece of a snapshot of the replica `name`; of a new one where `resume` is null. */
   snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart>;
+}
+
+/** A client with more to it, for `hearsay failed`. */
+export interface FailedUpdatesClient extends Client {
+  /** A page of the failed updates at the replica `name`. `after` is empty, or `next` of the previous page. */
+  failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage>;
 }
 
 /** What follows an operation's name: its arguments may be left out where it needs none. */

@@ -12,6 +12,7 @@ import type { Random } from '../base/random.js';
 import type { Discovery } from '../ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Transport } from '../ports/transport.js';
+import { FAILED_UPDATES_PROTOCOL, type FailedUpdatesPage } from '../wire/failed-updates.js';
 import type {
   BackupPart,
   ControlAction,
@@ -201,6 +202,18 @@ export class SessionClient implements PageClient, BackupClient {
   async snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart> {
     const part = { kind: 'get-backup', name: nameOf(name), resume } as const;
     return this.#ask((requestId) => ({ ...part, requestId }));
+  }
+
+  async failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage> {
+    const { frontend } = this.#connection;
+    if (frontend !== null && frontend.protocol[1] < FAILED_UPDATES_PROTOCOL) {
+      throw new HearsayError(
+        'VERSION',
+        `upgrade the front end ${frontend.name} to list failed updates`,
+      );
+    }
+    const page = { kind: 'get-failed-updates', name: nameOf(name), after } as const;
+    return this.#ask((requestId) => ({ ...page, requestId }));
   }
 
   async retire(name: string, options: { readonly force?: boolean } = {}): Promise<MembersChange> {

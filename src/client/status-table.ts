@@ -25,10 +25,20 @@ export function statusTable(service: string, status: ClusterStatus): string {
     '',
     ...aligned(rows),
     ...waits(members),
+    ...failures(members),
     ...clockWarnings(members),
     ...divergenceLines(members),
   ];
   return lines.map((line) => printable(line)).join('\n');
+}
+
+function failures(members: readonly MemberStatus[]): string[] {
+  const counts = members.flatMap(({ name, failedUpdates }) =>
+    (failedUpdates ?? 0) > 0 ? [`${failedUpdates} at ${name}`] : [],
+  );
+  return counts.length === 0
+    ? []
+    : ['', `failed updates: ${counts.join(', ')}; "hearsay failed" lists them`];
 }
 
 function memberRow(member: MemberStatus): string[] {

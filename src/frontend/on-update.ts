@@ -177,6 +177,10 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
     .toSorted(([one], [other]) => (one < other ? -1 : 1))
     .map(([, message]) => message);
   if (first === undefined) return;
+  for (const { failure } of pending.acknowledged.values()) {
+    // Not definite: the update may have succeeded at another replica, and an operator may retry it (A19).
+    if (failure !== undefined) return fail(turn, pending, 'REFUSED', failure, false);
+  }
   conclude(turn, pending);
   const { timestamp } = first;
   const alternative = others.find((other) => !other.timestamp.equals(timestamp))?.timestamp;

@@ -7,6 +7,7 @@ import { compareNames, type Name } from '../base/ids.js';
 import { ERROR_CODES } from '../base/errors.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Rebuild } from '../wire/membership-messages.js';
+import type { GetFailedUpdates } from '../wire/failed-updates.js';
 import type {
   BackupPart,
   ChangeMembers,
@@ -101,7 +102,7 @@ export class ClusterReports {
   relay(
     client: LinkId,
     replica: LinkId,
-    request: SetStatus | ChangeMembers | Recover | Rebuild | GetBackup,
+    request: SetStatus | ChangeMembers | Recover | Rebuild | GetBackup | GetFailedUpdates,
   ): void {
     const { requestId } = request;
     const own = this.#question(replica, (answer) => {
@@ -156,7 +157,7 @@ function assemble(known: ClusterKnown, reports: ReadonlyMap<Name, Report>): unkn
         const report = reports.get(name);
         if (report === undefined) return unreachable(name, address);
         const lagRecords = lagOf(report['replicaTS'], merged);
-        return { epoch: null, waitsFor: null, ...report, lagRecords };
+        return { epoch: null, waitsFor: null, failedUpdates: null, ...report, lagRecords };
       }),
     frontends: known.frontends,
   };
@@ -203,6 +204,7 @@ function unreachable(name: Name, address: string): Report {
     stateHash: null,
     logRecords: null,
     lagRecords: null,
+    failedUpdates: null,
     counted: null,
     clockAheadMs: null,
     role: null,

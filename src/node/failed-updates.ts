@@ -1,5 +1,5 @@
 /**
- * The causal updates whose `apply` failed at this replica (rule A16). They are a table in the state's database, so
+ * The causal updates whose `apply` failed at this replica (rule A19). They are a table in the state's database, so
  * every snapshot, backup and joining replica gets them together with the state that lacks their effects.
  */
 

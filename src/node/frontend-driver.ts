@@ -247,6 +247,7 @@ export class FrontendDriver {
       case 'change-members':
       case 'recover':
       case 'get-backup':
+      case 'get-failed-updates':
       case 'rebuild':
       case 'control':
         return this.#operators.take(link, message);

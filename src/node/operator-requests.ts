@@ -8,6 +8,7 @@ import { compareNames } from '../base/ids.js';
 import { primaryOf } from '../frontend/on-forced.js';
 import type { FrontendState } from '../frontend/state.js';
 import type { Rebuild } from '../wire/membership-messages.js';
+import type { GetFailedUpdates } from '../wire/failed-updates.js';
 import type {
   ChangeMembers,
   Control,
@@ -41,6 +42,7 @@ const WORDS = {
   recover: 'a recovery',
   rebuild: 'rebuilding a replica',
   'get-backup': 'a backup',
+  'get-failed-updates': 'listing failed updates',
   control: 'stopping and starting parts',
 } as const;
 
@@ -53,7 +55,7 @@ export class OperatorRequests {
 
   take(
     link: LinkId,
-    request: SetStatus | ChangeMembers | Recover | Rebuild | GetBackup | Control,
+    request: SetStatus | ChangeMembers | Recover | Rebuild | GetBackup | GetFailedUpdates | Control,
   ): void {
     const { access, send } = this.#init;
     const objection = access.objectionTo(link, WORDS[request.kind]);
@@ -61,6 +63,7 @@ export class OperatorRequests {
     switch (request.kind) {
       case 'set-status':
       case 'get-backup':
+      case 'get-failed-updates':
       case 'rebuild':
         return this.#toReplica(link, request);
       case 'change-members':
@@ -72,7 +75,7 @@ export class OperatorRequests {
     }
   }
 
-  #toReplica(link: LinkId, request: SetStatus | GetBackup | Rebuild): void {
+  #toReplica(link: LinkId, request: SetStatus | GetBackup | GetFailedUpdates | Rebuild): void {
     const { requestId, name } = request;
     const { state, reports, send } = this.#init;
     const replica = state.replicas.get(name);

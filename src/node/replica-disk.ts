@@ -31,7 +31,7 @@ export interface ReplicaDiskInit {
   readonly snapshotEvery: number | undefined;
   /** The state that snapshots are taken of. */
   readonly state: ReplicaState;
-  readonly service: Pick<ServiceState, 'export' | 'freeze' | 'isFull'>;
+  readonly service: Pick<ServiceState, 'export' | 'freeze' | 'isFull' | 'failures'>;
   readonly onSaved: (reflected: Reflected) => void;
   readonly onDurable: (length: number, transitions: number) => void;
   readonly onFailure: (error: unknown) => void;
@@ -39,10 +39,14 @@ export interface ReplicaDiskInit {
   readonly meter: ReplicaMeter | undefined;
 }
 
+/** A failed `apply` causes a snapshot, but no sooner than this after the previous snapshot. */
+const FAILURE_SNAPSHOT_MS = 60_000;
+
 export class ReplicaDisk {
   readonly writer: JournalWriter;
   readonly donor: SnapshotDonor;
   readonly #snapshots: SnapshotSaver;
+  #savedFailures = { count: 0, atMs: Number.NEGATIVE_INFINITY };
 
   constructor(init: ReplicaDiskInit) {
     const { journal, scheduler, recovered, onSaved, onFailure, meter } = init;
@@ -58,8 +62,11 @@ export class ReplicaDisk {
     const { writer } = this;
     this.#snapshots = new SnapshotSaver({
       ...{ journal, marks, place, onSaved, onFailure },
-      take: () => takeOwn(init, writer),
-      isFull: () => init.service.isFull,
+      take: () => {
+        this.#savedFailures = { count: init.service.failures, atMs: scheduler.monotonicMs() };
+        return takeOwn(init, writer);
+      },
+      isFull: () => init.service.isFull || this.#hasUnsavedFailure(init),
       every: init.snapshotEvery,
       logLimit: init.state.tuning.logLimit,
       logBytesLimit: init.state.tuning.logBytesLimit,
@@ -75,6 +82,12 @@ export class ReplicaDisk {
       durable: () => writer.durable,
       send: init.sendPart,
     });
+  }
+
+  /** After a crash a fixed service would replay the update with another outcome than its client got (rule A19). */
+  #hasUnsavedFailure({ service, scheduler }: ReplicaDiskInit): boolean {
+    const { count, atMs } = this.#savedFailures;
+    return service.failures > count && scheduler.monotonicMs() - atMs >= FAILURE_SNAPSHOT_MS;
   }
 
   write(item: JournalItem): void {

@@ -5,6 +5,7 @@
  */
 
 import { FatalError, thrownText } from '../base/errors.js';
+import type { UpdateBody } from '../log/record.js';
 import { STARTED } from '../observe/trace.js';
 import type { Listener } from '../ports/transport.js';
 import { clockAheadMs } from '../replica/gossip/clocks.js';
@@ -15,9 +16,10 @@ import { isMember } from '../replica/gossip/label.js';
 import { waitsFor } from '../replica/members/operators.js';
 import type { ReplicaState } from '../replica/state.js';
 import { startReplica, step } from '../replica/step.js';
-import type { ReplicaStatus } from '../wire/messages.js';
+import type { Acknowledged, ReplicaStatus } from '../wire/messages.js';
 import { ClockWatch } from './clock-watch.js';
 import { untilIdle } from './draining.js';
+import { failureNotice } from './failure-notice.js';
 import { type LinkId, Links } from './links.js';
 import { StatusKeeper } from './status-keeper.js';
 import { Rebuilder } from './rebuild.js';
@@ -198,7 +200,11 @@ export class ReplicaDriver {
       onFailure: (error) => this.#onWriteFailure(error),
     });
     this.#hands = {
-      send: (link, message) => this.#links.send(link, message),
+      send: (link, message, update) => {
+        if (message.kind === 'acknowledged' && update !== undefined)
+          this.#acknowledge(link, message, update);
+        else this.#links.send(link, message);
+      },
       write: (item) => {
         this.#disk.write(item);
         this.#flushSoon();
@@ -269,6 +275,7 @@ export class ReplicaDriver {
       this.#components,
       this.#disk,
       this.#comparison,
+      this.#service,
     );
   }
 
@@ -359,6 +366,15 @@ export class ReplicaDriver {
     links.send(link, { kind: 'declined', requestId: query.requestId, code: 'OVERLOADED', message });
   }
 
+  #acknowledge(link: LinkId, message: Acknowledged, update: UpdateBody): void {
+    const links = this.#links;
+    const error = this.#service.failed.errorOf(update);
+    links.send(
+      link,
+      error === undefined ? message : failureNotice(message, update, error, links.versionOf(link)),
+    );
+  }
+
   #onApplied(): void {
     this.#executed++;
     this.#flushSoon();
@@ -396,6 +412,7 @@ export class ReplicaDriver {
       state: this.#state,
       address: this.#ownAddress,
       pid: this.#init.pid,
+      failedUpdates: this.#service.failed.count,
       status: this.#status.current,
       stateHash: withHash ? this.#service.hash : null,
       comparison: this.#comparison,

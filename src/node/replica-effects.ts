@@ -10,7 +10,7 @@ import type { JournalItem } from './journal-writer.js';
 
 /** The hands of a core: a driver that carries its effects out. */
 export interface Hands {
-  send(link: LinkId, message: Message): void;
+  send(link: LinkId, message: Message, update?: UpdateBody): void;
   write(item: JournalItem): void;
   apply(body: UpdateBody): void;
   read(effect: Extract<ReplicaEffect, { kind: 'read' }>): void;
@@ -32,7 +32,7 @@ export function carryOut(effects: readonly ReplicaEffect[], hands: Hands): Updat
   for (const effect of effects) {
     switch (effect.kind) {
       case 'send':
-        hands.send(effect.link, effect.message);
+        hands.send(effect.link, effect.message, effect.update);
         break;
       case 'append':
         hands.write({ kind: 'record', record: effect.record });

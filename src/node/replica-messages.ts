@@ -17,6 +17,7 @@ const SENDERS: Readonly<Partial<Record<MessageKind, Hello['role']>>> = {
   'change-members': 'frontend',
   recover: 'frontend',
   'get-backup': 'frontend',
+  'get-failed-updates': 'frontend',
   rebuild: 'frontend',
   heartbeat: 'replica',
   gossip: 'replica',

@@ -6,6 +6,7 @@ import type { FollowDisturbance } from '../ports/disturbance.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { ReplicaEvent } from '../replica/events.js';
 import type { ReplicaState } from '../replica/state.js';
+import { RESOLUTIONS, RESOLUTIONS_CLUSTER_VERSION } from '../wire/failed-updates.js';
 import type { Forward } from '../wire/forced-messages.js';
 import type { GetBackup, GetSnapshot } from '../wire/membership-messages.js';
 import type { Hello, Message, SetStatus, Update } from '../wire/messages.js';
@@ -72,6 +73,14 @@ export class ReplicaReception {
         return this.#init.comparison.onCheck(link, message);
       case 'rebuild':
         return void this.#init.rebuilder.onRequest(link, message);
+      case 'get-failed-updates': {
+        const { requestId, after } = message;
+        return links.send(link, {
+          kind: 'status-report',
+          requestId,
+          report: service.failed.page(after),
+        });
+      }
       case 'set-status':
         return this.#setStatus(link, message);
       case 'watch':
@@ -93,6 +102,8 @@ export class ReplicaReception {
     const { service, links, scheduler, handle } = this.#init;
     const wallMs = scheduler.wallMs();
     try {
+      if (request.kind === 'update' && RESOLUTIONS.has(request.operation))
+        this.#expectResolutions();
       handle(updateEvent(service, { link, request, wallMs, nowMs: scheduler.monotonicMs() }));
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
@@ -100,6 +111,16 @@ export class ReplicaReception {
       if (request.kind === 'forward') links.reject(link, error);
       else links.send(link, declined(request.requestId, error));
     }
+  }
+
+  /** An older member would reject the entry, and with it the rest of the forced log. */
+  #expectResolutions(): void {
+    const { isFixed, configuration } = this.#init.state.membership;
+    if (isFixed || configuration.version >= RESOLUTIONS_CLUSTER_VERSION) return;
+    throw new HearsayError(
+      'VERSION',
+      'upgrade every replica before you retry or discard a failed update',
+    );
   }
 
   #setStatus(link: LinkId, { requestId, value }: SetStatus): void {

@@ -11,12 +11,14 @@ import type { Links } from './links.js';
 import { type MemberLag, memberLags } from './metrics/member-lags.js';
 import type { ReplicaComponents } from './replica-components.js';
 import type { ReplicaDisk } from './replica-disk.js';
+import type { ServiceState } from './service-state.js';
 import type { MemberComparison, StateComparison } from './state-comparison.js';
 
 interface ReportBasis {
   readonly state: ReplicaState;
   readonly address: string;
   readonly pid: number;
+  readonly failedUpdates: number;
   readonly nowMs: number;
   readonly status: ReplicaStatus;
   /** Null unless it was asked for: it reads the whole state. */
@@ -46,6 +48,7 @@ export function replicaReport(basis: ReportBasis): Record<string, unknown> {
     rebuildsFrom: basis.rebuildsFrom,
     whyNoDonor: basis.whyNoDonor,
     logRecords: state.log.size,
+    failedUpdates: basis.failedUpdates,
     counted: state.counted,
     clockAheadMs: clockAheadMs(state),
     floorAheadMs: floorAheadMs(state, basis.nowMs),
@@ -72,6 +75,10 @@ export interface ReplicaFigures {
   /** The longest that a snapshot for a new replica held up everything else. */
   readonly snapshotPauseMs: number;
   readonly updatesExecuted: number;
+  /** Causal updates that are kept as failed. */
+  readonly failedUpdates: number;
+  /** How often `apply` or `forget` has thrown since the start. */
+  readonly applyErrors: number;
   readonly logRecords: number;
   /** The length at which a member that is away is given up. */
   readonly logLimit: number;
@@ -115,11 +122,14 @@ export function replicaFigures(
   { journal, scheduler }: Pick<ReplicaComponents, 'journal' | 'scheduler'>,
   { writer, donor }: ReplicaDisk,
   comparison: StateComparison,
+  service: ServiceState,
 ): ReplicaFigures {
   return {
     epoch: state.label.epoch,
     snapshotPauseMs: donor.longestPauseMs,
     updatesExecuted: executed,
+    failedUpdates: service.failed.count,
+    applyErrors: service.failures,
     logRecords: state.log.size,
     logLimit: state.tuning.logLimit,
     logBytes: logBytes(state),

@@ -9,6 +9,7 @@ import { NOW } from '../base/operation-description.js';
 import type { Visitor } from '../ports/visitor.js';
 import type { Service } from '../service/define.js';
 import { show } from '../service/messages.js';
+import { RESOLUTIONS } from '../wire/failed-updates.js';
 import type {
   Answered,
   ClientLookup,
@@ -55,12 +56,14 @@ export class RequestCheck {
     if (visitor !== null) this.#expectOwnName(request, visitor);
     const { kind, operation, args, user } = request;
     const wanted = kind === 'client-query' ? 'query' : 'update';
-    const found = this.#operations.get(operation);
+    const found = this.#operations.get(operation) ?? RESOLUTIONS.get(operation);
     if (found === undefined && wanted === 'query' && operation === NOW.name) return NOW;
     // Unknown here means unknown everywhere. The service knows best which name was perhaps meant.
     if (found?.kind !== wanted) this.#service.parse(wanted, operation, args, user);
     assert(found?.kind === wanted, `${operation} is not among the operations, but was parsed`);
-    const isAllowed = visitor?.isAdministrator ?? user === this.#administrator;
+    // Without tokens every client may operate the cluster, which includes resolving failed updates.
+    const isAllowed =
+      visitor?.isAdministrator ?? (user === this.#administrator || RESOLUTIONS.has(operation));
     if (found.administrator && !isAllowed && visitor !== null) {
       const message = `${operation} takes a token with the role admin`;
       throw new HearsayError('UNAUTHORIZED', message);

@@ -1,5 +1,5 @@
 /**
- * Runs the service code that writes: `apply` and `forget` (rule A16). If that code throws, its writes are rolled
+ * Runs the service code that writes: `apply` and `forget` (rule A19). If that code throws, its writes are rolled
  * back and the replica goes on. If the machine fails, every method throws FatalError, and the replica stops.
  */
 

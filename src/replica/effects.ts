@@ -24,6 +24,8 @@ export type ReplicaEffect =
       readonly kind: 'send';
       readonly link: LinkId;
       readonly message: ReplicaToFrontend | ReplicaToReplica;
+      /** The update that an `acknowledged` is about: only the driver knows whether its `apply` failed. */
+      readonly update?: UpdateBody;
     }
   /** Write the next record of the log; a `durable` event follows. An alias when its body is there. */
   | { readonly kind: 'append'; readonly record: TravellingRecord }

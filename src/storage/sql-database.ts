@@ -263,7 +263,7 @@ export class SqlDatabase implements StateDatabase {
     if (this.#redo === null) return;
     if (failed !== undefined) failed.hasFailed = true;
     try {
-      this.#connection.exec('BEGIN');
+      stepOnce(this.#begin);
     } catch (cause) {
       if (isEngineFailure(cause)) throw this.#fail(cause);
       // SQLite refuses a second BEGIN, so the transaction is still open.
@@ -382,8 +382,11 @@ function rowOf(statement: SqlStatement, columns: readonly string[]): SqlRow {
 }
 
 function stepOnce(statement: SqlStatement): void {
-  statement.step();
-  statement.reset();
+  try {
+    statement.step();
+  } finally {
+    statement.reset();
+  }
 }
 
 function firstEntry<Key, Value>(map: ReadonlyMap<Key, Value>): [Key, Value] | undefined {

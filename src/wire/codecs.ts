@@ -152,6 +152,7 @@ export const CODECS: { readonly [Kind in MessageKind]: Codec<Kind> } = {
   },
   'status-request': { number: 20, body: fields({ requestId, hash: flag }) },
   'status-report': { number: 21, body: fields({ requestId, report: anything }) },
+  'get-failed-updates': { number: 100, since: 4, body: fields({ requestId, name, after: text() }) },
   'set-status': {
     number: 22,
     body: fields({
@@ -189,7 +190,13 @@ export const CODECS: { readonly [Kind in MessageKind]: Codec<Kind> } = {
   },
   acknowledged: {
     number: 31,
-    body: fields({ requestId, timestamp, latest: stamp, epoch: whole() }),
+    body: fields({
+      requestId,
+      timestamp,
+      latest: stamp,
+      epoch: whole(),
+      failure: since(4, optional(message)),
+    }),
   },
   query: {
     number: 32,

@@ -1,7 +1,12 @@
-/** How operators list, retry and discard causal updates whose `apply` failed (rule A16). */
+/** How operators list, retry and discard causal updates whose `apply` failed (rule A19). */
 
 import type { Name } from '../base/ids.js';
 import type { OperationDescription } from '../base/operation-description.js';
+
+/** The first protocol version that can report failed updates. */
+export const FAILED_UPDATES_PROTOCOL = 4;
+/** The first cluster version in which every member can execute a retry or a discard. */
+export const RESOLUTIONS_CLUSTER_VERSION = 3;
 
 export interface FailedUpdate {
   /** The update id, `session:n`. */

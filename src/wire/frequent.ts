@@ -15,6 +15,7 @@ import {
   map,
   name,
   oneOf,
+  optional,
   session,
   stamp,
   text,
@@ -24,6 +25,7 @@ import {
 import { tip } from './forced-codecs.js';
 import type { FrameReader, FrameWriter } from './frame.js';
 import type { MessageKind, MessageOf } from './messages.js';
+import { message as longText } from './outcome.js';
 import { malformed } from './unpack.js';
 
 interface Frequent<Message> {
@@ -37,6 +39,7 @@ type Open<Message> = { -readonly [Key in keyof Message]: Message[Key] };
 const anyNumber = whole();
 const count = whole(1);
 const words = text();
+const optionalFailure = optional(longText);
 const time = whole(1, LIMITS.timeoutMs);
 const copies = whole(0, 2);
 const consistency = oneOf(['causal', 'fresh', 'auto']);
@@ -149,21 +152,25 @@ function readHolders(from: FrameReader): Name[] {
 
 const acknowledged: Frequent<MessageOf<'acknowledged'>> = {
   write: (message, to) => {
-    to.list(4);
+    to.list(to.version < 4 ? 4 : 5);
     to.number(message.requestId);
     to.timestamp(message.timestamp);
     stamp.write(message.latest, to);
     to.number(message.epoch);
+    if (to.version >= 4) to.value(message.failure);
   },
   read: (from) => {
-    from.fields(4);
-    return {
+    const length = from.fieldsBetween(4, 5);
+    const message: Open<MessageOf<'acknowledged'>> = {
       kind: 'acknowledged',
       requestId: anyNumber.read(from),
       timestamp: timestamp.read(from),
       latest: stamp.read(from),
       epoch: anyNumber.read(from),
     };
+    const failure = length === 5 ? optionalFailure.read(from) : undefined;
+    if (failure !== undefined) message.failure = failure;
+    return message;
   },
 };
 

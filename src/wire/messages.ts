@@ -11,6 +11,7 @@ import type { TravellingRecord } from '../log/record.js';
 import type { Ballot } from '../timestamp/ballot.js';
 import type { Stamp } from '../timestamp/stamp.js';
 import type { MissingRange, VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import type { GetFailedUpdates } from './failed-updates.js';
 import type {
   Answered,
   ClientLookup,
@@ -190,6 +191,8 @@ export interface Acknowledged {
    * (rules C); 0 where it is none of its members, or its claim is not granted: then it is no copy.
    */
   readonly epoch: number;
+  /** The update is stored here, but its `apply` failed with this message (rule A19). */
+  readonly failure?: string;
 }
 
 export interface Query {
@@ -344,6 +347,7 @@ export type ClientToFrontend =
   | Recover
   | Rebuild
   | GetBackup
+  | GetFailedUpdates
   | Control
   | Follow
   | Watch;
@@ -369,6 +373,7 @@ export type FrontendToReplica =
   | Recover
   | Rebuild
   | GetBackup
+  | GetFailedUpdates
   | Watch;
 export type ReplicaToFrontend =
   | Acknowledged

@@ -12,7 +12,14 @@ import { KINDS } from '../wire/arbitraries.js';
 
 const FROM_FRONTENDS: readonly MessageKind[] = [
   ...(['update', 'query', 'cancel', 'change-members', 'recover'] as const),
-  ...(['status-request', 'set-status', 'watch', 'get-backup', 'rebuild'] as const),
+  ...([
+    'status-request',
+    'set-status',
+    'watch',
+    'get-backup',
+    'get-failed-updates',
+    'rebuild',
+  ] as const),
 ];
 const FROM_REPLICAS: readonly MessageKind[] = [
   ...(['heartbeat', 'gossip', 'gossip-acknowledged', 'fetch', 'fetched'] as const),
@@ -31,7 +38,15 @@ const SENT: Readonly<Record<Hello['role'], readonly MessageKind[]>> = {
 /** Those that the driver must look at before, or in place of the core. */
 const FOR_DRIVER: readonly MessageKind[] = [
   ...(['update', 'forward'] as const),
-  ...(['status-request', 'set-status', 'watch', 'get-backup', 'rebuild', 'state-check'] as const),
+  ...([
+    'status-request',
+    'set-status',
+    'watch',
+    'get-backup',
+    'get-failed-updates',
+    'rebuild',
+    'state-check',
+  ] as const),
 ];
 
 /** A message of this kind, as far as these functions look at it. */

@@ -184,6 +184,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     repeats: maybe(text),
   }),
   acknowledged: of('acknowledged', {
+    failure: maybe(fc.string()),
     requestId,
     timestamp: aTimestamp,
     epoch: whole,
@@ -352,6 +353,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   'state-check': of('state-check', { position: digest, hash: fc.option(digest) }),
   rebuild: of('rebuild', { requestId, name, from: name }),
   leave: of('leave', { donor: memberId }),
+  'get-failed-updates': of('get-failed-updates', { requestId, name, after: fc.string() }),
   'get-backup': of('get-backup', {
     requestId,
     name,

@@ -3,7 +3,10 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
-import type { Client } from '../../src/client/api.js';
+import type { FailedUpdatesClient } from '../../src/client/api.js';
+import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
+import type { Database } from '../../src/ports/database.js';
+import { refuse } from '../../src/service/contract.js';
 import { defineService } from '../../src/service/define.js';
 import { World } from './world.js';
 
@@ -14,11 +17,21 @@ const failWhere = (isBroken: boolean): void => {
   if (isBroken) throw new TypeError('notes is not a function');
 };
 
+/** Counts each run, so that a write that was not rolled back shows, and so does a second run. */
+function write(db: Database, table: string, text: string): null {
+  db.run(`INSERT INTO ${table} VALUES (?, 1) ON CONFLICT DO UPDATE SET runs = runs + 1`, [text]);
+  failWhere(faults.apply && text.startsWith('odd'));
+  return null;
+}
+
 const NOTES = defineService({
   name: 'notes',
   version: 1,
-  schema: { causal: 'CREATE TABLE notes (text TEXT PRIMARY KEY) STRICT, WITHOUT ROWID' },
-  visibleState: ['SELECT text FROM notes ORDER BY text'],
+  schema: {
+    causal: 'CREATE TABLE notes (text TEXT PRIMARY KEY, runs INTEGER) STRICT, WITHOUT ROWID',
+    forced: 'CREATE TABLE pins (text TEXT PRIMARY KEY, runs INTEGER) STRICT, WITHOUT ROWID',
+  },
+  visibleState: ['SELECT * FROM notes ORDER BY text', 'SELECT * FROM pins ORDER BY text'],
   queries: {
     count: {
       about: 'How many there are',
@@ -40,22 +53,35 @@ const NOTES = defineService({
       ordering: 'causal',
       args: z.object({ text: z.string() }),
       apply: (db, { text }) => {
-        failWhere(faults.apply && text === 'odd');
-        db.run('INSERT INTO notes (text) VALUES (?) ON CONFLICT DO NOTHING', [text]);
+        write(db, 'notes', text);
+        if (text === 'huge') throw new RangeError('Array buffer allocation failed');
+        return text === 'rude' ? refuse('not in this tone') : undefined;
       },
+    },
+    pin: {
+      about: 'Pins a note',
+      ordering: 'forced',
+      args: z.object({ text: z.string() }),
+      apply: (db, { text }) => write(db, 'pins', text),
+    },
+    addSorted: {
+      about: 'Changes its own arguments',
+      ordering: 'causal',
+      args: z.object({ words: z.array(z.string()) }),
+      apply: (db, { words }) => write(db, 'notes', words.splice(0).sort().join(' ')),
     },
   },
 });
 
 describe('a service that fails', () => {
   let world: World;
-  let client: Client;
+  let client: FailedUpdatesClient;
 
   beforeEach(async () => {
     Object.assign(faults, { query: true, apply: true });
-    world = new World({ seed: 1, service: NOTES, replicas: 3, frontends: 1 });
+    world = new World({ seed: 1, service: NOTES, members: 'founded', replicas: 3, frontends: 1 });
     await world.start();
-    client = await world.client([], { user: 'ann' });
+    client = (await world.client([], { user: 'ann' })) as FailedUpdatesClient;
   });
   afterEach(() => world.close());
 
@@ -70,19 +96,117 @@ describe('a service that fails', () => {
     expect((await world.until(client.query('count'))).value).to.equal(1);
   });
 
-  it('on an update stops each replica that has it, names it, and goes on with all of it once mended', async () => {
-    await world.until(client.update('add', { text: 'even' }));
-    const adding = client.update('add', { text: 'odd' });
-    await world.run(1000);
-    expect(world.halted).to.have.lengthOf.at.least(2);
-    for (const halt of world.halted) {
-      expect(halt).to.match(
-        /^rm-\d: add of the service notes failed on update \S+:2: notes is not a function; nothing/,
+  const errorOf = (operation: string, text: string) =>
+    world.until(client.update(operation, { text })).catch((thrown: unknown) => thrown);
+  const listed = async () => (await world.until(listFailed(client))).updates;
+  const resolve = async (action: 'retry' | 'discard', ids: readonly string[]) =>
+    (await world.until(resolveFailed(client, action, ids, (ms) => world.pause(ms)))).updates;
+
+  async function expectEverywhere(rows: readonly string[]): Promise<void> {
+    await world.run(3000);
+    expect(world.halted).to.deep.equal([]);
+    for (const { name, database } of world.replicas) {
+      const held = database?.all<{ text: string; runs: number }>(
+        'SELECT * FROM notes UNION ALL SELECT * FROM pins',
       );
+      expect(
+        held?.map(({ text, runs }) => `${text} ${runs}`),
+        name,
+      ).to.deep.equal(rows);
     }
+  }
+
+  async function crashAll(): Promise<void> {
+    for (const { name } of world.replicas) await world.until(world.crash(name));
+    for (const { name } of world.replicas) await world.until(world.startReplica(name));
+  }
+
+  it('on a causal update rolls it back, tells its client, and keeps it at every replica', async () => {
+    await world.until(client.update('add', { text: 'even' }));
+    const error = await errorOf('add', 'odd');
+    expect(error).to.include({ code: 'REFUSED', definite: false });
+    expect(String(error)).to.match(
+      /add failed: notes is not a function; update \S+:2 was rolled back/,
+    );
+    await expectEverywhere(['even 1']);
+    expect((await listed())[0]).to.deep.include({
+      operation: 'add',
+      args: { text: 'odd' },
+      user: 'ann',
+      error: 'notes is not a function',
+      replicas: ['rm-1', 'rm-2', 'rm-3'],
+    });
+    const { members } = await world.until(client.status());
+    expect(members.map(({ failedUpdates }) => failedUpdates)).to.deep.equal([1, 1, 1]);
+  });
+
+  it('by refusing in a causal apply does not look like success', async () => {
+    expect(String(await errorOf('add', 'rude'))).to.contain('not in this tone');
+    await expectEverywhere([]);
+  });
+
+  it('on a forced update gives the error as its result, which a fix and a crash do not change', async () => {
+    expect(await errorOf('pin', 'odd')).to.include({
+      code: 'REFUSED',
+      definite: true,
+      message: 'pin of the service notes failed and changed nothing: notes is not a function',
+    });
+    await world.until(client.update('pin', { text: 'even' }));
+    await expectEverywhere(['even 1']);
     faults.apply = false;
-    for (const host of world.replicas) if (host.driver === null) await world.until(host.start());
-    await world.until(adding);
-    expect((await world.until(client.query('count'))).value).to.equal(2);
+    await crashAll();
+    await expectEverywhere(['even 1']);
+    expect(await listed()).to.deep.equal([]);
+  });
+
+  it('keeps the update through crashes and a join, and runs it once however often it is retried', async () => {
+    await errorOf('add', 'odd');
+    await expectEverywhere([]);
+    const ids = (await listed()).map(({ id }) => id);
+    expect(await resolve('retry', ids), 'before the fix').to.have.lengthOf(1);
+    await world.run(61_000);
+    faults.apply = false;
+    await crashAll();
+    await world.until(world.addReplica().start());
+    await expectEverywhere([]);
+    expect((await listed())[0]?.replicas).to.have.lengthOf(4);
+    expect(await resolve('retry', [...ids, ...ids])).to.deep.equal([]);
+    await crashAll();
+    await expectEverywhere(['odd 1']);
+  });
+
+  it('at some replicas only is retried at those only', async () => {
+    await world.until(world.crash('rm-3'));
+    await errorOf('add', 'odd');
+    faults.apply = false;
+    await world.until(world.startReplica('rm-3'));
+    await world.run(3000);
+    const updates = await listed();
+    expect(updates[0]?.replicas).to.deep.equal(['rm-1', 'rm-2']);
+    await resolve(
+      'retry',
+      updates.map(({ id }) => id),
+    );
+    await expectEverywhere(['odd 1']);
+  });
+
+  it('lists large updates in pages, and never runs a discarded one', async () => {
+    for (let n = 0; n < 12; n++) await errorOf('add', `odd ${'x'.repeat(100_000)}`);
+    const ids = (await listed()).map(({ id }) => id);
+    expect(ids).to.have.lengthOf(12);
+    expect(await resolve('discard', ids)).to.deep.equal([]);
+    faults.apply = false;
+    await resolve('retry', ids);
+    await expectEverywhere([]);
+  });
+
+  it('by changing its arguments still runs the update as it was sent', async () => {
+    await world.until(client.update('addSorted', { words: ['b', 'a'] }));
+    await expectEverywhere(['a b 1']);
+  });
+
+  it('for lack of memory stops the replica', async () => {
+    await errorOf('add', 'huge');
+    expect(world.halted[0]).to.contain('add ran out of memory');
   });
 });

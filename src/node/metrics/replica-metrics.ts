@@ -41,6 +41,16 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     ({ figures }) => figures.updatesExecuted,
   ),
   gauge(
+    'hearsay_failed_updates',
+    'Causal updates whose apply failed here, and that wait for a retry or a discard.',
+    ({ figures }) => figures.failedUpdates,
+  ),
+  counter(
+    'hearsay_apply_errors_total',
+    'Errors thrown by apply or forget of the service; each was rolled back.',
+    ({ figures }) => figures.applyErrors,
+  ),
+  gauge(
     'hearsay_waiting_requests',
     'Requests that wait here for updates which they depend on.',
     ({ figures }) => figures.waitingRequests,

@@ -14,7 +14,7 @@ import {
   type UpdateId,
 } from '../../log/record.js';
 import type { HeldUpdate } from '../../log/update-log.js';
-import type { Update } from '../../wire/messages.js';
+import type { Acknowledged, Update } from '../../wire/messages.js';
 import type { LinkId } from '../events.js';
 import { trustedTime } from './clocks.js';
 import { whyLogIsFull } from './collect.js';
@@ -89,12 +89,19 @@ function answerKnown(turn: Turn, update: UpdateRequest, held: HeldUpdate): void 
  * Its records were collected: all members have them. Which of them came first nobody knows any more, but
  * what this replica holds is later than any.
  */
-function answerExecuted(turn: Turn, { link, request }: UpdateRequest): void {
+function answerExecuted(turn: Turn, { link, request, body }: UpdateRequest): void {
   const { state } = turn;
   const { requestId } = request;
   const timestamp = state.durable.value();
   const epoch = toldEpoch(state);
-  send(turn, link, { kind: 'acknowledged', requestId, timestamp, latest: state.latest, epoch });
+  const message: Acknowledged = {
+    kind: 'acknowledged',
+    requestId,
+    timestamp,
+    latest: state.latest,
+    epoch,
+  };
+  turn.effects.push({ kind: 'send', link, message, update: body });
 }
 
 function acknowledgeWhenDurable(
@@ -124,13 +131,15 @@ export function acknowledgeFrom(turn: Turn, from: number): void {
 /** Tells a front end that the update of the record at `position` is durable and executed here. */
 function acknowledge(turn: Turn, position: number, link: LinkId, requestId: number): void {
   const { state } = turn;
-  send(turn, link, {
+  const record = state.log.at(position);
+  const message: Acknowledged = {
     kind: 'acknowledged',
     requestId,
-    timestamp: timestampOf(state.log.at(position)),
+    timestamp: timestampOf(record),
     latest: state.latest,
     epoch: toldEpoch(state),
-  });
+  };
+  turn.effects.push({ kind: 'send', link, message, update: record.body });
 }
 
 function decline(turn: Turn, update: UpdateRequest, code: ErrorCode, message: string): void {

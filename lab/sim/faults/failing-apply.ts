@@ -1,0 +1,126 @@
+/**
+ * Updates whose `apply` writes and then throws, among the updates of the workloads (rule A19). They count their
+ * runs in a table of their own, so the checkers of histories need not know them.
+ */
+
+import { HearsayError } from '../../../src/base/errors.js';
+import { NOW, type OperationDescription } from '../../../src/base/operation-description.js';
+import { FailedUpdates } from '../../../src/node/failed-updates.js';
+import type { Database, StateDatabase } from '../../../src/ports/database.js';
+import type { Arguments, Ordering } from '../../../src/service/contract.js';
+import type { Service } from '../../../src/service/define.js';
+import { RETRY } from '../../../src/wire/failed-updates.js';
+import type { World } from '../world.js';
+import type { FaultKind } from './fault.js';
+
+/** `trap` and `forcedTrap` fail until `disarm` has run with their key, which stands for a fix of the service. */
+const ORDERINGS: ReadonlyMap<string, Ordering> = new Map([
+  ['trap', 'causal'],
+  ['forcedTrap', 'forced'],
+  ['disarm', 'causal'],
+]);
+
+const TABLE = 'CREATE TABLE hearsay_traps (operation TEXT NOT NULL, key TEXT NOT NULL)';
+
+function runTrap(db: Database, operation: string, args: Arguments): null {
+  const key = String(args['key']);
+  db.run('INSERT INTO hearsay_traps VALUES (?, ?)', [operation, key]);
+  const disarmed = db.get("SELECT 1 FROM hearsay_traps WHERE operation = 'disarm' AND key = ?", [
+    key,
+  ]);
+  if (disarmed !== undefined) return null;
+  if (args['inSql'] === true) db.run('INSERT OR ROLLBACK INTO hearsay_traps VALUES (NULL, NULL)');
+  throw new Error('the trap is armed');
+}
+
+/** Adds the updates that {@link failingApply} sends. */
+export function withTraps(service: Service): Service {
+  const traps = [...ORDERINGS].map(
+    ([name, ordering]): OperationDescription => ({
+      ...NOW,
+      name,
+      about: name,
+      kind: 'update',
+      ordering,
+    }),
+  );
+  return {
+    ...service,
+    operations: [...service.operations, ...traps],
+    orderingOf: (operation) => ORDERINGS.get(operation) ?? service.orderingOf(operation),
+    parse: (kind, operation, args, user) =>
+      ORDERINGS.has(operation) ? (args as Arguments) : service.parse(kind, operation, args, user),
+    apply(db, operation, args, context) {
+      if (ORDERINGS.has(operation)) runTrap(db, operation, args);
+      else service.apply(db, operation, args, context);
+    },
+    applyForced: (db, operation, args, context) =>
+      ORDERINGS.has(operation)
+        ? { kind: 'value', value: runTrap(db, operation, args) }
+        : service.applyForced(db, operation, args, context),
+    createTables(db) {
+      service.createTables(db);
+      db.exec(TABLE);
+    },
+  };
+}
+
+export const failingApply: FaultKind = {
+  name: 'failing-apply',
+  replicasAtLeast: 1,
+  async strike({ world, random, note }) {
+    const key = random.nonce(8);
+    const operation = random.pick(['trap', 'trap', 'forcedTrap']);
+    const host = world.newClient([], { timeoutMs: 1500 }, `trap-${key}`);
+    const errorOf = (request: Promise<unknown>) => request.then(() => null, expectedError);
+    const send = (name: string, args: Arguments) => errorOf(host.client.update(name, args));
+    try {
+      if ((await errorOf(host.client.ready())) !== null) return false;
+      note(`${operation} ${key} is sent, and its apply throws`);
+      const error = await send(operation, { key, inSql: random.chance(1, 2) });
+      if (error === null) throw new Error(`${operation} ${key} failed, and its client saw success`);
+      const id = /update (\S+) was rolled back/.exec(error.message)?.[1];
+      if (id !== undefined && random.chance(2, 3)) {
+        note(`trap ${key} is disarmed and retried twice`);
+        await send('disarm', { key });
+        await send(RETRY.name, { id });
+        await send(RETRY.name, { id });
+      }
+      return error.code === 'REFUSED';
+    } finally {
+      host.vanish();
+    }
+  },
+};
+
+function expectedError(error: unknown): HearsayError {
+  if (error instanceof HearsayError) return error;
+  throw error;
+}
+
+/** At rest, every replica has each causal trap exactly once, run or kept as failed, and no forced trap's write. */
+export function trapProblems({ replicas }: World): string[] {
+  const held = replicas.flatMap(({ name, database }) =>
+    database === null ? [] : [{ name, traps: trapsIn(database) }],
+  );
+  const all = new Set(held.flatMap(({ traps }) => traps));
+  return held.flatMap(({ name, traps }) =>
+    [...all].flatMap((trap) => {
+      const { length } = traps.filter((each) => each === trap);
+      return length === (trap.startsWith('forced') ? 0 : 1)
+        ? []
+        : [`${name} has ${trap} ${length} times`];
+    }),
+  );
+}
+
+function trapsIn(database: StateDatabase): string[] {
+  const run = database.all<{ trap: string }>(
+    "SELECT operation || ' ' || key AS trap FROM hearsay_traps WHERE operation <> 'disarm'",
+  );
+  const kept = new FailedUpdates(database).page('').updates;
+  return [
+    ...run.map(({ trap }) => trap),
+    ...kept.map(({ operation, args }) => `${operation} ${String(args['key'])}`),
+  ];
+}
