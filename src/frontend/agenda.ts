@@ -59,9 +59,9 @@ function recountDueMs({ state, nowMs }: Turn, pending: PendingUpdate): number {
 /** `auto` is content with less after a while; a collection begins anew when a member of it has fallen silent. */
 function collectionDueMs(turn: Turn, pending: PendingQuery): number {
   const { level, roundStartedAtMs, answers } = pending;
-  if (level === 'causal') return Number.POSITIVE_INFINITY;
   const contentMs =
-    level === 'auto' && answers.size > 0 ? contentAtMs(pending) : Number.POSITIVE_INFINITY;
+    level !== 'fresh' && answers.size > 0 ? contentAtMs(pending) : Number.POSITIVE_INFINITY;
+  if (level === 'causal') return contentMs;
   const againMs = roundStartedAtMs + COLLECT_AGAIN_MS;
   const stuckMs = isStuck(turn, pending)
     ? againMs

@@ -8,7 +8,6 @@
 
 import { traceRequest } from '../base/followed-requests.js';
 import { ERROR_CODES } from '../base/errors.js';
-import type { Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type {
@@ -23,13 +22,16 @@ import { startForced } from './on-forced.js';
 import { startUpdate } from './on-update.js';
 import { awaited, candidates, forgiveDeclined, isSilent } from './routing.js';
 import { replicaTimeoutMs } from './send-update.js';
+import { type Given, pickAnswer, pickAnswerNow } from './sharing.js';
 import { closedSince, mergeOf, NO_TIP, reflects } from './target.js';
 import {
+  type CheckedUpdate,
   collectionSize,
   isOfEpoch,
   type LinkId,
   type PendingQuery,
   type Replica,
+  type Target,
 } from './state.js';
 import {
   begin,
@@ -95,28 +97,42 @@ function start(
 /** Answers the client if an answer is good enough; else sees to it that enough replicas are asked. */
 export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   const { state, nowMs } = turn;
-  if (pending.level === 'causal') {
-    const answer = firstOf(pending.answers);
-    if (answer !== undefined) return finish(turn, pending, answer, 'causal');
-  } else {
-    const { target } = pending;
-    if (target !== null) {
-      for (const found of pending.answers) {
-        const [, answer] = found;
-        // A replica that was asked for the target has it, though closed origins have left its timestamp.
-        if (isOfSecondRound(pending, answer)) learnClosed(turn, answer);
-        else if (!reflects(answer, target)) continue;
-        return finish(turn, pending, found, 'fresh');
-      }
-      if (pending.round === 1) return secondRound(turn, pending);
-    }
+  const { level, target, answers } = pending;
+  if (level === 'causal') {
+    if (answerFrom(turn, pending, answers, 'causal')) return;
+  } else if (target !== null) {
+    if (answerFrom(turn, pending, freshAnswers(turn, pending, target), 'fresh')) return;
+    if (pending.round === 1) return secondRound(turn, pending);
   }
   const missing = stillWanted(turn, pending) - awaited(state, pending, nowMs);
   if (missing > 0) askMore(turn, pending, missing);
-  if (awaited(state, pending, nowMs) > 0) return;
-  // Nobody is left to be asked: `auto` takes what there is.
-  const answer = firstOf(pending.answers);
-  if (pending.level === 'auto' && answer !== undefined) finish(turn, pending, answer, 'causal');
+  // No replica is left to ask: `auto` takes what there is.
+  if (level === 'auto' && awaited(state, pending, nowMs) === 0)
+    answerFrom(turn, pending, answers, 'causal');
+}
+
+/** Answers the client with one of these answers, at once or when it is shared. False if there is none. */
+function answerFrom(
+  turn: Turn,
+  pending: PendingQuery,
+  answers: Iterable<Given>,
+  guarantee: 'causal' | 'fresh',
+): boolean {
+  const picked = pickAnswer(turn, pending, answers);
+  if (picked !== null && picked !== 'wait') finish(turn, pending, picked, guarantee);
+  return picked !== null;
+}
+
+function freshAnswers(turn: Turn, pending: PendingQuery, target: Target): Given[] {
+  const fresh: Given[] = [];
+  for (const given of pending.answers) {
+    const [, answer] = given;
+    // A replica that was asked for the target has it, though closed origins have left its timestamp.
+    if (isOfSecondRound(pending, answer)) learnClosed(turn, answer);
+    else if (!reflects(answer, target)) continue;
+    fresh.push(given);
+  }
+  return fresh;
 }
 
 const isOfSecondRound = ({ round, requestIds }: PendingQuery, { requestId }: Answer): boolean =>
@@ -129,7 +145,7 @@ function learnClosed({ state: { known } }: Turn, { valueTimestamp }: Answer): vo
 
 /** Answers that this round still needs. */
 function stillWanted(turn: Turn, pending: PendingQuery): number {
-  if (pending.level === 'causal') return pending.answers.size > 0 ? 0 : ASKED_AT_ONCE;
+  if (pending.level === 'causal') return ASKED_AT_ONCE;
   if (pending.round === 2) return 1;
   const uncollected = collectionSize(turn.state) - pending.collected.size;
   return pending.tried.size === 0 ? Math.max(uncollected, ASKED_AT_ONCE) : uncollected;
@@ -231,6 +247,9 @@ export function onAnswer(
   message: Answer,
 ): void {
   if (message.requestId === pending.requestIds.at(-1)) noteAnswer(turn, pending, replica.name);
+  // One replica that executed the update is proof enough, whatever the check says elsewhere.
+  if (message.outcome.kind === 'executed')
+    return finish(turn, pending, [replica.name, message], 'causal');
   pending.answers.set(replica.name, message);
   collect(turn, pending, replica, message);
   advanceQuery(turn, pending);
@@ -286,7 +305,7 @@ export function onQueryDeclined(
 function finish(
   turn: Turn,
   pending: PendingQuery,
-  found: readonly [Name, Answer],
+  found: Given,
   guarantee: 'causal' | 'fresh',
 ): void {
   const [from, answer] = found;
@@ -306,7 +325,10 @@ function finish(
   }));
   if (pending.update !== null) {
     const begin = pending.ordering === 'causal' ? startUpdate : startForced;
-    return begin(turn, pending.client, pending.update, pending.startedAtMs);
+    const { digest: repeats } = answer;
+    const update: CheckedUpdate =
+      repeats === undefined ? pending.update : { ...pending.update, repeats };
+    return begin(turn, pending.client, update, pending.startedAtMs);
   }
   turn.effects.push({
     kind: 'reply',
@@ -330,18 +352,18 @@ export function noteCancelled(turn: Turn, pending: PendingQuery): void {
   turn.state.toCancel.set(requestId, new Set(links));
 }
 
-/** When `auto` takes what there is. */
+/** When `auto` and `causal` take whatever answer there is. */
 export const contentAtMs = ({ startedAtMs, deadlineMs }: PendingQuery): number =>
   startedAtMs + Math.min(AUTO_PATIENCE_MS, (deadlineMs - startedAtMs) / 2);
 
 /** Time goes by: more replicas are asked, collections begin anew, `auto` lowers its sights. */
 export function tickQuery(turn: Turn, pending: PendingQuery): void {
   const { nowMs } = turn;
-  if (nowMs >= pending.deadlineMs) return expireQuery(turn, pending);
-  const answer = firstOf(pending.answers);
-  if (pending.level === 'auto' && answer !== undefined && nowMs >= contentAtMs(pending)) {
-    return finish(turn, pending, answer, 'causal');
+  if (pending.level !== 'fresh' && nowMs >= contentAtMs(pending)) {
+    const given = pickAnswerNow(turn, pending);
+    if (given !== null) return finish(turn, pending, given, 'causal');
   }
+  if (nowMs >= pending.deadlineMs) return expireQuery(turn, pending);
   if (nowMs - pending.roundStartedAtMs >= COLLECT_AGAIN_MS && isStuck(turn, pending)) {
     return collectAnew(turn, pending);
   }
@@ -366,10 +388,6 @@ export function isStuck(turn: Turn, pending: PendingQuery): boolean {
 }
 
 function expireQuery(turn: Turn, pending: PendingQuery): void {
-  const answer = firstOf(pending.answers);
-  if (pending.level === 'auto' && answer !== undefined) {
-    return finish(turn, pending, answer, 'causal');
-  }
   noteCancelled(turn, pending);
   const told = [...pending.declined.values()].find(
     ({ code }) => code === 'TIMEOUT' || code === 'OVERLOADED',
@@ -387,9 +405,4 @@ function collectionWords({ state }: Turn): string {
   const { configuration, cut } = state.known ?? { configuration: null, cut: null };
   const epoch = `epoch ${configuration?.epoch ?? 0}${cut === null ? ', which is not in force yet,' : ''}`;
   return `${collectionSize(state)} members of ${epoch}`;
-}
-
-/** The answer that came first, with the name of who gave it. */
-function firstOf(answers: ReadonlyMap<Name, Answer>): readonly [Name, Answer] | undefined {
-  return answers.entries().next().value;
 }

@@ -38,6 +38,7 @@ export function sendUpdate(
     // Nobody sends the body of a forced update onward: the primary does.
     holders: pending.kind === 'update' ? names : [],
     ...(request.alternative === undefined ? {} : { alternative: request.alternative }),
+    ...(request.repeats === undefined ? {} : { repeats: request.repeats }),
   } as const;
   pending.wasSent = true;
   for (const replica of asked) {

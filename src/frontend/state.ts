@@ -15,7 +15,7 @@ import {
   majorityIn,
 } from '../log/membership.js';
 import { type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
-import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { type TimestampBuilder, VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { ForcedStanding, Tip } from '../wire/forced-messages.js';
 import type {
   Acknowledged,
@@ -51,6 +51,14 @@ export interface KnownConfiguration {
   cut: VectorTimestamp | null;
 }
 
+/** A request to the other members to fetch a replica's records (rule A16). */
+export interface Probe {
+  readonly requestId: number;
+  readonly records: VectorTimestamp;
+  readonly startedAtMs: number;
+  sendAtMs: number;
+}
+
 /** A member, or another replica that is connected. */
 export interface Replica {
   readonly name: Name;
@@ -62,6 +70,11 @@ export interface Replica {
   primary: ForcedStanding['primary'];
   /** How far its wall clock is ahead of this process's monotonic one; null: it did not say. */
   clockAheadMs: number | null;
+  /** The records that it last reported to hold. */
+  holds: VectorTimestamp;
+  /** The probe under way for records that only this replica holds, and what the next probe must cover. */
+  probe: Probe | null;
+  toProbe: VectorTimestamp;
 }
 
 /** Over which link a replica was asked, and when. */
@@ -92,8 +105,11 @@ export interface PendingBase {
   readonly declined: Map<Name, Declined>;
 }
 
+/** An update that has passed its check, has none, or `repeats` an executed update (rule A9). */
+export type CheckedUpdate = ClientUpdate & { readonly repeats?: string };
+
 interface PendingUpdateBase extends PendingBase {
-  readonly request: ClientUpdate;
+  readonly request: CheckedUpdate;
   /** The update was sent to a replica, whatever came of that. */
   wasSent: boolean;
   /** The connection to a replica that had it broke: a refusal of the others is not definite. */
@@ -171,6 +187,10 @@ export interface FrontendState {
   readonly pendingByClient: Map<LinkId, number>;
   /** The size of the arguments of all requests under way. */
   pendingBytes: number;
+  /** Requests whose reply waits until a second member holds the records that it names. */
+  readonly heldBack: Set<Pending>;
+  /** The two forms of the past that each connection's updates were answered with. */
+  readonly formsByClient: Map<LinkId, Record<'prev' | 'alternative', TimestampBuilder>>;
   nextRequestId: number;
   /** The greatest stamp that any replica has told of. */
   latest: Stamp;
@@ -246,6 +266,8 @@ export function emptyState(self: FrontendIdentity, tuning: FrontendTuning): Fron
     pending: new Map(),
     agenda: new TimeSlots(LOOK_LATE_MS),
     touched: [],
+    heldBack: new Set(),
+    formsByClient: new Map(),
     pendingByClient: new Map(),
     pendingBytes: 0,
     // A short whole number for V8 as well, as are those after it: one float changes the form of all messages that have a
@@ -280,5 +302,8 @@ export function unknownReplica(name: Name): Replica {
     lastHeardMs: Number.NEGATIVE_INFINITY,
     primary: null,
     clockAheadMs: null,
+    holds: VectorTimestamp.zero,
+    probe: null,
+    toProbe: VectorTimestamp.zero,
   };
 }

@@ -8,6 +8,7 @@ import { unreachable } from '../base/assert.js';
 import { LIMITS } from '../base/limits.js';
 import type { Acknowledged, Answer, ClientUpdate, Collected, Declined } from '../wire/messages.js';
 import { isSameBallot } from '../timestamp/ballot.js';
+import { TimestampBuilder } from '../timestamp/vector-timestamp.js';
 import type { ForcedAnswered } from '../wire/forced-messages.js';
 import { putOff, takeDue } from './agenda.js';
 import type { FrontendEffect, FrontendEvent } from './events.js';
@@ -39,6 +40,7 @@ import {
 } from './on-update.js';
 import { wouldBeLate } from './pace.js';
 import { forgive, isSilent } from './routing.js';
+import { forgetHeld, noteHeld } from './sharing.js';
 import {
   type FrontendState,
   isMember,
@@ -75,12 +77,15 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
       break;
     case 'client-up':
       state.restamping.set(event.client, newRestamping());
+      state.formsByClient.set(event.client, {
+        prev: new TimestampBuilder(),
+        alternative: new TimestampBuilder(),
+      });
       break;
     case 'client-update':
       if (!admit(turn, event.client, event.request, UPDATES[event.ordering])) break;
       if (!canMakeCopies(turn, event.client, event.request)) break;
-      // A later attempt skips the precondition: an earlier one may be on its way (rule A9).
-      if (event.hasPrecondition && event.request.attempt === 1) {
+      if (event.hasPrecondition) {
         startPrecondition(turn, event.client, event.request, event.ordering);
       } else if (event.ordering === 'causal') {
         startUpdate(turn, event.client, event.request, event.nowMs);
@@ -181,6 +186,7 @@ function onReplicaDown(turn: Turn, link: LinkId): void {
   if (replica === undefined) return;
   state.replicaByLink.delete(link);
   replica.link = null;
+  forgetHeld(replica);
   trace(turn, () => ({ event: 'disconnected', to: replica.name }));
   for (const pending of distinctPending(state)) {
     const wasAwaited = pending.outstanding.get(replica.name)?.link === link;
@@ -194,6 +200,7 @@ function onReplicaDown(turn: Turn, link: LinkId): void {
       collectAnew(turn, pending);
     } else if (wasAwaited) advanceQuery(turn, pending);
   }
+  advanceHeldBack(turn);
   forgetAbsent(state);
 }
 
@@ -211,10 +218,12 @@ function onReplicaMessage(
   if (message.kind === 'applied') return hearStamp(state, message.latest);
   if (message.kind === 'heartbeat') {
     hearClock(turn, replica, plausibleTime(message, event.wallMs));
+    replica.holds = message.replicaTimestamp;
     onStatus(turn, replica, message.status);
     return onPrimary(turn, replica, message.standing.primary);
   }
   if ('latest' in message) hearStamp(state, message.latest);
+  if (message.kind === 'answer' && noteHeld(state, replica, message)) return advanceHeldBack(turn);
   if (message.kind !== 'collected') noLongerToCancel(state, message.requestId, link);
   const pending = state.pending.get(message.requestId);
   if (pending === undefined) return;
@@ -280,6 +289,7 @@ function onClientDown(turn: Turn, client: LinkId): void {
   }
   turn.state.pendingByClient.delete(client);
   turn.state.restamping.delete(client);
+  turn.state.formsByClient.delete(client);
 }
 
 /**
@@ -300,6 +310,16 @@ function onTick(turn: Turn): void {
     if (pending.kind === 'query') tickQuery(turn, pending);
     else if (pending.kind === 'forced') tickForced(turn, pending);
     else tickUpdate(turn, pending);
+  }
+  advanceHeldBack(turn);
+}
+
+function advanceHeldBack(turn: Turn): void {
+  const { heldBack, touched } = turn.state;
+  for (const pending of [...heldBack]) {
+    heldBack.delete(pending);
+    touched.push(pending);
+    advance(turn, pending);
   }
 }
 

@@ -58,6 +58,7 @@ export const weightOf = (prev: VectorTimestamp): number =>
 /** Takes a request off the books, answered or not. */
 export function conclude({ state, nowMs }: Turn, pending: Pending): void {
   for (const requestId of pending.requestIds) state.pending.delete(requestId);
+  state.heldBack.delete(pending);
   state.agenda.remove(pending.requestIds[0] ?? 0);
   const pace = state.paces[pending.kind];
   pace.underWay--;
@@ -141,6 +142,10 @@ const nameOf = (pending: Pending): string =>
     ? String(pending.requestIds.at(-1) ?? '?')
     : `${pending.request.session}:${pending.request.n}`;
 
+/** Whatever the check of a retry says, an earlier attempt may still take effect. */
+const isCheckOfRetry = (pending: Pending): boolean =>
+  pending.kind === 'query' && pending.update !== null && pending.update.attempt > 1;
+
 /** Ends a request with an error. */
 export function fail(
   turn: Turn,
@@ -168,7 +173,7 @@ export function fail(
       requestId: pending.clientRequestId,
       code,
       message,
-      definite,
+      definite: definite && !isCheckOfRetry(pending),
       ...(timestamp === undefined ? {} : { timestamp }),
     },
   });

@@ -20,6 +20,7 @@ import {
 } from './gossip/gossip.js';
 import { afterFetched, onFetch, onFetched } from './gossip/on-fetch.js';
 import { onQuery, onQueryArrival } from './gossip/queries.js';
+import { refuseFalseRepeat } from './gossip/repeats.js';
 import { executeStable, recordsDurable } from './gossip/stability.js';
 import type { Label, Ticket } from './gossip/state.js';
 import { fetchBeforeEarly, fetchForEarly, storeReady } from './gossip/store.js';
@@ -85,6 +86,7 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       const { link, request, body, wallMs } = event;
       if (!isTaken(turn, link, request.requestId, 'update')) return;
       const update = { link, request, body, wallMs, deadlineMs: nowMs + request.timeoutMs };
+      if (refuseFalseRepeat(turn, update, event.ordering)) return;
       return event.ordering === 'causal' ? onUpdate(turn, update) : onForcedRequest(turn, update);
     }
     case 'forward': {

@@ -261,7 +261,6 @@ describe('a forced update with a precondition', () => {
   it('goes there too when a replica has executed it already', () => {
     const frontend = checking();
     const executed = { outcome: { kind: 'executed' } } as const;
-    frontend.answers(first, executed);
     expect(asked(frontend.answers(second, executed), 'update')).to.deep.equal([third, first]);
   });
 
@@ -276,9 +275,9 @@ describe('a forced update with a precondition', () => {
     expect(asked([...effects, ...frontend.wait(1000)], 'update')).to.deep.equal([]);
   });
 
-  it('is not checked on a later attempt', () => {
+  it('is checked on a later attempt too', () => {
     const effects = new TestFrontend().forced({ attempt: 2 }, true);
-    expect(asked(effects, 'query')).to.deep.equal([]);
-    expect(asked(effects, 'update')).to.deep.equal([first, second]);
+    expect(asked(effects, 'query')).to.deep.equal([first, second]);
+    expect(asked(effects, 'update')).to.deep.equal([]);
   });
 });

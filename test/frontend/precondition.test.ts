@@ -1,4 +1,4 @@
-/** Preconditions (rule A9): asked before the update's first attempt, as a query of level auto. */
+/** Preconditions (rule A9): asked before each attempt of the update, as a query of level auto. */
 
 import { expect } from 'chai';
 import type { SessionId } from '../../src/base/ids.js';
@@ -48,7 +48,7 @@ describe('an update with a precondition at the front end', () => {
 
   it('is sent when a replica has executed it already', () => {
     const { frontend, first, second } = checking();
-    frontend.answers(first, EXECUTED);
+    frontend.answers(first, REFUSED);
     expect(asked(frontend.answers(second, EXECUTED), 'update')).to.deep.equal([first, second]);
   });
 
@@ -79,11 +79,12 @@ describe('an update with a precondition at the front end', () => {
     expect(asked(frontend.answers(2, HOLDS), 'update')).to.deep.equal([2]);
   });
 
-  it('is not checked on a later attempt: an earlier one may be on its way', () => {
-    const frontend = new TestFrontend();
-    const effects = frontend.update({ attempt: 2 }, true);
-    expect(asked(effects, 'query')).to.deep.equal([]);
-    expect(asked(effects, 'update')).to.have.length(2);
+  it('is checked on a later attempt too, and its refusal is not definite', () => {
+    const { frontend, first, second } = checking({ attempt: 2 });
+    frontend.answers(first, REFUSED);
+    const effects = frontend.answers(second, REFUSED);
+    expect(reply(effects, 'failed')).to.include({ code: 'REFUSED', definite: false });
+    expect(asked(effects, 'update')).to.deep.equal([]);
   });
 
   it('is not checked where the operation has no precondition', () => {

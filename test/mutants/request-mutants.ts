@@ -167,6 +167,34 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     },
   },
   {
+    id: 'retry-unchecked',
+    rule: 'A9',
+    about: 'a retry skips the check',
+    seed: 1,
+    wrappers: [
+      aroundFrontend((step) => (state, event) => {
+        const isRetry = event.kind === 'client-update' && event.request.attempt > 1;
+        return step(state, isRetry ? { ...event, hasPrecondition: false } : event);
+      }),
+    ],
+  },
+  {
+    id: 'unshared-answer-released',
+    rule: 'A16',
+    about: 'a front end returns an answer whose records only one replica holds',
+    seed: 6,
+    wrappers: [
+      aroundFrontend((step) => (state, event) => {
+        if (event.kind !== 'replica-message' || event.message.kind !== 'answer')
+          return step(state, event);
+        return step(state, {
+          ...event,
+          message: { ...event.message, unshared: VectorTimestamp.zero },
+        });
+      }),
+    ],
+  },
+  {
     id: 'retry-checked-again',
     rule: 'A9',
     about:
@@ -195,7 +223,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/frontend/precondition.test.ts',
-      title: 'is not checked on a later attempt',
+      title: 'is checked on a later attempt too',
     },
   },
   {

@@ -13,6 +13,28 @@ const SEEDS = [1, 2, 3, 4, 5, 6];
 describe('a session whose replica dies with its record', function () {
   this.timeout(60_000);
 
+  it('is advised to retire the replica if no other one ever held its update', async () => {
+    const world = new World({
+      seed: 1,
+      service: kv,
+      members: 'founded',
+      replicas: 3,
+      frontends: 1,
+    });
+    await world.start();
+    const client = await world.client();
+    const survivors = [world.replica('rm-1'), world.replica('rm-2')];
+    for (const host of survivors) await host.crash();
+    expect((await world.until(client.update('set', { key: 'k', value: 1 }))).copies).to.equal(1);
+    await world.crash('rm-3');
+    for (const host of survivors) await world.until(host.start());
+    const error = await world.until(
+      client.query('get', { key: 'k' }).then(() => 'answered', String),
+    );
+    expect(error).to.include('`hearsay retire rm-3`');
+    await world.close();
+  });
+
   it('reads its write and writes on, whichever of the pair it was', async () => {
     for (const seed of SEEDS) {
       for (const victim of [0, 1]) {

@@ -10,6 +10,8 @@ import type { Query } from '../../wire/messages.js';
 import type { AnswerBasis } from '../effects.js';
 import type { LinkId } from '../events.js';
 import { isCountedNow, toldEpoch } from './label.js';
+import { executedDigest } from './repeats.js';
+import { unsharedRecords } from './timestamp-table.js';
 import { send, type Turn } from './turn.js';
 import { coveredPast, reachesTip, waitFor } from './waiting.js';
 
@@ -34,12 +36,14 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
   if (coveredPast(turn, query) === null || !reachesTip(turn, query.tip)) {
     return waitFor(turn, { kind: 'query', link, request: query, deadlineMs });
   }
-  if (query.precondition !== null && wasExecuted(turn, query.precondition)) {
+  const digest = query.precondition === null ? null : executedDigest(state, query.precondition);
+  if (digest !== null) {
     return send(turn, link, {
       kind: 'answer',
       requestId: query.requestId,
       ...basis(turn),
       outcome: { kind: 'executed' },
+      digest,
     });
   }
   traceRequest(turn, query.requestId, () => ({
@@ -52,14 +56,9 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
   turn.effects.push({ kind: 'read', link, query, basis: basis(turn) });
 }
 
-/** `prev` of the request may be older than the update: the id is looked up in the executed table. */
-function wasExecuted(turn: Turn, id: NonNullable<Query['precondition']>): boolean {
-  const { executed, forced } = turn.state;
-  return executed.has(id.session, id.n) || forced.results.find(id) !== undefined;
-}
-
 function basis(turn: Turn): AnswerBasis {
   const { state } = turn;
+  const unshared = unsharedRecords(state);
   return {
     valueTimestamp: state.value.value(),
     replicaTimestamp: state.durable.value(),
@@ -68,6 +67,7 @@ function basis(turn: Turn): AnswerBasis {
     tip: tipOf(turn),
     executedView: state.forced.executedView,
     latest: state.latest,
+    ...(unshared.size === 0 ? {} : { unshared }),
   };
 }
 

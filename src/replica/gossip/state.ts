@@ -137,7 +137,9 @@ export interface OrderSeen {
     readonly floorMs: number;
     readonly mayVote: boolean;
   };
-  readonly results: { find(id: Pick<UpdateId, 'session' | 'n'>): unknown };
+  readonly results: {
+    find(id: Pick<UpdateId, 'session' | 'n'>): { readonly digest: string | null } | undefined;
+  };
 }
 
 /** Under which epoch this replica speaks (rule C3); see `label.ts`. */

@@ -7,10 +7,11 @@
 import { traceRequest } from '../../base/followed-requests.js';
 import { assert } from '../../base/assert.js';
 import type { ErrorCode } from '../../base/errors.js';
+import { nameOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { numberOf } from '../../log/record.js';
 import { isLater } from '../../timestamp/ballot.js';
-import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Tip } from '../../wire/forced-messages.js';
 import type { LinkId } from '../events.js';
 import { fetchMissing } from './fetch.js';
@@ -187,5 +188,21 @@ export function lacking(turn: Turn, told: VectorTimestamp): string {
   const { self, value, membership } = turn.state;
   const prev = membership.normalise(told).timestamp;
   if (prev.leq(value)) return `${self.name} does not know in time what was ordered last`;
-  return `${self.name} still lacks ${describeRanges(prev.missingFrom(value))}, which the request depends on`;
+  const missing = prev.missingFrom(value);
+  return `${self.name} still lacks ${describeRanges(missing)}, which the request depends on${remedy(turn, missing)}`;
+}
+
+/** Names the unreachable member that alone holds some of the missing records, if there is one. */
+function remedy({ state }: Turn, missing: readonly MissingRange[]): string {
+  const peers = [...state.peers.values()];
+  for (const { origin, to } of missing) {
+    const maker = peers.find(({ name }) => name === nameOf(origin));
+    if (maker === undefined || maker.link !== null) continue;
+    if (peers.some(({ link, timestamp }) => link !== null && timestamp.get(origin) >= to)) continue;
+    const giveUp = state.membership.isFixed
+      ? 'open a new session'
+      : `run \`hearsay retire ${maker.name}\``;
+    return `. Only ${maker.name} may hold those updates: bring it back, or ${giveUp} if it is gone for good`;
+  }
+  return '';
 }

@@ -1,0 +1,212 @@
+/**
+ * Keeps sessions independent of any single replica (rule A16). A record is shared once a second member holds it.
+ * A reply that would tie its session to unshared records is held back while the other members fetch them.
+ */
+
+import { NOW } from '../base/operation-description.js';
+import type { Name, Origin } from '../base/ids.js';
+import { type TimestampView, VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import type { Acknowledged, Answer, Query } from '../wire/messages.js';
+import { awaited, isSilent } from './routing.js';
+import {
+  type FrontendState,
+  isMember,
+  type Pending,
+  type PendingQuery,
+  type PendingUpdate,
+  type Probe,
+  type Replica,
+} from './state.js';
+import type { Turn } from './turn.js';
+
+/** A live replica whose records reach no other member for this long is cut off from its peers. */
+const SHARING_PATIENCE_MS = 1000;
+
+/** An unanswered probe is sent again after this long. */
+const PROBE_AGAIN_MS = 500;
+
+/** A probe that no request has needed for this long says nothing about the present network. */
+const PROBE_STALE_MS = 5000;
+
+/** `pending`: another member is fetching the records. `hopeless`: no other member can. */
+type Sharing = 'shared' | 'pending' | 'hopeless';
+
+/** Has another member fetch `records` from `holder`. If the result is `pending`, the request is advanced again. */
+function share(turn: Turn, request: Pending, holder: Replica, records: VectorTimestamp): Sharing {
+  const { state, nowMs } = turn;
+  if (isShared(state, holder, records)) return 'shared';
+  const witnesses = [...state.replicas.values()].filter(
+    (replica) => replica !== holder && canServe(turn, replica),
+  );
+  if (witnesses.length === 0 || !isAlive(turn, holder)) return 'hopeless';
+  const probe = probeFor(turn, holder, records);
+  if (nowMs >= probe.sendAtMs) sendProbe(turn, probe, witnesses);
+  // Measured by the holder's messages: a holder that has died must not look merely cut off.
+  if (holder.lastHeardMs - probe.startedAtMs >= SHARING_PATIENCE_MS) return 'hopeless';
+  state.heldBack.add(request);
+  return 'pending';
+}
+
+function isShared(state: FrontendState, holder: Replica, records: VectorTimestamp): boolean {
+  for (const [origin, count] of records) {
+    if (!isHeldBesides(state, holder, origin, count)) return false;
+  }
+  return true;
+}
+
+function isHeldBesides(
+  state: FrontendState,
+  holder: Replica,
+  origin: Origin,
+  count: number,
+): boolean {
+  for (const other of state.replicas.values()) {
+    if (other !== holder && other.holds.get(origin) >= count && isMember(state, other)) return true;
+  }
+  return false;
+}
+
+const isAlive = ({ nowMs }: Turn, replica: Replica): boolean =>
+  replica.link !== null && !isSilent(replica, nowMs);
+
+const canServe = (turn: Turn, replica: Replica): boolean =>
+  isAlive(turn, replica) && replica.status.value !== 'OFFLINE' && isMember(turn.state, replica);
+
+/** One probe a holder is under way at a time. The next probe covers all that was wanted meanwhile. */
+function probeFor({ state, nowMs }: Turn, holder: Replica, records: VectorTimestamp): Probe {
+  const { probe } = holder;
+  const wanted = holder.toProbe.merge(records);
+  const isUnderWay =
+    probe !== null &&
+    nowMs - probe.sendAtMs < PROBE_STALE_MS &&
+    !isShared(state, holder, probe.records);
+  holder.toProbe = isUnderWay ? wanted : VectorTimestamp.zero;
+  if (isUnderWay) return probe;
+  holder.probe = {
+    requestId: state.nextRequestId++,
+    records: wanted,
+    startedAtMs: nowMs,
+    sendAtMs: nowMs,
+  };
+  return holder.probe;
+}
+
+/** A probe is an empty query that depends on the records: a replica answers once it has fetched them. */
+function sendProbe({ nowMs, effects }: Turn, probe: Probe, witnesses: readonly Replica[]): void {
+  probe.sendAtMs = nowMs + PROBE_AGAIN_MS;
+  const message: Query = {
+    kind: 'query',
+    requestId: probe.requestId,
+    prev: probe.records,
+    collect: false,
+    precondition: null,
+    operation: NOW.name,
+    args: {},
+    user: '',
+    timeoutMs: SHARING_PATIENCE_MS,
+  };
+  for (const { link } of witnesses)
+    if (link !== null) effects.push({ kind: 'send', link, message });
+}
+
+/** Notes what an answer proves that `witness` holds. Returns true if the answer completes a probe. */
+export function noteHeld(state: FrontendState, witness: Replica, answer: Answer): boolean {
+  witness.holds = answer.valueTimestamp;
+  for (const holder of state.replicas.values()) {
+    if (holder.probe?.requestId !== answer.requestId) continue;
+    // Closed origins may have left the witness's timestamp although it holds their records.
+    witness.holds = witness.holds.merge(holder.probe.records);
+    holder.probe = null;
+    return true;
+  }
+  return false;
+}
+
+/** Forgets what a replica held: it may return with another disk. */
+export function forgetHeld(replica: Replica): void {
+  replica.holds = VectorTimestamp.zero;
+  replica.toProbe = VectorTimestamp.zero;
+  replica.probe = null;
+}
+
+/** An answer and the replica that gave it. */
+export type Given = readonly [Name, Answer];
+
+/**
+ * Picks one of these answers for the session. Returns `wait` if one may become shared, and null if there is none.
+ * An answer that cannot be shared is the last resort.
+ */
+export function pickAnswer(
+  turn: Turn,
+  query: PendingQuery,
+  answers: Iterable<Given>,
+): Given | 'wait' | null {
+  const { state, nowMs } = turn;
+  const unshared: [Given, Replica, VectorTimestamp][] = [];
+  for (const given of answers) {
+    const [name, { unshared: records, outcome }] = given;
+    // Only a value enters the session's past; a refusal and the outcome of a check do not.
+    if (records === undefined || outcome.kind !== 'value') return given;
+    const holder = state.replicas.get(name);
+    if (holder === undefined) continue;
+    if (isShared(state, holder, records)) return given;
+    if (isAlive(turn, holder)) unshared.push([given, holder, records]);
+    else query.answers.delete(name);
+  }
+  const [first] = unshared;
+  if (first === undefined) return null;
+  if (
+    unshared.map(([, holder, records]) => share(turn, query, holder, records)).includes('pending')
+  )
+    return 'wait';
+  const mayGetBetter =
+    awaited(state, query, nowMs) > 0 && nowMs < query.startedAtMs + state.hedgeAfterMs;
+  if (!mayGetBetter) return first[0];
+  state.heldBack.add(query);
+  return 'wait';
+}
+
+/** Picks an answer for a query that cannot wait: a shared one, else that of the replica heard last. */
+export function pickAnswerNow(turn: Turn, query: PendingQuery): Given | null {
+  const picked = pickAnswer(turn, query, query.answers);
+  if (picked !== 'wait') return picked;
+  const heardMs = ([name]: Given): number => turn.state.replicas.get(name)?.lastHeardMs ?? 0;
+  return [...query.answers].reduce((best, each) => (heardMs(each) > heardMs(best) ? each : best));
+}
+
+/** A replica's acknowledgement, which goes into one form of the session's past. */
+type Copy = readonly [Name, Acknowledged];
+
+/**
+ * Adds two copies to the two forms of a session's past (rule A7), or returns false if the update has to wait. After a
+ * change of pair a replica may feed the other form than before, and its earlier records must be shared first.
+ */
+export function addToForms(turn: Turn, update: PendingUpdate, first: Copy, second: Copy): boolean {
+  const { prev, alternative = prev } = update.request;
+  // A pipelined update does not carry the replies that were sent since it began.
+  const sent = turn.state.formsByClient.get(update.client);
+  const firstWaits = tiesBothForms(turn, update, first, second, alternative, sent?.alternative);
+  const secondWaits = tiesBothForms(turn, update, second, first, prev, sent?.prev);
+  if ((firstWaits || secondWaits) && turn.nowMs < update.deadlineMs) return false;
+  sent?.prev.mergeIn(first[1].timestamp);
+  sent?.alternative.mergeIn(second[1].timestamp);
+  return true;
+}
+
+/** Whether the form that `partner` feeds names records of `copy` that are still being shared. */
+function tiesBothForms(
+  turn: Turn,
+  update: PendingUpdate,
+  [name, copy]: Copy,
+  [, partner]: Copy,
+  otherForm: TimestampView,
+  otherFormSent: TimestampView = VectorTimestamp.zero,
+): boolean {
+  let inBoth = VectorTimestamp.zero;
+  for (const [origin, count] of copy.timestamp) {
+    const common = Math.min(count, Math.max(otherForm.get(origin), otherFormSent.get(origin)));
+    if (common > partner.timestamp.get(origin)) inBoth = inBoth.with(origin, common);
+  }
+  const holder = turn.state.replicas.get(name);
+  return holder !== undefined && share(turn, update, holder, inBoth) === 'pending';
+}
