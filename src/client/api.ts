@@ -225,6 +225,13 @@ export interface Client {
   retire(name: string, options?: { readonly force?: boolean }): Promise<MembersChange>;
 
   /**
+   * Replaces the state of the replica `name` with that of the member `from`, and resolves when the replica is a
+   * member again. No acknowledged update is lost. Rejects with REFUSED unless all members can be reached, and
+   * with TIMEOUT after ten minutes; the rebuild then continues.
+   */
+  rebuild(name: string, options: { readonly from: string }): Promise<MembersChange>;
+
+  /**
    * Goes on without a majority of the members that is gone for good: each member is named once, as
    * survivor or as lost. What the lost alone held is lost. `abort` gives up a plan that was begun; names
    * may be left out then.

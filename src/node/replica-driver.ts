@@ -162,7 +162,10 @@ export class ReplicaDriver {
       state,
       scheduler,
       service: this.#service,
-      definition: components.service.schemaHash,
+      definition: JSON.stringify([
+        components.service.schemaHash,
+        components.service.visibleStatements,
+      ]),
       sink: components.sink,
       send: (link, message) => this.#links.send(link, message),
       onFatal: (error) => this.#halt(error),

@@ -60,6 +60,8 @@ export interface Service {
   readonly oldestVersion: number;
   /** Digest of name, version and tables: replicas of one version compare it in the handshake. */
   readonly schemaHash: string;
+  /** The statements of `visibleState`. Absent if an older copy of the package defined the service. */
+  readonly visibleStatements?: readonly string[];
   /** What can be asked, as plain data: queries first, each kind in the order of the definition. */
   readonly operations: readonly OperationDescription[];
   /** The settings of its lookups, by name. */
@@ -188,6 +190,7 @@ export function defineService<
     name,
     version,
     oldestVersion: migrations.oldest,
+    visibleStatements: visibleState,
     schemaHash: schemaHashOf(name, version, definition.schema),
     operations: Object.freeze(
       [...queries.values(), ...updates.values()].map(({ description }) => description),

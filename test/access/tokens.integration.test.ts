@@ -93,6 +93,7 @@ describe('a front end that asks for tokens', () => {
   it('leaves the cluster to administrators', async () => {
     const ann = await open(await tokenFor('ann'));
     expect(await codeOf(ann.setStatus('rm-1', 'OFFLINE'))).to.equal('UNAUTHORIZED');
+    expect(await codeOf(ann.rebuild('rm-1', { from: 'rm-1' }))).to.equal('UNAUTHORIZED');
     expect(await codeOf(ann.retire('rm-1'))).to.equal('UNAUTHORIZED');
     const plan = { plan: 'p', survivors: ['rm-1'], lost: [] };
     expect(await codeOf(ann.recover(plan))).to.equal('UNAUTHORIZED');

@@ -15,6 +15,11 @@ describe('commands that change the members', () => {
 
   const run = (line: string): Promise<number> => runLine(line, world);
 
+  it('hearsay rebuild names the replica and its donor', async () => {
+    expect(await run('rebuild rm-3 --from rm-1')).to.equal(0);
+    expect(world.stdout.text).to.equal('rm-3 was rebuilt from rm-1\n');
+  });
+
   describe('hearsay retire', () => {
     it('says what came of it', async () => {
       expect(await run('retire rm-3')).to.equal(0);

@@ -15,7 +15,7 @@ const ASKING = {
 };
 
 const LINES: Readonly<Record<string, readonly string[]>> = {
-  re: ['replica', 'retire', 'recover', 'restore'],
+  re: ['replica', 'retire', 'rebuild', 'recover', 'restore'],
   'up --ser': ['--service'],
   'up --service ': ['movies', 'kv', 'hungry'],
   'log --kind g': ['gossip'],

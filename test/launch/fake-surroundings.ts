@@ -115,6 +115,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
     snapshotPart: () => Promise.reject(new Error('no snapshot was expected')),
     setStatus: async () => {},
     retire: async (name) => ({ epoch: 2, message: `${name} is retired` }),
+    rebuild: async (name, { from }) => ({ epoch: 3, message: `${name} was rebuilt from ${from}` }),
     recover: async () => ({ epoch: 2, message: 'recovered' }),
     watch: () => () => {},
     onFrontend: () => () => {},

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
-import type { Client, MembersChange } from '../../src/client/api.js';
+import type { Client } from '../../src/client/api.js';
 import { statusTable } from '../../src/client/status-table.js';
 import { defineService, type Service } from '../../src/service/define.js';
 import type { WorldInit } from '../../lab/sim/world.js';
@@ -42,7 +42,7 @@ const NOTES = defineService({
 
 describe('replicas with different states', () => {
   let world: World;
-  let client: Client & { rebuild(name: string, options: { from: string }): Promise<MembersChange> };
+  let client: Client;
   let hashesBegun: number;
 
   const service: Service = {
@@ -58,8 +58,8 @@ describe('replicas with different states', () => {
   const comparisonsAt = (name: string) => world.replica(name).driver?.figures.comparisons ?? [];
   const differingAt = (name: string): string[] =>
     comparisonsAt(name).flatMap((member) => (member.differs ? [member.name] : []));
-  const table = async (hash = false): Promise<string> =>
-    statusTable('notes', await world.until(client.status({ hash })));
+  const table = async (): Promise<string> =>
+    statusTable('notes', await world.until(client.status()));
   const outcomeOf = (name: string, from: string): Promise<string> =>
     client.rebuild(name, { from }).then(
       ({ message }) => message,
@@ -70,7 +70,7 @@ describe('replicas with different states', () => {
     hashesBegun = 0;
     world = new World({ seed: 1, service, members: 'founded', replicas: 3, frontends: 1, ...init });
     await world.start();
-    client = (await world.client(['fe-1'], { user: 'writer' })) as typeof client;
+    client = await world.client(['fe-1'], { user: 'writer' });
     await world.run(5000);
   }
 

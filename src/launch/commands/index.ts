@@ -10,6 +10,7 @@ export const COMMANDS: Commands = {
   update: async () => (await import('./operation.js')).updateCommand,
   status: async () => (await import('./status.js')).statusCommand,
   retire: async () => (await import('./retire.js')).retireCommand,
+  rebuild: async () => (await import('./rebuild.js')).rebuildCommand,
   recover: async () => (await import('./recover.js')).recoverCommand,
   log: async () => (await import('./log.js')).logCommand,
   trace: async () => (await import('./trace.js')).traceCommand,

@@ -181,6 +181,8 @@ export class FakeClient implements Client {
 
   retire: Client['retire'] = () => Promise.resolve({ epoch: 2, message: 'it is retired' });
 
+  rebuild: Client['rebuild'] = () => Promise.resolve({ epoch: 3, message: 'it was rebuilt' });
+
   recover: Client['recover'] = () => Promise.resolve({ epoch: 2, message: 'it has recovered' });
 
   watch: Client['watch'] = (listener) => {
