@@ -6,6 +6,7 @@
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { HistoryOperation } from '../check/history.js';
 import type { Client } from '../../src/client/api.js';
+import { killUnderLoad } from './dead-replica.js';
 import { canElect, converge, shrinks } from './liveness.js';
 import { judge, type PlayReport } from './judge.js';
 import { awaitSmallLogs, LOG_BYTES_LIMIT, VALUE_BYTES_MAX, watchLogBytes } from './log-bytes.js';
@@ -13,6 +14,7 @@ import { Nemesis } from './nemesis.js';
 import { drawPlan, type Plan } from './plan.js';
 import { SimulatedPlayer } from './players.js';
 import { HistoryRecorder } from './recorder.js';
+import type { ReplicaHost } from './replica-host.js';
 import type { Play, Step } from './workloads/workload.js';
 import type { Outside } from '../../src/service/contract.js';
 import type { Service } from '../../src/service/define.js';
@@ -214,12 +216,18 @@ class Run {
     const nemesis = this.#nemesis;
     if (nemesis === null) return;
     const { members, healsInTwoSteps } = this.#plan;
-    if (healsInTwoSteps && members === 'fixed') await this.#healAllButOne(nemesis);
+    if (healsInTwoSteps && members === 'fixed') {
+      await this.#healAllButOne(nemesis, this.#random.pick(this.#world.replicas));
+    }
     await this.#healAll(nemesis);
     if (members === 'fixed' || this.#problems.length > 0) return;
     if (healsInTwoSteps && this.#world.replicas.length >= 3) {
       // Who the members are must be clear before: of two that are left, one alone decides nothing.
-      await this.#healAllButOne(nemesis);
+      const victim = this.#random.pick(this.#world.replicas);
+      this.#problems.push(
+        ...(await killUnderLoad(this.#world, victim, this.#players, this.#steps, this.#random)),
+      );
+      await this.#healAllButOne(nemesis, victim);
       await this.#healAll(nemesis);
     }
     const { trouble, tookMs } = await shrinks(this.#world);
@@ -228,9 +236,8 @@ class Run {
     if (excess !== null) this.#problems.push(`at rest: ${excess}`);
   }
 
-  async #healAllButOne(nemesis: Nemesis): Promise<void> {
+  async #healAllButOne(nemesis: Nemesis, last: ReplicaHost): Promise<void> {
     const world = this.#world;
-    const last = this.#random.pick(world.replicas);
     world.note(`all is mended, but ${last.name} stays away`);
     await nemesis.mendAll(last);
     if (last.isUp) await last.crash();

@@ -100,6 +100,7 @@ export class SimulatedPlayer implements Movable {
     return {
       ...{ number, random, timeoutMs, isCareful, paddingMax },
       caller: recorder.recording(this.#host.client, this.#label()),
+      breakConnection: () => this.#host.breakConnection(),
       newValue: () => `${number}-${++this.#values}`,
     };
   }

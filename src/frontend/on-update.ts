@@ -14,6 +14,7 @@ import type { Acknowledged, ClientUpdate, Declined } from '../wire/messages.js';
 import type { Name } from '../base/ids.js';
 import { ASK_AGAIN_MS, awaited, candidates, forgiveDeclined, isSilent } from './routing.js';
 import { sendUpdate } from './send-update.js';
+import { addToForms } from './sharing.js';
 import {
   copiesWanted,
   isMember,
@@ -173,17 +174,17 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
   const copies = holders(turn, pending);
   // A session's past has two forms. One names the records of one replica of the session's pair, the other those of
   // the other replica. So whichever of the two is gone, one form is whole where the other replica is (A7).
-  const [first, ...others] = copies
-    .toSorted(([one], [other]) => (one < other ? -1 : 1))
-    .map(([, message]) => message);
+  const [first, ...others] = copies.toSorted(([one], [other]) => (one < other ? -1 : 1));
   if (first === undefined) return;
   for (const { failure } of pending.acknowledged.values()) {
     // Not definite: the update may have succeeded at another replica, and an operator may retry it (A19).
     if (failure !== undefined) return fail(turn, pending, 'REFUSED', failure, false);
   }
+  const [, { timestamp, latest }] = first;
+  const second = others.find(([, other]) => !other.timestamp.equals(timestamp));
+  if (second !== undefined && !addToForms(turn, pending, first, second)) return;
   conclude(turn, pending);
-  const { timestamp } = first;
-  const alternative = others.find((other) => !other.timestamp.equals(timestamp))?.timestamp;
+  const alternative = second?.[1].timestamp;
   traceRequest(turn, pending.request, () => ({
     event: `update ${pending.request.operation} done`,
     id: `${pending.request.session}:${pending.request.n}`,
@@ -199,7 +200,7 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
       requestId: pending.clientRequestId,
       copies: copies.length,
       timestamp,
-      latest: others.reduce((latest, other) => laterStamp(latest, other.latest), first.latest),
+      latest: others.reduce((stamp, [, other]) => laterStamp(stamp, other.latest), latest),
       result: null,
       ...(alternative === undefined ? {} : { alternative }),
     },

@@ -77,6 +77,22 @@ const readEverything: Step = async ({ caller, timeoutMs }) => {
   }
 };
 
+/** No film has this id. */
+const UNKNOWN_MOVIE = 999_999;
+
+/** The check refuses this update, however often a broken connection makes the client retry it (rule A9). */
+const rateUnknownMovie: Step = async (player) => {
+  const { caller } = player;
+  const outcome = caller.update(
+    'rate',
+    { movieId: UNKNOWN_MOVIE, rating: 3 },
+    updateOptions(player),
+  );
+  player.breakConnection?.();
+  if ((await outcome).kind === 'updated')
+    throw new Error(`${caller.session} got an update past its check`);
+};
+
 export const movieRatings: Workload = {
   name: 'movie ratings',
   service: 'movies',
@@ -116,7 +132,7 @@ export const movieRatings: Workload = {
       const movieId = player.random.pick(MOVIES);
       await player.caller.query('average', { movieId }, queryOptions(player));
     };
-    const steps = [rate, rate, tag, readOwn, readTags, readOther, readAverage];
+    const steps = [rate, rate, tag, rateUnknownMovie, readOwn, readTags, readOther, readAverage];
     return { steps, readAll: readEverything };
   },
 };

@@ -21,6 +21,8 @@ export interface Player {
   readonly isCareful: boolean;
   /** A value that nobody else writes, anywhere. */
   newValue(): string;
+  /** Breaks the connection to the front end. Only the simulator can. */
+  breakConnection?(): void;
   /** The greatest length of a padded value. @default 0, no padding */
   readonly paddingMax?: number;
 }
