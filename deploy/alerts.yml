@@ -71,6 +71,15 @@ groups:
           summary: The disk of {{ $labels.process }} has {{ $value | humanizePercentage }} left
           description: A replica that cannot write ends. Make room, or move its data to a larger disk.
 
+      - alert: HearsayQuotaNearlyUsed
+        expr: hearsay_state_bytes / (hearsay_state_quota_bytes > 0) > 0.8
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: The state of {{ $labels.process }} takes {{ $value | humanizePercentage }} of its quota
+          description: At the quota, updates that add data fail. Delete data, or restart the replicas with a larger --quota.
+
       - alert: HearsayRequestsFail
         expr: >-
           sum by (job) (rate(hearsay_operations_total{outcome=~"UNAVAILABLE|TIMEOUT|OVERLOADED|EXPIRED|VERSION"}[5m]))
@@ -85,12 +94,14 @@ groups:
             missing.
 
       - alert: HearsayLogDoesNotShrink
-        expr: min_over_time(hearsay_log_records[10m]) > 0.8 * hearsay_log_records_max
+        expr: >-
+          min_over_time(hearsay_log_records[10m]) / hearsay_log_records_max > 0.8
+          or min_over_time(hearsay_log_bytes[10m]) / hearsay_log_max_bytes > 0.8
         for: 1m
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.process }} keeps {{ $value }} records in its log'
+          summary: The log of {{ $labels.process }} stays at {{ $value | humanizePercentage }} of its limit
           description: >-
             A record stays until every member has it. Bring back who is away, or retire it: at twice
-            hearsay_log_records_max no updates are taken any more.
+            the limit, replicas accept no updates.

@@ -48,6 +48,8 @@ export interface ReplicaOptions extends ProcessOptions {
   readonly data: string | null;
   /** Where it keeps its state: `postgres://…`. @default in memory */
   readonly state?: string;
+  /** The quota of the state. @default 2 GiB in memory, none in PostgreSQL */
+  readonly quotaBytes?: number;
   /** A folder of initial data, or null for the shipped data. */
   readonly importFrom: string | null;
   /**

@@ -91,7 +91,7 @@ export function updateEvent(
     readonly wallMs: number;
     readonly nowMs: number;
   },
-): ReplicaEvent {
+): Extract<ReplicaEvent, { kind: 'update' | 'forward' }> {
   const { link, request, wallMs, nowMs } = came;
   const body = service.bodyOf(request);
   const ordering = service.orderingOf(request.operation) ?? 'causal';

@@ -3,6 +3,7 @@
 import { HearsayError } from '../base/errors.js';
 import type { Name } from '../base/ids.js';
 import type { FollowDisturbance } from '../ports/disturbance.js';
+import type { EventSink } from '../ports/event-sink.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { ReplicaEvent } from '../replica/events.js';
 import type { ReplicaState } from '../replica/state.js';
@@ -12,6 +13,7 @@ import type { GetBackup, GetSnapshot } from '../wire/membership-messages.js';
 import type { Hello, Message, SetStatus, Update } from '../wire/messages.js';
 import type { LinkId, Links } from './links.js';
 import type { ReplicaMeter } from './metrics/replica-meter.js';
+import { Quota } from './quota.js';
 import type { Rebuilder } from './rebuild.js';
 import { isForCore, refusalOfMessage, updateEvent } from './replica-messages.js';
 import { declined, type ServiceState } from './service-state.js';
@@ -26,6 +28,7 @@ export interface ReplicaReceptionInit {
   readonly scheduler: Scheduler;
   readonly followDisturbance?: FollowDisturbance;
   readonly service: ServiceState;
+  readonly sink: EventSink;
   readonly links: Links;
   readonly watchers: Watchers;
   readonly status: StatusKeeper;
@@ -44,10 +47,12 @@ export interface ReplicaReceptionInit {
 
 export class ReplicaReception {
   readonly #init: ReplicaReceptionInit;
+  readonly #quota: Quota;
   readonly #hasher: StateHasher;
 
   constructor(init: ReplicaReceptionInit) {
     this.#init = init;
+    this.#quota = new Quota({ ...init, bytes: init.state.tuning.quotaBytes });
     const { scheduler, service, handle, followDisturbance } = init;
     this.#hasher = new StateHasher(scheduler, service, () => init.comparison.position);
     followDisturbance?.(({ gossip, delayMs }) => {
@@ -104,7 +109,9 @@ export class ReplicaReception {
     try {
       if (request.kind === 'update' && RESOLUTIONS.has(request.operation))
         this.#expectResolutions();
-      handle(updateEvent(service, { link, request, wallMs, nowMs: scheduler.monotonicMs() }));
+      const event = updateEvent(service, { link, request, wallMs, nowMs: scheduler.monotonicMs() });
+      const overQuota = this.#quota.refusalOf(event.body);
+      handle(overQuota === undefined ? event : { ...event, overQuota });
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       // The front end checked the same: only another version of the service gets here by forwarding.

@@ -84,6 +84,8 @@ export interface ReplicaFigures {
   readonly logLimit: number;
   readonly logBytes: number;
   readonly logBytesLimit: number;
+  readonly stateBytes: number;
+  readonly quotaBytes: number;
   readonly waitingRequests: number;
   readonly forcedEntries: number;
   /** Of those, the ones that were not collected. */
@@ -132,6 +134,8 @@ export function replicaFigures(
     applyErrors: service.failures,
     logRecords: state.log.size,
     logLimit: state.tuning.logLimit,
+    stateBytes: service.usedBytes,
+    quotaBytes: state.tuning.quotaBytes,
     logBytes: logBytes(state),
     logBytesLimit: state.tuning.logBytesLimit,
     waitingRequests: state.waitingById.size,

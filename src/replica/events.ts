@@ -71,6 +71,8 @@ export type ReplicaEvent = {
       /** The request's body, its arguments checked by the service and its digest computed here. */
       readonly body: UpdateBody;
       readonly ordering: 'causal' | 'forced';
+      /** Why the quota refuses the update, unless it was accepted before (rule A18). */
+      readonly overQuota?: string | undefined;
       /** This replica's wall clock, for the test of stamps ahead of it (rule A8). */
       readonly wallMs: number;
     }
@@ -80,6 +82,7 @@ export type ReplicaEvent = {
       readonly link: LinkId;
       readonly request: Forward;
       readonly body: UpdateBody;
+      readonly overQuota?: string | undefined;
       readonly wallMs: number;
     }
   | {

@@ -6,6 +6,7 @@
 import type { Heartbeat } from '../wire/messages.js';
 import type { LinkId } from './events.js';
 import { trustedTime, wallAt } from './gossip/clocks.js';
+import { isLogOverflowing } from './gossip/collect.js';
 import { promisedFloor, stampToExceed } from './gossip/horizon.js';
 import { isCountedNow, isMember, isMemberIn, toldEpoch } from './gossip/label.js';
 import { hear } from './gossip/timestamp-table.js';
@@ -30,6 +31,7 @@ export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {
     wallMs: Math.max(0, wallMs),
     floorMs: promisedFloor(state),
     promises: state.forced.durable.promises,
+    isLogOverflowing: isLogOverflowing(state),
   });
   const latest = stampToExceed(state);
   if (state.stampHearers.has(link)) send(turn, link, { kind: 'applied', latest });
@@ -111,6 +113,7 @@ export function heartbeatOnNews(turn: ReplicaTurn): void {
 
 export function onHeartbeat(turn: ReplicaTurn, peer: MemberPeer, message: Heartbeat): void {
   peer.epoch = message.epoch;
+  peer.isLogOverflowing = message.isLogOverflowing === true;
   peer.promises = Math.max(peer.promises, message.promises);
   hear(turn, peer, message.replicaTimestamp);
   if (peer.joins !== null) turn.state.proposals.isDue = true;

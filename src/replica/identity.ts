@@ -19,6 +19,8 @@ export interface ReplicaTuning {
   readonly logLimit: number;
   /** Like `logLimit`, for the bytes of both logs. @default `LIMITS.logBytes` */
   readonly logBytesLimit: number;
+  /** The size of the state at which updates that add data are refused (rule A18); may be infinite. */
+  readonly quotaBytes: number;
   /**
    * The launcher of this replica owns the disks of all. So when a new replica comes in the place of the other one
    * of two members, the other disk is gone, no process can have it, and this replica goes on alone (rules F).

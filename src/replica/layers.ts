@@ -83,16 +83,23 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
     case 'link-down':
       return onLinkDown(turn, event.link);
     case 'update': {
-      const { link, request, body, wallMs } = event;
+      const { link, request, body, overQuota, wallMs } = event;
       if (!isTaken(turn, link, request.requestId, 'update')) return;
-      const update = { link, request, body, wallMs, deadlineMs: nowMs + request.timeoutMs };
+      const update = {
+        link,
+        request,
+        body,
+        overQuota,
+        wallMs,
+        deadlineMs: nowMs + request.timeoutMs,
+      };
       if (refuseFalseRepeat(turn, update, event.ordering)) return;
       return event.ordering === 'causal' ? onUpdate(turn, update) : onForcedRequest(turn, update);
     }
     case 'forward': {
-      const { link, request, body, wallMs } = event;
+      const { link, request, body, overQuota, wallMs } = event;
       const deadlineMs = nowMs + request.timeoutMs;
-      return onForcedRequest(turn, { link, request, body, wallMs, deadlineMs });
+      return onForcedRequest(turn, { link, request, body, overQuota, wallMs, deadlineMs });
     }
     case 'message':
       return onMessage(turn, event);

@@ -264,6 +264,7 @@ export const CODECS: { readonly [Kind in MessageKind]: Codec<Kind> } = {
       wallMs: whole(),
       floorMs: whole(),
       promises: whole(),
+      isLogOverflowing: since(4, flag, false),
     }),
   },
   gossip: {

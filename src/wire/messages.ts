@@ -283,6 +283,8 @@ export interface Heartbeat {
   readonly floorMs: number;
   /** Changes of its promises and of its forced log, counted for ever: a disk put back is behind (rules E). */
   readonly promises: number;
+  /** Asks peers to accept no new updates (rule A13). */
+  readonly isLogOverflowing?: boolean;
 }
 
 /** The greatest stamp applied by a replica, told with each heartbeat (rule A8). */

@@ -6,6 +6,7 @@ import { LIMITS } from '../../src/base/limits.js';
 import type { UpdateBody } from '../../src/log/record.js';
 import { laggards, logBytes } from '../../src/replica/gossip/collect.js';
 import { reflectedBy } from '../../src/replica/snapshots.js';
+import type { Heartbeat } from '../../src/wire/messages.js';
 import { GivenCluster } from '../../lab/cores/given-cluster.js';
 import { body, record, sends, sent, TestReplica, ts, updateOf, WALL_MS } from './support.js';
 
@@ -56,6 +57,24 @@ describe('the byte limit of the logs (A13)', () => {
     replica.nowMs += 10_000;
     replica.step({ kind: 'clock', wallMs: WALL_MS });
     expect(laggards(replica.state).map(({ name }) => name)).to.deep.equal(['rm-3']);
+  });
+
+  it('stops the peers of a replica that their updates have filled, until it has room or is gone', () => {
+    const full = filled();
+    const heartbeatOf = (): Heartbeat => {
+      full.nowMs += 1000;
+      return sends(full.step({ kind: 'tick' }), 'heartbeat')[0] ?? expect.fail('no heartbeat');
+    };
+    const withRoom = heartbeatOf();
+    full.gossip(2, [record('rm-2', 1, large(5)), record('rm-2', 2, large(6))]);
+    const peer = connectedReplica({ founded: true });
+    peer.message(12, heartbeatOf());
+    expect(sent(peer.update(body(1)), 'declined').message).to.contain('the log of rm-2 is full');
+    peer.message(12, withRoom);
+    expect(sends(peer.update(body(1)), 'declined')).to.deep.equal([]);
+    peer.message(12, heartbeatOf());
+    peer.step({ kind: 'link-down', link: 12 });
+    expect(sends(peer.update(body(2)), 'declined')).to.deep.equal([]);
   });
 
   it('counts the two records of an update once', () => {

@@ -243,6 +243,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     wallMs: whole,
     floorMs: whole,
     promises: whole,
+    isLogOverflowing: fc.boolean(),
   }),
   gossip: of('gossip', { serial: whole, replicaTimestamp: aTimestamp, epoch: whole, records }),
   'gossip-acknowledged': of('gossip-acknowledged', { serial: whole, replicaTimestamp: aTimestamp }),

@@ -118,6 +118,26 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     ({ figures }) => figures.logLimit,
   ),
   gauge(
+    'hearsay_log_bytes',
+    'Size of the arguments in the update log and the forced log.',
+    ({ figures }) => figures.logBytes,
+  ),
+  gauge(
+    'hearsay_log_max_bytes',
+    'Size of the logs at which a member that lacks them is retired.',
+    ({ figures }) => figures.logBytesLimit,
+  ),
+  gauge(
+    'hearsay_state_bytes',
+    'Size of the tables and indexes.',
+    ({ figures }) => figures.stateBytes,
+  ),
+  gauge(
+    'hearsay_state_quota_bytes',
+    'Size of the state at which updates that add data are refused; 0 without a quota.',
+    ({ figures }) => (Number.isFinite(figures.quotaBytes) ? figures.quotaBytes : 0),
+  ),
+  gauge(
     'hearsay_early_records',
     'Records that came before others which they depend on.',
     ({ figures }) => figures.earlyRecords,

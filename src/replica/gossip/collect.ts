@@ -79,7 +79,7 @@ export function whyLogIsFull(state: GossipState, count: number): string | null {
   const { self, tuning, collection } = state;
   const bytes = logBytes(state);
   const isTooLong = count >= 2 * tuning.logLimit;
-  if (!isTooLong && bytes < 2 * tuning.logBytesLimit) return null;
+  if (!isTooLong && bytes < 2 * tuning.logBytesLimit) return whyPeerIsFull(state);
   const held = isTooLong ? `${count} updates` : `${describeBytes(bytes)} of updates`;
   if (keepsAll(state)) {
     const remedy = 'go on with a new cluster, by "hearsay backup" here and "hearsay restore" there';
@@ -89,6 +89,24 @@ export function whyLogIsFull(state: GossipState, count: number): string | null {
   const lacking = names.length === 0 ? 'have to be saved' : `${names.join(' and ')} lack`;
   const advice = names.length === 0 ? '' : '; bring them back, or retire them';
   return `${self.name} holds ${held} that ${lacking}, and takes no more${advice}`;
+}
+
+/**
+ * Whether updates that peers accepted have filled the logs far beyond their limit. The peers may well have room: they
+ * may hear a member that this replica does not, or have a faster disk or a larger heap.
+ */
+export function isLogOverflowing(state: GossipState): boolean {
+  const { log, forced, tuning } = state;
+  const count = Math.max(log.size, forced.log.lastUpdate - forced.log.base);
+  return count >= 3 * tuning.logLimit || logBytes(state) >= 3 * tuning.logBytesLimit;
+}
+
+function whyPeerIsFull({ peerByLink }: GossipState): string | null {
+  for (const peer of peerByLink.values()) {
+    if (!peer.isLogOverflowing) continue;
+    return `the log of ${peer.name} is full; check its disk and its connections to all members, or retire it`;
+  }
+  return null;
 }
 
 /**

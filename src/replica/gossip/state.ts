@@ -70,6 +70,8 @@ export interface Peer {
   nextSerial: number;
   /** Its gossip that is not acknowledged yet, because too many early records wait. */
   owedSerial: number | null;
+  /** Its last heartbeat asked for no new updates (rule A13). */
+  isLogOverflowing: boolean;
 }
 
 /** A request whose past the state does not cover yet. */
@@ -81,6 +83,7 @@ export type WaitingRequest = {
       readonly kind: 'update';
       readonly request: Update;
       readonly body: UpdateBody;
+      readonly overQuota?: string | undefined;
       readonly wallMs: number;
     }
   | { readonly kind: 'query'; readonly request: Query }
@@ -322,4 +325,5 @@ export const unknownPeer = (name: Name, address: string): Peer => ({
   hurriesUntilMs: 0,
   nextSerial: 1,
   owedSerial: null,
+  isLogOverflowing: false,
 });

@@ -28,6 +28,7 @@ export interface UpdateRequest {
   readonly link: LinkId;
   readonly request: Update;
   readonly body: UpdateBody;
+  readonly overQuota?: string | undefined;
   readonly wallMs: number;
   readonly deadlineMs: number;
 }
@@ -52,6 +53,7 @@ export function onUpdate(turn: Turn, update: UpdateRequest): void {
   if (ahead !== null) return decline(turn, update, 'INVALID', ahead);
   const old = stampTooOld(turn, body);
   if (old !== null) return decline(turn, update, 'EXPIRED', old);
+  if (update.overQuota !== undefined) return decline(turn, update, 'TOO_LARGE', update.overQuota);
   const full = whyLogIsFull(state, state.log.size);
   if (full !== null) return decline(turn, update, 'OVERLOADED', full);
   const record: LogRecord = {

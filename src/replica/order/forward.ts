@@ -20,6 +20,7 @@ export function forward(turn: OrderTurn, pending: PendingForced): void {
   const peer = to === null ? undefined : state.peers.get(to);
   if (peer === undefined || peer.link === null) return;
   pending.forwardedAtMs = nowMs;
+  pending.wasForwardedTwice = pending.forwardedTo.length > 0;
   if (pending.forwardedTo.at(-1) !== peer.name) pending.forwardedTo.push(peer.name);
   wakeBy(turn, nowMs + FORWARD_AGAIN_MS);
   const { session, n, stamp, operation, args, user } = pending.body;

@@ -27,6 +27,7 @@ export interface ForcedRequest {
   readonly link: LinkId;
   readonly request: Update | Forward;
   readonly body: UpdateBody;
+  readonly overQuota?: string | undefined;
   readonly wallMs: number;
   readonly deadlineMs: number;
 }
@@ -58,6 +59,7 @@ export function onForcedRequest(turn: OrderTurn, forcedRequest: ForcedRequest): 
   const fresh: PendingForced = {
     key,
     body,
+    overQuota: forcedRequest.overQuota,
     prev,
     ...(alternative === undefined ? {} : { alternative }),
     answered,
@@ -68,6 +70,7 @@ export function onForcedRequest(turn: OrderTurn, forcedRequest: ForcedRequest): 
     askers: [asker],
     forwardedAtMs: Number.NEGATIVE_INFINITY,
     forwardedTo: [],
+    wasForwardedTwice: false,
     tickets: [],
   };
   pending.set(key, fresh);
@@ -119,7 +122,9 @@ export function onForwarded(turn: OrderTurn, peer: OrderPeer, message: Forwarded
   // asked will do with the request.
   if (pending.forwardedTo.at(-1) !== peer.name) return;
   const isOnlyOne = pending.forwardedTo.every((name) => name === peer.name);
-  const code = isOnlyOne ? outcome.code : 'UNAVAILABLE';
+  // The quota may have room again when the second copy arrives.
+  const mayStillFit = outcome.code === 'TOO_LARGE' && pending.wasForwardedTwice;
+  const code = isOnlyOne && !mayStillFit ? outcome.code : 'UNAVAILABLE';
   declineAll(turn, pending, code, `${peer.name}: ${outcome.message}`);
 }
 

@@ -62,6 +62,8 @@ export interface PendingForced {
   readonly body: UpdateBody;
   readonly prev: VectorTimestamp;
   readonly alternative?: VectorTimestamp;
+  /** Why the quota here refuses it. Only the primary's quota counts (rule A18). */
+  readonly overQuota: string | undefined;
   answered: number;
   /** When it came, and the latest wall clock of the replicas it came by, for the test of stamps ahead. */
   readonly arrivedAtMs: number;
@@ -73,6 +75,7 @@ export interface PendingForced {
   /** When it was last forwarded, and to whom it ever was, the last one at the end. */
   forwardedAtMs: number;
   readonly forwardedTo: Name[];
+  wasForwardedTwice: boolean;
   /** Where it waits for each form of its past. */
   readonly tickets: ParkedForced[];
 }

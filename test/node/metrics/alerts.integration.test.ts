@@ -22,6 +22,9 @@ const diverged = of('hearsay_member_diverged', 'process="rm-1",member="rm-2"');
 const primary = of('hearsay_primary', 'process="rm-1"');
 const free = of('hearsay_disk_free_bytes', 'process="rm-1"');
 const log = of('hearsay_log_records', 'process="rm-1"');
+const logBytes = of('hearsay_log_bytes', 'process="rm-1"');
+const state = of('hearsay_state_bytes', 'process="rm-1"');
+const quota = of('hearsay_state_quota_bytes', 'process="rm-1"');
 const waiting = of('hearsay_journal_waiting_records', 'process="rm-1"');
 const syncs = of('hearsay_journal_sync_seconds_count', 'process="rm-1"');
 const syncsWithin = (bound: string): string =>
@@ -43,6 +46,10 @@ const WELL: SeriesOfValues = {
   // It shrinks now and then.
   [log]: '90 95 100 10 20 30 40 50 60 70 80 90 95 100 10 20 30 40 50 60 70 80 90 95 100 10 20 30',
   [of('hearsay_log_records_max', 'process="rm-1"')]: '100x40',
+  [logBytes]: '75x40',
+  [of('hearsay_log_max_bytes', 'process="rm-1"')]: '100x40',
+  [state]: '79x40',
+  [quota]: '100x40',
   [waiting]: '3x40',
   [syncsWithin('0.1')]: '0+100x40',
   [syncsWithin('0.25')]: '0+1000x40',
@@ -98,6 +105,9 @@ const CASES: readonly Case[] = [
     but: { [answered('TIMEOUT')]: '0+50x40' },
     fires: ['HearsayRequestsFail'],
   },
+  { when: 'a state nears its quota', but: { [state]: '81x40' }, fires: ['HearsayQuotaNearlyUsed'] },
+  { when: 'there is no quota', but: { [quota]: '0x40' }, fires: [] },
+  { when: 'a log stays large', but: { [logBytes]: '90x40' }, fires: ['HearsayLogDoesNotShrink'] },
   { when: 'a log stays long', but: { [log]: '90x40' }, fires: ['HearsayLogDoesNotShrink'] },
 ];
 
@@ -106,7 +116,7 @@ describe('alert rules', () => {
     const rules = [...read('deploy/alerts.yml').matchAll(/- alert: (\w+)/g)].map(
       ([, name]) => name,
     );
-    expect(rules).to.have.length(8);
+    expect(rules).to.have.length(9);
     expect(new Set(CASES.flatMap(({ fires }) => fires))).to.deep.equal(new Set(rules));
   });
 
