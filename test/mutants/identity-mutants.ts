@@ -9,6 +9,7 @@ import { FirstLook } from '../../src/discovery/first-look.js';
 import type * as membership from '../../src/log/membership.js';
 import type * as clusterChoice from '../../src/node/cluster-choice.js';
 import type * as lookout from '../../src/node/lookout.js';
+import type * as clocks from '../../src/replica/gossip/clocks.js';
 import type * as collect from '../../src/replica/gossip/collect.js';
 import type * as horizon from '../../src/replica/gossip/horizon.js';
 import type { GossipState } from '../../src/replica/gossip/state.js';
@@ -57,7 +58,24 @@ const granting = (isIgnored: (reason: NonNullable<Objection>['reason']) => boole
       },
   });
 
+const ownClock = ({ wallOffsetMs }: GossipState, nowMs: number): number =>
+  wallOffsetMs === null ? 0 : Math.floor(nowMs + wallOffsetMs);
+
 export const IDENTITY_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'own-clock-trusted',
+    rule: 'A8',
+    about:
+      'a replica moves its floor and accepts stamps by its own clock alone, and repairs no floor',
+    wrappers: [
+      wrap<typeof clocks>('src/replica/gossip/clocks.ts', {
+        trustedTime: () => ownClock,
+        provenTime: () => ownClock,
+      }),
+      wrap<typeof horizon>('src/replica/gossip/horizon.ts', { repairedFloor: () => () => null }),
+    ],
+    seed: 69,
+  },
   // †
   {
     id: 'floor-without-its-past',
