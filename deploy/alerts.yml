@@ -80,6 +80,15 @@ groups:
           summary: The state of {{ $labels.process }} takes {{ $value | humanizePercentage }} of its quota
           description: At the quota, updates that add data fail. Delete data, or restart the replicas with a larger --quota.
 
+      - alert: HearsayClockWrong
+        expr: abs(hearsay_clock_ahead_seconds) > 10 or hearsay_floor_ahead_seconds > 0
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: The clock of {{ $labels.process }} is or was off by {{ $value | humanizeDuration }}
+          description: Set the clock right. `hearsay status` shows whether the replica rejects updates.
+
       - alert: HearsayRequestsFail
         expr: >-
           sum by (job) (rate(hearsay_operations_total{outcome=~"UNAVAILABLE|TIMEOUT|OVERLOADED|EXPIRED|VERSION"}[5m]))

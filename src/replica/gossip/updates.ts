@@ -211,6 +211,9 @@ export function stampTooOld({ state, nowMs }: Turn, { stamp }: UpdateBody): stri
   if (floorAheadMs(state, nowMs) > 0) {
     return `${state.self.name} takes no updates of this date, because a clock is or was wrong; see \`hearsay status\``;
   }
+  if (stamp.physicalMs >= trustedTime(state, nowMs) - state.tuning.resultTtlMs) {
+    return `a clock was ahead, so ${state.self.name} may have forgotten whether the update was executed`;
+  }
   const hours = Math.round(state.tuning.resultTtlMs / 3_600_000);
   return `the update is more than ${hours} h old, too old to know whether it was executed`;
 }

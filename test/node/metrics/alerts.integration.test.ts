@@ -19,6 +19,8 @@ const reachable = (process: string, member: string): string =>
 
 const lag = of('hearsay_member_lag_seconds', 'process="rm-1",member="rm-2"');
 const diverged = of('hearsay_member_diverged', 'process="rm-1",member="rm-2"');
+const clock = of('hearsay_clock_ahead_seconds', 'process="rm-1"');
+const floor = of('hearsay_floor_ahead_seconds', 'process="rm-1"');
 const primary = of('hearsay_primary', 'process="rm-1"');
 const free = of('hearsay_disk_free_bytes', 'process="rm-1"');
 const log = of('hearsay_log_records', 'process="rm-1"');
@@ -39,6 +41,8 @@ const WELL: SeriesOfValues = {
   [reachable('rm-1', 'rm-2')]: '0x40',
   [lag]: '25x40',
   [diverged]: '0x40',
+  [clock]: '9x40',
+  [floor]: '0x40',
   [primary]: '1x40',
   [of('hearsay_primary', 'process="rm-2"')]: '0x40',
   [free]: '15x40',
@@ -82,6 +86,8 @@ const CASES: readonly Case[] = [
     fires: ['HearsayMemberLags'],
   },
   { when: 'states differ', but: { [diverged]: '1x40' }, fires: ['HearsayReplicasDiverged'] },
+  { when: 'a clock is behind', but: { [clock]: '-11x40' }, fires: ['HearsayClockWrong'] },
+  { when: 'a floor is ahead', but: { [floor]: '3600x40' }, fires: ['HearsayClockWrong'] },
   { when: 'nobody leads', but: { [primary]: '0x40' }, fires: ['HearsayNoPrimary'] },
   {
     when: 'some writes take long',
@@ -116,7 +122,7 @@ describe('alert rules', () => {
     const rules = [...read('deploy/alerts.yml').matchAll(/- alert: (\w+)/g)].map(
       ([, name]) => name,
     );
-    expect(rules).to.have.length(9);
+    expect(rules).to.have.length(10);
     expect(new Set(CASES.flatMap(({ fires }) => fires))).to.deep.equal(new Set(rules));
   });
 
