@@ -61,6 +61,19 @@ export const duration: ValueType<number> = {
   format: (ms) => `${ms}ms`,
 };
 
+/** A size in decimal or binary units, parsed to bytes. The unit is required: `2` rarely means two bytes. */
+export const byteSize: ValueType<number> = {
+  ...valueType('a size such as 500MB or 2GiB', (typed) => {
+    const [, count, prefix = ' ', binary] =
+      /^(\d+(?:\.\d+)?)(?:([kmgt])(i)?)?b$/.exec(typed.toLowerCase()) ?? [];
+    const bytes = Math.round(
+      Number(count) * (binary === undefined ? 1000 : 1024) ** ' kmgt'.indexOf(prefix),
+    );
+    return Number.isSafeInteger(bytes) && bytes > 0 ? bytes : undefined;
+  }),
+  format: (bytes) => `${bytes}B`,
+};
+
 /** Joins two or more choices: "one, two or three". */
 export const either = (choices: readonly string[]): string =>
   `${choices.slice(0, -1).join(', ')} or ${choices.at(-1)}`;

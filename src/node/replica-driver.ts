@@ -131,7 +131,8 @@ export class ReplicaDriver {
     const { scheduler } = components;
     this.#links = new Links({
       onHello: (link, hello) => this.#meetings.onHello(link, hello),
-      onMessage: (link, message, from) => this.#reception.onMessage(link, message, from),
+      onMessage: (link, message, from) =>
+        this.#haltOnFatal(() => this.#reception.onMessage(link, message, from)),
       onDown: (link) => this.#onDown(link),
       onTrouble: (trouble) => this.#troubles.tell(trouble),
       onDirty: () => this.#flushSoon(),
@@ -342,8 +343,12 @@ export class ReplicaDriver {
 
   #handle(event: ReplicaEvent): void {
     if (this.#isStopped) return;
+    this.#haltOnFatal(() => this.#perform(step(this.#state, event)));
+  }
+
+  #haltOnFatal(work: () => void): void {
     try {
-      this.#perform(step(this.#state, event));
+      work();
     } catch (error) {
       if (!(error instanceof FatalError)) throw error;
       this.#halt(error);

@@ -25,7 +25,7 @@ describe('docs/errors.md', () => {
 });
 
 describe('docs/limits.md', () => {
-  const rows = tableRows('docs/limits.md');
+  const rows = tableRows('docs/limits.md').filter((cells) => cells.length === 4);
 
   it('has every limit with its value, and no other', () => {
     const told = rows.map(([name = '', value = '']) => [

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { bytesOf } from '../../src/base/bytes.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { UpdateBody } from '../../src/log/record.js';
+import type { ReplicaEffect } from '../../src/replica/effects.js';
 import { laggards, logBytes } from '../../src/replica/gossip/collect.js';
 import { reflectedBy } from '../../src/replica/snapshots.js';
 import type { Heartbeat } from '../../src/wire/messages.js';
@@ -102,6 +103,33 @@ describe('the byte limit of the logs (A13)', () => {
     const replicaTimestamp = ts({});
     const next = replica.message(12, { kind: 'gossip-acknowledged', serial: 1, replicaTimestamp });
     expect(sent(next, 'gossip').records.map(({ seq }) => seq)).to.deep.equal([2]);
+  });
+});
+
+describe('an update over the quota (A18)', () => {
+  const ask = (replica: TestReplica, n: number, prev = ts({})): ReplicaEffect[] =>
+    replica.step({
+      kind: 'update',
+      link: 1,
+      request: updateOf(body(n), { prev }),
+      body: body(n),
+      ordering: 'causal',
+      overQuota: 'full',
+      wallMs: WALL_MS,
+    });
+
+  it('is acknowledged if a peer has accepted it', () => {
+    const replica = connectedReplica();
+    expect(sent(ask(replica, 1), 'declined').code).to.equal('TOO_LARGE');
+    replica.gossip(2, [record('rm-2', 1, body(1))]);
+    replica.durable();
+    sent(ask(replica, 1), 'acknowledged');
+  });
+
+  it('is declined also after it has waited for its dependencies', () => {
+    const replica = connectedReplica();
+    ask(replica, 1, ts({ 'rm-2': 1 }));
+    expect(sent(replica.gossip(2, [record('rm-2', 1)]), 'declined').code).to.equal('TOO_LARGE');
   });
 });
 
