@@ -59,12 +59,11 @@ export { movies } from './service/movies/movies.js';
 export type { TraceEvent } from './wire/messages.js';
 
 /**
- * Starts a cluster in this process; resolves once all its replicas are members and its parts have found
- * each other. Rejects with HearsayError INVALID for wrong numbers or data, and with an error that says why
- * when a part cannot start; what had started is then stopped again.
+ * Starts a cluster in this process, and resolves once all replicas and front ends are ready. Rejects
+ * with HearsayError INVALID for wrong numbers or data. If the start fails, nothing is left running.
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
-  // The databases and servers that this loads take as long as all the rest.
+  // Loaded on demand: most programs need only the client, and the servers double the load time.
   const { startInProcess } = await import('./launch/cluster/in-process.js');
   return startInProcess(options);
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * The `hearsay` command. Only this file reads the command line and sets the exit status. Each command's
- * modules are loaded when it is run: `hearsay query` needs no database.
+ * The entry point of the `hearsay` command. Combines the commands of the product and the laboratory,
+ * and connects them to the real process.
  */
 
 import { LAB_COMMANDS } from '../lab/commands/index.js';
@@ -59,9 +59,9 @@ process.stdout.on('error', (error) => {
   lostOutput ??= error;
 });
 
-/** npm installs the package for an older Node as well, with no more than a warning. */
+/** Rejects an old Node.js, for which npm only prints a warning. */
 function expectNode(): void {
-  // What is loaded later needs this function of it.
+  // `crc32` is the newest function that the program needs.
   if ('crc32' in zlib) return;
   const needed = manifest().engines.node.replace(/^>=(.*?)(\.0)?$/, '$1');
   throw new FatalError(
@@ -70,7 +70,7 @@ function expectNode(): void {
   );
 }
 
-/** Nothing can go on: says why and ends, with the status that says so. */
+/** Prints the error and exits with its status. */
 function die(error: unknown): never {
   process.stderr.write(`${errorText(error)}\n`);
   process.exit(exitStatusOf(error));
@@ -79,10 +79,10 @@ function die(error: unknown): never {
 if (outlivesTerminal(process.env)) process.on('SIGHUP', () => {});
 process.on('uncaughtException', die);
 process.on('unhandledRejection', die);
-// A reader that goes away must not end a process that has more to do than to print.
+// A closed pipe must not crash a process that does more than print.
 for (const stream of [process.stdout, process.stderr]) stream.on('error', () => {});
 
-/** An answer that was not written must not look like one that was; a reader that has gone needs none. */
+/** Exits, with a failure if output was lost. A reader that closed the pipe is not a failure. */
 function end(status: number, lost: NodeJS.ErrnoException | null): never {
   if (lost === null || lost.code === 'EPIPE' || lost.code === 'EIO') process.exit(status);
   die(new FatalError(`the output could not be written: ${lost.message}`));
@@ -93,11 +93,11 @@ async function main(): Promise<void> {
   expectNode();
   expectUtf8(words);
   const status = await runCommandLine({ ...COMMANDS, ...LAB_COMMANDS }, words, surroundings);
-  // What was written to a pipe may still be on its way, and word that it was not written comes after that.
+  // Flush the pipe, then wait one turn for a write error.
   process.stdout.write('', () => setImmediate(() => end(status, lostOutput)));
 }
 
-// What ends before it has answered has failed.
+// If the event loop drains before the command finishes, the command has failed.
 process.exitCode = 13;
-// Not awaited: the bundle is one function (quick-main.ts), and not an asynchronous one.
+// No top-level await: the bundle is a synchronous function (launch/quick-main.ts).
 main().catch(die);

@@ -106,10 +106,13 @@ function rejectShadowedSetting(service: Service, file: string, table: Table): vo
   }
 }
 
-/** What Node puts in place of bytes that it cannot read; people may type it as well. */
+/** Node substitutes this character for invalid UTF-8. A user may also type it. */
 const REPLACEMENT = '\uFFFD';
 
-/** Throws HearsayError INVALID for a word of `argv` that came as something else than UTF-8. */
+/**
+ * Rejects a word that was not valid UTF-8. Otherwise `café` from a Latin-1 terminal would be stored as
+ * another text.
+ */
 export function expectUtf8(argv: readonly string[], readBytes = ownWords): void {
   const doubtful = argv.filter((word) => word.includes(REPLACEMENT));
   if (doubtful.length === 0) return;
@@ -117,17 +120,17 @@ export function expectUtf8(argv: readonly string[], readBytes = ownWords): void 
   const wrong = doubtful.find((word) => !isUtf8(typed?.[argv.indexOf(word)] ?? NO_UTF8));
   if (wrong === undefined) return;
   const message =
-    `${JSON.stringify(wrong)} has bytes that are no UTF-8: set the terminal and LANG to UTF-8, or save ` +
+    `${JSON.stringify(wrong)} is not valid UTF-8: set the terminal and LANG to UTF-8, or save ` +
     'the script that it comes from as UTF-8';
   throw new HearsayError('INVALID', message);
 }
 
-/** Where nobody can tell, a replacement is more likely than one that was typed. */
+/** Stands in for unknown raw bytes: a substitution is more likely than a typed U+FFFD. */
 const NO_UTF8 = Uint8Array.of(0xff);
 
-/** The bytes of all words, the program's too; null where the system does not show them. */
+/** Returns the raw bytes of this process's command line, or null if the system does not expose them. */
 function ownWords(): Buffer[] | null {
-  // Windows hands over UTF-16, of which nothing is replaced.
+  // Windows passes UTF-16, so Node substitutes nothing.
   if (process.platform === 'win32') return process.argv.map((word) => Buffer.from(word));
   try {
     const bytes = readFileSync('/proc/self/cmdline', 'latin1');

@@ -1,7 +1,7 @@
 /**
- * Where `hearsay up` keeps data that were given no place. In a checkout that is `data/SERVICE`. An installed
- * package is replaced as a whole by its next version, so there it is the user's data folder; what an earlier
- * version kept beside the program is moved there, as far as it is still to be found.
+ * Finds the default data folder of `hearsay up`. In a checkout it is `data/SERVICE`. An installed
+ * package uses the user's data folder, because an update replaces the package's folder. Data that an
+ * earlier version stored in the package's folder is moved there.
  */
 
 import { existsSync, readdirSync } from 'node:fs';
@@ -13,16 +13,16 @@ import { lockFolder, reasonOf } from '../storage/level-database.js';
 import { PACKAGE } from './package.js';
 import { PRIVATE, userData } from './user-folder.js';
 
-/** Where package managers keep several versions, each in a folder of its own with `node_modules` in it. */
+/** Package managers keep several versions in these folders, each with its own `node_modules`. */
 const VERSIONS_BESIDE = ['.pnpm', '_npx'];
 
-/** Folders in which versions of the package in `root` kept data beside the program, by service. */
+/** Lists the data folders inside the package at `root` and inside its other versions. */
 export function earlierData(root: string): { readonly service: string; readonly folder: string }[] {
   const beside = dirname(resolve(root));
   const versions = dirname(dirname(beside));
   const roots = [
     resolve(root),
-    // npm gives the old version such a name until the new one is there, and where it cannot delete it.
+    // npm renames the old version like this during an update, and leaves it if deleting fails.
     ...namesIn(beside).flatMap((name) =>
       name.startsWith('.hearsay-') ? [join(beside, name)] : [],
     ),
@@ -45,9 +45,9 @@ function namesIn(folder: string): string[] {
 }
 
 /**
- * Moves what earlier versions kept of `service`, or of all, to the user's data folder, and says so; to a name
- * of its own where there are newer data. npm runs this before it deletes the old version (keep-data.mjs).
- * Throws FatalError: npm then goes back to the old version.
+ * Moves the earlier data of one or all services to the user's data folder, under a new name if newer
+ * data exists. npm runs this before it deletes the old version (keep-data.mjs), and rolls the update
+ * back on a FatalError.
  */
 export async function keepEarlierData(
   say: (line: string) => void,
@@ -60,7 +60,7 @@ export async function keepEarlierData(
     const data = freeName(placeOf(found.service));
     const what = `data that an earlier version kept in ${found.folder}`;
     try {
-      // Nobody may be writing there.
+      // Fails if a cluster is using the folder.
       const unlock = await lockFolder(found.folder);
       await unlock();
       await makeDirectory(dirname(data), PRIVATE);
@@ -92,9 +92,9 @@ async function move(from: string, to: string): Promise<void> {
   }
 }
 
-/** The folder for data that were given no place. Throws FatalError. */
+/** Returns the default data folder of a service. Throws FatalError. */
 export async function defaultData(service: string, say: (line: string) => void): Promise<string> {
-  // A package has the compiled program alone.
+  // Only a checkout has `src`.
   if (existsSync(join(PACKAGE, 'src'))) return join(PACKAGE, 'data', service);
   await keepEarlierData(say, service);
   const data = userData(service);

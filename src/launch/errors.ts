@@ -1,4 +1,4 @@
-/** What an error comes to on the command line: words for people, and the exit status (DESIGN section 4). */
+/** Maps an error to its message and exit status. */
 
 import { ERROR_CODES, FatalError, HearsayError } from '../base/errors.js';
 import { printable } from '../client/printable.js';
@@ -9,7 +9,7 @@ export function exitStatusOf(error: unknown): number {
   return error instanceof StartError ? error.exitStatus : 4;
 }
 
-/** `error CODE: message`; what nobody foresaw comes with its stack. */
+/** Formats an error as `error CODE: message`. An unexpected error includes its stack. */
 export function errorText(error: unknown): string {
   if (error instanceof HearsayError) return `error ${error.code}: ${printable(error.message)}`;
   if (error instanceof FatalError || error instanceof StartError)

@@ -1,11 +1,14 @@
-/** Lines for the person at the terminal: on stderr, or in the client's log while it has the screen. */
+/**
+ * Prints notices and progress for the user: to stderr, or to the client's log while the client has the
+ * screen.
+ */
 
 import { basename } from 'node:path';
 import { printable } from '../client/printable.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Surroundings, Terminal } from './surroundings.js';
 
-/** Who hears nothing for longer thinks that nothing goes on. */
+/** After a longer silence a user suspects a hang. */
 const SILENCE_MS = 1800;
 
 export class Notices {
@@ -23,12 +26,12 @@ export class Notices {
     else this.#stderr.write(`${printable(line)}\n`);
   };
 
-  /** Says what goes on whenever nothing was said for almost two seconds, until the answer is called. */
-  breakSilence(scheduler: Scheduler, whatGoesOn: () => string): () => void {
+  /** Prints the current activity after each silence, until the returned function is called. */
+  breakSilence(scheduler: Scheduler, activity: () => string): () => void {
     let timer: TimerHandle | null = null;
     this.#onSaid = () => {
       timer?.cancel();
-      timer = scheduler.after(SILENCE_MS, () => this.say(whatGoesOn()));
+      timer = scheduler.after(SILENCE_MS, () => this.say(activity()));
     };
     this.#onSaid();
     return () => {
@@ -37,17 +40,17 @@ export class Notices {
     };
   }
 
-  /** From now on in this terminal; null = on stderr again. */
+  /** Redirects notices to the terminal, or back to stderr if null. */
   showIn(terminal: Terminal | null): void {
     this.#terminal = terminal;
   }
 }
 
 const BAR_WIDTH = 30;
-/** Per cent between two lines where nothing can move. */
+/** Percent between two progress lines if stderr is not a terminal. */
 const LINE_STEP = 25;
 
-/** Shows how far `action` is; a bar that was left unfinished has its line for itself. */
+/** Runs `action` with a progress display. Ends the line of an unfinished bar. */
 export async function showingProgress<Result>(
   what: string,
   stderr: Surroundings['stderr'],
@@ -65,7 +68,7 @@ export async function showingProgress<Result>(
   }
 }
 
-/** Takes how much is done, 0 to 1, in rising order. `what` is a path; its last part is shown. */
+/** Returns a function that displays the progress of an import, from 0 to 1. `what` is the imported path. */
 export function progressShower(
   what: string,
   stderr: Surroundings['stderr'],

@@ -1,7 +1,6 @@
 /**
- * A service of somebody's own, in a file that `--service` names: an ES module that imports this package, and
- * perhaps another copy of it than the one that runs here. So a service is known by what it has, and not by
- * who made it.
+ * Loads the service that `--service` names. A user's module may import another copy of this package,
+ * so a service is recognized by its members, not by `instanceof`.
  */
 
 import { statSync } from 'node:fs';
@@ -12,7 +11,7 @@ import type { Service } from '../service/define.js';
 import { serviceByName, services } from '../service/registry.js';
 import { PACKAGE } from './package.js';
 
-/** A module may wait for something while it is loaded, but not for ever. */
+/** Limits a top-level await in the module. */
 const LOAD_LIMIT_MS = 20_000;
 
 const TYPESCRIPT = /\.[cm]?tsx?$/i;
@@ -53,13 +52,13 @@ export async function loadService(nameOrFile: string): Promise<Service> {
   const file = resolve(nameOrFile);
   if (!statSync(file, { throwIfNoEntry: false })?.isFile()) {
     throw invalid(
-      `there is no file ${file}: --service takes the path of a module that exports one`,
+      `there is no file ${file}: --service takes the path of a module that exports a service`,
     );
   }
   const service = exportedService(await load(file), file);
   if (services.has(service.name)) {
     throw invalid(
-      `the service in ${file} is called ${service.name}, as one that comes with hearsay: give it another name`,
+      `the service in ${file} is called ${service.name}, like a built-in service: rename it`,
     );
   }
   return service;
@@ -68,7 +67,7 @@ export async function loadService(nameOrFile: string): Promise<Service> {
 async function load(file: string): Promise<Readonly<Record<string, unknown>>> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    const why = `it still waits for something after ${LOAD_LIMIT_MS / 1000} s: keep the service in a file of its own`;
+    const why = `it is still loading after ${LOAD_LIMIT_MS / 1000} s: keep the service in a file of its own`;
     timer = setTimeout(() => reject(new Error(why)), LOAD_LIMIT_MS);
   });
   try {
@@ -81,7 +80,7 @@ async function load(file: string): Promise<Readonly<Record<string, unknown>>> {
   }
 }
 
-/** What went wrong, where in the file, and what helps. */
+/** Describes a failed import, with the line or a remedy if known. */
 function reasonOf(cause: unknown, file: string): string {
   const why = thrownText(cause);
   const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
@@ -93,7 +92,7 @@ function reasonOf(cause: unknown, file: string): string {
   }
   const [, missing] = /^Cannot find package '([^']+)'/.exec(why) ?? [];
   if (missing !== undefined) {
-    // A link to this package brings none of its own beside the file.
+    // A linked package does not install its dependencies beside the file.
     const wanted = missing === 'hearsay' ? `${PACKAGE} zod` : missing;
     return `it imports ${missing}, which is not installed there: run "npm install ${wanted}" in ${dirname(file)}`;
   }
@@ -131,7 +130,7 @@ function exportedService(module: Readonly<Record<string, unknown>>, file: string
   );
 }
 
-/** Whoever has both was made by `defineService`, of whatever version. */
+/** Every version of `defineService` sets these two members. */
 const isService = (value: unknown): value is Service =>
   typeof value === 'object' && value !== null && 'schemaHash' in value && 'operations' in value;
 

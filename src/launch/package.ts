@@ -25,11 +25,11 @@ interface Lock {
   >;
 }
 
-/** What stands behind the name of the package at `place` in the package.json of a project at `project`. */
+/** Returns the dependency specifier with which `project` installs the same package as the one in `place`. */
 export function sourceOf(place: string, project: string): string {
   const fileAt = (path: string): string => `file:${relative(project, path).replaceAll('\\', '/')}`;
   const modules = dirname(place);
-  // npm writes here what it has installed. A checkout lies elsewhere.
+  // npm records its installations in this file. A checkout is not listed.
   const lock = join(modules, '.package-lock.json');
   if (basename(modules) !== 'node_modules' || !existsSync(lock)) return fileAt(place);
   const { packages } = JSON.parse(readFileSync(lock, 'utf8')) as Lock;

@@ -1,6 +1,6 @@
 /**
- * Finds free ports by binding them. Somebody else may take one before the part it is meant for does:
- * that part then says so, and `up` looks again. And tells of a port whether anybody listens there.
+ * Finds free ports by binding them, and probes whether a port is open. Another program may take a free
+ * port before its process binds it, so callers must be able to retry.
  */
 
 import { connect, createServer, type Server } from 'node:net';
@@ -18,8 +18,8 @@ export interface PortsWanted {
 export type FindFreePorts = typeof findFreePorts;
 
 /**
- * For each series its ports, busy ones skipped, no port twice. All stay bound until the last is found.
- * Throws FatalError when the port numbers run out, or a port cannot be bound for another reason.
+ * Returns distinct free ports for each series. Throws FatalError if the ports run out or binding fails
+ * unexpectedly.
  */
 export async function findFreePorts(
   host: string,
@@ -57,16 +57,16 @@ function bind(host: string, port: number): Promise<Server | null> {
   });
 }
 
-/** Somebody who takes longer may be far away, or busy. */
+/** A slower answer is inconclusive: the host may be far away or busy. */
 const PROBE_MS = 300;
 
-/** What the system says at once where nobody is. */
-const NOBODY: ReadonlyMap<unknown, string> = new Map([
-  ['ECONNREFUSED', 'nobody listens there'],
+/** The errors that prove that no server is there. */
+const UNREACHABLE: ReadonlyMap<unknown, string> = new Map([
+  ['ECONNREFUSED', 'nothing listens there'],
   ['ENOTFOUND', 'there is no such host'],
 ]);
 
-/** Why nobody can be reached at a URL, in words; null: somebody may be there. */
+/** Returns why the URL is unreachable, or null if a server may be there. */
 export function troubleAt(url: string): Promise<string | null> {
   const address = parseAddress(url);
   if (address === null) return Promise.resolve(null);
@@ -77,7 +77,9 @@ export function troubleAt(url: string): Promise<string | null> {
       resolve(trouble);
     };
     socket.once('connect', () => answer(null));
-    socket.once('error', ({ code }: NodeJS.ErrnoException) => answer(NOBODY.get(code) ?? null));
+    socket.once('error', ({ code }: NodeJS.ErrnoException) =>
+      answer(UNREACHABLE.get(code) ?? null),
+    );
     socket.setTimeout(PROBE_MS, () => answer(null));
   });
 }

@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 /**
- * The `hearsay` command as people start it: runs main.ts, which the build has bundled into one file, with what
- * V8 made of that file when the build tried it. Nothing is compiled twice, and that is most of a start. Another
- * Node.js refuses what V8 made, or it is missing: then V8 compiles as it always does.
+ * The `hearsay` executable. Runs the bundle of src/main.ts with the V8 code cache that the build
+ * saved, because compiling is most of the start time. If the cache is missing or from another Node.js,
+ * V8 compiles as usual.
  */
 
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -11,10 +11,13 @@ import { fileURLToPath } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
 import { Script } from 'node:vm';
 
-/** Name of the bundle, which has its digest in it: V8 itself compares no more than lengths. The build puts it in. */
+/**
+ * The bundle's file name, set by the build. It contains a digest, because V8 checks only the source's
+ * length.
+ */
 declare const BUNDLE: string;
 
-/** Each kind of process has its own, and compiles nothing that another one needs. */
+/** Each kind of process has its own cache, with only the code that it runs. */
 const word = process.argv[2] ?? '';
 const kind = ['replica', 'frontend'].includes(word) ? word : 'client';
 
@@ -22,8 +25,8 @@ const file = fileURLToPath(new URL(BUNDLE, import.meta.url));
 const compiledFile = `${file}.${kind}.${process.version}`;
 
 /**
- * Node.js 20 optimizes the largest functions of SQLite after a statement or two, which takes longer than the
- * rest of a replica's start. Later versions wait for as much use as this: the first moments of load.
+ * Node.js 20 optimizes SQLite's largest functions after a few statements, which takes longer than the
+ * rest of a replica's start. This budget defers the work until there is load, as later versions do.
  */
 if (process.version.startsWith('v20.')) setFlagsFromString('--wasm-tiering-budget=200000000');
 
@@ -42,12 +45,12 @@ const script = new Script(readFileSync(file, 'latin1'), {
   ...(cachedData === undefined ? {} : { cachedData }),
 });
 
-// The build has it kept: at the end of a process everything that it needed has been compiled. A test expects it.
-const { HEARSAY_COMPILED: wish } = process.env;
-if (wish === 'expect' && script.cachedDataRejected !== false) {
+// The build sets `keep` to save the cache at exit, when all needed code is compiled. A test sets `expect`.
+const { HEARSAY_COMPILED: cacheMode } = process.env;
+if (cacheMode === 'expect' && script.cachedDataRejected !== false) {
   throw new Error(`this Node.js does not take ${compiledFile}`);
 }
-if (wish === 'keep') {
+if (cacheMode === 'keep') {
   process.once('exit', () => {
     const unfinished = `${compiledFile}.${process.pid}`;
     writeFileSync(unfinished, script.createCachedData());

@@ -1,7 +1,6 @@
 /**
- * Lines that are piped in, as they were meant, whatever program wrote them: UTF-8 or UTF-16, with a byte
- * order mark or without, ended by LF, CR LF or CR, the last one also by nothing. A line that cannot be read
- * is told as an error in its place: nothing is replaced or left out in silence.
+ * Reads piped lines in UTF-8 or UTF-16, with or without a byte order mark, ended by LF, CR LF or CR.
+ * An unreadable line yields an error, so that no input is silently changed or dropped.
  */
 
 import { TextDecoder } from 'node:util';
@@ -10,17 +9,17 @@ import { LIMITS } from '../base/limits.js';
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 
-/** Characters before one that cannot be read, for a message. */
+/** An error message quotes this many characters before the invalid byte. */
 const SHOWN_LENGTH = 20;
 
 /**
- * Gives each line as soon as its end has come, and a blank one between CR and LF. Throws FatalError where
- * the input itself cannot be read.
+ * Yields each line as soon as it ends, and an empty line between CR and LF. Throws FatalError if
+ * reading fails.
  */
 export async function* readLines(
   input: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<string | HearsayError> {
-  /** Bytes of the line under way, one a character; null while the rest of a long one is left out. */
+  /** The current line, one character per byte. Null while the rest of an overlong line is skipped. */
   let begun: string | null = '';
   try {
     for await (const bytes of utf8Of(input)) {
@@ -44,7 +43,7 @@ export async function* readLines(
   if (begun !== null) yield readLine(begun);
 }
 
-/** The input in UTF-8, one byte a character. UTF-16 is known by its mark, or by the zeros beside ASCII. */
+/** Converts the input to UTF-8, and yields it as one character per byte. */
 async function* utf8Of(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let begin = Buffer.alloc(0);
   let decoder: TextDecoder | null | undefined;
@@ -58,7 +57,7 @@ async function* utf8Of(input: AsyncIterable<Uint8Array>): AsyncGenerator<string>
   yield (decoder ? utf8From(decoder) : begin).toString('latin1');
 }
 
-/** Null for all that is not UTF-16: operations have names in ASCII, so their first letter tells. */
+/** Detects UTF-16 by its mark, or by a zero byte: an operation's name starts with an ASCII letter. */
 function utf16Decoder([first, second]: Uint8Array): TextDecoder | null {
   const options = { fatal: true };
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) {
@@ -70,12 +69,13 @@ function utf16Decoder([first, second]: Uint8Array): TextDecoder | null {
   return null;
 }
 
-/** The next piece of UTF-16 in UTF-8; without one, the end of it. */
+/** Converts a chunk of UTF-16 to UTF-8. Without `bytes`, flushes the decoder. */
 function utf8From(decoder: TextDecoder, bytes?: Uint8Array): Buffer {
   try {
     return Buffer.from(decoder.decode(bytes, { stream: bytes !== undefined }));
   } catch {
-    const message = 'the input begins as UTF-16 and goes on as something else; save it as UTF-8';
+    const message =
+      'the input begins as UTF-16 but is not valid UTF-16 throughout; save it as UTF-8';
     throw new HearsayError('INVALID', message);
   }
 }
@@ -91,7 +91,7 @@ function readLine(bytes: string): string | HearsayError {
   } catch {
     const before = buffer.toString().split('\uFFFD', 1)[0] ?? '';
     const message =
-      `the line is no UTF-8 after ${JSON.stringify(before.slice(-SHOWN_LENGTH))}: save it as UTF-8, ` +
+      `the line is not UTF-8 after ${JSON.stringify(before.slice(-SHOWN_LENGTH))}: save it as UTF-8, ` +
       'or convert it, as with: iconv -f WINDOWS-1252 -t UTF-8';
     return new HearsayError('INVALID', message);
   }

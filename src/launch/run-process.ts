@@ -1,8 +1,7 @@
 /**
- * The life of a replica's or front end's process: it serves until it is asked to end, or is no part of
- * its cluster any more. Its launcher, if it has one, holds the other end of a channel: when that closes the
- * launcher is gone and so is this process, within 5 s whatever hangs; and what the terminal tells all of its
- * processes, Ctrl-C and its own end, is the launcher's to handle.
+ * Runs a replica or front end until it receives a signal or is retired. The child of a launcher leaves
+ * SIGINT and SIGHUP to the launcher. If the launcher dies, the child exits within 5 s, even if its
+ * shutdown hangs.
  */
 
 import { closeSync, openSync } from 'node:fs';
@@ -12,12 +11,12 @@ import type { ChildMessage } from './cluster/child-process.js';
 import { obstacleOf } from './cluster/runner.js';
 import type { EndSignal, Surroundings } from './surroundings.js';
 
-/** What is left of the 5 s is for the process itself to end. */
+/** Leaves half a second of the 5 s for the exit itself. */
 const ORPHAN_LIMIT_MS = 4500;
 
 /** The channel to the launcher. */
 export interface Launcher {
-  /** Resolves once the message has left this process, or cannot. */
+  /** Resolves once the message is sent or the channel is closed. */
   tell(message: ChildMessage): Promise<void>;
   onGone(listener: () => void): void;
 }
@@ -29,10 +28,10 @@ export interface ProcessComponents {
   readonly onEndSignal: (listener: (signal: EndSignal) => void) => void;
 }
 
-/** Starts to serve; calls `onRemoved` when somebody has taken it out of the cluster. */
+/** Starts the server, which calls `onRemoved` when it is retired. */
 export type StartServing = (onRemoved: () => void) => Promise<Running>;
 
-/** Serves, and gives the exit status at the end. Throws what `start` throws, and what `close` throws. */
+/** Returns the exit status. Rejects if starting or closing fails. */
 export async function runProcess(
   start: StartServing,
   { launcher, scheduler, onEndSignal }: ProcessComponents,
@@ -68,7 +67,7 @@ async function serve(
     await launcher.tell({ kind: 'cannot-start', obstacle });
     return 4;
   }
-  // Asked before it serves: nothing was promised to anyone, and what it writes survives a crash.
+  // A process that has not served yet has acknowledged nothing, and its writes are crash-safe.
   if (running === undefined) return 0;
   await launcher?.tell({ kind: 'listening' });
   const why = await Promise.race([asked, removed]);
@@ -99,7 +98,7 @@ export function withReloadSignal(
   return { ...surroundings, onEndSignal };
 }
 
-/** Whether this process has a terminal, whatever its streams are. */
+/** Whether this process has a controlling terminal, even if its streams are redirected. */
 function hasTerminal(): boolean {
   try {
     closeSync(openSync('/dev/tty', 'r'));

@@ -1,7 +1,4 @@
-/**
- * Which clusters `hearsay up` runs here for this user: each launcher notes its own in the user's data folder
- * while it lives, so that commands in another terminal find it, whatever ports it got.
- */
+/** Each running `hearsay up` keeps a note in the user's data folder, so that other commands find its ports. */
 
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -11,21 +8,21 @@ import { PRIVATE, userData } from './user-folder.js';
 
 export interface RunningCluster {
   readonly service: string;
-  /** Folder of its data; null: it keeps nothing. */
+  /** The data folder, or null for an ephemeral cluster. */
   readonly data: string | null;
-  /** URLs of its front ends; none while it starts. */
+  /** URLs of the front ends. Empty while the cluster starts. */
   readonly frontends: readonly string[];
 }
 
-/** Beside the data of services, none of which has a dot in its name. */
+/** Cannot clash with a service's folder, because service names have no dot. */
 const FOLDER = '.running';
 
-/** A home folder may be that of several machines, where other processes have these ids. */
+/** Several machines may share a home folder, so a process id alone is ambiguous. */
 const HOST = encodeURIComponent(hostname());
 
 const fileOf = (folder: string, pid: number): string => join(folder, `${HOST}.${pid}.json`);
 
-/** The note of this process. Where none can be written, commands need --frontend: that is no reason not to start. */
+/** The note of this launcher. A failed write is not fatal: other commands then need --frontend. */
 export class ClusterNote {
   readonly #folder: string | null;
 
@@ -33,7 +30,7 @@ export class ClusterNote {
     this.#folder = folder;
   }
 
-  /** Resolves with whether others can read it. */
+  /** Resolves with whether the note was written. */
   async write(cluster: RunningCluster): Promise<boolean> {
     if (this.#folder === null) return false;
     try {
@@ -47,11 +44,11 @@ export class ClusterNote {
   }
 
   remove(): void {
-    if (this.#folder !== null) forget(fileOf(this.#folder, process.pid));
+    if (this.#folder !== null) deleteNote(fileOf(this.#folder, process.pid));
   }
 }
 
-/** The clusters whose launchers live. Notes of those that were killed are deleted. */
+/** Lists the clusters whose launchers are alive, and deletes the notes of dead launchers. */
 export function runningClusters(folder: string | null = runningFolder()): RunningCluster[] {
   if (folder === null) return [];
   let names: string[];
@@ -65,7 +62,7 @@ export function runningClusters(folder: string | null = runningFolder()): Runnin
     if (!Number.isSafeInteger(pid) || pid <= 0) return [];
     const file = fileOf(folder, pid);
     if (isAlive(pid)) return readNote(file);
-    forget(file);
+    deleteNote(file);
     return [];
   });
 }
@@ -82,18 +79,18 @@ function runningFolder(): string | null {
 function readNote(file: string): RunningCluster[] {
   try {
     const { service, data, frontends } = JSON.parse(readFileSync(file, 'utf8')) as RunningCluster;
-    const isWhole =
+    const isValid =
       typeof service === 'string' &&
       (data === null || typeof data === 'string') &&
       Array.isArray(frontends) &&
       frontends.every((url) => typeof url === 'string');
-    return isWhole ? [{ service, data, frontends }] : [];
+    return isValid ? [{ service, data, frontends }] : [];
   } catch {
     return [];
   }
 }
 
-/** A process of this user; one of another user has taken the number over. */
+/** A process of another user counts as dead, because it has only reused the id. */
 function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0);
@@ -103,10 +100,10 @@ function isAlive(pid: number): boolean {
   }
 }
 
-function forget(file: string): void {
+function deleteNote(file: string): void {
   try {
     rmSync(file, { force: true });
   } catch {
-    // Others read that its process is gone.
+    // Readers ignore the note of a dead process.
   }
 }

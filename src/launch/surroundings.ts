@@ -1,6 +1,6 @@
 /**
- * What a command has around it: streams, signals, time, and the way to a front end. main.ts builds the
- * real ones; tests hand in their own.
+ * Everything that a command uses from outside: streams, signals, time and connections. src/main.ts
+ * supplies the real ones, and tests supply fakes.
  */
 
 import { readFileSync } from 'node:fs';
@@ -18,9 +18,9 @@ export const END_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export type EndSignal = (typeof END_SIGNALS)[number];
 
 /**
- * Whether this process was started to go on without its terminal (nohup). SIGHUP is ignored then, and Node
- * sets it back to what it does elsewhere before any of our code runs. So launch.sh says what it found, and
- * bash and zsh name the program that they started, which is nohup.
+ * Whether this process was started with nohup. Node resets an ignored SIGHUP before our code runs, so
+ * launch.sh records the state in HEARSAY_HANGUP. Without launch.sh, bash and zsh name the started
+ * program in `$_`.
  */
 export function outlivesTerminal(
   environment: Readonly<Record<string, string | undefined>>,
@@ -57,13 +57,16 @@ export interface Surroundings {
   readonly connect: Connect;
   /** Clusters that `up` runs on this machine for this user. */
   readonly runningClusters: () => Promise<readonly RunningCluster[]>;
-  /** Why nobody can be reached at a front end's URL, in words; null: somebody may be there. */
+  /** Returns why a front end's URL is unreachable, or null if a server may be there. */
   readonly troubleAt: (url: string) => Promise<string | null>;
-  /** Null where there is no terminal to draw on. `onQuit` is called once, when the user leaves. */
+  /**
+   * Opens the full-screen client, or returns null without a terminal. Calls `onQuit` once, when the
+   * user quits.
+   */
   readonly openTerminal: (client: Client, onQuit: () => void) => Promise<Terminal | null>;
-  /** Takes these signals over from the system; without a listener they end the process. */
+  /** Handles the end signals. Without a listener they end the process. */
   readonly onEndSignal: (listener: (signal: EndSignal) => void) => void;
-  /** The reader of standard output is gone: nothing more can be told it. */
+  /** Calls the listener when the reader of standard output has gone. */
   readonly onOutputClosed: (listener: () => void) => void;
 }
 
@@ -74,10 +77,13 @@ export interface Credentials {
   readonly token?: string;
 }
 
-/** What every token looks like, and hardly any file. */
+/** Distinguishes a token from a file name. */
 const TOKEN = /^eyJ[\w-]+\.[\w-]+\.[\w-]+$/;
 
-/** Throws HearsayError INVALID where a file is not there. */
+/**
+ * Reads the credentials. Flags override the environment. Throws HearsayError INVALID for an unreadable
+ * file.
+ */
 export function credentialsFrom(
   flags: Credentials,
   environment: Environment,

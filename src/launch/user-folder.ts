@@ -5,16 +5,16 @@ import { userInfo } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { FatalError } from '../base/errors.js';
 
-/** For this user alone, as the specification of these folders asks for. */
+/** Owner-only access, as the XDG specification requires. */
 export const PRIVATE = 0o700;
 
-/** What of the system decides where a user's data are. */
+/** The facts about the system that determine the data folder. */
 export interface Account {
   readonly platform: NodeJS.Platform;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** As the system has it for this user, whatever the environment says; null: it has none. */
+  /** The home folder in the user database, regardless of the environment, or null. */
   readonly home: () => string | null;
-  /** Number of the user to whom a folder belongs, or the nearest above it that exists. */
+  /** The owner's user id for the path, or for its nearest existing parent. */
   readonly ownerOf: (path: string) => number;
 }
 
@@ -32,10 +32,10 @@ const account: Account = {
     statSync(path, { throwIfNoEntry: false })?.uid ?? account.ownerOf(dirname(path)),
 };
 
-/** The folder of a service's data for this user. Throws FatalError where there is none. */
+/** Returns this user's data folder for a service. Throws FatalError if the user has no home folder. */
 export function userData(service: string, from: Account = account): string {
   const { platform, environment, home, ownerOf } = from;
-  // sudo may hand on the folders of the person who called it: what root writes there is in their way.
+  // sudo may pass on its caller's folders. Files that root writes there would lock the caller out.
   const caller = environment.SUDO_UID;
   const given = (name: string): string | undefined => {
     const path = environment[name];

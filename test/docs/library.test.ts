@@ -20,7 +20,7 @@ const INTERFACES = {
 };
 
 const exportedBy = (entry: string): string[] =>
-  [...read(entry).matchAll(/^export (?:type )?\{([^}]*)\}/gm)]
+  [...read(entry).matchAll(/^export (?:(?:type )?\{|async function |interface )([^}{(<]*)/gm)]
     .flatMap(([, names = '']) => names.split(','))
     .map((name) => name.trim())
     .filter((name) => name !== '');

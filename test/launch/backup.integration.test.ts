@@ -114,7 +114,7 @@ describe('backup and restore', function () {
     await clusters.pop()?.close();
     const refused = await run('restore', backup, '--data', join(folder, 'new'));
     expect(refused.status).to.equal(2);
-    expect(refused.stderr).to.contain('holds a cluster (rm-1, rm-2), and stays as it is');
+    expect(refused.stderr).to.contain('holds a cluster (rm-1, rm-2) and was not changed');
   });
 
   it('is the way out for released data of given members', async () => {

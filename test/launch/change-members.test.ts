@@ -73,7 +73,7 @@ describe('commands that change the members', () => {
           world.stderr.isTTY = true;
           world.stdin.write(`${answer}\n`);
           expect(await run('retire rm-2')).to.equal(status);
-          expect(world.stderr.text).to.include('Retire it all the same?');
+          expect(world.stderr.text).to.include('Retire it anyway?');
           expect(retired).to.deep.equal(status === 0 ? ['rm-2'] : []);
         });
       }
@@ -116,7 +116,7 @@ describe('commands that change the members', () => {
     it('says what is lost once it is done, and nothing where it is refused', async () => {
       expect(await run(words)).to.equal(0);
       expect(world.stderr.text).to.match(
-        /^recovery \w{20}: rm-9, rm-10 go on without rm-1, rm-2, rm-3; what only those held is lost\n$/,
+        /^recovery \w{20}: rm-9, rm-10 go on without rm-1, rm-2, rm-3; updates that only the lost replicas held are gone\n$/,
       );
       await run('recover --force --survivors rm-3 --lost rm-1,rm-2');
       expect(world.stderr.text).to.include(': rm-3 goes on without');

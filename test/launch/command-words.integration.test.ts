@@ -10,9 +10,7 @@ function answerTo(octal: string): string {
 
 describe('a word of the command line', () => {
   it('is refused when it came from a terminal that is not UTF-8', () => {
-    expect(answerTo('caf\\351')).to.match(
-      /^error INVALID: "caf\uFFFD" has bytes that are no UTF-8/,
-    );
+    expect(answerTo('caf\\351')).to.match(/^error INVALID: "caf\uFFFD" is not valid UTF-8/);
   });
 
   it('may be any text in UTF-8, also U+FFFD', () => {

@@ -20,12 +20,12 @@ describe('the words of a command line', () => {
     // The folder of the program is none of their business.
     const bytes = ['node', 'caf\xe9/main.js', 'set', 'value=caf\xe9'].map(latin1);
     const refused = () => expectUtf8(['set', CAFE], () => bytes);
-    expect(refused).to.throw(HearsayError, `${JSON.stringify(CAFE)} has bytes that are no UTF-8`);
+    expect(refused).to.throw(HearsayError, `${JSON.stringify(CAFE)} is not valid UTF-8`);
     expectUtf8(['set', 'value=cafe'], () => bytes);
   });
 
   it('are refused in doubt where the system does not show the bytes', () => {
-    expect(() => expectUtf8([CAFE], () => null)).to.throw(HearsayError, 'no UTF-8');
+    expect(() => expectUtf8([CAFE], () => null)).to.throw(HearsayError, 'not valid UTF-8');
   });
 
   it('are refused with a long dash, which programs put in place of two', async () => {

@@ -239,7 +239,9 @@ rm-3 waits for the report of rm-2
       world = new FakeSurroundings();
       world.stdin.end(Buffer.from('get key=é\nget key=1\n', 'latin1'));
       expect(await run('client 7')).to.equal(0);
-      expect(world.stdout.text).to.match(/^error INVALID: the line is no UTF-8 .*\n{"key":"1"}\n$/);
+      expect(world.stdout.text).to.match(
+        /^error INVALID: the line is not UTF-8 .*\n{"key":"1"}\n$/,
+      );
     });
 
     it('draws a user from 1 to 610, and says which', async () => {

@@ -88,7 +88,7 @@ describe('the supervisor does to a part what somebody who watches wants', () => 
     expect((await wish(world, 'start')).trouble).to.equal('rm-1 is not stopped');
     expect((await wish(world, 'kill', 'fe-1')).trouble).to.equal('there is no replica fe-1');
     expect((await wish(world, 'gossip-off', 'fe-1')).trouble).to.contain('no replica fe-1');
-    expect((await wish(world, 'cut-off', 'fe-9')).trouble).to.equal('there is no part fe-9');
+    expect((await wish(world, 'cut-off', 'fe-9')).trouble).to.equal('there is no process fe-9');
     expect((await wish(world, 'look')).trouble).to.equal(null);
   });
 

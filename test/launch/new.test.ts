@@ -48,7 +48,7 @@ describe('hearsay new', () => {
   it('refuses names that a service or its project cannot have, and leaves no folder', async () => {
     expect(await refusalOf(run('Shopping List'))).to.match(/lower-case letter.*shopping-list"$/);
     for (const taken of ['kv', 'zod', 'hearsay']) {
-      expect(await refusalOf(run(taken)), taken).to.match(/take another one/);
+      expect(await refusalOf(run(taken)), taken).to.match(/choose another name/);
     }
     expect(readdirSync(folder)).to.deep.equal([]);
   });

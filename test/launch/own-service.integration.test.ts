@@ -102,7 +102,7 @@ describe('a service of one’s own', function () {
     ],
     'with the name of a shipped service': [
       `export { kv } from '${LIBRARY}';`,
-      /is called kv, as one that comes with hearsay: give it another name/,
+      /is called kv, like a built-in service: rename it/,
     ],
     'whose setting has no flag of its own': [
       `import { tickets } from '${FILE}';

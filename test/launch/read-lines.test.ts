@@ -78,7 +78,7 @@ describe('lines that are piped in', () => {
     const latin1 = Buffer.from('get key=a\nset key=café value=1\nget key=b\n', 'latin1');
     expect(await linesOf(chunks(latin1))).to.deep.equal([
       'get key=a',
-      'INVALID: the line is no UTF-8 after "set key=caf": save it as UTF-8, or convert it, as with: ' +
+      'INVALID: the line is not UTF-8 after "set key=caf": save it as UTF-8, or convert it, as with: ' +
         'iconv -f WINDOWS-1252 -t UTF-8',
       'get key=b',
     ]);

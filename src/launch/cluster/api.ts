@@ -3,44 +3,47 @@
 import type { Service } from '../../service/define.js';
 
 export interface ClusterOptions {
-  /** The replicas that `dataDir` holds count: more join them, surplus ones are taken out. @default 3 */
+  /**
+   * If `dataDir` holds a different number of replicas, the cluster grows or shrinks to this number.
+   * @default 3
+   */
   readonly replicas?: number;
   /** @default 1 */
   readonly frontends?: number;
   readonly service: Service;
-  /** Where replicas keep their logs; none = nothing is kept. */
+  /** The data folder. Without it, nothing is stored on disk. */
   readonly dataDir?: string;
-  /** A folder of initial data, in place of what comes with the service. */
+  /** A folder of initial data that replaces the service's own. */
   readonly importDir?: string;
-  /** `off` leaves on-demand fetch as the only way of records: for trying it out. @default 'on' */
+  /** With `off`, replicas only fetch updates on demand. Use it for experiments. @default 'on' */
   readonly gossip?: 'on' | 'off';
-  /** The user who may do what is for the administrator only. @default 'admin' */
+  /** The user who may run the service's administrator operations. @default 'admin' */
   readonly administrator?: string;
-  /** Settings of the service's lookups, by name. @default each as the service says */
+  /** Settings of the service's lookups, by name. @default the service's defaults */
   readonly settings?: Readonly<Record<string, string>>;
 }
 
-/** A cluster whose parts all run in this process, over real sockets. */
+/** A cluster whose replicas and front ends all run in this process, over real sockets. */
 export interface Cluster {
   /** `ws://HOST:PORT` of every front end, started or not. */
   readonly frontends: readonly string[];
-  /** Names of all parts: `rm-1`, `fe-1` … */
+  /** Names of all replicas and front ends: `rm-1`, `fe-1` … */
   readonly parts: readonly string[];
-  /** Ends a part at once, as a crash would. */
+  /** Stops a replica or front end at once, as a crash would. */
   kill(name: string): Promise<void>;
   /**
-   * Starts a part that was killed, at its old address. A replica that had kept nothing takes the place it
-   * had with a copy of what the others hold. Throws HearsayError INVALID where none of them is running.
+   * Restarts a killed replica or front end at its old address. Without `dataDir`, a replica copies the
+   * data from a peer, and the call rejects with HearsayError INVALID if no peer is running.
    */
   start(name: string): Promise<void>;
   /** Starts one more replica; resolves with its name once it is a member. */
   addReplica(): Promise<string>;
   /**
-   * Takes a replica out for good, whether it runs or not; resolves once it is out and has ended. Throws
-   * HearsayError as a request does.
+   * Removes a running or dead replica for good, and resolves once it has stopped. Rejects with
+   * HearsayError.
    */
   retire(name: string): Promise<void>;
   close(): Promise<void>;
-  /** The same, at the end of a block: `await using cluster = await startCluster(…)`. */
+  /** Closes the cluster at the end of a block: `await using cluster = await startCluster(…)`. */
   [Symbol.asyncDispose](): Promise<void>;
 }

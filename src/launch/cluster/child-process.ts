@@ -1,4 +1,4 @@
-/** A part of a local cluster, one replica or front end, and the child process that runs it. */
+/** Spawns a replica or front end as a child process, and defines the messages between child and launcher. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { get } from 'node:http';
@@ -19,15 +19,15 @@ export interface Ending {
   readonly signal: string | null;
 }
 
-/** What a part tells its launcher, over the channel between the two processes. */
+/** A message from a child to its launcher. */
 export type ChildMessage =
-  /** It has bound its address: who answers there is this process. */
+  /** The child has bound its address, so an answer from that address is the child's. */
   | { readonly kind: 'listening' }
-  /** It ends because of this, and prints nothing: the launcher may get round it. */
+  /** The child exits without printing the obstacle, because the launcher may retry. */
   | { readonly kind: 'cannot-start'; readonly obstacle: Obstacle }
-  /** It is no part of the cluster any more, as somebody wished, and ends for good. */
+  /** The replica was retired and exits for good. */
   | { readonly kind: 'removed' }
-  /** Somebody who looks at the cluster wants a part to be disturbed, or left alone again; `id` comes back. */
+  /** A user asks to inject or undo a fault. The reply repeats `id`. */
   | {
       readonly kind: 'control';
       readonly id: number;
@@ -35,10 +35,10 @@ export type ChildMessage =
       readonly action: ControlAction;
     };
 
-/** What a launcher tells its parts. */
+/** A message from the launcher to a child. */
 export type LauncherMessage = ControlReply | DisturbanceMessage;
 
-/** The answer to `control`: what is disturbed now, or why it was not done. */
+/** The faults in effect. `trouble` is the reason if the request was refused. */
 export interface ControlReply {
   readonly kind: 'controlled';
   readonly id: number;
@@ -46,26 +46,25 @@ export interface ControlReply {
   readonly trouble: string | null;
 }
 
-/** What is done to this part: told when it changes, and to each start of its process. */
+/** The network faults of one child. The launcher sends them at each start and after each change. */
 export interface DisturbanceMessage extends Disturbance {
   readonly kind: 'disturbance';
 }
 
-/** The launcher's side. `onEnd` comes last, and once. */
+/** Receives the events of a child. `onEnd` comes once, and last. */
 export interface ChildObserver {
   onMessage(message: ChildMessage): void;
-  /** A line of what it printed: it prints only what somebody has to know. */
+  /** A line of the child's output. */
   onLine(line: string): void;
   onEnd(ending: Ending): void;
 }
 
 export interface Child {
   readonly pid: number;
-  /** Asks it to end. */
+  /** Asks the child to exit. */
   terminate(): void;
-  /** Ends it at once. */
   kill(): void;
-  /** Lets it stand still as it is, and go on. */
+  /** Freezes the child until `resume`. */
   pause(): void;
   resume(): void;
   tell(message: LauncherMessage): void;
@@ -73,17 +72,17 @@ export interface Child {
 
 export type SpawnChild = (spec: ProcessSpec, observer: ChildObserver) => Child;
 
-/** Null when it is ready, else what it still waits for, in words. */
+/** Resolves with null if the process is ready, otherwise with what it waits for. */
 export type CheckReadiness = (spec: ProcessSpec) => Promise<string | null>;
 
 export function describeEnding({ exitStatus, signal }: Ending): string {
   return signal === null ? `ended with exit status ${exitStatus}` : `was ended by ${signal}`;
 }
 
-/** What /readyz of a part says that is not ready. */
+/** The body of /readyz while a process is not ready. */
 const WAITS = /^not ready: waits for (.*)/;
 
-/** A part on this machine that takes longer to say whether it is ready is not. */
+/** A local process that takes longer to answer counts as not ready. */
 const READY_LIMIT_MS = 2000;
 
 const NO_ANSWER = 'an answer to /readyz';
@@ -104,14 +103,17 @@ export function commandLineOf(spec: ProcessSpec): string[] {
   ];
 }
 
-/** Starts it with a channel to this process: when this process dies, however it does, so does the part. */
+/**
+ * Spawns the child with an IPC channel. The child exits when the channel closes, so it never outlives
+ * the launcher.
+ */
 export function spawnChild(spec: ProcessSpec, observer: ChildObserver): Child {
   const child = spawn(process.execPath, [PROGRAM, ...commandLineOf(spec)], {
     stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
   });
   child.on('message', (message) => observer.onMessage(message as ChildMessage));
   child.on('error', (error) => observer.onLine(error.message));
-  // Not `exit`: what it said last may still be on its way then.
+  // At `exit` the child's last output may still be in the pipe.
   child.once('close', (exitStatus, signal) => observer.onEnd({ exitStatus, signal }));
   for (const stream of [child.stdout, child.stderr]) forwardLines(stream, observer);
   return {
@@ -124,7 +126,7 @@ export function spawnChild(spec: ProcessSpec, observer: ChildObserver): Child {
   };
 }
 
-/** Null when it is ready, else what it says instead. `fetch` would load more than the launcher itself. */
+/** Requests /readyz. It avoids `fetch`, which takes longer to load than the whole launcher. */
 export function checkReadiness({ address }: ProcessSpec): Promise<string | null> {
   return new Promise((resolve) => {
     const limit = AbortSignal.timeout(READY_LIMIT_MS);
@@ -143,7 +145,7 @@ export function checkReadiness({ address }: ProcessSpec): Promise<string | null>
   });
 }
 
-/** Where signals do nothing but kill, the end of the channel says the same. */
+/** On Windows every signal kills, so closing the channel is the request to exit. */
 function terminate(child: ChildProcess): void {
   if (process.platform !== 'win32') child.kill('SIGTERM');
   else if (child.connected) child.disconnect();

@@ -1,4 +1,4 @@
-/** A part's end of the channel to the launcher that started it. */
+/** A child's end of the IPC channel to its launcher. */
 
 import { HearsayError } from '../../base/errors.js';
 import type { Disturbed } from '../../client/api.js';
@@ -6,7 +6,6 @@ import type { Disturbance, FollowDisturbance } from '../../ports/disturbance.js'
 import type { ControlAction } from '../../wire/messages.js';
 import type { ControlReply, LauncherMessage, ChildMessage } from './child-process.js';
 
-/** What is used of the process of a part. */
 export type IpcChannel = Pick<NodeJS.Process, 'connected' | 'on' | 'send'>;
 
 export class LauncherChannel {
@@ -29,20 +28,23 @@ export class LauncherChannel {
   }
 
   onGone(listener: () => void): void {
-    // It may have gone while this program was loaded.
+    // The launcher may have died while this program was loading.
     if (this.#process.connected) this.#process.on('disconnect', listener);
     else listener();
   }
 
   readonly followDisturbance: FollowDisturbance = (listener) => {
     this.#followers.push(listener);
-    // Who follows may have yet to be ready for it.
+    // The caller may still be in its constructor.
     queueMicrotask(() => {
       if (this.#disturbance !== null) listener(this.#disturbance);
     });
   };
 
-  /** Has something done to a part. Rejects with HearsayError INVALID where it cannot be. */
+  /**
+   * Asks the launcher to inject or undo a fault. Rejects with HearsayError INVALID if the launcher
+   * refuses.
+   */
   readonly control = async (name: string, action: ControlAction): Promise<Disturbed> => {
     const id = this.#next++;
     const answered = new Promise<ControlReply>((resolve) => this.#asked.set(id, resolve));

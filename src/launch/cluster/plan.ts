@@ -20,13 +20,12 @@ export const FRONTENDS_MAX = 16;
 export const REPLICAS_MAX = 16;
 
 const CLUSTER_FILE = 'cluster.json';
-/** What a replica's folder holds once it is made. */
+/** A replica's folder holds this file once it is initialized. */
 const IDENTITY_FILE = 'hearsay.json';
 
-/** Characters of a cluster's id: 36^20, so that no two are ever the same by chance. */
-const CLUSTER_ID = 20;
+/** 36^20 possible ids make a collision practically impossible. */
+const CLUSTER_ID_LENGTH = 20;
 
-/** The replica that founds: the others join it. */
 const FOUNDER = 1;
 
 export const replicaName = (number: number): string => `rm-${number}`;
@@ -86,15 +85,14 @@ interface ClusterFile {
   readonly founded: boolean;
 }
 
-/** Who founds a cluster, under which id, and whether that is done. */
+/** The id and founder of a cluster, and whether the cluster exists yet. */
 export class Founding {
   readonly clusterId: string;
-  /** Name of the replica that founds. */
   readonly founder: string;
   readonly #file: string | null;
   #isDone: boolean;
 
-  /** `file` is where it is noted; null: nowhere. */
+  /** `file` is the path of `cluster.json`, or null for an ephemeral cluster. */
   constructor({ clusterId, founder, founded }: ClusterFile, file: string | null) {
     this.clusterId = clusterId;
     this.founder = founder;
@@ -102,9 +100,8 @@ export class Founding {
     this.#file = file;
   }
 
-  /** Of a cluster that keeps nothing. */
   static ephemeral(random: Random): Founding {
-    return new Founding(drawn(random), null);
+    return new Founding(newClusterFile(random), null);
   }
 
   /** The first configuration is durable, and no replica may found this cluster again. */
@@ -112,7 +109,7 @@ export class Founding {
     return this.#isDone;
   }
 
-  /** To be called once the founder is there and before anybody writes; durable once it resolves. */
+  /** Records durably that the cluster exists. Call it when the founder is ready, before any update. */
   async finish(): Promise<void> {
     const { clusterId, founder } = this;
     if (this.#file !== null) await writeCluster(this.#file, { clusterId, founder, founded: true });
@@ -120,7 +117,7 @@ export class Founding {
   }
 }
 
-/** Makes a data folder where it is missing and keeps other launchers out of it until the answer is called. Throws FatalError. */
+/** Creates and locks a data folder, and returns the function that unlocks it. Throws FatalError. */
 export async function lockDataFolder(data: string): Promise<() => Promise<void>> {
   try {
     await makeDirectory(data);
@@ -130,36 +127,35 @@ export async function lockDataFolder(data: string): Promise<() => Promise<void>>
   return lockFolder(data);
 }
 
-/** What a data folder says of the cluster in it. */
 export interface ClusterFolder {
-  /** Null: its members were given by `--members`, once for all. */
+  /** Null for static membership. */
   readonly founding: Founding | null;
   /** Numbers of the replicas that have a folder there, the lowest first. */
   readonly replicas: readonly number[];
 }
 
-/** Looks into a folder, and begins to found a cluster where there is none. Throws FatalError. */
+/** Reads a data folder, and writes `cluster.json` if the folder holds no cluster. Throws FatalError. */
 export async function openClusterFolder(data: string, random: Random): Promise<ClusterFolder> {
   const replicas = replicasIn(data);
   const file = join(data, CLUSTER_FILE);
   const found = readCluster(file);
   if (found !== null) return { founding: new Founding(found, file), replicas };
-  // What has no identity yet was never anybody's.
-  const isMade = (number: number): boolean =>
+  // A folder without an identity never belonged to a member.
+  const isInitialized = (number: number): boolean =>
     existsSync(join(data, replicaName(number), IDENTITY_FILE));
-  if (replicas.some(isMade)) return { founding: null, replicas };
-  const begun = drawn(random);
+  if (replicas.some(isInitialized)) return { founding: null, replicas };
+  const begun = newClusterFile(random);
   await writeCluster(file, begun);
   return { founding: new Founding(begun, file), replicas };
 }
 
-const drawn = (random: Random): ClusterFile => ({
-  clusterId: random.nonce(CLUSTER_ID),
+const newClusterFile = (random: Random): ClusterFile => ({
+  clusterId: random.nonce(CLUSTER_ID_LENGTH),
   founder: replicaName(FOUNDER),
   founded: false,
 });
 
-/** Folders that were put away have other names. */
+/** Ignores the folders of retired replicas, which have a suffix. */
 function replicasIn(data: string): number[] {
   const numbers = readdirSync(data).flatMap((name) => {
     const number = /^rm-([1-9][0-9]{0,3})$/.exec(name)?.[1];
@@ -168,7 +164,7 @@ function replicasIn(data: string): number[] {
   return numbers.sort((one, other) => one - other);
 }
 
-/** Names the cluster that a folder is to begin, in place of a drawn one; durable once it resolves. */
+/** Sets durably the id of the cluster that will be founded in `data`. */
 export const nameCluster = (data: string, clusterId: string): Promise<void> =>
   writeCluster(join(data, CLUSTER_FILE), {
     clusterId,
@@ -176,7 +172,7 @@ export const nameCluster = (data: string, clusterId: string): Promise<void> =>
     founded: false,
   });
 
-/** Null = there is none. */
+/** Returns null if the file does not exist. */
 function readCluster(file: string): ClusterFile | null {
   let text: string;
   try {
@@ -188,7 +184,7 @@ function readCluster(file: string): ClusterFile | null {
   const found = parseCluster(text);
   if (found !== null) return found;
   throw new FatalError(
-    `${file} is damaged: put it back from a copy, or write ` +
+    `${file} is damaged: restore it from a copy, or write ` +
       '{"clusterId":"ID","founder":"rm-1","founded":true} to it, with the id in hearsay.json of a replica there',
   );
 }
@@ -217,38 +213,41 @@ async function writeCluster(file: string, cluster: ClusterFile): Promise<void> {
 }
 
 export interface ChosenReplicas {
-  /** Numbers of those to start, the lowest first. */
+  /** Numbers of the replicas to start, lowest first. */
   readonly replicas: readonly number[];
-  /** Numbers of those to take out again once all are there, the highest first. */
+  /** Numbers of the replicas to retire after the start, highest first. */
   readonly surplus: readonly number[];
-  /** What is different from what was asked for, in words; null = nothing. */
+  /** Explains a difference from the wanted number, or is null. */
   readonly notice: string | null;
 }
 
-/** `place` names the folder in messages. Throws FatalError where there are more than can be started. */
+/**
+ * Chooses every replica that has a folder, and adds or retires replicas to reach `wanted`. Throws
+ * FatalError if the folder holds too many.
+ */
 export function chooseReplicas(
   wanted: number,
   { replicas: earlier, founding }: ClusterFolder,
-  place: string,
+  folder: string,
 ): ChosenReplicas {
   const highest = earlier.at(-1) ?? 0;
   if (highest > REPLICAS_MAX) {
     throw new FatalError(
-      `${place} holds rm-${highest}, and at most ${REPLICAS_MAX} replicas can be started: choose another --data`,
+      `${folder} holds rm-${highest}, and at most ${REPLICAS_MAX} replicas can be started: choose another --data`,
     );
   }
   if (founding === null) {
     const replicas = numbersTo(highest);
     const members = replicas.map(replicaName).join(', ');
     const notice =
-      `the members of the cluster in ${place} were given by --members and stay ${members}; ` +
-      'another --data makes one that can grow and shrink';
+      `the members of the cluster in ${folder} were given by --members and stay ${members}; ` +
+      'use another --data for a cluster that can grow and shrink';
     return { replicas, surplus: [], notice };
   }
   if (earlier.length > wanted) {
     const notice =
-      `${place} holds ${earlier.length} replicas: all of them are started, then those with the ` +
-      'highest numbers are taken out, one by one';
+      `${folder} holds ${earlier.length} replicas: starting all of them, then retiring those with the ` +
+      'highest numbers';
     return { replicas: earlier, surplus: earlier.slice(wanted).reverse(), notice };
   }
   const free = numbersTo(REPLICAS_MAX).filter((number) => !earlier.includes(number));
@@ -259,7 +258,10 @@ export function chooseReplicas(
 
 const numbersTo = (last: number): number[] => Array.from({ length: last }, (_, index) => index + 1);
 
-/** Throws HearsayError INVALID where a replica began otherwise, FatalError where its data are no use. */
+/**
+ * Throws HearsayError INVALID if a replica began with another initial state: the replicas could never
+ * converge.
+ */
 async function expectSameInitialState(
   data: string,
   service: string,
@@ -273,7 +275,7 @@ async function expectSameInitialState(
     throw new HearsayError(
       'INVALID',
       `${path} began with another initial state (${identity.initialHash}) than the import gives ` +
-        `(${stateHash}): choose another --data, or leave the import out to go on with what is there`,
+        `(${stateHash}): choose another --data, or omit --import to keep the existing data`,
     );
   }
 }

@@ -1,7 +1,6 @@
 /**
- * Keeps one part running: starts it, sees it become ready, says how it ended, and starts it again after
- * a pause that doubles. A part that says by its exit status that it cannot start or go on is left alone,
- * and so is one that was taken out of the cluster.
+ * Keeps one child process running. Restarts it after a pause that doubles, unless the replica was
+ * retired or the exit status shows that a restart cannot help.
  */
 
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
@@ -18,44 +17,43 @@ import {
 } from './child-process.js';
 import type { Obstacle, ProcessSpec } from './runner.js';
 
-/** Wrong arguments, and data or a place that it cannot use: the next start would end the same way. */
+/** Exit statuses for wrong arguments and for unusable data or ports. A restart would fail in the same way. */
 const FINAL_STATUSES: readonly (number | null)[] = [2, 4];
 
 const FIRST_PAUSE_MS = 1000;
 const LONGEST_PAUSE_MS = 30_000;
-/** After a life as long as this the next pause is the first one again. */
+/** A process that ran this long resets the pause. */
 const LONG_LIFE_MS = 60_000;
 
-/** Between two questions whether a part is ready: much less than its start takes. */
-const ASK_AGAIN_MS = 50;
+const READINESS_POLL_MS = 50;
 
-/** A part that is not ready by then is said, with what it waits for; once a start. */
+/** After this time the launcher reports once what the process waits for. */
 const LATE_MS = 30_000;
 
-/** A part has ended and is not started again. */
+/** A process has exited and will not be restarted. */
 export interface GivenUp {
-  /** Which part ended how, in words. */
+  /** Describes the process and its exit. */
   readonly what: string;
   readonly exitStatus: number | null;
   readonly obstacle: Obstacle | null;
-  /** That was its task: it was taken out of the cluster. */
+  /** The replica exited because it was retired. */
   readonly isRemoved: boolean;
 }
 
-/** What is done to a process itself. */
-type BreakAction = Extract<ControlAction, 'kill' | 'pause' | 'resume' | 'stop' | 'start'>;
+/** The faults that affect a process, not its messages. */
+type ProcessFault = Extract<ControlAction, 'kill' | 'pause' | 'resume' | 'stop' | 'start'>;
 
 export type ControlRequest = Extract<ChildMessage, { readonly kind: 'control' }>;
 
 export interface SupervisedInit {
-  readonly part: ProcessSpec;
+  readonly spec: ProcessSpec;
   readonly restart: boolean;
-  /** It answers; `pid` is new with every start. */
-  readonly onReady: (part: ProcessSpec, pid: number) => void;
+  /** Called after each start, once the process is ready. */
+  readonly onReady: (spec: ProcessSpec, pid: number) => void;
   readonly onGivenUp: (givenUp: GivenUp) => void;
-  /** It passes on what somebody wants to be done to a part. */
-  readonly onControl: (wish: ControlRequest) => ControlReply;
-  /** What is done to its messages. */
+  /** Handles a user's request for a fault, which the child forwards. */
+  readonly onControl: (request: ControlRequest) => ControlReply;
+  /** Returns the current network faults of this process. */
   readonly disturbance: () => DisturbanceMessage;
 }
 
@@ -63,7 +61,7 @@ export interface SupervisorComponents {
   readonly spawnChild: SpawnChild;
   readonly checkReadiness: CheckReadiness;
   readonly scheduler: Scheduler;
-  /** Tells the person at the terminal one line. */
+  /** Prints one line for the user. */
   readonly say: (line: string) => void;
 }
 
@@ -73,20 +71,20 @@ export class SupervisedProcess {
   #process: Child | null = null;
   #startedMs = 0;
   #nextPauseMs = FIRST_PAUSE_MS;
-  /** What this start named as the reason for its end. */
+  /** The obstacle that the current child reported. */
   #obstacle: Obstacle | null = null;
   #isRemoved = false;
-  /** What somebody has done to it by hand, until that is undone. */
+  /** Set while a user keeps the process paused or stopped. */
   #held: 'pause' | 'stop' | null = null;
-  /** It was said that this start takes long. */
+  /** Whether this start has been reported as slow. */
   #isLate = false;
   #waitsFor = 'its port';
-  /** All that it has waited for since the start: what comes again is no progress. */
+  /** All reasons for waiting since the start. A repeated reason is no progress. */
   readonly #waits = new Set<string>();
-  #movedMs = 0;
-  /** The next start, or the next question whether it is ready. */
+  #progressMs = 0;
+  /** The next restart or readiness check. */
   #timer: TimerHandle | null = null;
-  /** Set once it is to end; resolves when it has. */
+  /** Set by `stop`. Resolves when the child has exited. */
   #stopped: Promise<void> | null = null;
   #onStopped: () => void = () => {};
 
@@ -96,21 +94,20 @@ export class SupervisedProcess {
   }
 
   get address(): string {
-    return this.#init.part.address;
+    return this.#init.spec.address;
   }
 
   get name(): string {
-    return this.#init.part.name;
+    return this.#init.spec.name;
   }
 
-  /** What it waits for before it is ready, in words. */
   get waitsFor(): string {
     return this.#waitsFor;
   }
 
-  /** When it last waited for something new. */
-  get movedMs(): number {
-    return this.#movedMs;
+  /** The time at which the process last reported a new reason for waiting. */
+  get progressMs(): number {
+    return this.#progressMs;
   }
 
   start(): void {
@@ -119,9 +116,9 @@ export class SupervisedProcess {
     this.#obstacle = null;
     this.#isLate = false;
     this.#waits.clear();
-    this.#process = spawnChild(this.#init.part, {
+    this.#process = spawnChild(this.#init.spec, {
       onMessage: (message) => this.#onMessage(message),
-      // Some of what it prints carries its name already.
+      // Some lines already start with the name.
       onLine: (line) => say(line.startsWith(`${this.name}: `) ? line : `${this.name}: ${line}`),
       onEnd: (ending) => this.#onEnd(ending),
     });
@@ -132,7 +129,7 @@ export class SupervisedProcess {
     this.#process?.tell(this.#init.disturbance());
   }
 
-  /** Asks the process to end and starts none again; resolves once there is none. */
+  /** Asks the child to exit and cancels restarts. Resolves once the child has exited. */
   stop(): Promise<void> {
     if (this.#stopped !== null) return this.#stopped;
     this.#stopped = new Promise((resolve) => {
@@ -149,8 +146,8 @@ export class SupervisedProcess {
     return this.#held;
   }
 
-  /** Breaks it, or mends it. Answers why that cannot be done, or null. */
-  control(action: BreakAction): string | null {
+  /** Injects or undoes a fault. Returns the reason for a refusal, or null. */
+  control(action: ProcessFault): string | null {
     const running = this.#process;
     if (action === 'start') {
       if (this.#held !== 'stop' || running !== null) return `${this.name} is not stopped`;
@@ -158,13 +155,13 @@ export class SupervisedProcess {
       this.start();
       return null;
     }
-    if (running === null) return `${this.name} does not run at present`;
+    if (running === null) return `${this.name} is not running`;
     if (action === 'resume') {
       if (this.#held !== 'pause') return `${this.name} is not paused`;
       this.#held = null;
       running.resume();
     } else if (action === 'kill') {
-      // Where nobody starts it again by himself, it waits for a word.
+      // With --no-restart, the user can start the process again.
       this.#held = this.#init.restart ? null : 'stop';
       running.kill();
     } else if (action === 'pause') {
@@ -172,14 +169,14 @@ export class SupervisedProcess {
       running.pause();
     } else {
       this.#held = 'stop';
-      // A process that stands still hears nothing.
+      // A frozen process handles no SIGTERM.
       running.resume();
       running.terminate();
     }
     return null;
   }
 
-  /** Ends the process at once; false when there is none. */
+  /** Kills the child. Returns false if no child is running. */
   kill(): boolean {
     const killed = this.#process;
     killed?.kill();
@@ -206,21 +203,21 @@ export class SupervisedProcess {
   #checkReadiness(): void {
     const { checkReadiness, scheduler } = this.#components;
     const asked = this.#process;
-    void checkReadiness(this.#init.part).then((waitsFor) => {
+    void checkReadiness(this.#init.spec).then((waitsFor) => {
       if (asked === null || this.#process !== asked || this.#stopped !== null) return;
       if (waitsFor === null) {
-        this.#init.onReady(this.#init.part, asked.pid);
+        this.#init.onReady(this.#init.spec, asked.pid);
       } else {
         this.#waitsFor = waitsFor;
-        if (!this.#waits.has(waitsFor)) this.#movedMs = scheduler.monotonicMs();
+        if (!this.#waits.has(waitsFor)) this.#progressMs = scheduler.monotonicMs();
         this.#waits.add(waitsFor);
-        this.#sayWhenLate();
-        this.#timer = scheduler.after(ASK_AGAIN_MS, () => this.#checkReadiness());
+        this.#reportSlowStart();
+        this.#timer = scheduler.after(READINESS_POLL_MS, () => this.#checkReadiness());
       }
     });
   }
 
-  #sayWhenLate(): void {
+  #reportSlowStart(): void {
     const { scheduler, say } = this.#components;
     if (this.#isLate || scheduler.monotonicMs() - this.#startedMs < LATE_MS) return;
     this.#isLate = true;
@@ -242,7 +239,7 @@ export class SupervisedProcess {
     const what = `${this.name}, pid ${pid}, ${describeEnding(ending)}${why}`;
     const isRemoved = this.#isRemoved && exitStatus === 0;
     if (this.#held === 'stop' && !isRemoved) {
-      this.#components.say(`${what}, as somebody wished; it waits to be started again`);
+      this.#components.say(`${what} on request; it waits to be started again`);
       return;
     }
     this.#held = null;

@@ -1,4 +1,7 @@
-/** Keeps the parts of a local cluster running together: all of them start, and all of them end. */
+/**
+ * Runs the replicas and front ends of a local cluster as child processes, and applies the faults that
+ * users inject.
+ */
 
 import type { ControlAction } from '../../wire/messages.js';
 import type { ControlReply, DisturbanceMessage } from './child-process.js';
@@ -10,18 +13,18 @@ import {
   type SupervisorComponents,
 } from './supervised-process.js';
 
-/** A cluster in which nothing has moved for so long will hardly become ready: a large log is read in seconds. */
+/** A start fails after this long without progress. Even a large log is read in seconds. */
 const START_LIMIT_MS = 120_000;
 
-/** What a part that was asked to end gets before it is ended. */
+/** The time that a child gets to exit before it is killed. */
 const GRACE_MS = 10_000;
 
-/** What reading or saving a large state adds to both, on a machine that is busy besides. */
-const STATE_BYTES_A_MS = 2000;
+/** How fast a busy machine reads or saves a state. A large state extends both limits above. */
+const STATE_BYTES_PER_MS = 2000;
 
 const stopped = (): StartError => new StartError('stopped while it was starting', 3, null);
 
-/** Answered by the one start there is. */
+/** The start in progress. */
 interface Starting {
   readonly notReady: Set<string>;
   readonly resolve: () => void;
@@ -32,7 +35,7 @@ export interface SupervisorInit {
   readonly restart: boolean;
   /** Size of the state that the replicas begin with. @default 0 */
   readonly stateBytes?: number;
-  /** Each message between two parts takes so much longer. @default 0 */
+  /** Added delay of each message between processes. @default 0 */
   readonly slowMs?: number;
 }
 
@@ -41,11 +44,10 @@ export class Supervisor implements Runner {
   readonly #restart: boolean;
   readonly #startLimitMs: number;
   readonly #graceMs: number;
-  #parts: readonly SupervisedProcess[] = [];
+  #processes: readonly SupervisedProcess[] = [];
   #isStopped = false;
-  /** Null while nothing starts. */
   #starting: Starting | null = null;
-  /** Who waits for a part to have been removed, by its name. */
+  /** Resolves the pending calls of `removed`, by replica name. */
   readonly #awaited = new Map<string, () => void>();
   readonly #disturbances: Disturbances;
 
@@ -53,32 +55,32 @@ export class Supervisor implements Runner {
     this.#components = components;
     this.#restart = init.restart;
     this.#disturbances = new Disturbances(init.slowMs ?? 0);
-    const stateMs = Math.round((init.stateBytes ?? 0) / STATE_BYTES_A_MS);
+    const stateMs = Math.round((init.stateBytes ?? 0) / STATE_BYTES_PER_MS);
     this.#startLimitMs = START_LIMIT_MS + stateMs;
     this.#graceMs = GRACE_MS + stateMs;
   }
 
   /**
-   * Starts these parts beside those that run, says each that is ready, and resolves once all are. Rejects
-   * with StartError when one has given up before, or after two minutes in which nothing moved; `stop` is still to be called.
+   * Prints a line for each process that becomes ready. Rejects with StartError if a process gives up
+   * or progress stops.
    */
-  async start(parts: readonly ProcessSpec[]): Promise<void> {
+  async start(specs: readonly ProcessSpec[]): Promise<void> {
     const { scheduler } = this.#components;
     if (this.#isStopped) throw stopped();
-    if (parts.length === 0) return;
+    if (specs.length === 0) return;
     const started = new Promise<void>((resolve, reject) => {
-      this.#starting = { notReady: new Set(parts.map(({ name }) => name)), resolve, reject };
+      this.#starting = { notReady: new Set(specs.map(({ name }) => name)), resolve, reject };
     });
-    const added = parts.map((part) => this.#supervise(part));
-    this.#parts = [...this.#parts, ...added];
-    for (const part of added) part.start();
+    const added = specs.map((spec) => this.#supervise(spec));
+    this.#processes = [...this.#processes, ...added];
+    for (const child of added) child.start();
     const beganMs = scheduler.monotonicMs();
     const look = (): void => {
-      // Whoever takes over a large state says how much of it is there.
-      const movedMs = Math.max(beganMs, ...this.#parts.map((part) => part.movedMs));
-      const leftMs = movedMs + this.#startLimitMs - scheduler.monotonicMs();
+      // A replica that downloads a large state reports its progress.
+      const progressMs = Math.max(beganMs, ...this.#processes.map((child) => child.progressMs));
+      const leftMs = progressMs + this.#startLimitMs - scheduler.monotonicMs();
       if (leftMs > 0) limit = scheduler.after(leftMs, look);
-      else this.#failStart(this.#tooLate(scheduler.monotonicMs() - beganMs));
+      else this.#failStart(this.#timeoutError(scheduler.monotonicMs() - beganMs));
     };
     let limit = scheduler.after(this.#startLimitMs, look);
     try {
@@ -89,15 +91,15 @@ export class Supervisor implements Runner {
     }
   }
 
-  /** Names of the parts that a start waits for. */
+  /** Names of the processes that the start waits for. */
   get notReady(): readonly string[] {
     return [...(this.#starting?.notReady ?? [])];
   }
 
-  /** Resolves once a part that is taken out of the cluster has ended, or after 10 s: then it is said. */
+  /** Waits for at most the grace period, then prints a warning. */
   async removed(name: string): Promise<void> {
     const { scheduler, say } = this.#components;
-    if (!this.#parts.some((part) => part.name === name)) return;
+    if (!this.#processes.some((child) => child.name === name)) return;
     await new Promise<void>((resolve) => {
       const limit = scheduler.after(GRACE_MS, () => {
         say(`${name} is out of the cluster and has not ended within ${GRACE_MS / 1000} s`);
@@ -111,45 +113,44 @@ export class Supervisor implements Runner {
     this.#awaited.delete(name);
   }
 
-  /** Ends all parts: asks, waits up to 10 s, or longer for a large state, then kills. Resolves when no process is left. */
+  /** Asks all children to exit, and kills those that remain after the grace period. */
   async stop(): Promise<void> {
     const { scheduler, say } = this.#components;
     this.#isStopped = true;
-    const ended = Promise.all(this.#parts.map((part) => part.stop()));
+    const ended = Promise.all(this.#processes.map((child) => child.stop()));
     this.#failStart(stopped());
     for (const resolve of this.#awaited.values()) resolve();
     const limit = scheduler.after(this.#graceMs, () => {
-      for (const part of this.#parts) {
+      for (const child of this.#processes) {
         const seconds = Math.round(this.#graceMs / 1000);
-        if (part.kill()) say(`${part.name} did not end within ${seconds} s: killed`);
+        if (child.kill()) say(`${child.name} did not end within ${seconds} s: killed`);
       }
     });
     await ended;
     limit.cancel();
   }
 
-  /** Ends all processes at once. */
   kill(): void {
-    for (const part of this.#parts) part.kill();
+    for (const child of this.#processes) child.kill();
   }
 
-  #supervise(part: ProcessSpec): SupervisedProcess {
+  #supervise(spec: ProcessSpec): SupervisedProcess {
     const onReady = ({ name, address }: ProcessSpec, pid: number): void => {
       this.#components.say(`${name} pid ${pid} ws://${address}`);
       this.#starting?.notReady.delete(name);
       if (this.#starting?.notReady.size === 0) this.#starting.resolve();
     };
     const onGivenUp = (givenUp: GivenUp): void => this.#onGivenUp(supervised, givenUp);
-    const onControl = (wish: ControlRequest): ControlReply => this.#control(wish);
-    const disturbance = () => this.#disturbances.of(part.name, this.#parts);
-    const init = { part, restart: this.#restart, onReady, onGivenUp, onControl, disturbance };
+    const onControl = (request: ControlRequest): ControlReply => this.#control(request);
+    const disturbance = () => this.#disturbances.of(spec.name, this.#processes);
+    const init = { spec, restart: this.#restart, onReady, onGivenUp, onControl, disturbance };
     const supervised = new SupervisedProcess(init, this.#components);
     return supervised;
   }
 
   #control({ id, name, action }: ControlRequest): ControlReply {
     const trouble = action === 'look' ? null : this.#disturb(name, action);
-    const held = this.#parts.flatMap((each) =>
+    const held = this.#processes.flatMap((each) =>
       each.held === null ? [] : [[each.name, each.held] as const],
     );
     const { silent, cutOff } = this.#disturbances;
@@ -157,26 +158,26 @@ export class Supervisor implements Runner {
     return { kind: 'controlled', id, trouble, disturbed };
   }
 
-  /** Answers why it cannot be done, or null. */
+  /** Returns the reason for a refusal, or null. */
   #disturb(name: string, action: Exclude<ControlAction, 'look'>): string | null {
-    const part = this.#parts.find((each) => each.name === name);
-    // Front ends keep nothing: there is nothing to be seen by stopping one that the page may need.
-    const isForAll = action === 'cut-off' || action === 'connect';
-    if (part === undefined || !(isForAll || name.startsWith('rm-'))) {
-      return `there is no ${isForAll ? 'part' : 'replica'} ${name}`;
+    const child = this.#processes.find((each) => each.name === name);
+    // A front end has no data to show a recovery with, and the web page may depend on it.
+    const allowsFrontend = action === 'cut-off' || action === 'connect';
+    if (child === undefined || !(allowsFrontend || name.startsWith('rm-'))) {
+      return `there is no ${allowsFrontend ? 'process' : 'replica'} ${name}`;
     }
-    if (!isDisturbance(action)) return part.control(action);
+    if (!isDisturbance(action)) return child.control(action);
     this.#disturbances.change(name, action);
-    for (const each of this.#parts) each.sendDisturbance();
+    for (const each of this.#processes) each.sendDisturbance();
     return null;
   }
 
-  #onGivenUp(part: SupervisedProcess, { what, exitStatus, obstacle, isRemoved }: GivenUp): void {
+  #onGivenUp(child: SupervisedProcess, { what, exitStatus, obstacle, isRemoved }: GivenUp): void {
     if (isRemoved) {
-      this.#components.say(`${part.name} is out of the cluster; it is not started again`);
-      this.#parts = this.#parts.filter((each) => each !== part);
-      this.#awaited.get(part.name)?.();
-      if (this.#starting?.notReady.delete(part.name) && this.#starting.notReady.size === 0) {
+      this.#components.say(`${child.name} is out of the cluster; it is not started again`);
+      this.#processes = this.#processes.filter((each) => each !== child);
+      this.#awaited.get(child.name)?.();
+      if (this.#starting?.notReady.delete(child.name) && this.#starting.notReady.size === 0) {
         this.#starting.resolve();
       }
       return;
@@ -193,8 +194,8 @@ export class Supervisor implements Runner {
     this.#starting?.reject(error);
   }
 
-  #tooLate(afterMs: number): StartError {
-    const waiting = this.#parts
+  #timeoutError(afterMs: number): StartError {
+    const waiting = this.#processes
       .filter(({ name }) => this.#starting?.notReady.has(name))
       .map(({ name, waitsFor }) => `${name} (waits for ${waitsFor})`);
     const message = `not ready after ${Math.round(afterMs / 1000)} s: ${waiting.join(', ')}`;
@@ -213,7 +214,6 @@ class Disturbances {
   readonly #cutOff = new Set<string>();
   readonly #delayMs: number;
 
-  /** Each message between two parts takes `delayMs` longer. */
   constructor(delayMs: number) {
     this.#delayMs = delayMs;
   }
@@ -233,15 +233,18 @@ class Disturbances {
     else this.#cutOff.delete(name);
   }
 
-  /** What comes of it for one of these parts. */
-  of(name: string, parts: readonly Pick<ProcessSpec, 'name' | 'address'>[]): DisturbanceMessage {
+  /** Returns the faults that apply to the process `name`. */
+  of(
+    name: string,
+    processes: readonly Pick<ProcessSpec, 'name' | 'address'>[],
+  ): DisturbanceMessage {
     const side = this.#cutOff.has(name);
     return {
       kind: 'disturbance',
       gossip: this.#silent.has(name) ? 'off' : 'on',
       delayMs: this.#delayMs,
-      cutOff: parts
-        .filter((part) => this.#cutOff.has(part.name) !== side)
+      cutOff: processes
+        .filter((child) => this.#cutOff.has(child.name) !== side)
         .map(({ address }) => address),
     };
   }

@@ -50,7 +50,10 @@ function candidatesFor(...syntax: readonly Syntax[]): Candidates {
 
 const operations = [...services.values()].flatMap((service) => service.operations);
 
-/** The arguments of an operation, as `movieId=`; several services may have one of its name. */
+/**
+ * Returns an operation's arguments in the form `movieId=`. Several services may share the operation's
+ * name.
+ */
 const argumentsOf = (operation: string): string[] =>
   unique(
     operations
@@ -60,7 +63,7 @@ const argumentsOf = (operation: string): string[] =>
 
 const unique = (words: readonly string[]): string[] => [...new Set(words)];
 
-/** A function that chooses by the place of the word that is typed, the command, and the word before. */
+/** Generates a function that matches on the word's position, the command and the previous word. */
 function bash(all: readonly Completed[]): string {
   const names = all.map(({ name }) => name);
   const values = all.flatMap(({ name, flags }) =>
@@ -91,7 +94,7 @@ ${commands.map((each) => bashCases([each])).join('\n')}
   case "$operation" in
 ${bashCases(known)}
   esac
-  # Whoever begins a path wants no name: --service takes both.
+  # Offer files once the word looks like a path: --service takes names and files.
   case "$current" in ./* | ../* | /*) names="\${names:--f}" ;; esac
   COMPREPLY=($(compgen -W "$words" -- "$current"))
   if [ -n "$names" ]; then
@@ -106,7 +109,7 @@ complete -F _hearsay hearsay`;
 
 type Case = readonly [pattern: string, does: string];
 
-/** Branches of a case statement, one for all patterns that do the same. */
+/** Formats the branches of a case statement. Patterns with the same action share a branch. */
 function bashCases(cases: readonly Case[]): string {
   const patterns = new Map<string, string[]>();
   for (const [pattern, does] of cases) {
@@ -136,7 +139,7 @@ function fish(all: readonly Completed[]): string {
   return ['complete -c hearsay -f', ...lines].join('\n');
 }
 
-/** Files, where a path was begun. */
+/** Offers files once the word looks like a path. */
 const FISH_PATH =
   '(string match -q "*/*" -- (commandline -ct); and __fish_complete_path (commandline -ct))';
 

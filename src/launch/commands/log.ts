@@ -67,9 +67,9 @@ export const logCommand = command({
       );
     });
     const live = new InOrder((event) => print(formatter.add(event)), scheduler);
-    const told = new Unrepeated();
+    const unrepeated = new Unrepeated();
     const stopWatching = client.watch((event) => {
-      if (isChosen(event, filter) && told.isNew(event)) live.add(event);
+      if (isChosen(event, filter) && unrepeated.isNew(event)) live.add(event);
     });
     await ended;
     stopWatching();
@@ -80,10 +80,10 @@ export const logCommand = command({
   },
 });
 
-/** Events of one process come in order, those of several in turns: they wait this long for each other. */
+/** Events are buffered this long, so that events from different processes can be sorted. */
 const GATHER_MS = 300;
 
-/** Passes events of several processes on in the order of their time. */
+/** Sorts the events of several processes by time. */
 class InOrder {
   readonly #pass: (event: TraceEvent) => void;
   readonly #scheduler: Scheduler;
@@ -105,23 +105,23 @@ class InOrder {
     this.#timer = null;
     const events = this.#gathered;
     this.#gathered = [];
-    // Equal times stay in the order in which they came: that of their process.
+    // The sort is stable, so events with equal times keep the order of their process.
     for (const event of events.sort((a, b) => a.at - b.at)) this.#pass(event);
   }
 }
 
-/** Recent events come first and at once; what comes after a pause this long is new. */
+/** Past events arrive in one burst. A pause of this length marks its end. */
 const QUIET_MS = 400;
-/** In a busy cluster new ones come all the time. */
+/** A busy cluster never pauses. */
 const LONGEST_MS = 3000;
 
 export function recentEvents(client: Client, scheduler: Scheduler): Promise<readonly TraceEvent[]> {
   const events: TraceEvent[] = [];
-  const told = new Unrepeated();
+  const unrepeated = new Unrepeated();
   const beganMs = scheduler.monotonicMs();
   return new Promise((resolve) => {
     const stop = client.watch((event) => {
-      if (told.isNew(event)) events.push(event);
+      if (unrepeated.isNew(event)) events.push(event);
     });
     let seen = -1;
     const look = (): void => {
@@ -132,7 +132,7 @@ export function recentEvents(client: Client, scheduler: Scheduler): Promise<read
         return;
       }
       stop();
-      // Equal times stay in the order in which they came: that of their process.
+      // The sort is stable, so events with equal times keep the order of their process.
       resolve(events.sort((one, other) => one.at - other.at));
     };
     scheduler.after(QUIET_MS, look);

@@ -1,7 +1,4 @@
-/**
- * `hearsay new`: writes a small project with a service, its tests and what runs them, to begin from. It is the
- * shopping list of examples/, under the name that is asked for.
- */
+/** Copies the shopping list from examples/ under a new name, and adds a package.json. */
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
@@ -13,10 +10,10 @@ import { services } from '../../service/registry.js';
 import { command } from '../command.js';
 import { manifest, PACKAGE, sourceOf } from '../package.js';
 
-/** The example's name, wherever it stands in its files. */
+/** The example's name, which is replaced in all of its files. */
 const EXAMPLE = 'shopping-list';
 
-/** As services are named; npm takes these too. */
+/** Valid for both a service and an npm package. */
 const NAME = /^[a-z][a-z0-9-]{0,31}$/;
 
 export const newCommand = command({
@@ -30,11 +27,11 @@ export const newCommand = command({
     const path = resolve(folder);
     const name = basename(path);
     checkName(name);
-    const files = { ...exampleAs(name), ...settingsOf(name, path) };
+    const files = { ...exampleAs(name), ...projectFiles(name, path) };
     try {
       mkdirSync(path, { recursive: true });
       if (readdirSync(path).length > 0) {
-        const remedy = `name a new one, as in "hearsay new ${name}-2", or empty it`;
+        const remedy = `choose a new folder, as in "hearsay new ${name}-2", or empty it`;
         throw new HearsayError('REFUSED', `the folder ${path} is not empty: ${remedy}`);
       }
       for (const [file, text] of Object.entries(files)) {
@@ -59,12 +56,15 @@ function checkName(name: string): void {
     throw new HearsayError(
       'INVALID',
       `a service's name is a lower-case letter, then up to 31 letters, digits or "-", not ${show(name)}: ` +
-        `name the folder so, as in "hearsay new ${EXAMPLE}"`,
+        `use such a name, as in "hearsay new ${EXAMPLE}"`,
     );
   }
   const { dependencies } = manifest();
   if (services.has(name) || name === 'hearsay' || name in dependencies) {
-    throw new HearsayError('INVALID', `${name} is the name of something else: take another one`);
+    throw new HearsayError(
+      'INVALID',
+      `${name} is the name of a built-in service or a dependency: choose another name`,
+    );
   }
 }
 
@@ -77,8 +77,8 @@ function exampleAs(name: string): Record<string, string> {
   return Object.fromEntries(files) as Record<string, string>;
 }
 
-/** What npm and Git read. */
-function settingsOf(name: string, path: string): Record<string, string> {
+/** Returns the files for npm and Git. */
+function projectFiles(name: string, path: string): Record<string, string> {
   const project = {
     ...{ name, version: '1.0.0', private: true, type: 'module' },
     scripts: {
@@ -86,7 +86,7 @@ function settingsOf(name: string, path: string): Record<string, string> {
       test: `node --test ${name}.test.js`,
     },
     dependencies: { hearsay: sourceOf(PACKAGE, path), zod: manifest().dependencies['zod'] },
-    // A new project needs none of their scripts, and npm asks otherwise.
+    // A new project needs none of these install scripts, and npm would ask about each.
     allowScripts: { hearsay: false, 'classic-level': false, 'msgpackr-extract': false },
   };
   return {

@@ -1,6 +1,6 @@
 /**
- * `hearsay recover --force`: a majority of the members is gone for good, and the survivors go on without
- * it (rules F). What the lost ones alone held is lost: whoever types their names swears that they are.
+ * Forced recovery (rules F). The cluster cannot verify that the lost replicas are dead, so it trusts
+ * the operator.
  */
 
 import { compareNames } from '../../base/ids.js';
@@ -10,11 +10,11 @@ import { listOf, processName } from '../../flags/values.js';
 import { command, JSON_OUTPUT } from '../command.js';
 import { changeMembers, CLUSTER } from '../reach.js';
 
-/** What must not be is refused at once: a recovery that is not answered by then has begun. */
+/** An invalid recovery is refused at once. One that is unanswered after this time has begun. */
 const UNDER_WAY_MS = 1000;
 
-/** Characters of a plan's id: 36^20, so that no two are ever the same by chance. */
-const PLAN_ID = 20;
+/** 36^20 possible ids make a collision practically impossible. */
+const PLAN_ID_LENGTH = 20;
 
 export const recoverCommand = command({
   about: 'resumes a cluster that has lost a majority of its replicas for good',
@@ -48,7 +48,7 @@ export const recoverCommand = command({
   },
 
   run({ abort, survivors, lost, cluster, json }, surroundings) {
-    const plan = abort ?? surroundings.random.nonce(PLAN_ID);
+    const plan = abort ?? surroundings.random.nonce(PLAN_ID_LENGTH);
     const say = (line: string): void =>
       void surroundings.stderr.write(`${printable(`recovery ${plan}${line}`)}\n`);
     return changeMembers({ cluster, json }, surroundings, async (client) => {
@@ -60,7 +60,7 @@ export const recoverCommand = command({
       const done = await asked.finally(() => underWay.cancel());
       const go = survivors.length > 1 ? 'go' : 'goes';
       say(
-        `: ${inOrder(survivors)} ${go} on without ${inOrder(lost)}; what only those held is lost`,
+        `: ${inOrder(survivors)} ${go} on without ${inOrder(lost)}; updates that only the lost replicas held are gone`,
       );
       return done;
     });

@@ -1,6 +1,6 @@
 /**
- * `hearsay restore`: makes the beginning of a new cluster out of a backup. The founder begins with it, and all others
- * take a copy of what the founder has: so the cluster may be of any size.
+ * Turns a backup into the initial state of a new cluster. The other replicas copy that state from the
+ * founder.
  */
 
 import { existsSync, readdirSync } from 'node:fs';
@@ -19,10 +19,10 @@ import { defaultData } from '../default-data.js';
 import { nameCluster, lockDataFolder } from '../cluster/plan.js';
 import { Notices } from '../notices.js';
 
-/** Characters that tell two clusters apart which began with the same backup. */
+/** Length of the suffix that distinguishes clusters restored from the same backup. */
 const CLUSTER_NONCE = 16;
 
-/** The initial state is known by the backup's hash, cut to the length of others. */
+/** The backup's hash identifies the initial state. It is cut to the length of other state hashes. */
 const STATE_HASH = 32;
 
 export const restoreCommand = command({
@@ -60,15 +60,15 @@ export const restoreCommand = command({
   },
 });
 
-/** Nothing that is there is lost. The same backup may be restored again where nothing has begun with it. */
+/** Rejects a folder that holds data. Restoring the same backup again is allowed until a cluster starts. */
 async function expectFree(data: string, stateHash: string): Promise<void> {
   const replicas = readdirSync(data).filter((name) => existsSync(join(data, name, 'hearsay.json')));
   if (replicas.length > 0) {
-    const message = `${data} holds a cluster (${replicas.join(', ')}), and stays as it is: choose another --data, or move it away`;
+    const message = `${data} holds a cluster (${replicas.join(', ')}) and was not changed: choose another --data, or move it away`;
     throw new HearsayError('INVALID', message);
   }
   const begun = await readInitialState(data);
   if (begun === null || begun.stateHash === stateHash) return;
-  const message = `${data} holds an initial state already, and stays as it is: choose another --data, or move it away`;
+  const message = `${data} holds an initial state already and was not changed: choose another --data, or move it away`;
   throw new HearsayError('INVALID', message);
 }

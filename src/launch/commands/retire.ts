@@ -26,11 +26,11 @@ export const retireCommand = command({
 
   run({ name, force, cluster, json }, surroundings) {
     return changeMembers({ cluster, json }, surroundings, async (client) => {
-      const warning = await lastCopies(client, name);
+      const warning = await lastCopyWarning(client, name);
       if (warning !== null) {
         surroundings.stderr.write(`${printable(warning)}\n`);
-        if (!force && !json && !(await isWanted(surroundings))) {
-          throw new HearsayError('REFUSED', `${name} stays, as you wish`);
+        if (!force && !json && !(await isConfirmed(surroundings))) {
+          throw new HearsayError('REFUSED', `${name} was not retired`);
         }
       }
       return client.retire(name, { force });
@@ -38,24 +38,24 @@ export const retireCommand = command({
   },
 });
 
-/** What is at stake where one replica at most would be left that answers; null: others hold copies. */
-async function lastCopies(client: Client, name: string): Promise<string | null> {
+/** Returns a warning if at most one reachable replica would remain, otherwise null. */
+async function lastCopyWarning(client: Client, name: string): Promise<string | null> {
   const { members } = await client.status();
   const others = members.filter((member) => member.name !== name);
   const left = others.filter(({ status }) => status.value !== 'UNREACHABLE');
   if (others.length === members.length || others.length === 0 || left.length > 1) return null;
   const [last] = left;
   return last === undefined
-    ? `without ${name} no replica is left that answers: what only ${name} holds may be lost`
+    ? `without ${name} no reachable replica is left: updates that only ${name} holds may be lost`
     : `without ${name} only ${last.name} holds the data: there is no other copy if its disk is lost`;
 }
 
-/** Asks a person; a script has made up its mind. */
-async function isWanted({ stdin, stderr }: Surroundings): Promise<boolean> {
+/** Asks for confirmation on a terminal. A script is not asked. */
+async function isConfirmed({ stdin, stderr }: Surroundings): Promise<boolean> {
   if (stdin.isTTY !== true || stderr.isTTY !== true) return true;
   const reader = createInterface({ input: stdin, output: stderr, terminal: false });
   const answer = await new Promise<string>((resolve) => {
-    reader.question('Retire it all the same? (yes or no) ', resolve);
+    reader.question('Retire it anyway? (yes or no) ', resolve);
     reader.once('close', () => resolve(''));
   });
   reader.close();

@@ -23,7 +23,7 @@ export const traceCommand = command({
       const events = await recentEvents(client, surroundings.scheduler);
       const ways = new Ways();
       for (const event of events) ways.add(event);
-      const way = chosen([...ways.all()], id);
+      const way = findUpdate([...ways.all()], id);
       const past = [...ways.pastOf(way.id)]
         .map((each) => ways.get(each))
         .filter((each) => each !== null);
@@ -35,20 +35,20 @@ export const traceCommand = command({
     }),
 });
 
-/** The newest one, or the one that is called so. */
-function chosen(ways: readonly Way[], id: string | null): Way {
+/** Finds the update with this id, or the latest update. */
+function findUpdate(ways: readonly Way[], id: string | null): Way {
   const found = id === null ? ways.slice(-1) : ways.filter((way) => isCalled(way.id, id));
   const [way] = found;
   if (way === undefined) {
     const what = id === null ? 'no update is' : `no update ${id} is`;
     throw new HearsayError(
       'INVALID',
-      `${what} among the recent events of the cluster; "hearsay log" shows which there are`,
+      `${what} among the recent events of the cluster; "hearsay log" lists the recent updates`,
     );
   }
   if (found.length > 1) {
     const names = found.map((each) => each.id).join(', ');
-    throw new HearsayError('INVALID', `${id} may be any of ${names}: give more of it`);
+    throw new HearsayError('INVALID', `${id} may be any of ${names}: type more of the id`);
   }
   return way;
 }

@@ -1,7 +1,4 @@
-/**
- * `hearsay up`: a cluster on this machine and a client for it in this terminal. Whatever happens to
- * this process, none of its parts outlives it: it ends them, or they see that it is gone.
- */
+/** The launcher. No child outlives it: it stops its children, and they exit by themselves if it dies. */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -31,12 +28,12 @@ import { ClusterNote } from '../running-clusters.js';
 import type { Surroundings } from '../surroundings.js';
 import { checkUser, CLIENT_OPTIONS, interruption, serveClient } from './client.js';
 
-/** Ended before it was ready. */
+/** The exit status after an interruption during the start. */
 const NOT_READY = 3;
 
-/** Said in background jobs, containers and services, which have no input. */
+/** A hint for background jobs, containers and services, which have no input. */
 const WITHOUT_INPUT =
-  'there was no input for the client, so it ends, and the cluster with it; --no-client keeps a cluster running';
+  'there was no input for the client, so the client and the cluster stop; --no-client keeps a cluster running';
 
 /**
  * A forced update takes four hops, a client leaves a front end after 3 s of silence, and a status that takes
