@@ -16,35 +16,35 @@ const OPERATION_LABELS = ['kind', 'ordering', 'guarantee', 'outcome'];
 export const FRONTEND_METRICS: readonly Metric<FrontendReading>[] = [
   counter(
     'hearsay_operations_total',
-    'Requests of clients that were answered.',
+    'Client requests answered.',
     ({ meter }) =>
       meter.operations.map(({ labels, seconds }) => ({ labels, value: seconds.count })),
     OPERATION_LABELS,
   ),
   histogram(
     'hearsay_operation_duration_seconds',
-    'Time from such a request to its answer.',
+    'Time to answer a client request.',
     ({ meter }) => meter.operations.map(({ labels, seconds }) => ({ labels, value: seconds })),
     OPERATION_LABELS,
   ),
   histogram(
     'hearsay_update_copies',
-    'Replicas that had an update on their disks when it was answered.',
+    'Durable copies of an update when it was acknowledged.',
     ({ meter }) => meter.copies,
   ),
   gauge(
     'hearsay_pending_requests',
-    'Requests under way.',
+    'Requests in flight.',
     ({ figures }) => figures.pendingRequests,
   ),
   counter(
     'hearsay_updates_sent_back_total',
-    'Updates that their client had to send again with a later stamp.',
+    'Updates returned to the client for a later write time.',
     ({ figures }) => figures.updatesSentBack,
   ),
   gauge(
     'hearsay_reachable_replicas',
-    'Replicas that this front end has a connection to.',
+    'Replicas connected to this front end.',
     ({ figures }) => figures.reachableReplicas,
   ),
   gauge(
@@ -57,14 +57,10 @@ export const FRONTEND_METRICS: readonly Metric<FrontendReading>[] = [
       })),
     ['member'],
   ),
-  gauge(
-    'hearsay_connections',
-    'Open connections, of whatever kind.',
-    ({ figures }) => figures.connections,
-  ),
+  gauge('hearsay_connections', 'Open connections.', ({ figures }) => figures.connections),
   counter(
     'hearsay_sent_bytes_total',
-    'Bytes sent, by the role of who got them.',
+    'Bytes sent, by receiver role.',
     ({ figures }) => [
       { labels: { to: 'client' }, value: figures.bytesToClients },
       { labels: { to: 'replica' }, value: figures.bytesToReplicas },
@@ -74,7 +70,7 @@ export const FRONTEND_METRICS: readonly Metric<FrontendReading>[] = [
   counter('hearsay_sent_messages_total', 'Messages sent.', ({ figures }) => figures.messagesSent),
   counter(
     'hearsay_sent_frames_total',
-    'Frames sent; messages of one moment share one.',
+    'Frames sent; a frame can hold many messages.',
     ({ figures }) => figures.framesSent,
   ),
   ...oldNames<FrontendFigures>({

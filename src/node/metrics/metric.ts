@@ -45,7 +45,7 @@ export function oldNames<Figures extends object>(
   return Object.entries<string | undefined>(newNames).map(([figure, newName]) => ({
     name: `hearsay_${figure.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)}`,
     type: 'gauge',
-    help: `Old name, gone with the next release: use ${newName}.`,
+    help: `Old name, still supported: prefer ${newName}.`,
     labels: [],
     read: ({ figures }) => Number(figures[figure as keyof Figures]),
   }));

@@ -52,12 +52,12 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   ),
   gauge(
     'hearsay_waiting_requests',
-    'Requests that wait here for updates which they depend on.',
+    'Requests waiting for their dependencies.',
     ({ figures }) => figures.waitingRequests,
   ),
   gauge(
     'hearsay_unacknowledged_updates',
-    'Updates taken here that are not on the disk yet.',
+    'Accepted updates that are not yet on disk.',
     ({ figures }) => figures.unacknowledgedUpdates,
   ),
   gauge(
@@ -68,13 +68,13 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   ),
   gauge(
     'hearsay_member_lag_records',
-    'Records and forced updates that are here and, as far as is known, not at that member.',
+    'Records and forced updates that the member has not confirmed.',
     ofMembers(({ records }) => records),
     ['member'],
   ),
   gauge(
     'hearsay_member_lag_seconds',
-    'Age of the oldest update that is here and, as far as is known, not at that member.',
+    'Age of the oldest update that the member has not confirmed.',
     ofMembers(({ seconds }) => seconds),
     ['member'],
   ),
@@ -92,7 +92,7 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   ),
   gauge(
     'hearsay_epoch',
-    'Number of the configuration of members that is in force here.',
+    'Number of the current membership configuration.',
     ({ figures }) => figures.epoch,
   ),
   gauge(
@@ -139,29 +139,29 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   ),
   gauge(
     'hearsay_early_records',
-    'Records that came before others which they depend on.',
+    'Out-of-order records waiting for their dependencies.',
     ({ figures }) => figures.earlyRecords,
   ),
   counter(
     'hearsay_gossip_records_total',
-    'Records that came by gossip: new ones, and duplicates of what was here.',
+    'Records received by gossip, new or duplicate.',
     ({ meter }) =>
       (['new', 'duplicate'] as const).map((use) => ({ labels: { use }, value: meter.gossip[use] })),
     ['use'],
   ),
   counter(
     'hearsay_fetches_total',
-    'Times that another replica was asked for missing records at once.',
+    'Requests to peers for missing records.',
     ({ figures }) => figures.fetches,
   ),
   histogram(
     'hearsay_fetch_wait_seconds',
-    'Time until such a question was answered.',
+    'Time until a peer answered a fetch.',
     ({ meter }) => meter.fetchSeconds,
   ),
   gauge(
     'hearsay_outstanding_fetches',
-    'Starts of replicas whose records were asked for and have not come.',
+    'Origins with an unanswered fetch.',
     ({ figures }) => figures.outstandingFetches,
   ),
   // Forced updates.
@@ -170,12 +170,12 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   ),
   counter(
     'hearsay_view_changes_total',
-    'Elections of a primary since the cluster was founded, those without a winner included.',
+    'Elections since the cluster was founded, including failed ones.',
     ({ figures }) => figures.viewNumber,
   ),
   counter(
     'hearsay_forced_committed_total',
-    'Entries of the forced log that a majority has, since the cluster was founded.',
+    'Forced log entries committed since the cluster was founded.',
     ({ figures }) => figures.forcedCommitted,
   ),
   gauge(
@@ -186,28 +186,28 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   gauge('hearsay_forced_held', 'Entries in the forced log.', ({ figures }) => figures.forcedHeld),
   gauge(
     'hearsay_forced_pending',
-    'Forced updates that were asked for here and have no result yet.',
+    'Forced updates waiting for their result.',
     ({ figures }) => figures.forcedPending,
   ),
   // The disk.
   histogram(
     'hearsay_journal_sync_seconds',
-    'Time to bring a batch of the journal to the disk.',
+    'Time to write and sync one batch of the write-ahead log.',
     ({ meter }) => meter.syncSeconds,
   ),
   histogram(
     'hearsay_journal_batch_records',
-    'Records and changes of the forced log that went to the disk together.',
+    'Records and forced log changes in one batch.',
     ({ meter }) => meter.batchRecords,
   ),
   gauge(
     'hearsay_journal_waiting_records',
-    'Records and changes of the forced log that are not on the disk yet.',
+    'Records and forced log changes that are not yet on disk.',
     ({ figures }) => figures.journalWaiting,
   ),
   counter(
     'hearsay_journal_records_total',
-    'Records written to the journal.',
+    'Records written to the write-ahead log.',
     ({ figures }) => figures.journalRecords,
   ),
   counter(
@@ -222,28 +222,24 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   ),
   gauge(
     'hearsay_snapshot_pause_seconds',
-    'The longest that a snapshot for a new replica held up everything else.',
+    'Longest pause to take a snapshot for a joining replica.',
     ({ figures }) => figures.snapshotPauseMs / 1000,
   ),
   gauge(
     'hearsay_disk_free_bytes',
-    'Free space where the data are; none with --ephemeral.',
+    'Free space on the data disk; absent with --ephemeral.',
     ofDisk('freeBytes'),
   ),
   gauge(
     'hearsay_disk_size_bytes',
-    'Size of the file system where the data are; none with --ephemeral.',
+    'Size of the data disk; absent with --ephemeral.',
     ofDisk('sizeBytes'),
   ),
   // Connections.
-  gauge(
-    'hearsay_connections',
-    'Open connections, of whatever kind.',
-    ({ figures }) => figures.connections,
-  ),
+  gauge('hearsay_connections', 'Open connections.', ({ figures }) => figures.connections),
   counter(
     'hearsay_sent_bytes_total',
-    'Bytes sent, by the role of who got them.',
+    'Bytes sent, by receiver role.',
     ({ figures }) => [
       { labels: { to: 'frontend' }, value: figures.bytesToFrontends },
       { labels: { to: 'replica' }, value: figures.bytesToReplicas },
@@ -253,7 +249,7 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   counter('hearsay_sent_messages_total', 'Messages sent.', ({ figures }) => figures.messagesSent),
   counter(
     'hearsay_sent_frames_total',
-    'Frames sent; messages of one moment share one.',
+    'Frames sent; a frame can hold many messages.',
     ({ figures }) => figures.framesSent,
   ),
   ...oldNames<ReplicaFigures>({

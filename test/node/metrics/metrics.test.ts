@@ -43,7 +43,7 @@ describe('metrics', () => {
       'took_seconds_bucket{le="+Inf",process="rm-1"} 4',
       'took_seconds_sum{process="rm-1"} 4.35',
       'took_seconds_count{process="rm-1"} 4',
-      '# HELP hearsay_sent_bytes Old name, gone with the next release: use sent_bytes_total.',
+      '# HELP hearsay_sent_bytes Old name, still supported: prefer sent_bytes_total.',
       '# TYPE hearsay_sent_bytes gauge',
       'hearsay_sent_bytes{process="rm-1"} 7',
     ]);
