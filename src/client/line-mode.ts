@@ -9,6 +9,7 @@ import { HearsayError } from '../base/errors.js';
 import { readArguments } from '../service/arguments.js';
 import type { OperationDescription } from '../wire/messages.js';
 import type { Client, QueryResult } from './api.js';
+import type { DegradedResults } from './degraded-results.js';
 import { usageOf } from './pairs.js';
 import { printable, printableJson } from './printable.js';
 import { splitLine, type Word } from './split-line.js';
@@ -36,6 +37,8 @@ export interface LineModeInit {
   readonly isTyped?: boolean;
   /** Takes a line that comes while the next one is awaited. @default `write` */
   readonly tell?: (text: string) => void;
+  /** Sees every result. @default no warnings */
+  readonly degraded?: DegradedResults;
 }
 
 /** What answers look like: objects, one line each, or words for a person. */
@@ -62,7 +65,7 @@ export async function runLines(client: Client, init: LineModeInit): Promise<numb
       if (typeof line === 'string') return splitLine(line);
       throw line;
     };
-    const answer = await answerLine(client, readWords, form);
+    const answer = await answerLine(client, readWords, form, init.degraded);
     if (answer === 'quit') break;
     init.write(`${answer.text}\n`);
     if (answer.error?.definite === false) allDefinite = false;
@@ -78,12 +81,15 @@ async function tellChanges(
   changes: AsyncIterableIterator<QueryResult>,
   next: Promise<unknown>,
   form: Form,
-  { write, tell = write }: LineModeInit,
+  { write, tell = write, degraded }: LineModeInit,
 ): Promise<void> {
   const stop = (): void => void changes.return?.();
   next.then(stop, stop);
   try {
-    for await (const result of changes) tell(`${answerText(result, form)}\n`);
+    for await (const result of changes) {
+      degraded?.noteAnswer(result);
+      tell(`${answerText(result, form)}\n`);
+    }
   } catch (error) {
     if (!(error instanceof HearsayError)) throw error;
     tell(`${errorLine(error, form === 'json')}\n`);
@@ -95,8 +101,9 @@ export async function answerWords(
   client: Client,
   words: readonly string[],
   json: boolean,
+  degraded?: DegradedResults,
 ): Promise<Answer | 'quit'> {
-  const answer = await answerLine(client, () => words, json ? 'json' : 'line');
+  const answer = await answerLine(client, () => words, json ? 'json' : 'line', degraded);
   if (answer !== 'quit') await answer.changes?.return?.();
   return answer;
 }
@@ -108,12 +115,13 @@ async function answerLine(
   client: Client,
   readWords: () => readonly (string | Word)[],
   form: Form,
+  degraded: DegradedResults | undefined,
 ): Promise<Answer | 'quit'> {
   try {
     const command = parseCommand(readWords(), client.operations);
     if (command.kind === 'quit') return 'quit';
-    if (command.kind === 'watch') return await beginWatch(client, command, form);
-    return { text: await carryOut(client, command, form), error: null };
+    if (command.kind === 'watch') return await beginWatch(client, command, form, degraded);
+    return { text: await carryOut(client, command, form, degraded), error: null };
   } catch (error) {
     if (!(error instanceof HearsayError)) throw error;
     return { text: errorLine(error, form === 'json'), error };
@@ -124,9 +132,11 @@ async function beginWatch(
   client: Client,
   { operation, pairs }: Extract<Command, { kind: 'watch' }>,
   form: Form,
+  degraded: DegradedResults | undefined,
 ): Promise<Answer> {
   const changes = client.watchQuery(operation.name, readArguments(operation, pairs, quoteWord));
   const first = await changes.next();
+  if (first.done !== true) degraded?.noteAnswer(first.value);
   const text = first.done === true ? '' : answerText(first.value, form);
   return { text, error: null, changes };
 }
@@ -138,6 +148,7 @@ async function carryOut(
   client: Client,
   command: Exclude<Command, { kind: 'quit' | 'watch' }>,
   form: Form,
+  degraded: DegradedResults | undefined,
 ): Promise<string> {
   const json = form === 'json';
   switch (command.kind) {
@@ -156,9 +167,13 @@ async function carryOut(
       const { operation, pairs } = command;
       const args = readArguments(operation, pairs, quoteWord);
       if (operation.kind === 'query') {
-        return answerText(await client.query(operation.name, args), form);
+        const answer = await client.query(operation.name, args);
+        degraded?.noteAnswer(answer);
+        return answerText(answer, form);
       }
-      const { result, ...rest } = await client.update(operation.name, args);
+      const done = await client.update(operation.name, args);
+      await degraded?.noteUpdate(done);
+      const { result, ...rest } = done;
       if (form === 'words' && (result ?? null) === null) return 'OK';
       return printableJson(json ? { result: result ?? null, ...rest } : result);
     }

@@ -50,7 +50,7 @@ function takeValue(flag: Syntax, inline: string | undefined, unread: string[]): 
     throw usageError(`${name} takes no value, not ${show(inline)}`);
   }
   // A word with a leading dash is the next flag. Such a value needs the form --name=-1.
-  const value = inline ?? (unread[0]?.startsWith('-') ? undefined : unread.shift()) ?? '';
+  const value = inline ?? (/^-./.test(unread[0] ?? '') ? undefined : unread.shift()) ?? '';
   if (value !== '' || placeholder.startsWith('[')) return [value];
   throw usageError(`${name} needs a value: ${usageOf(flag)}`);
 }

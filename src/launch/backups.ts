@@ -12,14 +12,23 @@ import { SnapshotDownload } from '../node/snapshot-download.js';
 import { type DecodedSnapshot, decodeSnapshot } from '../node/snapshot.js';
 import type { StateDatabase } from '../ports/database.js';
 import type { Scheduler } from '../ports/scheduler.js';
-import type { Backup, BackupHeader } from '../storage/backup-file.js';
+import {
+  type Backup,
+  type BackupHeader,
+  decodeBackup,
+  readBackup,
+} from '../storage/backup-file.js';
 import { reasonOf } from '../storage/level-database.js';
 import { openSqlDatabase } from '../storage/sql-database.js';
+import { isStdin, readStdin } from './streams.js';
 import type { Surroundings } from './surroundings.js';
 
 /** As long as no replica has all of it, or the one that was asked goes away, ms. */
 const PATIENCE_MS = 60_000;
 const AGAIN_MS = 100;
+
+const INCOMPLETE =
+  'warning: too few replicas answered, so this snapshot may lack acknowledged updates';
 
 export interface TakenBackup {
   readonly header: BackupHeader;
@@ -36,9 +45,11 @@ export async function takeBackup(
 ): Promise<TakenBackup> {
   const isShown = stderr.isTTY === true;
   try {
-    return await take(client, scheduler, (words) => {
+    const taken = await take(client, scheduler, (words) => {
       if (isShown) stderr.write(`\r${words} `);
     });
+    if (taken.header.guarantee === 'causal') stderr.write(`${isShown ? '\n' : ''}${INCOMPLETE}\n`);
+    return taken;
   } finally {
     if (isShown) stderr.write('\r\u001B[K');
   }
@@ -112,6 +123,15 @@ async function download(
   }
 }
 
+export const inputName = (file: string): string => (isStdin(file) ? 'standard input' : file);
+
+/** Reads and checks the backup that a file argument names. */
+export const loadBackup = async (
+  file: string,
+  surroundings: Pick<Surroundings, 'stdin'>,
+): Promise<Backup> =>
+  isStdin(file) ? decodeBackup(await readStdin(surroundings), inputName(file)) : readBackup(file);
+
 export interface BackupContent {
   readonly service: string;
   readonly takenAt: string;
@@ -145,7 +165,7 @@ export async function inDatabase<Result>(
     database.load(bytes);
     return await use(database);
   } catch (cause) {
-    if (cause instanceof HearsayError) throw cause;
+    if (cause instanceof HearsayError || cause instanceof FatalError) throw cause;
     const message = `the state in this backup cannot be read: ${thrownText(cause)}`;
     throw new HearsayError('INVALID', message, { cause });
   } finally {

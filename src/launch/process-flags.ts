@@ -200,8 +200,12 @@ export function locatesCluster(given: Given): boolean {
   const [first, ...others] = ['--members', '--join', '--discover'].filter((name) =>
     given.has(name),
   );
-  if (first !== undefined) forbid(given, first, others, 'use one way to find the cluster');
-  return first !== undefined;
+  if (first === undefined) return false;
+  forbid(given, first, others, 'use one way to find the cluster');
+  if (String(given.get(first)).includes('wss://') && !given.has('--tls-cert')) {
+    throw usageError(`${first} names a wss:// address, and TLS needs --tls-cert and --tls-key`);
+  }
+  return true;
 }
 
 export const checkStorageFlags = (given: Given): void =>

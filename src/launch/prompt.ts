@@ -7,6 +7,7 @@ import { createInterface, type Interface } from 'node:readline';
 import { HearsayError } from '../base/errors.js';
 import type { Client } from '../client/api.js';
 import { completeLine } from '../client/complete-line.js';
+import { DegradedResults } from '../client/degraded-results.js';
 import { runLines } from '../client/line-mode.js';
 import { printable } from '../client/printable.js';
 import type { Notices } from './notices.js';
@@ -22,7 +23,7 @@ export async function servePrompt(
   client: Client,
   { json, interrupted }: PromptInit,
   notices: Notices,
-  { stdin, stdout, environment }: Surroundings,
+  { stdin, stdout, stderr, environment }: Surroundings,
 ): Promise<number> {
   // A dumb terminal edits lines by itself.
   const canEdit = environment.TERM !== 'dumb';
@@ -59,7 +60,8 @@ export async function servePrompt(
     write(canEdit ? `\r\u001b[K${text}` : text);
     reader.prompt(true);
   };
-  const answered = runLines(client, { lines, json, write, tell, isTyped: true });
+  const degraded = new DegradedResults(client, (line) => void stderr.write(`${line}\n`));
+  const answered = runLines(client, { lines, degraded, json, write, tell, isTyped: true });
   try {
     return await Promise.race([answered, left, interrupted.then(() => 0)]);
   } finally {

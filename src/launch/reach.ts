@@ -64,7 +64,16 @@ export const CLUSTER: Option<ClusterChoice> = group(CLUSTER_FLAGS, (choice, give
   const why = 'use one way to find the front ends';
   forbid(given, '--frontend', ['--discover', '--service', '--data'], why);
   forbid(given, '--discover', ['--service', '--data'], why);
-  return choice;
+  const { frontends, ca } = choice;
+  if (frontends === undefined || ca === undefined) return choice;
+  // As in the library, a CA turns TLS on for addresses that were typed without a scheme.
+  const typed = String(given.get('--frontend')).split(',');
+  return {
+    ...choice,
+    frontends: frontends.map((url, at) =>
+      typed[at]?.startsWith('ws://') ? url : url.replace('ws://', 'wss://'),
+    ),
+  };
 });
 
 /** Selects among the clusters that `hearsay up` runs on this machine. Null matches every cluster. */

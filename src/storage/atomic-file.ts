@@ -4,7 +4,18 @@
  * neither a flipped bit nor a file under a wrong name passes.
  */
 
-import { mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
+import type { Stats } from 'node:fs';
+import {
+  type FileHandle,
+  mkdir,
+  open,
+  readdir,
+  readlink,
+  realpath,
+  rename,
+  rm,
+  stat,
+} from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { readWholeFile } from './whole-file.js';
@@ -20,15 +31,22 @@ export type CheckedContent =
   | { readonly kind: 'whole'; readonly bytes: Uint8Array }
   | { readonly kind: 'damaged'; readonly reason: string };
 
-/** Replaces the file at `path` by `parts`; durable, and visible to others, once it resolves. */
+/**
+ * Replaces a file by `parts`, durably once the promise resolves. As with a write in place, a symbolic link is
+ * followed, and the file keeps its owner and mode.
+ */
 export async function writeFileAtomically(
-  path: string,
+  name: string,
   parts: Iterable<Uint8Array>,
 ): Promise<void> {
+  // This also rejects a loop of links.
+  const replaced = await statIfExists(name);
+  const path = await followLinks(name);
   const unfinished = `${path}.${process.pid}${UNFINISHED_SUFFIX}`;
   try {
-    const file = await open(unfinished, 'w');
+    const file = await open(unfinished, 'w', replaced === null ? 0o666 : 0o600);
     try {
+      if (replaced !== null) await copyAccess(replaced, file);
       for (const part of parts) await file.writeFile(part);
       await file.sync();
     } finally {
@@ -40,6 +58,30 @@ export async function writeFileAtomically(
     throw error;
   }
   await syncDirectory(dirname(path));
+}
+
+export const statIfExists = (path: string): Promise<Stats | null> =>
+  stat(path).catch((error: unknown) => {
+    if (hasCode(error, 'ENOENT')) return null;
+    throw error;
+  });
+
+/** Unlike `realpath`, this follows a link whose target does not exist yet. */
+async function followLinks(path: string): Promise<string> {
+  const target = await readlink(path).catch(() => null);
+  return target === null ? path : followLinks(resolve(await realpath(dirname(path)), target));
+}
+
+/** Only root may give a file away, and some file systems have no modes. The file then grants less, never more. */
+async function copyAccess({ uid, gid, mode }: Stats, file: FileHandle): Promise<void> {
+  const keepsGroup = await file
+    .chown(uid, gid)
+    .catch(() => file.chown(-1, gid))
+    .then(
+      () => true,
+      () => false,
+    );
+  await file.chmod(mode & (keepsGroup ? 0o777 : 0o707)).catch(() => {});
 }
 
 /** Writes `parts`, one after the other, under a checksum; `label` says what they are (`snapshot 12`). */

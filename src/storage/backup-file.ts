@@ -3,10 +3,10 @@
  * replica gives it. `tail -n +2 FILE | sha256sum` gives the same hash.
  */
 
-import { open, stat } from 'node:fs/promises';
+import { open } from 'node:fs/promises';
 import { RunningHash } from '../base/digest.js';
-import { HearsayError } from '../base/errors.js';
-import { hasCode, writeFileAtomically } from './atomic-file.js';
+import { FatalError, HearsayError, thrownText } from '../base/errors.js';
+import { hasCode, statIfExists, writeFileAtomically } from './atomic-file.js';
 import { readWholeFile } from './whole-file.js';
 
 const MAGIC = 'hearsay backup';
@@ -49,19 +49,25 @@ export async function writeBackup(
   snapshot: Uint8Array,
 ): Promise<string> {
   await expectReplaceable(path);
+  const { parts, hash } = encodeBackup(header, snapshot);
+  await writeFileAtomically(path, parts);
+  return hash;
+}
+
+export function encodeBackup(
+  header: BackupHeader,
+  snapshot: Uint8Array,
+): { readonly parts: readonly Uint8Array[]; readonly hash: string } {
   const line = Buffer.from(`${JSON.stringify(header)}\n`);
   const hash = hashOf(line, snapshot);
-  await writeFileAtomically(path, [Buffer.from(`${MAGIC} ${FORMAT} ${hash}\n`), line, snapshot]);
-  return hash;
+  return { parts: [Buffer.from(`${MAGIC} ${FORMAT} ${hash}\n`), line, snapshot], hash };
 }
 
 /** Throws HearsayError INVALID where something else than a backup would be lost. */
 export async function expectReplaceable(path: string): Promise<void> {
-  const found = await stat(path).catch((error: unknown) => {
-    if (hasCode(error, 'ENOENT')) return null;
-    throw error;
-  });
-  if (found === null) return;
+  const found = await statIfExists(path);
+  // `mktemp` makes an empty file.
+  if (found === null || (found.isFile() && found.size === 0)) return;
   if (found.isFile() && firstLineOf(await beginningOf(path)) !== null) return;
   const what = found.isFile() ? 'a file that is no backup' : 'no file';
   throw wrong(`${path} is ${what}, and stays as it is: choose another name`);
@@ -72,8 +78,13 @@ export async function readBackup(path: string): Promise<Backup> {
   const bytes = await readWholeFile(path).catch((error: unknown) => {
     if (hasCode(error, 'ENOENT')) throw wrong(`there is no file ${path}`);
     if (hasCode(error, 'EISDIR')) throw wrong(`${path} is a folder, and a backup is a file`);
-    throw error;
+    throw new FatalError(`cannot read ${path}: ${thrownText(error)}`, { cause: error });
   });
+  return decodeBackup(bytes, path);
+}
+
+/** Checks the bytes of a backup like `readBackup`. `path` names them in errors. */
+export function decodeBackup(bytes: Uint8Array, path: string): Backup {
   const first = firstLineOf(bytes);
   if (first === null) throw wrong(`${path} is no backup of hearsay: it does not begin like one`);
   if (first.format !== FORMAT) {

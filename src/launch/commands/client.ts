@@ -1,6 +1,7 @@
 /** The client in this terminal: full screen where there is one, else a prompt; without a terminal line by line. */
 
 import type { Client } from '../../client/api.js';
+import { DegradedResults } from '../../client/degraded-results.js';
 import { runLines } from '../../client/line-mode.js';
 import { argument, flag, toggle, usageError, type Values } from '../../flags/options.js';
 import { show } from '../../service/messages.js';
@@ -118,11 +119,12 @@ async function serveScreen(
 function serveLines(
   client: Client,
   json: boolean,
-  { stdin, stdout }: Surroundings,
+  { stdin, stdout, stderr }: Surroundings,
 ): Promise<number> {
   return runLines(client, {
     lines: readLines(stdin),
     json,
+    degraded: new DegradedResults(client, (line) => void stderr.write(`${line}\n`)),
     write: (text) => void stdout.write(text),
   });
 }

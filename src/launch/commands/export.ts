@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
 import { printable } from '../../client/printable.js';
@@ -9,10 +9,10 @@ import type { StateDatabase } from '../../ports/database.js';
 import { csvLine } from '../../service/csv-text.js';
 import { exportsOf } from '../../service/exports.js';
 import { makeDirectory, writeFileAtomically } from '../../storage/atomic-file.js';
-import { readBackup } from '../../storage/backup-file.js';
 import {
   BACKUP_OPTIONS,
   inDatabase,
+  loadBackup,
   tablesIn,
   takeBackup,
   type TakenBackup,
@@ -20,12 +20,13 @@ import {
 } from '../backups.js';
 import { command } from '../command.js';
 import { CLUSTER, printAnswer } from '../reach.js';
+import { binaryOutputStream, type OutputStream, reportingBeside } from '../streams.js';
 
 /** Lines that are written at once. */
 const PIECE_LINES = 10_000;
 
 const OPTIONS = {
-  to: argument('FILE', 'the file to write').required(),
+  to: argument('FILE', 'the file to write, or - for standard output').required(),
   format: flag(
     '--format',
     'one SQLite file, or a folder of CSV files',
@@ -40,22 +41,30 @@ type ExportOptions = Values<typeof OPTIONS>;
 export const exportCommand = command({
   about: "writes a service's data as an SQLite file or as CSV files",
   notes: [
-    'Existing files are never replaced. "hearsay import" can read the CSV files of movies and hungry.',
+    'Files with content are never replaced. "hearsay import" can read the CSV files of movies and hungry.',
   ],
   options: OPTIONS,
 
   async run(options, surroundings) {
-    const { backup, cluster } = options;
-    expectFree(options);
+    const { to, format, backup, cluster } = options;
+    const stream = binaryOutputStream(to, surroundings);
+    const reporting = reportingBeside(to, surroundings);
+    if (stream === null) expectFree(options);
+    else if (format === 'csv') {
+      throw new HearsayError(
+        'INVALID',
+        `--format csv writes several files: name a folder, not ${stream.name}`,
+      );
+    }
     if (backup !== undefined) {
-      const words = await write(options, await readBackup(backup));
-      surroundings.stdout.write(`${words}\n`);
+      const words = await write(options, stream, await loadBackup(backup, surroundings));
+      reporting.stdout.write(`${words}\n`);
       return 0;
     }
     return printAnswer(
       { cluster, options: BACKUP_OPTIONS, json: false },
-      surroundings,
-      async (client) => write(options, await takeBackup(client, surroundings)),
+      reporting,
+      async (client) => write(options, stream, await takeBackup(client, surroundings)),
     );
   },
 });
@@ -63,6 +72,9 @@ export const exportCommand = command({
 function expectFree({ to, format }: ExportOptions): void {
   if (!existsSync(to)) return;
   if (format === 'csv' && isEmptyFolder(to)) return;
+  // `mktemp` makes an empty file.
+  const found = statSync(to);
+  if (format === 'sqlite' && found.isFile() && found.size === 0) return;
   const wanted = format === 'csv' ? 'an empty folder, or one that is not there yet' : 'a new name';
   throw new HearsayError('INVALID', `${to} is there already, and stays as it is: give ${wanted}`);
 }
@@ -78,11 +90,16 @@ function isEmptyFolder(path: string): boolean {
 /** Answers what was written, in words. */
 async function write(
   { to, format }: ExportOptions,
+  stream: OutputStream | null,
   { header, snapshot }: TakenBackup,
 ): Promise<string> {
   const { service, takenAt } = header;
   const { database } = decodeSnapshot(snapshot);
   const what = `${service} as of ${takenAt}`;
+  if (stream !== null) {
+    await stream.write([database]);
+    return printable(`${what} is written to ${stream.name}`);
+  }
   if (format === 'sqlite') {
     await writing(to, () => writeFileAtomically(to, [database]));
     return printable(`${to} has ${what}`);

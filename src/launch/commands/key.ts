@@ -1,10 +1,13 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { drawSecret, keyOf, readKeys } from '../../access/shared-keys.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import { withoutSecretPaths } from '../../base/secrets.js';
 import { printable } from '../../client/printable.js';
 import { argument } from '../../flags/options.js';
 import { oneOf } from '../../flags/values.js';
 import { command } from '../command.js';
+import { expectEditable } from '../secret-files.js';
+import { outputStream, reportingBeside } from '../streams.js';
 
 const HEAD =
   '# Whoever has this file may be a replica. One key a line; the first one both sides have counts.';
@@ -17,15 +20,18 @@ export const keyCommand = command({
   ],
   options: {
     action: argument('make|add', 'the action', oneOf(['make', 'add'])).required(),
-    file: argument('FILE', 'the key file').required(),
+    file: argument('FILE', 'the key file; for make, - is standard output').required(),
   },
 
-  run({ action, file }, { stdout }) {
+  async run({ action, file }, surroundings) {
     const secret = drawSecret();
-    if (action === 'make') write(file, `${HEAD}\n${secret}\n`, 'wx');
-    else write(file, withKey(textOf(file), secret, file), 'w');
-    const words = `${file} has the new key ${keyOf(secret).id}: copy it to every machine of the cluster`;
-    stdout.write(`${printable(words)}\n`);
+    if (action === 'add') expectEditable(file);
+    const text = action === 'add' ? withKey(textOf(file), secret, file) : `${HEAD}\n${secret}\n`;
+    const stream = outputStream(file, surroundings);
+    if (stream === null) write(file, text, action === 'add' ? 'w' : 'wx');
+    else await stream.write([Buffer.from(text)]);
+    const words = `${stream?.name ?? file} has the new key ${keyOf(secret).id}: copy it to every machine of the cluster`;
+    reportingBeside(file, surroundings).stdout.write(`${printable(words)}\n`);
     return 0;
   },
 });
@@ -42,7 +48,7 @@ function textOf(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (cause) {
-    throw new FatalError(`cannot read ${file}: ${thrownText(cause)}`, { cause });
+    throw new FatalError(withoutSecretPaths(`cannot read ${file}: ${thrownText(cause)}`, [file]));
   }
 }
 

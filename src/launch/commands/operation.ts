@@ -1,6 +1,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Client } from '../../client/api.js';
+import { DegradedResults } from '../../client/degraded-results.js';
 import { answerWords } from '../../client/line-mode.js';
 import { argument, flag, rest, toggle } from '../../flags/options.js';
 import { oneOf, text, wholeNumber } from '../../flags/values.js';
@@ -54,7 +55,9 @@ function operationCommand(kind: Kind): Command {
         surroundings,
         (client) => {
           expectKind(client, kind, operation);
-          return answer(client, operation, words, json);
+          const warn = (line: string): void => void surroundings.stderr.write(`${line}\n`);
+          const degraded = new DegradedResults(client, warn, options.consistency);
+          return answer(client, operation, words, json, degraded);
         },
       );
     },
@@ -66,8 +69,9 @@ async function answer(
   operation: string,
   words: readonly string[],
   json: boolean,
+  degraded: DegradedResults,
 ): Promise<string> {
-  const line = await answerWords(client, [operation, ...words], json);
+  const line = await answerWords(client, [operation, ...words], json, degraded);
   if (line === 'quit') throw new HearsayError('INVALID', 'quit is no operation');
   if (line.error !== null) throw withShellHint(line.error, words);
   return line.text;

@@ -1,4 +1,4 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import {
   isOutdated,
   makeToken,
@@ -12,6 +12,7 @@ import { printable } from '../../client/printable.js';
 import { argument, flag, usageError, type Values } from '../../flags/options.js';
 import { oneOf, wholeNumber } from '../../flags/values.js';
 import { command } from '../command.js';
+import { expectEditable, readSecretFile } from '../secret-files.js';
 import type { Surroundings } from '../surroundings.js';
 
 const DAY_MS = 86_400_000;
@@ -95,9 +96,10 @@ function revoke(
   { scheduler, stdout }: Surroundings,
 ): number {
   const nowMs = scheduler.wallMs();
+  expectEditable(file);
   const text = textOf(file);
   readTokenKeys(text, file);
-  const revoked = user === null ? ofToken(token ?? '', nowMs) : ofUser(user, nowMs);
+  const revoked = user === null ? ofToken(token?.trim() ?? '', nowMs) : ofUser(user, nowMs);
   const lines = text
     .trimEnd()
     .split('\n')
@@ -127,11 +129,4 @@ const ofUser = (user: string, nowMs: number): Revocation => ({
   atS: Math.floor(nowMs / 1000),
 });
 
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (cause) {
-    const words = `cannot read ${file} (${thrownText(cause)}): "hearsay key make" makes one`;
-    throw new HearsayError('INVALID', words, { cause });
-  }
-}
+const textOf = (file: string): string => readSecretFile(file, '"hearsay key make" makes one');

@@ -1,0 +1,27 @@
+/** Reads the key, token and certificate files that commands name. */
+
+import { readFileSync } from 'node:fs';
+import { HearsayError, thrownText } from '../base/errors.js';
+import { withoutSecretPaths } from '../base/secrets.js';
+import { isPipeOrDevice, isStdin } from './streams.js';
+
+/** `-` is standard input. Throws HearsayError INVALID, which never repeats a secret given in place of its file. */
+export function readSecretFile(file: string, remedy: string): string {
+  try {
+    return readFileSync(isStdin(file) ? 0 : file, 'utf8');
+  } catch (error) {
+    throw new HearsayError(
+      'INVALID',
+      withoutSecretPaths(`cannot read ${file} (${thrownText(error)}): ${remedy}`, [file]),
+    );
+  }
+}
+
+/** Throws HearsayError INVALID if a change to this key file would be lost. */
+export function expectEditable(file: string): void {
+  if (!isStdin(file) && !isPipeOrDevice(file)) return;
+  throw new HearsayError(
+    'INVALID',
+    `${file} is a stream, and this command changes the key file: name the file itself`,
+  );
+}
