@@ -56,6 +56,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   const random = new SystemRandom();
   const scheduler = new RealScheduler(options.clockOffsetMs);
   const sinks = await openSinks(options);
+  for (const warning of service.warnings ?? []) sinks.sink.say('warn', warning);
   const { listen, transport } = waysOf(options, { scheduler, sink: sinks.sink, guards: true });
   const loopDelay = new LoopDelay();
   const { data, importFrom, metrics = true } = options;

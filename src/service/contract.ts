@@ -202,6 +202,11 @@ export interface ServiceDefinition<Queries extends Schemas, Updates extends Sche
   /** The tables, at least of one kind; no two may have the same name. */
   readonly schema: Schema;
   /**
+   * Whether `REFERENCES` clauses are enforced, which is possible between forced tables only. The setting cannot change
+   * once data have foreign keys. @default they are ignored, with a warning
+   */
+  readonly foreignKeys?: boolean;
+  /**
    * SELECT statements, each with a total order, whose rows together are the visible state: replicas
    * that have executed the same updates give the same rows. Tombstones are left out (rule A8).
    */

@@ -101,15 +101,12 @@ export class Trial {
     forgets = false,
   ): Outcome {
     this.#database.load(this.#initialState);
-    if (earlier === null) this.#migrate();
+    // This also restores the connection's settings, such as foreign keys.
+    (earlier ?? this.#service).bringForward(this.#database);
     const outcome = this.#run(earlier ?? this.#service, history, order, forgets);
     if (outcome.kind !== 'done') return outcome;
-    if (earlier !== null) this.#migrate();
+    if (earlier !== null) this.#service.bringForward(this.#database);
     return { ...outcome, hash: this.#service.stateHash(this.#database) };
-  }
-
-  #migrate(): void {
-    if (this.#earlier !== null) this.#service.bringForward(this.#database);
   }
 
   #run(

@@ -22,10 +22,10 @@ const FORMULA = new RegExp(`^\\s*=(${PART}(?:&${PART})*)\\s*$`);
 const LOOSE_FORMULA = /^\s*="(.*)"\s*$/s;
 
 /** A line of a table, with its end. */
-export const csvLine = (values: readonly SqlValue[]): string =>
+export const csvLine = (values: readonly (SqlValue | bigint)[]): string =>
   `${values.map(cellOf).join(',')}\r\n`;
 
-function cellOf(value: SqlValue): string {
+function cellOf(value: SqlValue | bigint): string {
   if (value === null) return '';
   if (value instanceof Uint8Array) return Array.from(value, hexOf).join('');
   if (typeof value !== 'string') return String(value);

@@ -30,6 +30,7 @@ import {
   type UpdateContext,
 } from './contract.js';
 import { failureText } from './failure-text.js';
+import { ForeignKeys } from './foreign-keys.js';
 import { checkHeader } from './header-check.js';
 import { completeArguments } from './lookup.js';
 import {
@@ -64,6 +65,8 @@ export interface Service {
   readonly visibleStatements?: readonly string[];
   /** What can be asked, as plain data: queries first, each kind in the order of the definition. */
   readonly operations: readonly OperationDescription[];
+  /** Parts of the definition that have no effect, for its author. */
+  readonly warnings?: readonly string[];
   /** The settings of its lookups, by name. */
   readonly settings: Readonly<Record<string, Setting>>;
   /** What a client may give an operation, as JSON Schema. Services of older copies of this package cannot tell. */
@@ -169,7 +172,8 @@ export function defineService<
   for (const operation of updates.keys()) {
     assert(!queries.has(operation), `${operation} of ${name} is both a query and an update`);
   }
-  const migrations = new Migrations(definition, tables);
+  const foreignKeys = new ForeignKeys(definition, tables);
+  const migrations = new Migrations(definition, tables, foreignKeys);
   const users = new UserCheck(definition.user);
   const guard = new StatementGuard(name, tables);
 
@@ -191,7 +195,8 @@ export function defineService<
     version,
     oldestVersion: migrations.oldest,
     visibleStatements: visibleState,
-    schemaHash: schemaHashOf(name, version, definition.schema),
+    schemaHash: schemaHashOf(name, version, definition.schema, definition.foreignKeys),
+    warnings: foreignKeys.warnings,
     operations: Object.freeze(
       [...queries.values(), ...updates.values()].map(({ description }) => description),
     ),
@@ -277,6 +282,7 @@ export function defineService<
       if (causal !== undefined) db.exec(causal);
       if (forced !== undefined) db.exec(forced);
       migrations.note(db);
+      foreignKeys.enable(db);
       // Runs each statement once on no rows: a mistake in one shows now.
       hashOfState(guard.open(db, 'read', 'visibleState'), visibleState);
     },

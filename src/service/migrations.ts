@@ -9,6 +9,7 @@ import { assert } from '../base/assert.js';
 import { FatalError, thrownText } from '../base/errors.js';
 import type { StateDatabase } from '../ports/database.js';
 import type { ServiceDefinition, Schemas } from './contract.js';
+import type { ForeignKeys } from './foreign-keys.js';
 import type { ServiceTables } from './schema.js';
 import { meaningOf, statementsIn, type TablesMade, tablesIn, tablesMadeBy } from './schema-text.js';
 import { differingIn } from './statement-guard.js';
@@ -26,12 +27,18 @@ export class Migrations {
   readonly #steps: ReadonlyMap<number, readonly string[]>;
   readonly #wanted: TablesMade;
   readonly #tables: ServiceTables;
+  readonly #foreignKeys: ForeignKeys;
 
   /** The earliest version whose tables can be brought forward. */
   readonly oldest: number;
 
   /** Throws InvariantError where a version has no step, or a step does what it may not. */
-  constructor({ name, version, schema, migrations = {} }: Versions, tables: ServiceTables) {
+  constructor(
+    { name, version, schema, migrations = {} }: Versions,
+    tables: ServiceTables,
+    foreignKeys: ForeignKeys,
+  ) {
+    this.#foreignKeys = foreignKeys;
     this.#service = name;
     this.#version = version;
     this.#tables = tables;
@@ -78,12 +85,18 @@ export class Migrations {
           `give the service \`migrations\` to ${wanted.join(', ')}, or go on with version ${written}`,
       );
     }
+    this.#foreignKeys.expectUnchanged(db);
+    // Otherwise a step that rebuilds a parent table would delete the child rows.
+    db.commit();
+    db.exec('PRAGMA foreign_keys = OFF');
     db.begin();
     for (let to = written + 1; to <= this.#version; to++) this.#step(db, to);
     this.#expectTables(db, written);
+    if (written < this.#version) this.#foreignKeys.expectSatisfied(db);
     this.#renewIndexes(db);
     if (noted !== this.#version) this.note(db);
     db.commit();
+    this.#foreignKeys.enable(db);
   }
 
   #step(db: StateDatabase, to: number): void {

@@ -14,8 +14,14 @@ const OF_FIRST_RELEASE: ReadonlyMap<string, string> = new Map([
   ['a3f0c96fa38a0d2f4ebb7994e318c9a8', '04158155638f47231023c0a92847a9e5'],
 ]);
 
-export function schemaHashOf(name: string, version: number, { causal, forced }: Schema): string {
+export function schemaHashOf(
+  name: string,
+  version: number,
+  { causal, forced }: Schema,
+  foreignKeys = false,
+): string {
   const made = [causal, forced].map((sql = '') => tablesMadeBy(sql).tables);
+  if (foreignKeys) made.push(['foreign keys']);
   const hash = digestOf(new TextEncoder().encode(JSON.stringify([name, version, ...made])));
   return OF_FIRST_RELEASE.get(hash) ?? hash;
 }
