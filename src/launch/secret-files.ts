@@ -3,12 +3,18 @@
 import { readFileSync } from 'node:fs';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { withoutSecretPaths } from '../base/secrets.js';
-import { isPipeOrDevice, isStdin } from './streams.js';
+import { isPipeOrDevice, isStdin, readStdin } from './streams.js';
+import type { Surroundings } from './surroundings.js';
 
 /** `-` is standard input. Throws HearsayError INVALID, which never repeats a secret given in place of its file. */
-export function readSecretFile(file: string, remedy: string): string {
+export async function readSecretFile(
+  file: string,
+  remedy: string,
+  surroundings: Pick<Surroundings, 'stdin'>,
+): Promise<string> {
+  if (isStdin(file)) return (await readStdin(surroundings)).toString();
   try {
-    return readFileSync(isStdin(file) ? 0 : file, 'utf8');
+    return readFileSync(file, 'utf8');
   } catch (error) {
     throw new HearsayError(
       'INVALID',

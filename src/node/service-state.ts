@@ -17,6 +17,7 @@ import { RESOLUTIONS } from '../wire/failed-updates.js';
 import type { Forward } from '../wire/forced-messages.js';
 import type { Answer, Arguments, Declined, Outcome, Query, Update } from '../wire/messages.js';
 import type { FailedUpdates } from './failed-updates.js';
+import { RoundedIntegers } from './rounded-integers.js';
 import type { TroubleLog } from './trouble-log.js';
 import { UpdateRunner } from './update-runner.js';
 
@@ -38,6 +39,7 @@ export interface FrozenState {
 export class ServiceState {
   readonly #service: Service;
   readonly #database: StateDatabase;
+  readonly #rounded: RoundedIntegers;
   readonly #runner: UpdateRunner;
   /** Hash of the state as it is, once all of it was read. */
   #hash: string | null = null;
@@ -53,6 +55,9 @@ export class ServiceState {
     this.#service = service;
     this.#database = database;
     this.#troubles = troubles;
+    this.#rounded = new RoundedIntegers(database, (message) =>
+      troubles.tellFault('reading an integer', message),
+    );
     this.#runner = new UpdateRunner(service, database, troubles);
   }
 
@@ -196,7 +201,9 @@ export class ServiceState {
   #read({ operation, args, user, precondition }: Query): Outcome {
     if (precondition === null) {
       const parsed = this.#service.parse('query', operation, args, user);
-      const value = this.#service.query(this.#database, operation, parsed, user);
+      const value = this.#rounded.exactAnswerOf(() =>
+        this.#service.query(this.#database, operation, parsed, user),
+      );
       return { kind: 'value', value };
     }
     const parsed = this.#service.parse('update', operation, args, user);

@@ -48,8 +48,12 @@ export interface Growth {
 export interface StateDatabase extends Database {
   /** While it is set, whoever reads rows for longer gets HearsayError TOO_LARGE. @default null */
   timeLimitMs?: number | null;
+  /** Called for each INTEGER that `all` or `get` returns rounded, because no JavaScript number equals it. */
+  onRounded?: (exact: bigint, column: string) => void;
   /** @default the state is in memory, and is lost with the process */
   readonly kept?: KeptState;
+  /** Like `walk`, but returns integers beyond 2^53 as bigint. */
+  walkExactly(sql: string): Iterable<readonly (SqlValue | bigint)[]>;
   /** Runs several statements without parameters (a schema). */
   exec(sql: string): void;
   /** Opens a transaction when none is open: many updates share one. */

@@ -6,12 +6,12 @@
  */
 
 import { FatalError, HearsayError } from '../base/errors.js';
-import initSqlJs from 'sql.js';
 import type { Growth, SqlRow, SqlValue, StateDatabase } from '../ports/database.js';
 import { expectStackRoom, isEngineFailure, sqliteMessage } from './engine-failure.js';
 import { GrowthMeter } from './growth-meter.js';
 import { RedoList, type Write } from './redo-list.js';
 import type { SqlConnection, SqlEngine, SqlStatement } from './sql-engine.js';
+import { loadSqlJs } from './sql-js-engine.js';
 
 /** Statements kept prepared. A service has a few dozen; the bound is for SQL text made at run time. */
 const STATEMENTS_MAX = 256;
@@ -45,8 +45,7 @@ interface Prepared {
 
 /** Makes an empty database. Loads the WebAssembly module on the first call of the process. */
 export async function openSqlDatabase(): Promise<SqlDatabase> {
-  const { Database } = await initSqlJs();
-  return new SqlDatabase({ open: (bytes) => new Database(bytes) as SqlConnection });
+  return new SqlDatabase(await loadSqlJs());
 }
 
 /** Small answers never look at the clock. */
@@ -54,6 +53,7 @@ const ROWS_BETWEEN_LOOKS = 1024;
 
 export class SqlDatabase implements StateDatabase {
   timeLimitMs: number | null = null;
+  onRounded: (exact: bigint, column: string) => void = () => {};
   readonly #engine: SqlEngine;
   readonly #prepared = new Map<string, Prepared>();
   #connection: SqlConnection;
@@ -82,7 +82,7 @@ export class SqlDatabase implements StateDatabase {
       const rows: Row[] = [];
       let untilMs = Number.POSITIVE_INFINITY;
       while (statement.step()) {
-        rows.push(rowOf(statement, columns) as Row);
+        rows.push(this.#rowOf(statement, columns) as Row);
         if (rows.length % ROWS_BETWEEN_LOOKS > 0 || this.timeLimitMs === null) continue;
         const nowMs = performance.now();
         untilMs = Math.min(untilMs, nowMs + this.timeLimitMs);
@@ -94,7 +94,7 @@ export class SqlDatabase implements StateDatabase {
 
   get<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
     return this.#execute(sql, params, ({ statement, columns }) =>
-      statement.step() ? (rowOf(statement, columns) as Row) : undefined,
+      statement.step() ? (this.#rowOf(statement, columns) as Row) : undefined,
     );
   }
 
@@ -106,14 +106,39 @@ export class SqlDatabase implements StateDatabase {
     return this.#execute(sql, params, step, true);
   }
 
-  *walk(sql: string): Generator<readonly SqlValue[]> {
+  #rowOf(statement: SqlStatement, columns: readonly string[]): SqlRow {
+    const values = statement.get();
+    const row: SqlRow = {};
+    for (const [index, column] of columns.entries()) {
+      const value = values[index] ?? null;
+      const exact = longIntegerAt(statement, index, value);
+      if (exact !== null && exact !== BigInt(Number(exact))) this.onRounded(exact, column);
+      row[column] = value;
+    }
+    return row;
+  }
+
+  walk(sql: string): Generator<readonly SqlValue[]> {
+    return this.#walk(sql, (statement) => statement.get());
+  }
+
+  walkExactly(sql: string): Generator<readonly (SqlValue | bigint)[]> {
+    return this.#walk(sql, (statement) =>
+      statement.get().map((value, column) => longIntegerAt(statement, column, value) ?? value),
+    );
+  }
+
+  *#walk<Value>(
+    sql: string,
+    valuesOf: (statement: SqlStatement) => Value[],
+  ): Generator<readonly (Value | null)[]> {
     const { statement, columns } = naming(sql, () => prepare(this.#open(), sql));
     // The values of the row that `all` gives: of two columns of one name it has the last one.
     const places = Object.values(Object.fromEntries(columns.map((name, place) => [name, place])));
     const isPlain = places.length === columns.length && places.every((at, place) => at === place);
     try {
       while (naming(sql, () => statement.step())) {
-        const values = statement.get();
+        const values = valuesOf(statement);
         yield isPlain ? values : places.map((place) => values[place] ?? null);
       }
     } finally {
@@ -374,12 +399,11 @@ function countParameters(statement: SqlStatement): number {
   }
 }
 
-function rowOf(statement: SqlStatement, columns: readonly string[]): SqlRow {
-  const values = statement.get();
-  const row: SqlRow = {};
-  for (const [index, column] of columns.entries()) row[column] = values[index] ?? null;
-  return row;
-}
+/** The INTEGER in a column if it is beyond the safe range of numbers; `value` is the column as a number. */
+const longIntegerAt = (statement: SqlStatement, column: number, value: SqlValue): bigint | null =>
+  typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER
+    ? statement.integerAt(column)
+    : null;
 
 function stepOnce(statement: SqlStatement): void {
   try {

@@ -1,4 +1,4 @@
-/** What `SqlDatabase` needs of a build of SQLite; it is what sql.js gives. */
+/** What `SqlDatabase` needs of a build of SQLite, in the terms of sql.js. */
 
 import type { SqlValue } from '../ports/database.js';
 
@@ -8,6 +8,8 @@ export interface SqlStatement {
   step(): boolean;
   /** The values of the row. */
   get(): SqlValue[];
+  /** All 64 bits of a column of the row; null if its value is not an INTEGER. */
+  integerAt(column: number): bigint | null;
   reset(): void;
   free(): unknown;
   getColumnNames(): string[];

@@ -32,6 +32,37 @@ export function databaseContract(name: string, open: () => Promise<StateDatabase
       expect(db.all('SELECT name FROM item WHERE id = ?', [3])).to.deep.equal([]);
     });
 
+    it('returns text with a leading byte order mark as it is stored', () => {
+      for (const text of [
+        '\ufeff',
+        '\ufeffa',
+        '\ufeff\ufeffé',
+        'a\ufeff',
+        `\ufeff${'long'.repeat(99)}\0.`,
+      ]) {
+        expect(db.get('SELECT 1 AS n, ? AS text', [text])).to.deep.equal({ n: 1, text });
+      }
+      expect([...db.walkExactly('SELECT char(65279, 97)')]).to.deep.equal([['\ufeffa']]);
+    });
+
+    it('walks through long integers exactly, and reports those that a row rounds', () => {
+      const sql =
+        'SELECT 9007199254740993 AS odd, -9223372036854775807 AS low, 1 << 60, 1e19, 7 AS n';
+      expect([...db.walkExactly(sql)]).to.deep.equal([
+        [2n ** 53n + 1n, 1n - 2n ** 63n, 2n ** 60n, 1e19, 7],
+      ]);
+      const rounded: string[] = [];
+      db.onRounded = (_, column) => rounded.push(column);
+      db.get(sql);
+      expect(rounded).to.deep.equal(['odd', 'low']);
+    });
+
+    it('binds the values of plain JavaScript alike', () => {
+      const values = [true, 5n, [1, 2], -(2 ** 31)] as never[];
+      const stored = values.map((value) => db.get('SELECT quote(?) AS sql', [value])?.['sql']);
+      expect(stored).to.deep.equal(['1', "'5'", "X'0102'", '-2147483648']);
+    });
+
     it('answers how many rows a statement changed', () => {
       expect(db.run(insert, [1, 'one', null])).to.equal(1);
       expect(db.run(insert, [2, 'two', null])).to.equal(1);

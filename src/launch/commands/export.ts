@@ -123,7 +123,7 @@ function* asCsv(database: StateDatabase, sql: string): Generator<Uint8Array, voi
     `SELECT rows.* FROM (SELECT 1) LEFT JOIN (${sql}) rows LIMIT 1`,
   );
   let lines = [csvLine(Object.keys(first))];
-  for (const row of database.walk?.(sql) ?? database.all(sql).map(Object.values)) {
+  for (const row of database.walkExactly(sql)) {
     lines.push(csvLine(row));
     if (lines.length < PIECE_LINES) continue;
     yield Buffer.from(lines.join(''));

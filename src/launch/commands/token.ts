@@ -17,6 +17,7 @@ import type { Surroundings } from '../surroundings.js';
 
 const DAY_MS = 86_400_000;
 const ID_LENGTH = 12;
+const NO_KEY = '"hearsay key make" makes one';
 
 /** Every token expires, so that a leaked token is not valid forever. */
 const TOKEN_DAYS_MAX = 3650;
@@ -76,9 +77,9 @@ export const tokenCommand = command({
 async function make(
   { user, role, days }: TokenOptions,
   file: string,
-  { random, scheduler, stdout, stderr }: Surroundings,
+  { random, scheduler, stdin, stdout, stderr }: Surroundings,
 ): Promise<number> {
-  const { keys } = readTokenKeys(textOf(file), file);
+  const { keys } = readTokenKeys(await readSecretFile(file, NO_KEY, { stdin }), file);
   const [key] = keys;
   if (key === undefined || user === null) throw new HearsayError('INVALID', 'say for whom');
   const id = random.nonce(ID_LENGTH);
@@ -90,14 +91,14 @@ async function make(
   return 0;
 }
 
-function revoke(
+async function revoke(
   { token, user }: TokenOptions,
   file: string,
-  { scheduler, stdout }: Surroundings,
-): number {
+  { scheduler, stdin, stdout }: Surroundings,
+): Promise<number> {
   const nowMs = scheduler.wallMs();
   expectEditable(file);
-  const text = textOf(file);
+  const text = await readSecretFile(file, NO_KEY, { stdin });
   readTokenKeys(text, file);
   const revoked = user === null ? ofToken(token?.trim() ?? '', nowMs) : ofUser(user, nowMs);
   const lines = text
@@ -128,5 +129,3 @@ const ofUser = (user: string, nowMs: number): Revocation => ({
   user,
   atS: Math.floor(nowMs / 1000),
 });
-
-const textOf = (file: string): string => readSecretFile(file, '"hearsay key make" makes one');

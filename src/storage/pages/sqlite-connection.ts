@@ -34,6 +34,7 @@ interface Functions {
   sqlite3_column_blob(statement: number, column: number): number;
   sqlite3_column_bytes(statement: number, column: number): number;
   sqlite3_column_double(statement: number, column: number): number;
+  sqlite3_column_int64(statement: number, column: number): bigint;
   sqlite3_column_text(statement: number, column: number): number;
   sqlite3_column_type(statement: number, column: number): number;
   sqlite3_data_count(statement: number): number;
@@ -165,12 +166,12 @@ class PagedStatement implements SqlStatement {
     }
   }
 
-  #bindOne(place: number, value: SqlValue | undefined): number {
+  #bindOne(place: number, value: unknown): number {
     const [functions, statement] = [this.#functions, this.#statement];
     if (value === null) return functions.sqlite3_bind_null(statement, place);
     if (typeof value === 'number') {
       // What sql.js does: a column without a type keeps larger whole numbers as inexact ones.
-      return value === Math.trunc(value) && Math.abs(value) < 2 ** 31
+      return value === (value | 0)
         ? functions.sqlite3_bind_int(statement, place, value)
         : functions.sqlite3_bind_double(statement, place, value);
     }
@@ -178,6 +179,10 @@ class PagedStatement implements SqlStatement {
       const length = this.#heap.writeText(value);
       return functions.sqlite3_bind_text(statement, place, this.#heap.at, length, COPIED);
     }
+    // A service in plain JavaScript can pass these, and sql.js accepts them.
+    if (typeof value === 'boolean') return this.#bindOne(place, Number(value));
+    if (typeof value === 'bigint') return this.#bindOne(place, String(value));
+    if (Array.isArray(value)) return this.#bindOne(place, Uint8Array.from(value));
     if (!(value instanceof Uint8Array)) {
       throw new Error(`a value of an unknown type (${String(value)})`);
     }
@@ -197,6 +202,12 @@ class PagedStatement implements SqlStatement {
     const count = this.#functions.sqlite3_data_count(this.#statement);
     for (let column = 0; column < count; column++) values.push(this.#valueOf(column));
     return values;
+  }
+
+  integerAt(column: number): bigint | null {
+    const [functions, statement] = [this.#functions, this.#statement];
+    if (functions.sqlite3_column_type(statement, column) !== INTEGER) return null;
+    return functions.sqlite3_column_int64(statement, column);
   }
 
   #valueOf(column: number): SqlValue {
@@ -239,7 +250,7 @@ class PagedStatement implements SqlStatement {
 class Heap {
   readonly #sqlite: Sqlite3Static;
   readonly #encoder = new TextEncoder();
-  readonly #decoder = new TextDecoder();
+  readonly #decoder = new TextDecoder('utf-8', { ignoreBOM: true });
   #size = SCRATCH_BYTES;
   at: number;
   isOpen = true;
