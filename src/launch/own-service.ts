@@ -16,29 +16,30 @@ const LOAD_LIMIT_MS = 20_000;
 
 const TYPESCRIPT = /\.[cm]?tsx?$/i;
 
-const MEMBERS: Readonly<Record<Exclude<keyof Service, 'schemaOf' | 'visibleStatements'>, string>> =
-  {
-    name: 'string',
-    version: 'number',
-    oldestVersion: 'number',
-    schemaHash: 'string',
-    operations: 'object',
-    settings: 'object',
-    orderingOf: 'function',
-    lookUp: 'function',
-    parse: 'function',
-    check: 'function',
-    query: 'function',
-    apply: 'function',
-    applyForced: 'function',
-    forget: 'function',
-    createTables: 'function',
-    bringForward: 'function',
-    seed: 'function',
-    stateHash: 'function',
-    hashing: 'function',
-    visibleState: 'function',
-  };
+const MEMBERS: Readonly<
+  Record<Exclude<keyof Service, 'schemaOf' | 'visibleStatements' | 'warnings'>, string>
+> = {
+  name: 'string',
+  version: 'number',
+  oldestVersion: 'number',
+  schemaHash: 'string',
+  operations: 'object',
+  settings: 'object',
+  orderingOf: 'function',
+  lookUp: 'function',
+  parse: 'function',
+  check: 'function',
+  query: 'function',
+  apply: 'function',
+  applyForced: 'function',
+  forget: 'function',
+  createTables: 'function',
+  bringForward: 'function',
+  seed: 'function',
+  stateHash: 'function',
+  hashing: 'function',
+  visibleState: 'function',
+};
 
 /** Whether the value of `--service` is a path. The name of a service has no dot or slash. */
 export const isServiceFile = (nameOrFile: string): boolean => /[./\\]/.test(nameOrFile);

@@ -12,8 +12,8 @@ import { argument, flag } from '../../flags/options.js';
 import { pastOf } from '../../node/restored-past.js';
 import { decodeSnapshot } from '../../node/snapshot.js';
 import { services } from '../../service/registry.js';
-import { readBackup } from '../../storage/backup-file.js';
 import { readInitialState, writeInitialState } from '../../storage/initial-state.js';
+import { loadBackup } from '../backups.js';
 import { command } from '../command.js';
 import { defaultData } from '../default-data.js';
 import { nameCluster, lockDataFolder } from '../cluster/plan.js';
@@ -32,12 +32,12 @@ export const restoreCommand = command({
       'A folder that already holds a cluster is never changed.',
   ],
   options: {
-    file: argument('FILE', 'the file to restore').required(),
+    file: argument('FILE', 'the file to restore, or - for standard input').required(),
     data: flag('--data DIR', 'folder to restore into (default: the folder of "hearsay up")'),
   },
 
-  async run({ file, data: wanted }, { stdout, stderr, random }) {
-    const { header, snapshot, hash } = await readBackup(file);
+  async run({ file, data: wanted }, { stdin, stdout, stderr, random }) {
+    const { header, snapshot, hash } = await loadBackup(file, { stdin });
     const { service, schemaHash, clusterId, takenAt } = header;
     const { state, database } = decodeSnapshot(snapshot);
     const data =

@@ -85,6 +85,7 @@ async function runUp(options: UpOptions, surroundings: Surroundings): Promise<nu
   const service = await loadService(options.service);
   const interrupted = interruption(surroundings);
   const notices = new Notices(stderr);
+  for (const warning of service.warnings ?? []) notices.say(`warning: ${warning}`);
   const { say } = notices;
   let activity = (): string => `reading the data of ${service.name} …`;
   const stopReporting = notices.breakSilence(scheduler, () => activity());
