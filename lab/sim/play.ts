@@ -266,7 +266,7 @@ class Run {
       this.#world.replicas.filter(({ name }) => name !== away),
     );
     const mayFail = ({ kind, outcome }: HistoryOperation): boolean =>
-      kind === 'query' || !hasPrimary || (outcome.kind === 'failed' && outcome.code === 'REFUSED');
+      kind === 'query' || !hasPrimary || ('code' in outcome && outcome.code === 'REFUSED');
     if (player === undefined) return;
     player.beginAnew();
     for (let left = STEPS_WITHOUT_ONE; left > 0; left--) {

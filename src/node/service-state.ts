@@ -179,13 +179,13 @@ export class ServiceState {
    * where the service fails: that concerns this request alone.
    */
   read(query: Query): Outcome {
+    if (query.operation === NOW.name) return { kind: 'value', value: null };
     this.#database.timeLimitMs = LIMITS.queryMs;
     try {
       return this.#read(query);
     } catch (error) {
       if (error instanceof FatalError) throw error;
       if (error instanceof HearsayError) {
-        if (query.operation === NOW.name) return { kind: 'value', value: null };
         if (error.code === 'REFUSED') return { kind: 'refused', message: failureText(error) };
         throw error;
       }
@@ -229,6 +229,7 @@ export class ServiceState {
         executedView,
         latest,
         outcome: this.read(query),
+        ...(basis.unshared === undefined ? {} : { unshared: basis.unshared }),
       };
     } catch (error) {
       if (error instanceof HearsayError) return declined(requestId, error);
