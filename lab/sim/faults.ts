@@ -11,6 +11,7 @@ import { identityFaults } from './faults/identities.js';
 import { memberFaults } from './faults/members.js';
 import { networkFaults } from './faults/network.js';
 import { processFaults } from './faults/processes.js';
+import { rebuild } from './faults/rebuilds.js';
 import { viewFaults } from './faults/views.js';
 
 export type { FaultKind } from './faults/fault.js';
@@ -25,4 +26,5 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   ...memberFaults,
   ...identityFaults,
   ...founderFaults,
+  rebuild,
 ];

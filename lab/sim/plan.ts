@@ -98,7 +98,9 @@ function drawFaults(
   const pool = possible.filter(({ inOneSeedOf }) => inOneSeedOf === undefined);
   const ofMembers = pool.filter(({ isOfMembers }) => isOfMembers === true);
   const others = pool.filter(({ isOfMembers }) => isOfMembers !== true);
-  if (members === 'fixed') return [...someOf(random, others, 6), ...added];
+  if (members === 'fixed') {
+    return [...someOf(random, others, 6), ...added.filter((kind) => kind.isOfMembers !== true)];
+  }
   return [...someOf(random, ofMembers, 2), ...someOf(random, others, 3), ...added];
 }
 
