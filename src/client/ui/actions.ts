@@ -1,9 +1,8 @@
 /** Everything that can happen to the state: what keys mean, and what comes from outside. */
 
 import type { ClusterStatus, PlainTimestamp } from '../api.js';
-import type { SettableStatus } from './replicas/replica-list.js';
 import type { Page } from './shop/shop.js';
-import type { LogLine, Outcome, Panel, Size } from './state.js';
+import type { LogLine, Outcome, Panel, SettableStatus, Size } from './state.js';
 import type { Edit } from './text-field.js';
 
 /** What a key can mean. */

@@ -4,22 +4,33 @@
  */
 
 import type { OperationDescription } from '../../wire/messages.js';
-import { keyBar, statusBar } from './bars.js';
-import { beside, box, positionNote } from './box.js';
-import { formLines } from './form-pane.js';
+import { formLines, inputSpans } from './form-pane.js';
 import { helpLines } from './help-pane.js';
-import { insideOf, isTooSmall, layoutOf, SMALLEST } from './layout.js';
-import { fit, type Line, span, wrap } from './line.js';
-import { detailLines } from './log/details.js';
-import { logHints, logLines } from './log/log-pane.js';
+import { bindingsIn } from './keymap.js';
+import { beside, box, insideOf, isTooSmall, layoutOf, positionNote, SMALLEST } from './layout.js';
+import { clip, fit, type Line, pad, span, type Span, wrap } from './line.js';
+import { detailLines, logHints, logLines } from './log/log-pane.js';
 import { logViewOf, unseenIn } from './log/view.js';
-import { operationLines } from './operations-pane.js';
-import type { Replicas } from './replicas/replica-list.js';
-import { replicasLines } from './replicas/replicas-pane.js';
-import { RESULT_HINTS, resultLines } from './results-pane.js';
-import { clamp } from './scroll.js';
+import { replicasLines } from './replicas.js';
+import {
+  copiesRole,
+  guaranteeRole,
+  RESULT_HINTS,
+  resultLines,
+  shortTimestamp,
+} from './results-pane.js';
+import { around, clamp } from './scroll.js';
 import { shopBody } from './shop/frame.js';
-import { draftOf, PANELS, type Panel, type Size, type State, selectedOperation } from './state.js';
+import {
+  draftOf,
+  type Panel,
+  PANELS,
+  type Replicas,
+  selectedOperation,
+  type Size,
+  type State,
+  visibleOperations,
+} from './state.js';
 
 /** What stands in a panel; its lines are cut to its size. */
 interface Drawing {
@@ -161,4 +172,81 @@ function tooSmall({ columns, rows }: Size): Line[] {
   const text = `${needed}; this terminal has ${columns} and ${rows}. Ctrl-C quits.`;
   const lines = wrap(text, columns, 'warning');
   return Array.from({ length: rows }, (_, row) => fit(lines[row] ?? [], columns));
+}
+
+function operationLines(state: State, { columns, rows }: Size): Line[] {
+  const operations = visibleOperations(state);
+  if (operations.length === 0) return [[span('Nothing passes.', 'faint')]];
+  const lines: Line[] = [];
+  let chosen = 0;
+  for (const [index, { name, kind }] of operations.entries()) {
+    if (operations[index - 1]?.kind !== kind) {
+      lines.push([span(kind === 'query' ? 'Queries' : 'Updates', kind)]);
+    }
+    const isChosen = name === state.selected;
+    if (isChosen) chosen = lines.length;
+    const role = state.focus === 'operations' ? 'selected' : 'strong';
+    lines.push(
+      isChosen ? [span(pad(` ▸ ${name}`, columns), role)] : [span(`   ${clip(name, columns - 3)}`)],
+    );
+  }
+  const seen = around(lines, chosen, rows);
+  const below = lines.length - 1 - lines.indexOf(seen.at(-1) ?? []);
+  // The chosen line is in the middle while anything is below, unless there is hardly room.
+  if (below === 0 || rows < 4) return seen;
+  return [...seen.slice(0, -1), [span(`   ↓ ${below + 1} more`, 'faint')]];
+}
+
+const PROMPT_WIDTH = 30;
+
+/** User, front end, level asked for and guarantee reached, copies of the last update, timestamp. */
+function statusBar(state: State): Line {
+  const { user, frontend, consistency, guarantee, copies } = state;
+  const seen = shortTimestamp(state.timestamp);
+  const parts: Span[][] = [
+    [span('user ', 'faint'), span(user === '' ? 'nobody' : user, 'strong')],
+    frontend === null
+      ? [span('no front end', 'bad')]
+      : [span('via ', 'faint'), span(frontend.replace(/^wss?:\/\//, ''))],
+    [
+      span('level ', 'faint'),
+      span(consistency, 'strong'),
+      ...(guarantee === null
+        ? []
+        : [span(' → ', 'faint'), span(guarantee, guaranteeRole(guarantee, consistency))]),
+    ],
+    copies === null ? [] : [span('copies ', 'faint'), span(`${copies}`, copiesRole(copies))],
+    seen === '' ? [span('nothing seen yet', 'faint')] : [span(seen)],
+  ];
+  const shown = parts.filter((part) => part.length > 0);
+  const spans = shown.flatMap((part, index) => [
+    span(index === 0 ? ' ' : ' │ ', 'border'),
+    ...part,
+  ]);
+  return fit(spans, state.size.columns);
+}
+
+/** Keys with a word each; or what there is to say, or the filter that is being typed. */
+function keyBar(state: State): Line {
+  if (state.hint !== null) return fit([span(` ${state.hint}`, 'strong')], state.size.columns);
+  const keys = keySpans(state);
+  if (state.prompt === null) return fit([span(' '), ...keys], state.size.columns);
+  const prompt = [
+    span(' filter /', 'strong'),
+    ...inputSpans(state.prompt.field, PROMPT_WIDTH, true),
+    span('  '),
+  ];
+  return fit([...prompt, ...keys], state.size.columns);
+}
+
+function keySpans(state: State): Span[] {
+  const told = new Set<string>();
+  return bindingsIn(state).flatMap(({ shown, brief }) => {
+    if (brief === null || told.has(brief)) return [];
+    told.add(brief);
+    // Of several keys the first: the bar is short, help tells all.
+    const [key = ''] = shown.split(', ');
+    const gap = told.size === 1 ? '' : '  ';
+    return [span(gap), span(key, 'strong'), span(` ${brief}`, 'faint')];
+  });
 }

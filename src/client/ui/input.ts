@@ -4,6 +4,7 @@
  * `pause` when nothing came for `patienceMs`, and what had to wait for that is told then.
  */
 
+import { StringDecoder } from 'node:string_decoder';
 import { LIMITS } from '../../base/limits.js';
 
 export type Input =
@@ -131,3 +132,26 @@ function beginOf(mark: string, text: string, least: number): number {
   }
   return 0;
 }
+
+const REPLACEMENT = '\uFFFD';
+
+/** The same as bytes, one a character. */
+const TYPED = '\xef\xbf\xbd';
+
+const BEGIN_OF_TYPED = /\xef\xbf?$/;
+
+export class Utf8Keys {
+  readonly #decoder = new StringDecoder('utf8');
+  /** The begin of a U+FFFD whose end is still to come. */
+  #begun = '';
+
+  /** Null when something came that is no UTF-8; a U+FFFD that was typed is. */
+  read(bytes: Buffer): string | null {
+    const text = this.#decoder.write(bytes);
+    const raw = this.#begun + bytes.toString('latin1');
+    this.#begun = BEGIN_OF_TYPED.exec(raw)?.[0] ?? '';
+    return countIn(text, REPLACEMENT) > countIn(raw, TYPED) ? null : text;
+  }
+}
+
+const countIn = (text: string, part: string): number => text.split(part).length - 1;

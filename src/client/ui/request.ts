@@ -5,8 +5,7 @@
 
 import type { Arguments, Consistency, OperationDescription } from '../../wire/messages.js';
 import { type Pair, quoteWord } from '../words.js';
-import type { SettableStatus } from './replicas/replica-list.js';
-import { EXCHANGES_KEPT, type State } from './state.js';
+import { EXCHANGES_KEPT, type SettableStatus, type State } from './state.js';
 
 /** What an operation is to be called with. */
 export interface Call {

@@ -3,9 +3,9 @@
  * so that no frame lays out again what was answered before.
  */
 
+import { describeEvent } from '../../observe/text.js';
 import type { PlainTimestamp } from '../api.js';
 import { between, type Line, plainText, type Role, type Span, span, wrap } from './line.js';
-import { shortTimestamp } from './short-timestamp.js';
 import { type Exchange, passes, type State } from './state.js';
 import { valueLines } from './value-lines.js';
 
@@ -115,4 +115,9 @@ function answerLines({ outcome, operation }: Exchange, width: number, raw: boole
 function seenLines(timestamp: PlainTimestamp, width: number): Line[] {
   const text = shortTimestamp(timestamp);
   return text === '' ? [] : wrap(`at ${text}`, width, 'faint');
+}
+
+/** `rm-1:12 rm-2:3`, or with starts (`rm-1~3f:12`) where two starts of a member meet; '' for none. */
+export function shortTimestamp(timestamp: PlainTimestamp): string {
+  return describeEvent({ at: 0, host: '', event: '', after: timestamp }).replace(/^at /, '');
 }

@@ -5,9 +5,8 @@
 
 import type { ErrorCode } from '../../base/errors.js';
 import type { Consistency, OperationDescription, TraceEvent } from '../../wire/messages.js';
-import type { PlainTimestamp } from '../api.js';
+import type { ClusterStatus, PlainTimestamp } from '../api.js';
 import type { Role } from './line.js';
-import type { Replicas } from './replicas/replica-list.js';
 import { initialShop, type Shop } from './shop/shop.js';
 import { EMPTY_FIELD, type TextField } from './text-field.js';
 
@@ -221,4 +220,22 @@ export function draftOf({ drafts }: State, operation: OperationDescription): Dra
       confirmsEmpty: false,
     }
   );
+}
+
+/** What can be set, in the order in which it is offered. */
+export const STATUSES = ['ACTIVE', 'OVERLOADED', 'OFFLINE', 'random', 'auto'] as const;
+export type SettableStatus = (typeof STATUSES)[number];
+
+export interface Replicas {
+  readonly id: number;
+  /** Null until somebody has answered. */
+  readonly status: ClusterStatus | null;
+  /** Name of the chosen replica; null while none is known. */
+  readonly chosen: string | null;
+  /** What Enter sets. */
+  readonly value: SettableStatus;
+  /** Why the last question had no answer; null: it had one. */
+  readonly failure: string | null;
+  /** What came of the last wish. */
+  readonly note: { readonly text: string; readonly role: 'good' | 'bad' | 'faint' } | null;
 }

@@ -6,10 +6,9 @@
 
 import { PassThrough } from 'node:stream';
 import blessed from 'blessed';
-import { type Input, InputReader } from './input.js';
+import { type Input, InputReader, Utf8Keys } from './input.js';
 import type { Key } from './keymap.js';
 import type { Size } from './state.js';
-import { Utf8Keys } from './utf8-keys.js';
 
 export interface TtyInit {
   /** Whether characters are typed into something now. */

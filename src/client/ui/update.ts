@@ -19,21 +19,20 @@ import {
   openReplicas,
   setStatus,
   statusSet,
-} from './replicas/replicas.js';
+} from './replicas.js';
 import { only, type Step } from './request.js';
 import { resultLines } from './results-pane.js';
 import { type Move, scrolled } from './scroll.js';
-import { shopAnswered } from './shop/answered.js';
-import { askAll } from './shop/calls.js';
+import { askAll, shopAnswered } from './shop/calls.js';
 import { isShopKey, onShopKey } from './shop/keys.js';
 import {
   draftOf,
   type FilterPanel,
-  type State,
   selectedOperation,
+  type State,
   visibleOperations,
 } from './state.js';
-import { EMPTY_FIELD, editField, type TextField, textOf } from './text-field.js';
+import { editField, EMPTY_FIELD, type TextField, textOf } from './text-field.js';
 
 const NEXT_LEVEL: Readonly<Record<Consistency, Consistency>> = {
   auto: 'fresh',

@@ -2,6 +2,7 @@
 
 import { render } from 'preact';
 import { useEffect, useReducer, useState } from 'preact/hooks';
+import { shopOperations } from '../../client/shop/model.js';
 import { Cluster } from './cluster.js';
 import { DiagramView } from './diagram-view.js';
 import type { Lanes } from './drawing.js';
@@ -46,9 +47,7 @@ function Page() {
 
   if (cluster === null) return null;
   const { status, client, trouble, needsToken } = cluster;
-  const isShop = ['menu', 'order', 'cost'].every((name) =>
-    client?.operations.some((operation) => operation.name === name),
-  );
+  const isShop = client !== null && shopOperations(client.operations) !== null;
   const isOrdering = isShop && showsShop;
   return (
     <>
@@ -103,7 +102,7 @@ function Page() {
         </p>
       )}
       {isOrdering ? (
-        <ShopView cluster={cluster} user={client?.user ?? user} />
+        <ShopView client={client} />
       ) : (
         <main>
           <DiagramView cluster={cluster} lanes={lanesOf(cluster)} />
@@ -124,8 +123,8 @@ function lanesOf({ status, disturbed }: Cluster): Lanes {
   return { gone, silent, cutOff };
 }
 
-const place = document.getElementById('page');
-if (place !== null) {
-  place.textContent = '';
-  render(<Page />, place);
+const root = document.getElementById('page');
+if (root !== null) {
+  root.textContent = '';
+  render(<Page />, root);
 }

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
+import { Utf8Keys } from '../../../src/client/ui/input.js';
 import { update } from '../../../src/client/ui/update.js';
-import { Utf8Keys } from '../../../src/client/ui/utf8-keys.js';
 import { pressed, screenOf, startState, typing } from './support.js';
 
 describe('keys of a terminal', () => {

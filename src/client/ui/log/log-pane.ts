@@ -1,11 +1,12 @@
 /** The pane of gossip: what the front end and the replicas do, as it happens, and the launcher's notices. */
 
-import { formatText, headWidth } from '../../../observe/text.js';
+import { describeEvent, formatText, headWidth } from '../../../observe/text.js';
+import { wayLines } from '../../../observe/way-text.js';
+import { Ways } from '../../../observe/ways.js';
 import type { TraceEvent } from '../../../wire/messages.js';
-import { dropCells, type Line, pad, plainText, type Role, span } from '../line.js';
+import { dropCells, type Line, pad, plainText, type Role, span, wrap } from '../line.js';
 import type { LogLine, LogState, Size, State } from '../state.js';
-import { wordsOf } from './item-words.js';
-import type { LogItem } from './items.js';
+import { type LogItem, wordsOf } from './items.js';
 import { logViewOf } from './view.js';
 
 /** The line of an event, coloured by what happened. */
@@ -59,4 +60,38 @@ function roleOf(event: string): Role {
   if (/^fetch|waits$|asks again$/.test(event)) return 'warning';
   if (/^(?:update|accepted|executed|merged)/.test(event)) return 'update';
   return /^(?:query|check)/.test(event) ? 'query' : 'plain';
+}
+
+export function detailLines(state: State, width: number): Line[] {
+  const { items, chosen } = logViewOf(state);
+  const item = items[chosen];
+  if (item === undefined) return [];
+  return textsOf(item, state.log.lines).flatMap((text) => wrap(text, width));
+}
+
+function textsOf({ kind, lines }: LogItem, all: readonly LogLine[]): readonly string[] {
+  const events = lines
+    .flatMap(({ event }) => event ?? [])
+    .toSorted((one, other) => one.at - other.at);
+  const ways = waysOf(all);
+  const [way] = events.flatMap(({ id = '' }) => ways.get(id) ?? []);
+  const texts = events.length === 0 ? lines.map(({ text }) => text) : events.map(eventText);
+  if (way === undefined) return texts;
+  const past = [...ways.pastOf(way.id)].flatMap((id) => ways.get(id) ?? []);
+  return kind === 'line' ? [...texts, '', ...wayLines(way, past, [])] : wayLines(way, past, events);
+}
+
+const eventText = (event: TraceEvent): string =>
+  formatText(event).slice(0, headWidth(event)) + describeEvent(event);
+
+const keptWays = new WeakMap<readonly LogLine[], Ways>();
+
+/** No frame looks again for what the one before has found. */
+function waysOf(lines: readonly LogLine[]): Ways {
+  const kept = keptWays.get(lines);
+  if (kept !== undefined) return kept;
+  const ways = new Ways();
+  for (const { event } of lines) if (event !== null) ways.add(event);
+  keptWays.set(lines, ways);
+  return ways;
 }

@@ -5,24 +5,33 @@
  */
 
 import type { Arguments } from '../../../wire/messages.js';
-import { submit } from '../form.js';
-import { andThen, call, callOnRecord, only, type Step } from '../request.js';
-import type { State } from '../state.js';
-import type { Answers, Question } from './answers.js';
-import { pounds } from './money.js';
+import { type Details, isPlaced, type Question } from '../../shop/answers.js';
 import {
-  type Cart,
-  chosenDelivery,
-  chosenOrder,
-  needsAddress,
-  type Page,
-  type Sent,
-  type Shop,
-  tipOf,
-} from './shop.js';
+  cancelQuestion,
+  checkoutOf,
+  type Failure,
+  finishQuery,
+  finishUpdate,
+  type Instructions,
+  INVALID_TIP,
+  type Notice,
+  questionOf,
+  type Reply,
+  type ShopUpdate,
+  STALE_AFTER,
+  startQuery,
+  startUpdate,
+} from '../../shop/model.js';
+import { noteProblem, submit } from '../form.js';
+import { andThen, call, callOnRecord, only, type Step } from '../request.js';
+import { draftOf, type State } from '../state.js';
+import { EMPTY_FIELD, textOf } from '../text-field.js';
+import { chosenOrder, type Page, type Shop } from './shop.js';
 
-/** Orders that the screen lists, the newest; line mode gives older ones. */
-const ORDERS_SHOWN = 100;
+const INSTRUCTIONS: Instructions = {
+  reload: 'press r to reload',
+  checkOrders: 'press 3 to check your orders',
+};
 
 /** What each page shows. */
 const QUESTIONS: Readonly<Record<Page, readonly Question[]>> = {
@@ -36,7 +45,7 @@ export function withShop(state: State, change: Partial<Shop>): State {
   return state.shop === null ? state : { ...state, shop: { ...state.shop, ...change } };
 }
 
-export const told = (state: State, role: 'good' | 'warning' | 'bad', text: string): State =>
+export const withNotice = (state: State, role: Notice['role'], text: string): State =>
   withShop(state, { notice: { role, text } });
 
 /** Opens a page, and asks for what it shows. */
@@ -62,83 +71,51 @@ export function ask(state: State, questions: readonly Question[]): Step {
 function askOne(state: State, question: Question): Step {
   const { shop } = state;
   if (shop === null) return only(state);
-  const args = argumentsOf(shop, question);
-  if (args === null) return only(withShop(state, withoutBill(shop)));
-  const { state: next, requests } = call(state, shop.operations[question], args);
-  return {
-    state: withShop(next, { asked: { ...shop.asked, [question]: state.nextId } }),
-    requests,
-  };
+  const { change, args } = startQuery(shop, question, state.nextId);
+  const started = withShop(state, change);
+  return args === null ? only(started) : call(started, shop.operations[question], args);
 }
 
-/** Null: there is nothing to be asked yet. */
-function argumentsOf(shop: Shop, question: Question): Arguments | null {
-  if (question === 'cost') return orderArguments(shop);
-  return question === 'orders' ? { limit: ORDERS_SHOWN } : {};
-}
-
-/** What `cost` and `order` take; null while it is not complete. */
-function orderArguments(shop: Shop): Arguments | null {
-  const delivery = chosenDelivery(shop);
-  const tip = tipOf(shop);
-  if (shop.cart.size === 0 || delivery === null || tip === null) return null;
-  const items = Array.from(shop.cart, ([item, quantity]) => ({ item, quantity }));
-  return { items, delivery: delivery.delivery, tip };
-}
-
-/** No bill is better than one for something else. */
-export function withoutBill({ answers, asked }: Shop): Partial<Shop> {
-  const { cost: _bill, ...otherAnswers } = answers;
-  const { cost: _question, ...otherQuestions } = asked;
-  return { answers: otherAnswers, asked: otherQuestions };
-}
-
-/** The bill for exactly what would be ordered now; null while there is none. */
-export const billOf = ({ answers, asked }: Shop): Answers['cost'] | null =>
-  asked.cost === undefined ? (answers.cost ?? null) : null;
-
-/** Places the order, or says what is missing and leads there. */
-export function place(state: State, shop: Shop): Step {
-  if (shop.sent !== null) return only(state);
-  if (shop.cart.size === 0) {
-    return only(told(state, 'warning', 'The cart is empty: press 1 and add something to it.'));
+/** Places the order, or tells the user what is missing. */
+export function placeOrder(state: State, shop: Shop): Step {
+  const checkout = checkoutOf(shop);
+  switch (checkout.kind) {
+    case 'ready':
+      return send(state, shop, checkout.update, checkout.args);
+    case 'busy':
+      return only(state);
+    case 'empty-cart':
+      return only(
+        withNotice(state, 'warning', 'The cart is empty: press 1 and add something to it.'),
+      );
+    case 'invalid-tip':
+      return only(withNotice(state, 'bad', INVALID_TIP));
+    case 'no-price': {
+      const text = 'The price is being asked for: press Enter again once you see it.';
+      return ask(
+        withNotice(state, 'warning', text),
+        shop.asked.cost === undefined ? QUESTIONS.checkout : [],
+      );
+    }
+    case 'address-loading': {
+      const text = 'Your address is being asked for: press Enter again once you see it.';
+      return ask(withNotice(state, 'warning', text), ['details']);
+    }
+    case 'no-address': {
+      const text = 'Where shall it go? Fill in your details and press Enter.';
+      return andThen(goTo(state, 'details'), (opened) => only(withNotice(opened, 'warning', text)));
+    }
   }
-  if (tipOf(shop) === null) return only(told(state, 'bad', NO_AMOUNT));
-  const delivery = chosenDelivery(shop);
-  const args = orderArguments(shop);
-  if (billOf(shop) === null || delivery === null || args === null) {
-    const text = 'The price is being asked for: press Enter again once you see it.';
-    return ask(
-      told(state, 'warning', text),
-      shop.asked.cost === undefined ? QUESTIONS.checkout : [],
-    );
-  }
-  if (needsAddress(delivery) && (shop.answers.details ?? null) === null) {
-    return askForAddress(state, shop);
-  }
-  return send(state, shop, { kind: 'order', cart: shop.cart }, args);
-}
-
-export const NO_AMOUNT = 'A tip is an amount in pounds like 1.50, or nothing.';
-
-function askForAddress(state: State, { answers }: Shop): Step {
-  if (answers.details === undefined) {
-    const text = 'Your address is being asked for: press Enter again once you see it.';
-    return ask(told(state, 'warning', text), ['details']);
-  }
-  return andThen(goTo(state, 'details'), (opened) =>
-    only(told(opened, 'warning', 'Where shall it go? Fill in your details; Enter saves them.')),
-  );
 }
 
 /** The first press asks, the second one cancels. */
 export function cancelOrder(state: State, shop: Shop): Step {
   const order = chosenOrder(shop);
   if (order === null || shop.sent !== null) return only(state);
-  const { orderId, total } = order;
+  const { orderId } = order;
   if (shop.cancelling !== orderId) {
-    const text = `Cancel order ${orderId} over ${pounds(total)}? x again cancels it, any other key keeps it.`;
-    return only(withShop(told(state, 'warning', text), { cancelling: orderId }));
+    const text = `${cancelQuestion(order)} Press x to confirm, or any other key to keep it.`;
+    return only(withShop(withNotice(state, 'warning', text), { cancelling: orderId }));
   }
   return send(
     withShop(state, { cancelling: null }),
@@ -153,19 +130,71 @@ export function saveDetails(state: State, shop: Shop): Step {
   if (shop.sent !== null) return only(state);
   const { state: next, requests } = submit(state, shop.operations.register);
   if (requests.length === 0) return only(next);
-  const sent = { kind: 'register', id: state.nextId, seconds: 0 } as const;
-  return { state: withShop(next, { sent, notice: null }), requests };
+  return { state: withShop(next, startUpdate({ kind: 'register' }, state.nextId)), requests };
 }
 
-type Sending =
-  | { readonly kind: 'order'; readonly cart: Cart }
-  | { readonly kind: 'cancel'; readonly orderId: number };
-
-function send(state: State, { operations }: Shop, sending: Sending, args: Arguments): Step {
+function send(state: State, { operations }: Shop, update: ShopUpdate, args: Arguments): Step {
   const pairs = Object.entries(args).map(
     ([name, value]) => [name, typeof value === 'string' ? value : JSON.stringify(value)] as const,
   );
-  const step = callOnRecord(state, operations[sending.kind], args, pairs);
-  const sent: Sent = { ...sending, id: state.nextId, seconds: 0 };
-  return { ...step, state: withShop(step.state, { sent, notice: null }) };
+  const step = callOnRecord(state, operations[update.kind], args, pairs);
+  return { ...step, state: withShop(step.state, startUpdate(update, state.nextId)) };
+}
+
+/** Applies the reply to request `id`. Ignores the requests of the operations screen. */
+export function shopAnswered(state: State, shop: Shop, id: number, reply: Reply): Step {
+  if (shop.sent?.id === id) return updateAnswered(state, shop, shop.sent, reply);
+  const question = questionOf(shop, id);
+  if (question === undefined) return only(state);
+  const change = finishQuery(shop, question, reply, INSTRUCTIONS);
+  const next = withShop(state, change);
+  if (question === 'details')
+    return only(withKnownDetails(next, shop, change.answers?.details ?? null));
+  // The price needs a delivery option.
+  const lacksBill =
+    shop.page === 'checkout' && shop.answers.cost === undefined && shop.asked.cost === undefined;
+  return question === 'deliveries' && lacksBill ? ask(next, ['cost']) : only(next);
+}
+
+/** What is registered stands in the form to be changed, unless something was typed there. */
+function withKnownDetails(state: State, { operations }: Shop, details: Details | null): State {
+  const operation = operations.register;
+  const draft = draftOf(state, operation);
+  if (details === null || draft.fields.some((field) => textOf(field) !== '')) return state;
+  const texts = new Map<string, unknown>(Object.entries(details));
+  const fields = operation.arguments.map(({ name }) => {
+    const text = texts.get(name);
+    return typeof text === 'string' ? { ...EMPTY_FIELD, before: text } : EMPTY_FIELD;
+  });
+  return { ...state, drafts: new Map(state.drafts).set(operation.name, { ...draft, fields }) };
+}
+
+/** Moves on to the next page after a success, unless the user has already left the page of the update. */
+function updateAnswered(state: State, shop: Shop, update: ShopUpdate, reply: Reply): Step {
+  const next = withShop(state, finishUpdate(shop, update, reply, INSTRUCTIONS));
+  if (update.kind === 'order' && reply.kind === 'done') {
+    const page = shop.page === 'checkout' ? 'orders' : shop.page;
+    const orderId = isPlaced(reply.result) ? reply.result.orderId : shop.orderId;
+    return ask(withShop(next, { page, orderId, row: 0, tipField: EMPTY_FIELD }), STALE_AFTER.order);
+  }
+  if (update.kind === 'register') {
+    if (reply.kind === 'failed') return only(notSaved(next, shop, reply));
+    if (shop.page === 'details' && shop.cart.size > 0)
+      return ask(withShop(next, { page: 'checkout' }), QUESTIONS.checkout);
+  }
+  return ask(next, STALE_AFTER[update.kind]);
+}
+
+function notSaved(state: State, { operations, page }: Shop, failure: Failure): State {
+  const { definite, message } = failure;
+  const note = definite
+    ? message
+    : `${message} (not known whether it was saved: Enter tries again)`;
+  const noted = noteProblem(state, operations.register, note);
+  const where = page === 'details' ? 'the form says why' : 'press 4 to see why';
+  return withNotice(
+    noted,
+    'bad',
+    `Your details ${definite ? 'were not' : 'may not be'} saved: ${where}.`,
+  );
 }

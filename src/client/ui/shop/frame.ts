@@ -1,16 +1,50 @@
 /** The ordering screen above the two bars: message of the day, tabs, panels, and what there is to say. */
 
-import { beside, box } from '../box.js';
-import { between, fit, type Line, lineWidth, span } from '../line.js';
+import { cartValue, dishCount, noticeOf } from '../../shop/model.js';
+import { pounds } from '../../shop/money.js';
+import { beside, box } from '../layout.js';
+import { between, fit, type Line, lineWidth, span, wrapWithin } from '../line.js';
+import { clamp } from '../scroll.js';
 import type { State } from '../state.js';
-import { checkoutPage } from './checkout-page.js';
-import { detailsPage } from './details-page.js';
-import { shopLayout } from './layout.js';
-import { menuPage } from './menu-page.js';
-import { pounds } from './money.js';
-import { ordersPage } from './orders-page.js';
-import type { DrawPage } from './page.js';
-import { cartValue, dishCount, PAGES, type Page, type Shop } from './shop.js';
+import { checkoutPage, detailsPage, type DrawPage, menuPage, ordersPage } from './pages.js';
+import { type Page, PAGES, type Shop } from './shop.js';
+
+/** The tabs, and the two bars at the bottom. */
+const FIXED_ROWS = 3;
+
+/** One row in so many may go to the message of the day, and one to notices. */
+const ROWS_FOR_EACH = 8;
+
+/** The panel at the right gets this part of the width. */
+const RIGHT_SHARE = 0.4;
+
+export interface ShopLayout {
+  readonly motd: readonly Line[];
+  readonly notice: readonly Line[];
+  /** Rows of both panels, border included. */
+  readonly rows: number;
+  /** Columns of the panel in which one moves, and of the one that tells more. */
+  readonly left: number;
+  readonly right: number;
+}
+
+export function shopLayout({ size: { columns, rows } }: State, shop: Shop): ShopLayout {
+  const most = Math.floor(rows / ROWS_FOR_EACH);
+  const motd = indented(wrapWithin(shop.answers.motd ?? '', columns - 2, most, 'strong'));
+  const { text, role } = noticeOf(shop) ?? { text: '', role: 'good' };
+  const notice = indented(wrapWithin(text, columns - 2, most, role));
+  const right = clamp(Math.round(columns * RIGHT_SHARE), 22, 48);
+  return {
+    motd,
+    notice,
+    rows: rows - FIXED_ROWS - motd.length - notice.length,
+    left: columns - right,
+    right,
+  };
+}
+
+/** With a blank before each line. */
+const indented = (lines: readonly Line[]): Line[] => lines.map((line) => [span(' '), ...line]);
 
 const DRAW: Readonly<Record<Page, DrawPage>> = {
   menu: menuPage,

@@ -1,34 +1,26 @@
 /** What keys do on the ordering screen. */
 
+import { INVALID_TIP, quantityOf, withQuantity } from '../../shop/model.js';
+import { readPounds } from '../../shop/money.js';
 import type { KeyAction } from '../actions.js';
 import { editForm, goToField } from '../form.js';
 import { andThen, only, type Step } from '../request.js';
 import { type Move, scrolled } from '../scroll.js';
 import { draftOf, type State } from '../state.js';
-import { type Edit, editField } from '../text-field.js';
+import { type Edit, editField, textOf } from '../text-field.js';
 import {
   ask,
   askAll,
   cancelOrder,
   goTo,
-  NO_AMOUNT,
-  place,
+  placeOrder,
   saveDetails,
-  told,
+  withNotice,
   withShop,
 } from './calls.js';
-import { chosenDish, shownDishes } from './dishes.js';
-import { shopLayout } from './layout.js';
-import {
-  type Cart,
-  checkoutRows,
-  chosenOrder,
-  chosenRow,
-  PAGES,
-  quantityOf,
-  type Shop,
-  tipOf,
-} from './shop.js';
+import { shopLayout } from './frame.js';
+import { chosenDish, shownDishes } from './pages.js';
+import { checkoutRows, chosenOrder, chosenRow, PAGES, type Shop } from './shop.js';
 
 /** The keys that this screen gives a meaning; all others mean the same everywhere. */
 const KINDS = [
@@ -47,9 +39,6 @@ export type ShopKey = Extract<KeyAction, { kind: (typeof KINDS)[number] }>;
 
 export const isShopKey = (action: { readonly kind: string }): action is ShopKey =>
   KINDS.some((kind) => kind === action.kind);
-
-/** The most of a dish that one order takes. */
-const QUANTITY_MAX = 99;
 
 export function onShopKey(state: State, shop: Shop, action: ShopKey): Step {
   if (shop.cancelling !== null && action.kind !== 'cancel-order') {
@@ -143,7 +132,10 @@ function chosenAfter<Id>(
 
 function edit(state: State, shop: Shop, change: Edit): Step {
   if (shop.page === 'details') return only(editForm(state, shop.operations.register, change));
-  return ask(withShop(state, { tip: editField(shop.tip, change), notice: null }), ['cost']);
+  const tipField = editField(shop.tipField, change);
+  return ask(withShop(state, { tipField, tip: readPounds(textOf(tipField)), notice: null }), [
+    'cost',
+  ]);
 }
 
 function run(state: State, shop: Shop): Step {
@@ -155,20 +147,13 @@ function run(state: State, shop: Shop): Step {
       return ask(withShop(state, { delivery: row.delivery.delivery, notice: null }), ['cost']);
     case 'tip':
       return only(
-        tipOf(shop) === null
-          ? told(state, 'bad', NO_AMOUNT)
+        shop.tip === null
+          ? withNotice(state, 'bad', INVALID_TIP)
           : withShop(state, { row: shop.row + 1 }),
       );
     case 'address':
       return goTo(state, 'details');
     case 'place':
-      return place(state, shop);
+      return placeOrder(state, shop);
   }
-}
-
-function withQuantity(cart: Cart, item: string, quantity: number): Cart {
-  const changed = new Map(cart);
-  if (quantity > 0) changed.set(item, Math.min(quantity, QUANTITY_MAX));
-  else changed.delete(item);
-  return changed;
 }

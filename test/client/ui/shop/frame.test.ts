@@ -1,9 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { frameOf } from '../../../../src/client/ui/frame.js';
-import { KEYMAP } from '../../../../src/client/ui/keymap.js';
+import { KEYMAP, SHOP_KEYMAP } from '../../../../src/client/ui/keymap.js';
 import { lineWidth, plainText } from '../../../../src/client/ui/line.js';
-import { SHOP_KEYMAP } from '../../../../src/client/ui/shop/shop-keymap.js';
 import { update } from '../../../../src/client/ui/update.js';
 import { pressed } from '../support.js';
 import { Customer, NO_PLACE } from './customer.js';

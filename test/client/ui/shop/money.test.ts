@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { pounds, readPounds } from '../../../../src/client/ui/shop/money.js';
+import { pounds, readPounds } from '../../../../src/client/shop/money.js';
 
 describe('money', () => {
   it('is shown in pounds', () => {

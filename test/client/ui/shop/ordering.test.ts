@@ -1,5 +1,6 @@
 import { expect } from 'chai';
-import { cartValue, initialShop } from '../../../../src/client/ui/shop/shop.js';
+import { cartValue } from '../../../../src/client/shop/model.js';
+import { initialShop } from '../../../../src/client/ui/shop/shop.js';
 import { hungry } from '../../../../src/service/hungry/hungry.js';
 import { OPERATIONS } from '../fake-client.js';
 import { pressed, screenOf, textsIn } from '../support.js';

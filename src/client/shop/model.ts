@@ -1,0 +1,357 @@
+/**
+ * The shop of the terminal client and the page, as an immutable value. The model decides what may be ordered
+ * and what each reply means. The views add cursors and text fields, and send the requests.
+ *
+ * An order needs the service's price for exactly this cart. Only one update runs at a time. A failed order
+ * leaves the cart unchanged.
+ */
+
+import type { Arguments, OperationDescription } from '../../wire/messages.js';
+import {
+  type Answers,
+  type Cost,
+  type Delivery,
+  type Dish,
+  isCancelled,
+  isPlaced,
+  type Order,
+  type Question,
+  withAnswer,
+} from './answers.js';
+import { pounds } from './money.js';
+
+/** The service's limit for one dish in one order. */
+const QUANTITY_MAX = 99;
+/** The shop lists only the newest orders. The `orders` query can return older ones. */
+const ORDERS_SHOWN = 100;
+/** After this many seconds, the notice explains why an update may be slow. */
+const SLOW_SECONDS = 3;
+
+const REQUIRED_OPERATIONS = {
+  motd: 'query',
+  menu: 'query',
+  deliveries: 'query',
+  cost: 'query',
+  orders: 'query',
+  details: 'query',
+  register: 'update',
+  order: 'update',
+  cancel: 'update',
+} as const satisfies Record<Question, 'query'> & Record<ShopUpdate['kind'], 'update'>;
+
+export type ShopOperations = Readonly<
+  Record<keyof typeof REQUIRED_OPERATIONS, OperationDescription>
+>;
+
+/** Finds the operations of a shop. Returns null if the service lacks any of them. */
+export function shopOperations(operations: readonly OperationDescription[]): ShopOperations | null {
+  const found = Object.entries(REQUIRED_OPERATIONS).map(([name, kind]) => [
+    name,
+    operations.find((operation) => operation.name === name && operation.kind === kind),
+  ]);
+  if (found.some(([, operation]) => operation === undefined)) return null;
+  return Object.fromEntries(found) as ShopOperations;
+}
+
+/** Quantities by item, all above 0, in the order in which the user added them. */
+export type Cart = ReadonlyMap<string, number>;
+
+/** An update, with the data needed to handle its reply. `kind` is the name of the operation. */
+export type ShopUpdate =
+  | { readonly kind: 'order'; readonly cart: Cart }
+  | { readonly kind: 'cancel'; readonly orderId: number }
+  | { readonly kind: 'register' };
+
+export interface Failure {
+  readonly kind: 'failed';
+  readonly code: string;
+  readonly message: string;
+  readonly definite: boolean;
+}
+
+export type Reply =
+  | { readonly kind: 'value'; readonly value: unknown }
+  | { readonly kind: 'done'; readonly result: unknown }
+  | Failure;
+
+export interface Notice {
+  readonly text: string;
+  readonly role: 'good' | 'warning' | 'bad';
+  /** Set for an unknown outcome. A failed query must not replace that warning, or the user might order twice. */
+  readonly isSticky?: true;
+}
+
+/** Instructions in notices that depend on the controls of a view. */
+export interface Instructions {
+  readonly reload: string;
+  readonly checkOrders: string;
+}
+
+export interface ShopModel {
+  /** The latest answer to each query. */
+  readonly answers: Partial<Answers>;
+  /** The id of the latest request for each query that is still unanswered. */
+  readonly asked: Readonly<Partial<Record<Question, number>>>;
+  readonly cart: Cart;
+  /** The name of the chosen delivery, or null for the first. */
+  readonly delivery: string | null;
+  /** In pence, or null while the typed text is not an amount. */
+  readonly tip: number | null;
+  /** The update in progress, with its request id and its age. */
+  readonly sent: (ShopUpdate & { readonly id: number; readonly seconds: number }) | null;
+  readonly notice: Notice | null;
+}
+
+/** The fields that an event changes. A view merges them into its own state. */
+export type ShopChange = Partial<ShopModel>;
+
+export const EMPTY_SHOP: ShopModel = {
+  answers: {},
+  asked: {},
+  cart: new Map(),
+  delivery: null,
+  tip: 0,
+  sent: null,
+  notice: null,
+};
+
+// The cart
+
+export const quantityOf = ({ cart }: ShopModel, item: string): number => cart.get(item) ?? 0;
+
+export function withQuantity(cart: Cart, item: string, quantity: number): Cart {
+  const changed = new Map(cart);
+  if (quantity > 0) changed.set(item, Math.min(quantity, QUANTITY_MAX));
+  else changed.delete(item);
+  return changed;
+}
+
+/** Lists the dishes in the cart that are still on the menu. */
+export function cartLines({ answers, cart }: ShopModel): { dish: Dish; quantity: number }[] {
+  return [...cart].flatMap(([item, quantity]) => {
+    const dish = answers.menu?.find((each) => each.item === item);
+    return dish === undefined ? [] : [{ dish, quantity }];
+  });
+}
+
+/** Adds up the menu prices of the cart, in pence. The bill comes from the service instead. */
+export const cartValue = (shop: ShopModel): number =>
+  cartLines(shop).reduce((sum, { dish, quantity }) => sum + dish.price * quantity, 0);
+
+export function dishCount(quantities: Iterable<number>): string {
+  const count = Array.from(quantities).reduce((sum, quantity) => sum + quantity, 0);
+  return count === 1 ? '1 dish' : `${count} dishes`;
+}
+
+export const shortageText = (left: number): string =>
+  left === 0 ? 'sold out' : `only ${left} left`;
+
+// The checkout
+
+export const INVALID_TIP = 'A tip is an amount in pounds like 1.50. Leave it empty for no tip.';
+
+/** Returns null until the delivery options have loaded. */
+export function chosenDelivery({ answers, delivery }: ShopModel): Delivery | null {
+  const deliveries = answers.deliveries ?? [];
+  return deliveries.find((each) => each.delivery === delivery) ?? deliveries[0] ?? null;
+}
+
+export const needsAddress = ({ delivery }: Delivery): boolean => delivery !== 'collect';
+
+/** Returns the bill, or null while a newer one is loading. Views query `cost` after each change to the order. */
+export const billOf = ({ answers, asked }: ShopModel): Cost | null =>
+  asked.cost === undefined ? (answers.cost ?? null) : null;
+
+/** Returns the arguments of `cost` and `order`, or null while the order is incomplete. */
+function orderArguments(shop: ShopModel): Arguments | null {
+  const { cart, tip } = shop;
+  const delivery = chosenDelivery(shop);
+  if (cart.size === 0 || delivery === null || tip === null) return null;
+  const items = Array.from(cart, ([item, quantity]) => ({ item, quantity }));
+  return { items, delivery: delivery.delivery, tip };
+}
+
+export type Checkout =
+  | { readonly kind: 'ready'; readonly update: ShopUpdate; readonly args: Arguments }
+  | {
+      readonly kind:
+        | 'busy'
+        | 'empty-cart'
+        | 'invalid-tip'
+        | 'no-price'
+        | 'address-loading'
+        | 'no-address';
+    };
+
+/** Returns the order to send, or the first reason why the user cannot order yet. */
+export function checkoutOf(shop: ShopModel): Checkout {
+  if (shop.sent !== null) return { kind: 'busy' };
+  if (shop.cart.size === 0) return { kind: 'empty-cart' };
+  if (shop.tip === null) return { kind: 'invalid-tip' };
+  const bill = billOf(shop);
+  const args = orderArguments(shop);
+  if (bill === null || args === null) return { kind: 'no-price' };
+  if (needsAddress(bill.delivery)) {
+    if (shop.answers.details === undefined) return { kind: 'address-loading' };
+    if (shop.answers.details === null) return { kind: 'no-address' };
+  }
+  return { kind: 'ready', update: { kind: 'order', cart: shop.cart }, args };
+}
+
+// Queries
+
+const QUESTION_NAMES: Readonly<Record<Question, string>> = {
+  motd: 'the message of the day',
+  menu: 'the menu',
+  deliveries: 'the delivery options',
+  cost: 'the price',
+  orders: 'your orders',
+  details: 'your details',
+};
+
+/** Starts a query as request `id`. If `args` is null, the order is incomplete and there is nothing to send. */
+export function startQuery(
+  shop: ShopModel,
+  question: Question,
+  id: number,
+): { change: ShopChange; args: Arguments | null } {
+  const change = { asked: { ...shop.asked, [question]: id } };
+  if (question === 'orders') return { change, args: { limit: ORDERS_SHOWN } };
+  if (question !== 'cost') return { change, args: {} };
+  const args = orderArguments(shop);
+  return { change: args === null ? withoutBill(shop) : change, args };
+}
+
+/** Returns the query of request `id`, or undefined if a newer request has replaced it. */
+export const questionOf = ({ asked }: ShopModel, id: number): Question | undefined =>
+  (Object.keys(asked) as Question[]).find((question) => asked[question] === id);
+
+export function finishQuery(
+  shop: ShopModel,
+  question: Question,
+  reply: Reply,
+  { reload }: Instructions,
+): ShopChange {
+  const { [question]: _finished, ...asked } = shop.asked;
+  const answers = reply.kind === 'value' ? withAnswer(shop.answers, question, reply.value) : null;
+  if (answers !== null) return { asked, answers };
+  const reason = reply.kind === 'failed' ? reply.message : 'the answer cannot be shown here';
+  const text = `No answer for ${QUESTION_NAMES[question]}: ${reason} (${reload})`;
+  const notice: Notice = shop.notice?.isSticky === true ? shop.notice : { role: 'bad', text };
+  return question === 'cost' ? { ...withoutBill(shop), notice } : { asked, notice };
+}
+
+/** Drops the bill, which belongs to an earlier cart. */
+function withoutBill({ answers, asked }: ShopModel): ShopChange {
+  const { cost: _bill, ...otherAnswers } = answers;
+  const { cost: _request, ...otherRequests } = asked;
+  return { answers: otherAnswers, asked: otherRequests };
+}
+
+// Updates
+
+/** The queries to repeat after an update. They also reveal an unknown outcome. */
+export const STALE_AFTER: Readonly<Record<ShopUpdate['kind'], readonly Question[]>> = {
+  order: ['menu', 'orders', 'cost'],
+  cancel: ['menu', 'orders'],
+  register: ['details'],
+};
+
+export const cancelQuestion = ({ orderId, total }: Pick<Order, 'orderId' | 'total'>): string =>
+  `Cancel order ${orderId} for ${pounds(total)}?`;
+
+export const startUpdate = (update: ShopUpdate, id: number): ShopChange => ({
+  sent: { ...update, id, seconds: 0 },
+  notice: null,
+});
+
+export function finishUpdate(
+  shop: ShopModel,
+  update: ShopUpdate,
+  reply: Reply,
+  instructions: Instructions,
+): ShopChange {
+  if (reply.kind === 'failed') {
+    const notice: Notice = reply.definite
+      ? { role: 'bad', text: refusalText(update, reply) }
+      : { role: 'warning', text: unknownOutcomeText(update, reply, instructions), isSticky: true };
+    return { sent: null, notice };
+  }
+  const notice: Notice = {
+    role: 'good',
+    text: successText(update, reply.kind === 'done' ? reply.result : null),
+  };
+  if (update.kind !== 'order') return { sent: null, notice };
+  // Dishes that the user added while the order was in progress stay in the cart.
+  let { cart } = shop;
+  for (const [item, ordered] of update.cart)
+    cart = withQuantity(cart, item, quantityOf(shop, item) - ordered);
+  return { sent: null, notice, cart, tip: 0 };
+}
+
+function successText(update: ShopUpdate, result: unknown): string {
+  switch (update.kind) {
+    case 'order':
+      return isPlaced(result)
+        ? `Thank you! Order ${result.orderId} is placed: ${pounds(result.total)} in total.`
+        : 'Thank you! The order is placed.';
+    case 'cancel': {
+      const refund = isCancelled(result) ? ` Your refund is ${pounds(result.refund)}.` : '';
+      return `Order ${update.orderId} is cancelled.${refund}`;
+    }
+    case 'register':
+      return 'Your details are saved.';
+  }
+}
+
+function refusalText({ kind }: ShopUpdate, { message }: Failure): string {
+  switch (kind) {
+    case 'order':
+      return `Not ordered: ${message}. Your cart is unchanged.`;
+    case 'cancel':
+      return `Not cancelled: ${message}.`;
+    case 'register':
+      return `Your details were not saved: ${message}.`;
+  }
+}
+
+function unknownOutcomeText(
+  update: ShopUpdate,
+  { code, message }: Failure,
+  { reload, checkOrders }: Instructions,
+): string {
+  const cause = `(${code}: ${message})`;
+  switch (update.kind) {
+    case 'order':
+      return `It is not known whether the order was placed: ${checkOrders} before you order again. ${cause}`;
+    case 'cancel':
+      return `It is not known whether order ${update.orderId} was cancelled: ${reload}, then check its status. ${cause}`;
+    case 'register':
+      return `It is not known whether your details were saved. Save them again. ${cause}`;
+  }
+}
+
+/** Describes the update in progress, or else the result of the last action. */
+export function noticeOf({ sent, notice }: ShopModel): Notice | null {
+  if (sent === null) return notice;
+  const time = sent.seconds === 0 ? '' : ` ${sent.seconds} s`;
+  const reason =
+    sent.kind === 'register'
+      ? ' (the postcode services are slow)'
+      : ' (the replicas may be agreeing on a new primary, or too few of them are up)';
+  return {
+    role: 'warning',
+    text: `${progressText(sent)} …${time}${sent.seconds < SLOW_SECONDS ? '' : reason}`,
+  };
+}
+
+function progressText(update: ShopUpdate): string {
+  switch (update.kind) {
+    case 'order':
+      return 'Ordering';
+    case 'cancel':
+      return `Cancelling order ${update.orderId}`;
+    case 'register':
+      return 'Looking up the postcode and saving your details';
+  }
+}
