@@ -9,6 +9,8 @@ import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
 
+const UNUSED_URL = 'http://127.0.0.1:9';
+
 const root = fileURLToPath(new URL('..', import.meta.url));
 const pictures = join(root, 'docs/pictures');
 const executablePath = (process.env.PATH ?? '')
@@ -20,6 +22,8 @@ if (executablePath === undefined) throw new Error('chromium is needed, and is no
 /** Resolves with the page's address once the cluster is ready. */
 function startCluster(service) {
   const words = ['up', '2', '4', '--no-client', '--ephemeral', '--service', service];
+  // The pictures need no postcode lookup, so the cluster must not reach the public services.
+  if (service === 'hungry') words.push('--postcodes-io', UNUSED_URL, '--getthedata', UNUSED_URL);
   const up = spawn(process.execPath, [join(root, 'dist/src/program/main.js'), ...words]);
   let said = '';
   return new Promise((resolve, reject) => {

@@ -1,25 +1,24 @@
 /**
- * Events of all processes as a space-time diagram: a lane a process, time to the right, messages as
- * arrows. An update is over in milliseconds and the next one may come in a minute, so time is not drawn
- * to scale: what waits is pressed together, and where much happens there is room. Two rules are kept:
- * each process' events stand in their order, and no arrow points back.
+ * Lays out events as a space-time diagram: one lane for each process, time to the right, messages as arrows.
+ * Time is not to scale: pauses shrink and bursts stretch. Each process's events keep their order, and no arrow
+ * points backwards.
  */
 
 import { type Messages, messagesOf } from '../observe/shiviz-messages.js';
 import type { TraceEvent } from '../wire/messages.js';
 
-/** Events that are kept, about 10 MB; the oldest go first. */
+/** The diagram keeps this many of the newest events, about 10 MB. */
 export const DOTS_MAX = 20_000;
 
-/** Between two events of a process, and along an arrow, at least; all lengths are in pixels at zoom 1. */
+/** The minimum distances between events and along an arrow. All lengths are in pixels at zoom 1. */
 const DOT_GAP = 9;
 const ARROW_GAP = 22;
-/** A millisecond, and the most that a pause takes. */
+/** The width of a millisecond, and the maximum width of a pause. */
 const MS_WIDTH = 1;
 const PAUSE_WIDTH = 80;
-/** A pause is worth a word from here on. */
-const PAUSE_SAID_MS = 1000;
-/** A burst may run ahead of the clock by so much. */
+/** Longer pauses get a label. */
+const PAUSE_LABEL_MS = 1000;
+/** The distance by which a burst may run ahead of the clock. */
 const AHEAD_MAX = 240;
 
 export type ArrowKind = 'request' | 'answer' | 'gossip' | 'fetch' | 'order';
@@ -35,7 +34,7 @@ export interface Arrow {
   readonly to: Dot;
 }
 
-/** Time that was left out: the diagram says how much. */
+/** Omitted time, which the diagram labels. */
 export interface Pause {
   readonly x: number;
   readonly ms: number;
@@ -47,27 +46,26 @@ export class Diagram {
   dots: Dot[] = [];
   arrows: Arrow[] = [];
   pauses: Pause[] = [];
-  /** Events so far, those that were forgotten included: it tells whether anything is new. */
+  /** Counts all events, including dropped ones. Views redraw when it changes. */
   total = 0;
   readonly #last = new Map<string, Dot>();
   readonly #senders = new Map<string, Dot>();
-  /** Of messages that have no number: the last event that sent one, from whom to whom. */
+  /** The latest send event for each sender and receiver, for messages without an id. */
   readonly #lastPrepare = new Map<string, Dot>();
   readonly #votes = new Map<string, Dot[]>();
   #clock: { readonly atMs: number; readonly x: number } | null = null;
 
-  /** How far it reaches to the right. */
   get width(): number {
     return Math.max(0, ...[...this.#last.values()].map(({ x }) => x));
   }
 
-  /** These processes have a lane, though nothing may have happened there. */
+  /** Gives each host a lane, even before its first event. */
   know(hosts: readonly string[]): void {
     const unknown = hosts.filter((host) => !this.lanes.includes(host));
     if (unknown.length > 0) this.lanes = [...this.lanes, ...unknown].toSorted(byLane);
   }
 
-  /** Takes events of one moment, in any order between processes. */
+  /** Adds a batch of events. Events of different processes may come in any order. */
   add(events: readonly TraceEvent[]): void {
     for (const event of events.toSorted((one, other) => one.at - other.at)) this.#place(event);
     if (this.dots.length > DOTS_MAX * 1.25) this.#forget();
@@ -92,7 +90,7 @@ export class Diagram {
     this.#noteOrder(dot);
   }
 
-  /** Where the clock's time is; it never lags far behind what stands there already. */
+  /** Converts a time to a position that is never far behind the existing dots. */
   #clockAt(atMs: number): number {
     const clock = this.#clock;
     if (clock === null) {
@@ -104,7 +102,7 @@ export class Diagram {
       clock.x + Math.min(passedMs * MS_WIDTH, PAUSE_WIDTH),
       this.width - AHEAD_MAX,
     );
-    if (passedMs >= PAUSE_SAID_MS) this.pauses.push({ x: x - PAUSE_WIDTH / 2, ms: passedMs });
+    if (passedMs >= PAUSE_LABEL_MS) this.pauses.push({ x: x - PAUSE_WIDTH / 2, ms: passedMs });
     this.#clock = { atMs: Math.max(atMs, clock.atMs), x };
     return x;
   }
@@ -125,7 +123,7 @@ export class Diagram {
     return causes;
   }
 
-  /** Messages of the forced log have no number: an answer belongs to the last question. */
+  /** Pairs each forced-log reply with the latest request, because these messages have no id. */
   #noteOrder(dot: Dot): void {
     const { event, host, to } = dot.event;
     if (to === undefined) return;
@@ -133,7 +131,7 @@ export class Diagram {
     if (event === 'prepare answered') this.#votes.set(to, [...(this.#votes.get(to) ?? []), dot]);
   }
 
-  /** Keeps the newest events, and what belongs to them. */
+  /** Drops the oldest events with their arrows and pauses. */
   #forget(): void {
     this.dots = this.dots.slice(-DOTS_MAX);
     const from = Math.min(...this.dots.slice(0, this.lanes.length * 4).map(({ x }) => x));
@@ -155,7 +153,7 @@ const ARROW_KINDS: Readonly<Record<string, ArrowKind>> = {
 
 const kindOf = (key: string): ArrowKind => ARROW_KINDS[key.split(' ')[0] ?? ''] ?? 'request';
 
-/** Front ends above replicas, each in the order of people's numbers. */
+/** Sorts front ends above replicas, and names in numeric order. */
 function byLane(one: string, other: string): number {
   const rank = (host: string): number => (host.startsWith('fe') ? 0 : 1);
   return (

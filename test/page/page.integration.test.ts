@@ -76,7 +76,7 @@ describe('the page', function () {
     for (let steps = 0; steps < 200 && (await page.$('.way')) === null; steps++) {
       await page.keyboard.press('ArrowLeft');
     }
-    await page.waitForSelector('.way :text("taken by")');
+    await page.waitForSelector('.way :text("accepted by")');
     await page.waitForSelector('.way :text("rm-")');
   });
 
@@ -95,7 +95,7 @@ describe('the page', function () {
     await page.waitForSelector(`${rm2}.gone`);
     await ask('set', { key: 'film', value: 'Sunrise' });
     await page.waitForSelector('.results li:first-child output:text-is("done")');
-    await page.click(`${rm2} button:text("Go on")`);
+    await page.click(`${rm2} button:text("Resume")`);
     await page.waitForSelector(`${rm2}:not(.gone)`);
     await page.click(`${rm2} button:text("Kill")`);
     await page.waitForSelector(`${rm2}.gone`);
@@ -115,7 +115,7 @@ describe('the page', function () {
       await page.waitForSelector(`[data-replica=${other}].gone`);
     }
     await page.selectOption('.operations select', 'get');
-    await page.selectOption('[aria-label="how fresh"]', 'causal');
+    await page.selectOption('[aria-label="consistency"]', 'causal');
     await ask('get', { key: 'film' });
     expect(await page.textContent('.results li:first-child output')).to.equal('"Faust"');
     for (const other of others) await page.selectOption(`[data-replica=${other}] select`, 'auto');

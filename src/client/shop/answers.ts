@@ -1,7 +1,4 @@
-/**
- * What the ordering screen asks a service, and the shapes its answers must have to be shown. Whatever
- * else comes is refused here, so the rest of the screen works on types. Money is in whole pence.
- */
+/** Declares and checks the answers that the shop expects from a service. Money is in whole pence. */
 
 export interface Dish {
   readonly item: string;
@@ -20,7 +17,7 @@ export interface Delivery {
   readonly about: string;
 }
 
-/** One dish of a bill or an order; `price` is of one, `total` of all of them. */
+/** One dish of a bill or an order. `price` is for one portion, `total` for the whole quantity. */
 export interface BillLine {
   readonly item: string;
   readonly name: string;
@@ -37,7 +34,7 @@ export interface Bill {
   readonly total: number;
 }
 
-/** What an order would cost, and of what there is not enough. */
+/** The price of an order, and the dishes whose stock is too low for it. */
 export interface Cost extends Bill {
   readonly short: readonly { readonly item: string; readonly left: number }[];
 }
@@ -53,12 +50,12 @@ export interface Details {
   readonly phone: string;
   readonly postcode: string;
   readonly address: string;
-  /** Null where the postcode has no place on the map. */
+  /** Null if the postcode has no known location. */
   readonly latitude: number | null;
   readonly longitude: number | null;
 }
 
-/** The queries of the screen with the type of each one's answer. */
+/** The shop's queries and the types of their answers. */
 export interface Answers {
   readonly motd: string;
   readonly menu: readonly Dish[];
@@ -66,7 +63,7 @@ export interface Answers {
   readonly cost: Cost;
   /** Newest first. */
   readonly orders: readonly Order[];
-  /** Null: nothing is registered. */
+  /** Null if the user has not registered. */
   readonly details: Details | null;
 }
 export type Question = keyof Answers;
@@ -139,7 +136,7 @@ const SHAPES: { readonly [Name in Question]: Guard<Answers[Name]> } = {
   ),
 };
 
-/** The answers with one more; null when it has not the shape that is needed. */
+/** Adds an answer. Returns null if the value has the wrong shape. */
 export function withAnswer(
   answers: Partial<Answers>,
   question: Question,

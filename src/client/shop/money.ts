@@ -7,12 +7,12 @@ export function pounds(pence: number): string {
   return pence < 0 ? `-${text}` : text;
 }
 
-/** The pence of `2`, `2.5`, `2,50`, `£2.50` or, for nothing, an empty text; null for all other texts. */
+/** Parses `2`, `2.5`, `2,50` or `£2.50` as pence. Returns 0 for empty text, and null for invalid text. */
 export function readPounds(text: string): number | null {
   const found = /^\s*£?\s*(\d{1,6})?(?:[.,](\d{0,2}))?\s*$/.exec(text);
   if (found === null) return null;
   const [, whole = '', part = ''] = found;
-  // A lone pound sign or point says no amount.
+  // A lone pound sign or point is not an amount.
   if (whole === '' && part === '') return text.trim() === '' ? 0 : null;
   return Number(whole) * 100 + Number(part.padEnd(2, '0'));
 }

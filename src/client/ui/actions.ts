@@ -1,70 +1,72 @@
-/** Everything that can happen to the state: what keys mean, and what comes from outside. */
+/** Declares the actions that change the state: key presses, and events from the terminal and the cluster. */
 
 import type { ClusterStatus, PlainTimestamp } from '../api.js';
 import type { Page } from './shop/shop.js';
 import type { LogLine, Outcome, Panel, SettableStatus, Size } from './state.js';
 import type { Edit } from './text-field.js';
 
-/** What a key can mean. */
 export type KeyAction =
   | { readonly kind: 'focus'; readonly panel: Panel }
-  /** To the next field or panel, or back. */
+  /** Moves to the next or previous field or panel. */
   | { readonly kind: 'step'; readonly by: 1 | -1 }
-  /** The selection, the field or the view of the focused panel: by lines, by pages, or to its end. */
+  /** Moves the cursor or the view of the focused panel. */
   | { readonly kind: 'move'; readonly by: 1 | -1; readonly unit: 'line' | 'page' | 'end' }
   | { readonly kind: 'shift'; readonly by: 1 | -1 }
   | { readonly kind: 'edit'; readonly edit: Edit }
-  /** Runs what the form says. */
+  /** Submits the form. */
   | { readonly kind: 'run' }
-  /** Closes what is open; else goes back to the operations. */
+  /** Closes the open overlay or filter, or else returns to the operations. */
   | { readonly kind: 'back' }
   | { readonly kind: 'open-filter' }
   | { readonly kind: 'accept-filter' }
   | { readonly kind: 'cycle-level' }
   | { readonly kind: 'toggle-pause' }
-  /** All lines of an update as one, or each for itself. */
+  /** Switches the log between one line for each update and one line for each event. */
   | { readonly kind: 'toggle-fold' }
   | { readonly kind: 'toggle-zoom' }
   | { readonly kind: 'toggle-raw' }
   | { readonly kind: 'toggle-help' }
-  /** To the ordering screen, or to all operations. */
+  /** Switches between the ordering screen and the operations. */
   | { readonly kind: 'switch-screen' }
-  /** To a page of the ordering screen. */
+  /** Opens a page of the ordering screen. */
   | { readonly kind: 'go'; readonly page: Page }
-  /** More or less of the chosen dish. */
+  /** Changes the quantity of the selected dish. */
   | { readonly kind: 'quantity'; readonly by: 1 | -1 | 'none' }
   | { readonly kind: 'empty-cart' | 'cancel-order' | 'refresh' }
-  /** The list of replicas, over everything else. */
   | { readonly kind: 'open-replicas' }
-  /** Another status to set for the chosen replica. */
+  /** Selects the status that `set-status` sends. */
   | { readonly kind: 'choose-status'; readonly by: 1 | -1 }
   | { readonly kind: 'set-status' }
-  /** Draws everything again, where something else has written on the screen. */
+  /** Repairs the screen after another program wrote on it. */
   | { readonly kind: 'redraw' }
   | { readonly kind: 'quit' };
 
 export type Action =
   | KeyAction
-  /** Empty text: its length is more than any request can carry. */
+  /** `text` is empty if the paste is too long for a request. */
   | { readonly kind: 'pasted'; readonly text: string; readonly length: number }
-  /** The terminal sent something that is no UTF-8, and none of it was taken. */
+  /** The terminal sent invalid UTF-8, which was discarded. */
   | { readonly kind: 'unreadable' }
-  /** The first one: what the screen shows can be asked for. */
+  /** The first action. It loads the data of the first screen. */
   | { readonly kind: 'started' }
   | { readonly kind: 'resized'; readonly size: Size }
   | { readonly kind: 'frontend-changed'; readonly frontend: string | null }
-  /** A request is still under way after so many whole seconds. */
+  /** A request is still unanswered after `seconds`. */
   | { readonly kind: 'waited'; readonly id: number; readonly seconds: number }
-  /** A request is over; `timestamp` is what the session has seen by then. */
+  /** A request has finished. `timestamp` is the session's timestamp after it. */
   | {
       readonly kind: 'answered';
       readonly id: number;
       readonly outcome: Exclude<Outcome, { kind: 'waiting' }>;
       readonly timestamp: PlainTimestamp;
     }
-  /** What the parts of the cluster say of themselves, or why that is not known. */
-  | { readonly kind: 'looked'; readonly id: number; readonly answer: ClusterStatus | Error }
-  /** A replica has another status now; or the error says why not. */
+  /** The cluster's status has arrived, or its request failed. */
+  | {
+      readonly kind: 'status-received';
+      readonly id: number;
+      readonly answer: ClusterStatus | Error;
+    }
+  /** A request to set a replica's status has finished. */
   | {
       readonly kind: 'status-set';
       readonly id: number;

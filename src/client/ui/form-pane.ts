@@ -1,19 +1,19 @@
-/** The form of an operation, as lines. */
+/** Draws the form of an operation. */
 
 import type { ArgumentDescription, OperationDescription } from '../../wire/messages.js';
 import { cells, clip, type Line, pad, type Span, span, widthOf, wrap, wrapWithin } from './line.js';
 import type { Draft, Size } from './state.js';
 import { EMPTY_FIELD, type TextField } from './text-field.js';
 
-/** Cells of a field at most; a third of narrow panels. */
+/** The maximum width of a field, in cells. */
 const FIELD_WIDTH = 60;
-/** Below this hardly a number can be read. */
-const FIELD_LEAST = 12;
+/** A narrower field hardly fits a number. */
+const FIELD_WIDTH_MIN = 12;
 
-/** Cells of the mark of fields that are needed. */
+/** The width of the mark for required fields. */
 const MARK_WIDTH = 3;
 
-/** Cells of the widest name of an argument. */
+/** The maximum width of an argument's name. */
 const NAME_WIDTH = 16;
 
 export function formLines(
@@ -25,7 +25,7 @@ export function formLines(
 ): Line[] {
   const hint = hintOf(operation, draft, isTyped);
   const fields = fieldLines(operation, draft, isTyped, columns, fieldWidth);
-  // What is said of the operation gives way to its fields and to what is wrong, and fields to the one being typed.
+  // If rows are scarce, cut the description first, then the inactive fields.
   const most = Math.max(2, rows - fields.length);
   const below = wrapWithin(hint.text, columns, most, hint.role);
   const room = rows - below.length;
@@ -41,22 +41,22 @@ export function formLines(
   return [...[...about, []].slice(0, left), ...shown, ...below];
 }
 
-/** Rows in which nothing of a form is cut, whichever field is typed; what is wrong with it may need more. */
+/** Counts the rows that the form needs with any field active. An error message may need more. */
 export function rowsOfForm(operation: OperationDescription, columns: number): number {
   const heightOf = (text: string): number => wrap(text, columns).length;
-  const hints = operation.arguments.map((argument) => heightOf(askingFor(argument)));
+  const hints = operation.arguments.map((argument) => heightOf(promptFor(argument)));
   return heightOf(operation.about) + 1 + operation.arguments.length + Math.max(1, ...hints);
 }
 
-/** A third, or less where what the fields take would be cut by that. */
+/** Returns a third of the width, or less if that leaves room for the arguments' descriptions. */
 function fieldWidthIn(operation: OperationDescription, columns: number): number {
   const most = Math.min(FIELD_WIDTH, Math.floor(columns / 3));
   const widest = Math.max(0, ...operation.arguments.map((each) => widthOf(cells(describe(each)))));
   const left = widestField(operation, columns) - widest;
-  return left >= FIELD_LEAST ? Math.min(left, most) : most;
+  return left >= FIELD_WIDTH_MIN ? Math.min(left, most) : most;
 }
 
-/** Name, mark of those that are needed, field, and what it takes. */
+/** Draws one line for each argument: name, required mark, field and description. */
 function fieldLines(
   operation: OperationDescription,
   draft: Draft,
@@ -83,7 +83,7 @@ function nameWidthOf(operation: OperationDescription): number {
   return Math.min(NAME_WIDTH, Math.max(0, ...names));
 }
 
-/** The width of fields that leave no room for what they take; the one being typed tells it below. */
+/** Returns the field width for a form without descriptions beside its fields. */
 export const widestField = (operation: OperationDescription, columns: number): number =>
   columns - nameWidthOf(operation) - MARK_WIDTH - 2;
 
@@ -104,13 +104,13 @@ function hintOf(
   const argument = operation.arguments[draft.active];
   if (argument === undefined)
     return { text: 'It takes no arguments: Enter runs it.', role: 'faint' };
-  return { text: askingFor(argument), role: 'faint' };
+  return { text: promptFor(argument), role: 'faint' };
 }
 
-const askingFor = (argument: ArgumentDescription): string =>
-  `${argument.name} (${argument.required ? 'needed' : 'may stay empty'}): ${describe(argument)}`;
+const promptFor = (argument: ArgumentDescription): string =>
+  `${argument.name} (${argument.required ? 'required' : 'optional'}): ${describe(argument)}`;
 
-/** The part of a text around its cursor, on a ground that shows where to type. */
+/** Draws a text field, scrolled so that its cursor is visible. */
 export function inputSpans(field: TextField, width: number, active: boolean): Span[] {
   if (!active) return [span(pad(field.before + field.after, width), 'input')];
   const [at = ' ', ...rest] = Array.from(cells(field.after));
@@ -119,7 +119,7 @@ export function inputSpans(field: TextField, width: number, active: boolean): Sp
   return [span(before, 'input'), span(at, 'cursor'), span(pad(rest.join(''), left), 'input')];
 }
 
-/** The longest end of a safe text that fits. */
+/** Returns the longest suffix that fits. The text must have passed through `cells`. */
 function endOf(text: string, width: number): string {
   const characters = Array.from(text);
   let used = 0;

@@ -1,13 +1,10 @@
-/**
- * The form of an operation: typing into its fields, and making a request of what was typed. What has
- * been typed is kept by operation, so the ordering screen and the list of operations share it.
- */
+/** Edits and submits the form of an operation. Drafts are stored by operation, so both screens share them. */
 
 import { HearsayError } from '../../base/errors.js';
 import { readArguments } from '../../service/arguments.js';
 import type { OperationDescription } from '../../wire/messages.js';
 import type { Pair } from '../words.js';
-import { callOnRecord, only, type Step } from './request.js';
+import { callAndRecord, only, type Step } from './request.js';
 import { type Draft, draftOf, type State } from './state.js';
 import { type Edit, editField, textOf } from './text-field.js';
 
@@ -22,14 +19,14 @@ export function editForm(state: State, operation: OperationDescription, edit: Ed
   }));
 }
 
-/** Goes to another field; one that does not exist changes nothing. */
+/** Activates a field. Ignores an index out of range. */
 export function goToField(state: State, operation: OperationDescription, index: number): State {
   return withDraft(state, operation, (draft) =>
     index in draft.fields ? { ...draft, active: index } : draft,
   );
 }
 
-/** Notes in the form why its operation was not done, and goes to the field that the note names first. */
+/** Shows an error in the form, and activates the first field that the error names. */
 export function noteProblem(state: State, operation: OperationDescription, note: string): State {
   const words = note.split(/\W+/);
   const names = operation.arguments.map(({ name }) => name);
@@ -42,7 +39,7 @@ export function noteProblem(state: State, operation: OperationDescription, note:
   }));
 }
 
-/** Takes the form as a request, or notes in it what is missing or cannot be read. */
+/** Sends the form as a request, or marks the missing or invalid field. */
 export function submit(state: State, operation: OperationDescription): Step {
   const draft = draftOf(state, operation);
   const texts = draft.fields.map(textOf);
@@ -54,13 +51,13 @@ export function submit(state: State, operation: OperationDescription): Step {
   );
   const needed = operation.arguments[missing];
   if (needed !== undefined) {
-    return noted({ active: missing, note: `${needed.name} is needed: ${needed.type}` });
+    return noted({ active: missing, note: `${needed.name} is required: ${needed.type}` });
   }
   const empty = operation.arguments.findIndex(
     ({ required }, index) => required && texts[index] === '',
   );
   if (empty >= 0 && !draft.confirmsEmpty) {
-    const note = `${operation.arguments[empty]?.name} is empty: Enter again sends it so`;
+    const note = `${operation.arguments[empty]?.name} is empty: Enter again sends it empty`;
     return noted({ active: empty, note, confirmsEmpty: true });
   }
   const pairs = operation.arguments.flatMap(({ name, required }, index): Pair[] => {
@@ -74,14 +71,14 @@ export function submit(state: State, operation: OperationDescription): Step {
       note: null,
       confirmsEmpty: false,
     }));
-    return callOnRecord(sent, operation, args, pairs);
+    return callAndRecord(sent, operation, args, pairs);
   } catch (error) {
     if (!(error instanceof HearsayError)) throw error;
     return noted({ active: firstUnreadable(operation, pairs), note: error.message });
   }
 }
 
-/** The field whose text cannot be read by itself. */
+/** Returns the index of the first field that does not parse. */
 function firstUnreadable(operation: OperationDescription, pairs: readonly Pair[]): number {
   const wrong = pairs.find((pair) => {
     try {

@@ -1,6 +1,6 @@
 /**
- * The whole screen of a state, as lines of styled text: `rows` lines of `columns` cells each, whatever
- * the state. It is a pure function, so tests compare what a person would see.
+ * Draws the whole screen from a state, always as `rows` lines of `columns` cells. Drawing is pure, so tests
+ * can compare screens.
  */
 
 import type { OperationDescription } from '../../wire/messages.js';
@@ -32,7 +32,7 @@ import {
   visibleOperations,
 } from './state.js';
 
-/** What stands in a panel; its lines are cut to its size. */
+/** The content of a panel. Lines that do not fit are cut off. */
 interface Drawing {
   readonly title: string;
   /** At the right of the upper border. */
@@ -61,7 +61,7 @@ const DRAW: Readonly<Record<Panel, (state: State, inside: Size) => Drawing>> = {
 
   results(state, { columns, rows }) {
     const lines = resultLines(state, columns);
-    const hints = state.exchanges.length === 0 ? RESULT_HINTS : NOTHING_PASSES;
+    const hints = state.exchanges.length === 0 ? RESULT_HINTS : NO_MATCH;
     const view = viewOf(
       lines.length === 0 ? hintLines(hints, columns) : lines,
       state.resultsScroll,
@@ -72,7 +72,7 @@ const DRAW: Readonly<Record<Panel, (state: State, inside: Size) => Drawing>> = {
 
   log(state, inside) {
     const { pause, lines } = state.log;
-    const hints = lines.length === 0 ? logHints(state) : NOTHING_PASSES;
+    const hints = lines.length === 0 ? logHints(state) : NO_MATCH;
     const view = logViewOf(state, inside.rows);
     return {
       title: 'gossip and timestamps',
@@ -85,11 +85,11 @@ const DRAW: Readonly<Record<Panel, (state: State, inside: Size) => Drawing>> = {
   },
 };
 
-/** What is forced goes through the primary, so it may be refused and needs most of the replicas. */
+/** Marks forced updates, because they can be refused and need a majority of the replicas. */
 const kindOf = ({ kind, ordering }: OperationDescription): string =>
   ordering === 'forced' ? `forced ${kind}` : kind;
 
-const NOTHING_PASSES = ['Nothing passes the filter; Esc drops it.'];
+const NO_MATCH = ['Nothing matches the filter; Esc clears it.'];
 
 export function frameOf(state: State): Line[] {
   if (isTooSmall(state.size)) return tooSmall(state.size);
@@ -120,13 +120,13 @@ function panelOf(state: State, panel: Panel): Line[] {
   return box({ ...size, title: heading, note, focused, lines });
 }
 
-/** What is known of the line that is chosen in the log. */
+/** Draws the details of the selected log line. */
 function detailsPanel(state: State): Line[] {
   const size = layoutOf(state).details;
   if (size === null) return [];
   const { columns, rows } = insideOf(state, 'details');
   const view = viewOf(detailLines(state, columns), 0, rows);
-  return box({ ...size, title: [span(' the chosen line ')], focused: false, ...view });
+  return box({ ...size, title: [span(' selected line ')], focused: false, ...view });
 }
 
 function helpPanel(state: State, scroll: number): Line[] {
@@ -153,7 +153,7 @@ function replicasPanel({ size }: State, replicas: Replicas): Line[] {
   });
 }
 
-/** The lines in view, and a note which they are. */
+/** Returns the visible lines and their position. */
 function viewOf(
   lines: readonly Line[],
   scroll: number,
@@ -176,7 +176,7 @@ function tooSmall({ columns, rows }: Size): Line[] {
 
 function operationLines(state: State, { columns, rows }: Size): Line[] {
   const operations = visibleOperations(state);
-  if (operations.length === 0) return [[span('Nothing passes.', 'faint')]];
+  if (operations.length === 0) return [[span('Nothing matches.', 'faint')]];
   const lines: Line[] = [];
   let chosen = 0;
   for (const [index, { name, kind }] of operations.entries()) {
@@ -192,14 +192,14 @@ function operationLines(state: State, { columns, rows }: Size): Line[] {
   }
   const seen = around(lines, chosen, rows);
   const below = lines.length - 1 - lines.indexOf(seen.at(-1) ?? []);
-  // The chosen line is in the middle while anything is below, unless there is hardly room.
+  // With fewer than four rows, the "more" line could hide the selected line.
   if (below === 0 || rows < 4) return seen;
   return [...seen.slice(0, -1), [span(`   ↓ ${below + 1} more`, 'faint')]];
 }
 
 const PROMPT_WIDTH = 30;
 
-/** User, front end, level asked for and guarantee reached, copies of the last update, timestamp. */
+/** Draws user, front end, requested and achieved consistency, copies of the last update, and timestamp. */
 function statusBar(state: State): Line {
   const { user, frontend, consistency, guarantee, copies } = state;
   const seen = shortTimestamp(state.timestamp);
@@ -226,7 +226,7 @@ function statusBar(state: State): Line {
   return fit(spans, state.size.columns);
 }
 
-/** Keys with a word each; or what there is to say, or the filter that is being typed. */
+/** Draws the available keys, the current hint, or the filter prompt. */
 function keyBar(state: State): Line {
   if (state.hint !== null) return fit([span(` ${state.hint}`, 'strong')], state.size.columns);
   const keys = keySpans(state);
@@ -240,13 +240,13 @@ function keyBar(state: State): Line {
 }
 
 function keySpans(state: State): Span[] {
-  const told = new Set<string>();
+  const seen = new Set<string>();
   return bindingsIn(state).flatMap(({ shown, brief }) => {
-    if (brief === null || told.has(brief)) return [];
-    told.add(brief);
-    // Of several keys the first: the bar is short, help tells all.
+    if (brief === null || seen.has(brief)) return [];
+    seen.add(brief);
+    // The bar is short, so it shows only the first key of a binding.
     const [key = ''] = shown.split(', ');
-    const gap = told.size === 1 ? '' : '  ';
+    const gap = seen.size === 1 ? '' : '  ';
     return [span(gap), span(key, 'strong'), span(` ${brief}`, 'faint')];
   });
 }

@@ -1,4 +1,4 @@
-/** The help page: every key that means something with this service, and what the colours and words mean. */
+/** Draws the help page: the keys for this service, and a legend of words and colours. */
 
 import { keymapOf } from './keymap.js';
 import { type Line, pad, span, wrap } from './line.js';
@@ -22,23 +22,23 @@ export function helpLines(state: State, width: number): Line[] {
 
 function legend(width: number): Line[] {
   const entries: readonly (readonly [Line[number], string])[] = [
-    [span('query', 'query'), 'asks; changes nothing'],
-    [span('update', 'update'), 'changes something, once, at every replica'],
+    [span('query', 'query'), 'reads data'],
+    [span('update', 'update'), 'changes data exactly once at every replica'],
     [
       span('forced update', 'update'),
-      'in one sequence at all replicas, by way of the primary; it may be refused',
+      'runs in the same sequence at all replicas, set by the primary; may be refused',
     ],
-    [
-      span('fresh', 'good'),
-      'the answer has every update that anybody had acknowledged with 2 copies',
-    ],
+    [span('fresh', 'good'), 'the answer reflects every update acknowledged with 2 copies'],
     [
       span('causal', 'warning'),
-      'the answer has all that you have seen or written (green when you asked for no more)',
+      'the answer reflects all you have read or written (green if you asked for causal)',
     ],
-    [span('2 copies', 'good'), 'so many replicas hold the update on disk; yellow: only one'],
-    [span('REFUSED', 'bad'), 'errors; "outcome unknown": an update may have been carried out'],
-    [span('at rm-1:12'), 'a timestamp: the first 12 updates that rm-1 took are in it'],
+    [
+      span('2 copies', 'good'),
+      'the number of replicas with the update on disk (yellow if only one)',
+    ],
+    [span('REFUSED', 'bad'), 'errors; "outcome unknown": the update may have taken effect'],
+    [span('at rm-1:12'), 'a timestamp: includes the first 12 updates that rm-1 accepted'],
   ];
   return entries.flatMap(([word, meaning]) =>
     wrap(meaning, width - KEY_WIDTH - 2, 'faint').map((line, index): Line => {

@@ -1,7 +1,7 @@
 /**
- * Tells pasted text from keys. Terminals that can mark it are asked to (bracketed paste); from others a
- * burst is a paste when it could not have been typed. Knows no clock: whoever reads the terminal calls
- * `pause` when nothing came for `patienceMs`, and what had to wait for that is told then.
+ * Decodes terminal input, and separates pasted text from keys. Most terminals mark a paste (bracketed paste).
+ * In other terminals, a burst counts as a paste if no person could have typed it. The caller keeps the time,
+ * and calls `pause` after `patienceMs` without input.
  */
 
 import { StringDecoder } from 'node:string_decoder';
@@ -11,7 +11,7 @@ export type Input =
   | { readonly kind: 'keys'; readonly text: string }
   | {
       readonly kind: 'paste';
-      /** Empty when it was too long for any request: only its length is known. */
+      /** Empty if the paste is too long for a request. */
       readonly text: string;
       readonly length: number;
     };
@@ -19,19 +19,19 @@ export type Input =
 const PASTE_START = '\u001b[200~';
 const PASTE_END = '\u001b[201~';
 
-/** Mouse and focus, which an earlier program may have left switched on. */
+/** Mouse and focus reports, which an earlier program may have left switched on. */
 const REPORTS = /\u001b\[(?:<[0-9;]*[Mm]|[IO])/g;
 
-/** So many characters in one burst are no keys that somebody pressed. */
+/** A burst of this many characters was not typed. */
 const BURST_LENGTH = 16;
 
-/** Pieces of one burst follow each other faster than this; nobody types as fast. */
+/** The longest gap within a burst. */
 const BURST_MS = 30;
 
-/** A marked paste whose end never comes is over after this pause: else no key would work again. */
+/** Ends a paste whose end mark never arrives. Otherwise no key would work again. */
 const UNENDED_MS = 3000;
 
-/** Text, line breaks, and text again: a last line break alone may be the key Enter. */
+/** Requires text after the line break, because a final line break may be the Enter key. */
 const SEVERAL_LINES = /[^\r\n][\r\n]+[^\r\n]/;
 
 export class InputReader {
@@ -43,18 +43,18 @@ export class InputReader {
   /** The end of the last piece, where a mark may have begun. */
   #held = '';
 
-  /** `takesText`: whether characters are typed into something now, and are no commands. */
+  /** `takesText` reports whether a text field has the focus. */
   constructor(takesText: () => boolean) {
     this.#takesText = takesText;
   }
 
-  /** How long to wait for more before `pause` is called; null: nothing waits. */
+  /** The time to wait before calling `pause`, or null if no input is buffered. */
   get patienceMs(): number | null {
     if (this.#state === 'paste') return UNENDED_MS;
     return this.#state === 'burst' || this.#held !== '' ? BURST_MS : null;
   }
 
-  /** Takes what the terminal sent at once. */
+  /** Reads one chunk of terminal input. */
   read(piece: string): Input[] {
     const inputs: Input[] = [];
     let rest = this.#held + piece;
@@ -62,7 +62,8 @@ export class InputReader {
     while (rest !== '') {
       const mark = this.#state === 'paste' ? PASTE_END : PASTE_START;
       const at = rest.indexOf(mark);
-      const end = at < 0 ? rest.length - beginOf(mark, rest, this.#state === 'paste' ? 1 : 2) : at;
+      const end =
+        at < 0 ? rest.length - partialMarkLength(mark, rest, this.#state === 'paste' ? 1 : 2) : at;
       const before = rest.slice(0, end);
       if (this.#state === 'paste') this.#keep(before);
       else if (before !== '') inputs.push(...this.#unmarked(before));
@@ -77,7 +78,7 @@ export class InputReader {
     return inputs;
   }
 
-  /** Nothing came for `patienceMs`. */
+  /** Flushes the buffered input. */
   pause(): Input[] {
     const held = this.#held;
     this.#held = '';
@@ -103,7 +104,7 @@ export class InputReader {
     this.#text = this.#length > LIMITS.argumentBytes ? '' : this.#text + text;
   }
 
-  /** What the paste or burst that is over comes to. */
+  /** Ends the current paste or burst, and classifies it. */
   #finish(): Input[] {
     const [state, text, length] = [this.#state, this.#text, this.#length];
     this.#state = 'keys';
@@ -119,14 +120,14 @@ export class InputReader {
   }
 }
 
-/** More than somebody can type at once; a key held down repeats itself. */
+/** Whether a burst is too long to be typed. A held key repeats, so one repeated character does not count. */
 const isLong = (text: string): boolean => text.length >= BURST_LENGTH && !/^(.)\1*$/su.test(text);
 
-/** With a line break at its end it may be the first line of several. */
+/** Text that ends in a line break may be the first of several lines. */
 const mayBePasted = (text: string): boolean => /[^\r\n][\r\n]/.test(text) || isLong(text);
 
-/** How many characters at the end of a text may be the beginning of a mark, `least` or none. */
-function beginOf(mark: string, text: string, least: number): number {
+/** Returns the length of a partial mark at the end of `text`, or 0 if it is shorter than `least`. */
+function partialMarkLength(mark: string, text: string, least: number): number {
   for (let length = mark.length - 1; length >= least; length--) {
     if (text.endsWith(mark.slice(0, length))) return length;
   }
@@ -135,22 +136,25 @@ function beginOf(mark: string, text: string, least: number): number {
 
 const REPLACEMENT = '\uFFFD';
 
-/** The same as bytes, one a character. */
-const TYPED = '\xef\xbf\xbd';
+/** The UTF-8 bytes of U+FFFD, read as Latin-1. */
+const REPLACEMENT_BYTES = '\xef\xbf\xbd';
 
-const BEGIN_OF_TYPED = /\xef\xbf?$/;
+const PARTIAL_REPLACEMENT = /\xef\xbf?$/;
 
 export class Utf8Keys {
   readonly #decoder = new StringDecoder('utf8');
-  /** The begin of a U+FFFD whose end is still to come. */
+  /** The first bytes of an incomplete U+FFFD. */
   #begun = '';
 
-  /** Null when something came that is no UTF-8; a U+FFFD that was typed is. */
+  /**
+   * Returns null for invalid UTF-8. The caller drops the whole chunk, so that an Enter in it cannot submit
+   * damaged text.
+   */
   read(bytes: Buffer): string | null {
     const text = this.#decoder.write(bytes);
     const raw = this.#begun + bytes.toString('latin1');
-    this.#begun = BEGIN_OF_TYPED.exec(raw)?.[0] ?? '';
-    return countIn(text, REPLACEMENT) > countIn(raw, TYPED) ? null : text;
+    this.#begun = PARTIAL_REPLACEMENT.exec(raw)?.[0] ?? '';
+    return countIn(text, REPLACEMENT) > countIn(raw, REPLACEMENT_BYTES) ? null : text;
   }
 }
 

@@ -1,7 +1,6 @@
 /**
- * What each key means where. This one table is looked up for keys, prints the help, and fills the bar at
- * the bottom, so no key can work without being told. Where text is typed, characters without a meaning
- * of their own are text.
+ * Maps keys to actions. The same tables generate the help page and the key bar, so every key is documented. In
+ * a text field, an unbound character is typed.
  */
 
 import type { KeyAction } from './actions.js';
@@ -9,10 +8,7 @@ import { chosenRow } from './shop/shop.js';
 import type { Panel, State } from './state.js';
 import type { Edit } from './text-field.js';
 
-/**
- * Where a key is pressed: in a panel, on a page of the ordering screen (at its tip, text is typed), in
- * the line that takes a filter, in the list of replicas, or in help.
- */
+/** The place that receives a key: a panel, a page of the shop, the tip field, the filter prompt or an overlay. */
 export type Context =
   | Panel
   | 'menu'
@@ -26,11 +22,11 @@ export type Context =
 
 export interface Binding {
   readonly keys: readonly string[];
-  /** How people know them: `Tab`, `Ctrl-C`. */
+  /** The keys as the help shows them: `Tab`, `Ctrl-C`. */
   readonly shown: string;
   readonly about: string;
   readonly action: KeyAction;
-  /** One word for the bar at the bottom; null for keys that only help tells. */
+  /** The label in the key bar, or null if only the help lists the binding. */
   readonly brief: string | null;
 }
 
@@ -40,7 +36,7 @@ export interface Section {
   readonly bindings: readonly Binding[];
 }
 
-/** `keys` are their names with blanks between. */
+/** `keys` holds key names separated by spaces. */
 function bind(
   keys: string,
   shown: string,
@@ -59,19 +55,19 @@ function edit(kind: Exclude<Edit['kind'], 'insert'>): KeyAction {
   return { kind: 'edit', edit: { kind } };
 }
 
-/** A key as terminals tell it. */
+/** A key as the terminal reports it. */
 export interface Key {
   /** `a`, `S-tab`, `C-c`, `enter`, `?`: letters with their modifiers. */
   readonly name: string;
-  /** What it types; empty for keys that type nothing. */
+  /** Empty if the key types no character. */
   readonly character: string;
 }
 
-const LEVEL = 'level that the next queries ask for: auto, fresh, causal';
-const REPLICAS = 'the replicas, and their statuses to set';
-const RAW = 'show answers as JSON, or as tables again';
+const LEVEL = 'query consistency level: auto, fresh, causal';
+const REPLICAS = 'list the replicas and set their status';
+const RAW = 'switch between JSON and tables';
 
-/** What works with every service. */
+/** The keys for every service. */
 export const KEYMAP: readonly Section[] = [
   {
     title: 'In the list of operations',
@@ -93,15 +89,9 @@ export const KEYMAP: readonly Section[] = [
     title: 'In the list of replicas',
     contexts: ['replicas'],
     bindings: [
-      bind('left h', 'Left, h', 'the status before', { kind: 'choose-status', by: -1 }),
-      bind(
-        'right l tab',
-        'Right, l',
-        'the next status',
-        { kind: 'choose-status', by: 1 },
-        'status',
-      ),
-      bind('enter', 'Enter', 'give the replica that status', { kind: 'set-status' }, 'set'),
+      bind('left h', 'Left, h', 'previous status', { kind: 'choose-status', by: -1 }),
+      bind('right l tab', 'Right, l', 'next status', { kind: 'choose-status', by: 1 }, 'status'),
+      bind('enter', 'Enter', 'set the selected status', { kind: 'set-status' }, 'set'),
       bind('escape s f5 q', 'Esc, s, F5, q', 'close', { kind: 'back' }, 'close'),
       bind('? f1', '?, F1', 'this help', { kind: 'toggle-help' }, 'help'),
     ],
@@ -111,10 +101,10 @@ export const KEYMAP: readonly Section[] = [
     contexts: ['log'],
     bindings: [
       bind('p space', 'p, Space', 'pause, or follow again', { kind: 'toggle-pause' }, 'pause'),
-      bind('f', 'f', 'every line, or one an update again', { kind: 'toggle-fold' }, 'fold'),
-      bind('enter', 'Enter', 'more room for the chosen line', { kind: 'toggle-zoom' }),
-      bind('left h', 'Left, h', 'move the view to the left', { kind: 'shift', by: -1 }),
-      bind('right l', 'Right, l', 'move it to the right', { kind: 'shift', by: 1 }),
+      bind('f', 'f', 'fold or unfold the lines of each update', { kind: 'toggle-fold' }, 'fold'),
+      bind('enter', 'Enter', 'enlarge the details of the selected line', { kind: 'toggle-zoom' }),
+      bind('left h', 'Left, h', 'scroll left', { kind: 'shift', by: -1 }),
+      bind('right l', 'Right, l', 'scroll right', { kind: 'shift', by: 1 }),
     ],
   },
   {
@@ -133,8 +123,8 @@ export const KEYMAP: readonly Section[] = [
     title: 'Outside the form',
     contexts: ['operations', 'results', 'log'],
     bindings: [
-      bind('/', '/', 'show only what contains a text', { kind: 'open-filter' }, 'filter'),
-      bind('z', 'z', 'this panel alone, or all again', { kind: 'toggle-zoom' }, 'zoom'),
+      bind('/', '/', 'filter by text', { kind: 'open-filter' }, 'filter'),
+      bind('z', 'z', 'maximize or restore this panel', { kind: 'toggle-zoom' }, 'zoom'),
       bind('c', 'c', LEVEL, { kind: 'cycle-level' }, 'level'),
       bind('r', 'r', RAW, { kind: 'toggle-raw' }),
       bind('s', 's', REPLICAS, { kind: 'open-replicas' }),
@@ -152,7 +142,7 @@ export const KEYMAP: readonly Section[] = [
     bindings: [
       bind('tab', 'Tab', 'next field of the form, next panel', { kind: 'step', by: 1 }, 'next'),
       bind('S-tab', 'Shift-Tab', 'previous field, previous panel', { kind: 'step', by: -1 }),
-      bind('escape', 'Esc', 'drop the filter; back to the operations', { kind: 'back' }, 'back'),
+      bind('escape', 'Esc', 'clear the filter; back to the operations', { kind: 'back' }, 'back'),
       bind('f1', 'F1', 'this help', { kind: 'toggle-help' }, 'help'),
       bind('f2', 'F2', LEVEL, { kind: 'cycle-level' }, 'level'),
       bind('f3', 'F3', RAW, { kind: 'toggle-raw' }),
@@ -164,15 +154,15 @@ export const KEYMAP: readonly Section[] = [
     contexts: ['prompt'],
     bindings: [
       bind('enter tab', 'Enter, Tab', 'keep the filter', { kind: 'accept-filter' }, 'keep'),
-      bind('escape', 'Esc', 'drop the filter', { kind: 'back' }, 'drop'),
+      bind('escape', 'Esc', 'clear the filter', { kind: 'back' }, 'clear'),
     ],
   },
   {
-    title: 'Where text is typed',
+    title: 'In text fields',
     contexts: ['form', 'prompt', 'details', 'tip'],
     bindings: [
-      bind('left', 'Left', 'a character back', edit('left')),
-      bind('right', 'Right', 'a character on', edit('right')),
+      bind('left', 'Left', 'one character left', edit('left')),
+      bind('right', 'Right', 'one character right', edit('right')),
       bind('home C-a', 'Home, Ctrl-A', 'to the start', edit('home')),
       bind('end C-e', 'End, Ctrl-E', 'to the end', edit('end')),
       bind('backspace', 'Backspace', 'delete the character before', edit('backspace')),
@@ -201,7 +191,7 @@ export const KEYMAP: readonly Section[] = [
   },
 ];
 
-/** What works with the service: how to order, where one can, comes first. */
+/** Returns the keys for this service. The shop's keys take precedence. */
 export const keymapOf = ({ shop }: State): readonly Section[] =>
   shop === null ? KEYMAP : [...SHOP_KEYMAP, ...KEYMAP];
 
@@ -216,7 +206,7 @@ export function contextOf({ help, replicas, prompt, focus, screen, shop }: State
   return focus;
 }
 
-/** What works now, in the order of the keymap; of two bindings of a key the earlier one wins. */
+/** Lists the active bindings. If a key has two, the first wins. */
 export function bindingsIn(state: State): Binding[] {
   const context = contextOf(state);
   return keymapOf(state)
@@ -226,10 +216,10 @@ export function bindingsIn(state: State): Binding[] {
 
 const TEXT_CONTEXTS: readonly Context[] = ['form', 'prompt', 'details', 'tip'];
 
-/** Whether characters are typed into something now. */
+/** Whether a text field has the focus. */
 export const takesText = (state: State): boolean => TEXT_CONTEXTS.includes(contextOf(state));
 
-/** What a key means now, or null. */
+/** Returns the action of a key in this state, or null. */
 export function actionOf(key: Key, state: State): KeyAction | null {
   const found = bindingsIn(state).find(({ keys }) => keys.includes(key.name));
   if (found !== undefined) return found.action;
@@ -245,9 +235,9 @@ export const SHOP_KEYMAP: readonly Section[] = [
     title: 'On the menu',
     contexts: ['menu'],
     bindings: [
-      bind('enter + = right l', 'Enter, +, Right', 'one more in the cart', quantity(1), 'add'),
-      bind('- left h', '-, Left', 'one less', quantity(-1), 'less'),
-      bind('x delete backspace', 'x, Delete', 'none of this dish', quantity('none')),
+      bind('enter + = right l', 'Enter, +, Right', 'add one to the cart', quantity(1), 'add'),
+      bind('- left h', '-, Left', 'remove one', quantity(-1), 'less'),
+      bind('x delete backspace', 'x, Delete', 'remove this dish', quantity('none')),
       bind('S-x', 'X', 'empty the cart', { kind: 'empty-cart' }),
       bind('/', '/', 'show only dishes that contain a text', { kind: 'open-filter' }, 'search'),
     ],
@@ -259,7 +249,7 @@ export const SHOP_KEYMAP: readonly Section[] = [
       bind(
         'enter space',
         'Enter',
-        'take this delivery; place the order',
+        'select this delivery; place the order',
         { kind: 'run' },
         'choose',
       ),
@@ -269,7 +259,7 @@ export const SHOP_KEYMAP: readonly Section[] = [
     title: 'At the tip',
     contexts: ['tip'],
     bindings: [
-      bind('enter', 'Enter', 'take the tip, go on', { kind: 'run' }, 'go on'),
+      bind('enter', 'Enter', 'confirm the tip', { kind: 'run' }, 'confirm'),
       bind('up', 'Up', 'back to delivery', move(-1, 'line')),
       bind('down', 'Down', 'on to the address', move(1, 'line')),
     ],
@@ -285,20 +275,20 @@ export const SHOP_KEYMAP: readonly Section[] = [
     title: 'In my details',
     contexts: ['details'],
     bindings: [
-      bind('enter', 'Enter', 'save what the form says', { kind: 'run' }, 'save'),
+      bind('enter', 'Enter', 'save the details', { kind: 'run' }, 'save'),
       bind('up', 'Up', 'previous field', move(-1, 'line')),
       bind('down', 'Down', 'next field', move(1, 'line')),
     ],
   },
   {
-    title: 'When ordering, outside of text',
+    title: 'When ordering, outside text fields',
     contexts: ['menu', 'checkout', 'orders'],
     bindings: [
       bind('1', '1', 'to the menu', { kind: 'go', page: 'menu' }),
       bind('2', '2', 'to the checkout', { kind: 'go', page: 'checkout' }),
       bind('3', '3', 'to my orders', { kind: 'go', page: 'orders' }),
       bind('4', '4', 'to my details', { kind: 'go', page: 'details' }),
-      bind('r', 'r', 'ask for everything again', { kind: 'refresh' }),
+      bind('r', 'r', 'reload', { kind: 'refresh' }),
       bind('a', 'a', 'all operations, and the gossip of the replicas', SWITCH, 'operations'),
       bind('s', 's', REPLICAS, { kind: 'open-replicas' }),
       bind('?', '?', 'this help', { kind: 'toggle-help' }, 'help'),
@@ -324,7 +314,7 @@ export const SHOP_KEYMAP: readonly Section[] = [
     bindings: [bind('a', 'a', 'to the ordering screen', SWITCH, 'order')],
   },
   {
-    title: 'From all operations to ordering, also in text',
+    title: 'From all operations to ordering, also in text fields',
     contexts: ['operations', 'form', 'results', 'log'],
     bindings: [bind('f4', 'F4', 'to the ordering screen', SWITCH, 'order')],
   },

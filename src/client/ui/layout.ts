@@ -1,16 +1,16 @@
-/** How large the panels are on a screen of a given size. Two rows at the bottom are bars. */
+/** Sizes the panels, and draws their borders. The two bottom rows belong to the bars. */
 
 import { rowsOfForm } from './form-pane.js';
 import { fit, type Line, lineWidth, type Role, span } from './line.js';
 import { clamp } from './scroll.js';
 import { type Panel, PANELS, selectedOperation, type Size, type State } from './state.js';
 
-/** Below this nothing can be read; the screen then says so. */
+/** A smaller terminal shows only a warning. */
 export const SMALLEST: Size = { columns: 60, rows: 16 };
 
 const BAR_ROWS = 2;
 
-/** Parts of the height: the log's of all, and what the form may take of the rest, with answers below and without. */
+/** The log's share of the height, and the form's maximum share of the rest, with and without results. */
 const LOG_SHARE = 0.32;
 const FORM_SHARE = 0.55;
 const FORM_SHARE_ALONE = 0.75;
@@ -18,16 +18,16 @@ const FORM_SHARE_ALONE = 0.75;
 export const isTooSmall = ({ columns, rows }: Size): boolean =>
   columns < SMALLEST.columns || rows < SMALLEST.rows;
 
-/** The panels, and what is known of the line that is chosen in the log. */
-export type Place = Panel | 'details';
+/** A panel, or the details of the selected log line. */
+export type Area = Panel | 'details';
 
 const HIDDEN = { operations: null, form: null, results: null, log: null, details: null };
 
 /**
- * The size of each panel, border included; null for those that are hidden. The operations stand at the left
- * of form and results, the log below all three. While one moves in the log its details take the place of both.
+ * Returns the size of each panel with its border, or null if it is hidden. The operations are left of form and
+ * results, and the log is below. While the log has the focus, its details replace form and results.
  */
-export function layoutOf(state: State): Readonly<Record<Place, Size | null>> {
+export function layoutOf(state: State): Readonly<Record<Area, Size | null>> {
   const { columns } = state.size;
   const rows = state.size.rows - BAR_ROWS;
   const hasDetails = state.focus === 'log' && state.log.lines.length > 0;
@@ -60,14 +60,14 @@ export function layoutOf(state: State): Readonly<Record<Place, Size | null>> {
   };
 }
 
-/** What fits inside the border of a panel; nothing where it is not drawn. */
-export function insideOf(state: State, place: Place): Size {
+/** Returns the size inside a panel's border, or zero if the panel is hidden. */
+export function insideOf(state: State, place: Area): Size {
   const size = layoutOf(state)[place];
   if (size === null || isTooSmall(state.size)) return { columns: 0, rows: 0 };
   return { columns: size.columns - 2, rows: size.rows - 2 };
 }
 
-/** The panel before or after another; the last is followed by the first. */
+/** Returns the next or previous panel, wrapping around. */
 export function neighbour(panel: Panel, by: 1 | -1): Panel {
   const index = (PANELS.indexOf(panel) + by + PANELS.length) % PANELS.length;
   return PANELS[index] ?? panel;
@@ -84,7 +84,7 @@ interface BoxInit {
   readonly lines: readonly Line[];
 }
 
-/** Exactly `rows` lines of exactly `columns` cells; what is beyond is cut off. */
+/** Draws a panel as exactly `rows` lines of `columns` cells, cutting off the overflow. */
 export function box({ rows, columns, title, note, focused, lines }: BoxInit): Line[] {
   const role: Role = focused ? 'focus' : 'border';
   const inside = columns - 2;
@@ -113,7 +113,7 @@ export function beside(left: readonly Line[], right: readonly Line[]): Line[] {
   return left.map((line, index) => [...line, ...(right[index] ?? [])]);
 }
 
-/** ` 12-30 of 200 `, or nothing where all is in view. */
+/** Returns ` 12-30 of 200 `, or an empty line if everything is visible. */
 export function positionNote(first: number, shown: number, all: number): Line {
   if (shown >= all) return [];
   return [span(` ${first + 1}-${first + shown} of ${all} `, 'faint')];

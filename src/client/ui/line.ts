@@ -1,12 +1,11 @@
 /**
- * Lines of the screen: spans of text, each with the role that its colour tells. `span` is the only way
- * to make one, and what it makes is safe and measured: no control characters, no marks without a cell of
- * their own, so that `widthOf` is what the terminal uses and no text of a user can draw outside its place.
+ * Builds screen lines from spans of styled text. Only `span` creates a span, and it removes control and zero-
+ * width characters. So `widthOf` matches the terminal, and a user's text cannot draw outside its panel.
  */
 
 import { printable } from '../printable.js';
 
-/** What a text is, not how it looks: looks.ts has the colours, so that each always means the same. */
+/** The meaning of a text. looks.ts maps each role to a style. */
 export type Role =
   | 'plain'
   | 'faint'
@@ -46,18 +45,18 @@ const UNSURE =
 
 const ASCII = /^[ -~]*$/;
 
-/** Text in a role, made safe. */
+/** Creates a span of sanitized text. */
 export function span(text: string, role: Role = 'plain'): Span {
   return { text: cells(text), role } as Span;
 }
 
-/** The text as it stands on the screen: `?` for what terminals draw in different widths. */
+/** Sanitizes text for the screen. Characters of uncertain width become `?`. */
 export function cells(text: string): string {
   if (ASCII.test(text)) return text;
   return printable(text.normalize('NFC')).replace(WITHOUT_CELL, '').replace(UNSURE, '?');
 }
 
-/** Cells that a text which went through `cells` fills. */
+/** Counts the cells of a text that has passed through `cells`. */
 export function widthOf(text: string): number {
   return ASCII.test(text) ? text.length : text.length + (text.match(ALL_WIDE)?.length ?? 0);
 }
@@ -65,24 +64,24 @@ export function widthOf(text: string): number {
 export const lineWidth = (line: Line): number =>
   line.reduce((width, { text }) => width + widthOf(text), 0);
 
-/** The text without role, as tests and filters read it. */
+/** Returns a line's text without its styles. */
 export const plainText = (line: Line): string => line.map(({ text }) => text).join('');
 
-/** At most `width` cells of a text; `…` at the end says that something is missing. */
+/** Shortens a text to `width` cells, and marks a cut with `…`. */
 export function clip(text: string, width: number): string {
   const safe = cells(text);
   if (widthOf(safe) <= width) return safe;
-  return width < 1 ? '' : `${take(safe, width - 1)}…`;
+  return width < 1 ? '' : `${prefixWithin(safe, width - 1)}…`;
 }
 
-/** A text brought to exactly `width` cells. */
+/** Pads or clips a text to exactly `width` cells. */
 export function pad(text: string, width: number, align: 'left' | 'right' = 'left'): string {
   const clipped = clip(text, width);
   const blanks = ' '.repeat(Math.max(0, width - widthOf(clipped)));
   return align === 'left' ? clipped + blanks : blanks + clipped;
 }
 
-/** A line brought to exactly `width` cells. */
+/** Pads or clips a line to exactly `width` cells. */
 export function fit(line: Line, width: number): Line {
   const fitted: Span[] = [];
   let left = width;
@@ -98,11 +97,11 @@ export function fit(line: Line, width: number): Line {
   return fill(fitted, width);
 }
 
-/** A line without its first cells, for views that are moved sideways. */
+/** Removes the first cells of a line, for horizontal scrolling. */
 export function dropCells(line: Line, count: number): Line {
   let left = count;
   return line.flatMap((part) => {
-    const dropped = take(part.text, left);
+    const dropped = prefixWithin(part.text, left);
     left -= widthOf(dropped);
     return dropped.length === part.text.length
       ? []
@@ -110,7 +109,7 @@ export function dropCells(line: Line, count: number): Line {
   });
 }
 
-/** One line with something at either end; the left side gives way where there is not room for both. */
+/** Aligns two parts at the ends of one line. If both do not fit, the left part is clipped. */
 export function between(left: Line, right: Line, width: number): Line {
   const taken = lineWidth(right);
   return taken + 4 > width
@@ -118,15 +117,15 @@ export function between(left: Line, right: Line, width: number): Line {
     : [...fit(left, width - taken - 1), span(' '), ...right];
 }
 
-/** Cuts a text into lines of at most `width` cells (2 at least), at blanks where there are any. */
+/** Wraps a text at spaces if possible. The width is at least 2 cells. */
 export function wrap(text: string, width: number, role: Role = 'plain'): Line[] {
   const lines: Line[] = [];
   const most = Math.max(width, 2);
   let rest = cells(text);
   while (widthOf(rest) > most) {
-    const whole = take(rest, most);
+    const whole = prefixWithin(rest, most);
     const blank = rest.charAt(whole.length) === ' ' ? whole.length : whole.lastIndexOf(' ');
-    // A line of nothing but an indentation would say nothing.
+    // Avoid a line that holds only indentation.
     const end = blank > 0 && whole.slice(0, blank).trim() !== '' ? blank : whole.length;
     lines.push([span(rest.slice(0, end), role)]);
     rest = rest.slice(end).trimStart();
@@ -135,7 +134,7 @@ export function wrap(text: string, width: number, role: Role = 'plain'): Line[] 
   return lines;
 }
 
-/** The same in at most so many lines; `…` at the end says that something is missing. */
+/** Like `wrap`, but returns at most `most` lines and marks a cut with `…`. */
 export function wrapWithin(
   text: string,
   width: number,
@@ -156,8 +155,8 @@ function fill(line: Span[], width: number): Line {
   return missing > 0 ? [...line, span(' '.repeat(missing))] : line;
 }
 
-/** The longest beginning of a safe text that fits into `width` cells. */
-function take(text: string, width: number): string {
+/** Returns the longest prefix of a sanitized text that fits into `width` cells. */
+function prefixWithin(text: string, width: number): string {
   if (ASCII.test(text)) return text.slice(0, Math.max(0, width));
   let used = 0;
   let end = 0;

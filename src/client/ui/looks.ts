@@ -1,7 +1,7 @@
 /**
- * How roles look. Hints have the terminal's own colour of text, the only one that can be read on every
- * ground. Where there are no colours, what they tell stands in words and marks as well; bold, underlined
- * and reversed text stay.
+ * Maps roles to terminal styles. Hints use the default text colour, the only colour readable on every
+ * background. Colour never carries information alone. Without colours, bold, underline and reverse still
+ * apply.
  */
 
 import type { Line, Role } from './line.js';
@@ -27,8 +27,8 @@ const LOOKS: Readonly<Record<Role, readonly number[]>> = {
 const FIRST_COLOUR = 30;
 
 /**
- * Whether this environment wants colours. `NO_COLOR` says no, whatever it holds (https://no-color.org);
- * `FORCE_COLOR` is asked first, as in Node itself: `0` says no, all else yes.
+ * Whether to use colours. Any non-empty `NO_COLOR` disables them (https://no-color.org). `FORCE_COLOR` takes
+ * precedence, as in Node.
  */
 export function wantsColours({
   FORCE_COLOR: forced = '',
@@ -37,7 +37,7 @@ export function wantsColours({
   return forced === '' ? refused === '' : !/^(?:0|false)$/i.test(forced);
 }
 
-/** A line with looks as escapes; its text has none of its own (line.ts). */
+/** Renders a line with escape sequences. The line's own text contains none (line.ts). */
 export function paint(line: Line, hasColours: boolean): string {
   return line
     .map(({ text, role }) => {

@@ -1,6 +1,7 @@
 /**
- * The terminal client. It draws `frameOf(state)`, turns keys into actions, and does what `update` asks for. However the
- * process ends (quit, signals, a closed terminal, an uncaught error), the terminal is given back first.
+ * Runs the terminal client: draws `frameOf(state)`, turns keys into actions, and performs the requests of
+ * `update`. The client restores the terminal before the process ends, also after a signal or an uncaught
+ * error.
  */
 
 import { HearsayError } from '../../base/errors.js';
@@ -18,8 +19,8 @@ import { update } from './update.js';
 
 export interface TerminalInit {
   /**
-   * Called once, with the terminal given back: the user quits, the terminal is gone, or SIGINT, SIGTERM
-   * or SIGHUP came. Closing the client and ending the process is left to it.
+   * Called once, after the terminal is restored, if the user quits, the terminal closes or a signal arrives. The
+   * callback must close the client and end the process.
    */
   readonly onQuit: () => void;
 }
@@ -27,21 +28,21 @@ export interface TerminalInit {
 export interface Terminal {
   /** Shows a line of the launcher in the log. */
   notice(text: string): void;
-  /** Gives the terminal back without calling `onQuit`; does nothing the second time. */
+  /** Restores the terminal without calling `onQuit`. A second call does nothing. */
   close(): void;
 }
 
-/** What happens within this time is drawn at once, ms: 30 frames a second are smooth. */
+/** Limits drawing to 30 frames a second. */
 const FRAME_MS = 33;
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** Whether there is a terminal on both sides that can be drawn on; line mode is for all others. */
+/** Whether stdin and stdout are a terminal that supports drawing. Otherwise the command uses line mode. */
 export function hasTerminal(): boolean {
   return process.stdin.isTTY && process.stdout.isTTY && process.env.TERM !== 'dumb';
 }
 
-/** Takes over the terminal. Throws HearsayError INVALID where there is none. */
+/** Takes over the terminal. Throws HearsayError INVALID if there is none. */
 export function runTerminal(client: Client, { onQuit }: TerminalInit): Terminal {
   if (!hasTerminal()) {
     throw new HearsayError('INVALID', 'there is no terminal to draw on; pipe lines in instead');
@@ -59,8 +60,8 @@ class TerminalClient implements Terminal {
   /** Events since the last frame. */
   #events: TraceEvent[] = [];
   #frameTimer: NodeJS.Timeout | null = null;
-  /** The next question to all parts, while the list of replicas is open. */
-  #lookTimer: NodeJS.Timeout | null = null;
+  /** Schedules the next status request while the list of replicas is open. */
+  #statusTimer: NodeJS.Timeout | null = null;
   #isOpen = true;
 
   constructor(client: Client, onQuit: () => void) {
@@ -97,7 +98,7 @@ class TerminalClient implements Terminal {
     if (!this.#isOpen) return;
     this.#isOpen = false;
     if (this.#frameTimer !== null) clearTimeout(this.#frameTimer);
-    if (this.#lookTimer !== null) clearTimeout(this.#lookTimer);
+    if (this.#statusTimer !== null) clearTimeout(this.#statusTimer);
     for (const stop of this.#stopListening) stop();
     this.#tty.close();
   }
@@ -130,13 +131,13 @@ class TerminalClient implements Terminal {
     if (!this.#isOpen) return;
     const { state, requests } = update(this.#state, action);
     this.#state = state;
-    for (const request of requests) this.#carryOut(request);
+    for (const request of requests) this.#perform(request);
     this.#drawSoon();
   }
 
   #note(event: TraceEvent): void {
     this.#events.push(event);
-    // More than the log keeps would be formatted for nothing.
+    // Drop events that the log would not keep, before they are formatted.
     if (this.#events.length > 2 * LOG_LINES_KEPT)
       this.#events = this.#events.slice(-LOG_LINES_KEPT);
     this.#drawSoon();
@@ -150,7 +151,7 @@ class TerminalClient implements Terminal {
   #draw(): void {
     this.#frameTimer = null;
     if (this.#events.length > 0) {
-      // What comes at once comes host by host; people read it by time.
+      // Events arrive grouped by host, but the log shows them by time.
       const inOrder = this.#events.toSorted((one, other) => one.at - other.at);
       const lines = inOrder.slice(-LOG_LINES_KEPT).map(logLineOf);
       this.#events = [];
@@ -160,11 +161,11 @@ class TerminalClient implements Terminal {
   }
 
   #redraw(): void {
-    this.#tty.forget();
+    this.#tty.invalidate();
     this.#draw();
   }
 
-  #carryOut(request: Request): void {
+  #perform(request: Request): void {
     switch (request.kind) {
       case 'quit':
         return this.#quit();
@@ -172,17 +173,17 @@ class TerminalClient implements Terminal {
         return this.#redraw();
       case 'call':
         return void this.#call(request.call, request.consistency);
-      case 'look':
-        this.#lookTimer = setTimeout(() => void this.#look(request.id), request.afterMs);
+      case 'get-status':
+        this.#statusTimer = setTimeout(() => void this.#getStatus(request.id), request.afterMs);
         return;
       case 'set-status':
         return void this.#setStatus(request);
     }
   }
 
-  async #look(id: number): Promise<void> {
+  async #getStatus(id: number): Promise<void> {
     const answer = await this.#client.status().catch(asHearsayError);
-    this.#dispatch({ kind: 'looked', id, answer });
+    this.#dispatch({ kind: 'status-received', id, answer });
   }
 
   async #setStatus({ id, name, value }: Extract<Request, { kind: 'set-status' }>): Promise<void> {
@@ -209,7 +210,7 @@ class TerminalClient implements Terminal {
   }
 }
 
-/** An outcome before it is known how long it took. */
+/** An outcome without its duration. */
 type Untimed<Kind> = Kind extends { readonly tookMs: number } ? Omit<Kind, 'tookMs'> : never;
 
 async function outcomeOf(
@@ -228,7 +229,7 @@ async function outcomeOf(
   }
 }
 
-/** What the cluster could not do is shown; anything else is a fault of this program. */
+/** Returns a cluster error for display. Any other error is a bug, and is rethrown. */
 function asHearsayError(error: unknown): HearsayError {
   if (error instanceof HearsayError) return error;
   throw error;

@@ -1,20 +1,20 @@
 /**
- * Pasted text as a field can hold it. A field is one line: several become one with commas, as people
- * write an address. Where any JSON is taken, line breaks and tabs stay what they are.
+ * Cleans pasted text for a field. A text field joins several lines with commas, as in an address. A JSON field
+ * keeps line breaks and tabs.
  */
 
 import type { ArgumentDescription, OperationDescription } from '../../wire/messages.js';
 import { contextOf } from './keymap.js';
 import { draftOf, type State, selectedOperation } from './state.js';
 
-/** Colours and the like, which come along from other terminals. */
+/** Escape sequences that were copied from another terminal. */
 const ESCAPE_SEQUENCES = /\u001b(?:\[[0-?]*[ -/]*[@-~]|\][^\u0007\u001b]*(?:\u0007|\u001b\\)|.)/gsu;
 const LINE_BREAKS = /\r\n|[\n\r\v\f\u0085\u2028\u2029]/g;
 const CONTROLS = /(?![\n\t])\p{Control}/gu;
-/** What nobody sees, and yet makes two equal texts differ. */
+/** Invisible characters, which make equal-looking texts differ. */
 const INVISIBLE = /[\u200b\u2060\ufeff]/g;
 
-/** What is typed where the cursor stands; null where nothing is. */
+/** Returns the text to insert at the cursor, or null if no field has the focus. */
 export function pastedInto(state: State, text: string): string | null {
   switch (contextOf(state)) {
     case 'form':
@@ -39,7 +39,7 @@ function pastedInForm(
   return argument === undefined ? null : pastedArgument(text, argument);
 }
 
-/** As one line. Several lines get `between` between them, but where one ends in a comma already. */
+/** Joins lines with `between`, or with a space after a comma or semicolon. */
 export function pastedLine(text: string, between = ', '): string {
   const [first = '', ...more] = cleaned(text)
     .replace(INVISIBLE, '')
@@ -53,7 +53,7 @@ export function pastedLine(text: string, between = ', '): string {
   }, first.trim());
 }
 
-/** As an argument takes it. */
+/** Cleans pasted text for the type of an argument. */
 export function pastedArgument(
   text: string,
   { reads }: Pick<ArgumentDescription, 'reads'>,

@@ -1,7 +1,6 @@
 /**
- * The list of replicas, which opens over everything else: what each part of the cluster says of itself,
- * asked again and again while the list is open, and a status that can be set for the chosen replica.
- * Invariant: answers count only for the list that asked, known by its number.
+ * Updates and draws the list of replicas, in which the user can set a replica's status. The open list polls
+ * the cluster. Each opening has an id, so late answers for an earlier list are ignored.
  */
 
 import type { ClusterStatus, MemberStatus } from '../api.js';
@@ -11,16 +10,16 @@ import { only, type Step } from './request.js';
 import { around, clamp, type Move, scrolled } from './scroll.js';
 import { type Replicas, type SettableStatus, type Size, type State, STATUSES } from './state.js';
 
-/** What a replica does with a status, in words. */
+/** Explains each status to the user. */
 const MEANING: Readonly<Record<SettableStatus, string>> = {
-  ACTIVE: 'says that it is active, however busy it is',
-  OVERLOADED: 'says that it is overloaded: front ends ask others first',
-  OFFLINE: 'takes no requests; it still gossips and votes',
-  random: 'changes its status by chance, to try that out',
-  auto: 'says how it really is',
+  ACTIVE: 'reports ACTIVE under any load',
+  OVERLOADED: 'reports OVERLOADED, so front ends prefer other replicas',
+  OFFLINE: 'drained; takes no requests, but still gossips and votes',
+  random: 'changes its status at random, for experiments',
+  auto: 'reports its measured status',
 };
 
-/** Between an answer and the next question, ms: a person sees a change at once. */
+/** The pause between status requests. */
 const ASK_AGAIN_MS = 1000;
 
 export function openReplicas(state: State): Step {
@@ -31,15 +30,15 @@ export function openReplicas(state: State): Step {
   };
   return {
     state: { ...state, nextId: id + 1, replicas },
-    requests: [{ kind: 'look', id, afterMs: 0 }],
+    requests: [{ kind: 'get-status', id, afterMs: 0 }],
   };
 }
 
-/** The cluster has answered; an error says why it has not. */
-export function looked(state: State, id: number, answer: ClusterStatus | Error): Step {
+/** Stores the cluster's status or the error, and schedules the next request. */
+export function statusReceived(state: State, id: number, answer: ClusterStatus | Error): Step {
   const { replicas } = state;
   if (replicas === null || replicas.id !== id) return only(state);
-  const requests = [{ kind: 'look', id, afterMs: ASK_AGAIN_MS }] as const;
+  const requests = [{ kind: 'get-status', id, afterMs: ASK_AGAIN_MS }] as const;
   if (answer instanceof Error) {
     return { state: { ...state, replicas: { ...replicas, failure: answer.message } }, requests };
   }
@@ -73,7 +72,7 @@ export function setStatus(state: State, replicas: Replicas): Step {
   };
 }
 
-/** A replica has taken its status, or `error` says why not. */
+/** Shows the result of setting a replica's status. */
 export function statusSet(
   state: State,
   id: number,
@@ -89,7 +88,7 @@ export function statusSet(
   return { ...state, replicas: { ...replicas, note } };
 }
 
-/** Cells of the columns, but for the last one. */
+/** The widths of all columns except the last. */
 const WIDTHS = { name: 9, role: 10, status: 21, lag: 8, counted: 9 } as const;
 
 export function replicasLines(replicas: Replicas, { columns, rows }: Size): Line[] {
@@ -114,12 +113,12 @@ const HEADING: Line = [
   span(pad('replica', WIDTHS.name), 'faint'),
   span(pad('role', WIDTHS.role), 'faint'),
   span(pad('status', WIDTHS.status), 'faint'),
-  span(pad('lacks', WIDTHS.lag), 'faint'),
-  span(pad('counted', WIDTHS.counted), 'faint'),
+  span(pad('lag', WIDTHS.lag), 'faint'),
+  span(pad('in sync', WIDTHS.counted), 'faint'),
   span('address', 'faint'),
 ];
 
-/** Cluster, epoch, primary; and what a change of the members waits for. */
+/** Draws cluster, epoch and primary, and what blocks a membership change. */
 function headLines({ clusterId, epoch, view, members }: ClusterStatus, columns: number): Line[] {
   const [primary = ''] = view?.owner.split('.') ?? [];
   const waits = new Set(members.flatMap(({ waitsFor }) => (waitsFor === null ? [] : [waitsFor])));
@@ -170,7 +169,7 @@ function frontendLine({ name, address }: ClusterStatus['frontends'][number]): Li
   ];
 }
 
-/** What can be set, the chosen one marked, and what it means. */
+/** Draws the settable statuses, and explains the selected one. */
 function choiceLines({ chosen, value }: Replicas, columns: number): Line[] {
   if (chosen === null) return [];
   const choices = STATUSES.map((each) => span(` ${each} `, each === value ? 'selected' : 'plain'));

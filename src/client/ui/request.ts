@@ -1,13 +1,9 @@
-/**
- * What the state asks of the world, and how a call is made: each has a number, by which its answer is
- * known. Calls that are recorded stand in the results, as line mode would take them.
- */
+/** Declares the side effects that `update` can request. Each call has an id, which its answer repeats. */
 
 import type { Arguments, Consistency, OperationDescription } from '../../wire/messages.js';
 import { type Pair, quoteWord } from '../words.js';
 import { EXCHANGES_KEPT, type SettableStatus, type State } from './state.js';
 
-/** What an operation is to be called with. */
 export interface Call {
   readonly id: number;
   readonly operation: OperationDescription;
@@ -16,8 +12,8 @@ export interface Call {
 
 export type Request =
   | { readonly kind: 'call'; readonly call: Call; readonly consistency: Consistency }
-  /** Asks all parts what they say of themselves. */
-  | { readonly kind: 'look'; readonly id: number; readonly afterMs: number }
+  /** Requests the status of all processes. */
+  | { readonly kind: 'get-status'; readonly id: number; readonly afterMs: number }
   | {
       readonly kind: 'set-status';
       readonly id: number;
@@ -26,16 +22,16 @@ export type Request =
     }
   | { readonly kind: 'redraw' | 'quit' };
 
-/** The next state, and what is to be done outside, in this order. */
+/** The next state, and the requests to perform in order. */
 export interface Step {
   readonly state: State;
   readonly requests: readonly Request[];
 }
 
-/** A step that asks for nothing. */
+/** Creates a step without requests. */
 export const only = (state: State): Step => ({ state, requests: [] });
 
-/** Calls an operation; queries ask for the level that is set. */
+/** Calls an operation. Queries use the selected consistency level. */
 export function call(state: State, operation: OperationDescription, args: Arguments): Step {
   const { nextId, consistency } = state;
   return {
@@ -44,8 +40,8 @@ export function call(state: State, operation: OperationDescription, args: Argume
   };
 }
 
-/** Calls an operation so that its answer will stand in the results; `pairs` are its words. */
-export function callOnRecord(
+/** Calls an operation and lists it in the results. `pairs` are its arguments as text. */
+export function callAndRecord(
   state: State,
   operation: OperationDescription,
   args: Arguments,
@@ -63,7 +59,7 @@ export function callOnRecord(
   return call({ ...state, exchanges, resultsScroll: 0 }, operation, args);
 }
 
-/** A step after another one; the world is asked for both. */
+/** Chains two steps, and keeps the requests of both. */
 export function andThen(step: Step, next: (state: State) => Step): Step {
   const { state, requests } = next(step.state);
   return { state, requests: [...step.requests, ...requests] };

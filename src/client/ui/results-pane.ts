@@ -1,15 +1,12 @@
-/**
- * The pane of answers, newest first. Lines of an exchange are kept with it (an exchange never changes),
- * so that no frame lays out again what was answered before.
- */
+/** Draws the results, newest first. An exchange is immutable, so its lines are cached between frames. */
 
 import { describeEvent } from '../../observe/text.js';
 import type { PlainTimestamp } from '../api.js';
 import { between, type Line, plainText, type Role, type Span, span, wrap } from './line.js';
-import { type Exchange, passes, type State } from './state.js';
+import { type Exchange, matchesFilter, type State } from './state.js';
 import { valueLines } from './value-lines.js';
 
-/** Cells that an answer stands to the right of its request. */
+/** The indentation of an answer below its request. */
 const INDENT = 2;
 
 interface Kept {
@@ -17,31 +14,31 @@ interface Kept {
   readonly raw: boolean;
   readonly lines: readonly Line[];
 }
-const keptLines = new WeakMap<Exchange, Kept>();
+const cachedLines = new WeakMap<Exchange, Kept>();
 
-/** All lines of the pane that pass its filter; empty when nothing was asked yet. */
+/** Draws all results that match the filter. */
 export function resultLines(state: State, width: number): Line[] {
   const filter = state.filters.results;
   return state.exchanges.flatMap((exchange) => {
     const [heading, ...answer] = linesOf(exchange, width, state.rawResults);
     if (heading === undefined) return [];
     if (filter === '') return [heading, ...answer, []];
-    const passing = answer.filter((line) => passes(plainText(line), filter));
+    const passing = answer.filter((line) => matchesFilter(plainText(line), filter));
     if (passing.length > 0) return [heading, ...passing, []];
-    return passes(exchange.request, filter) ? [heading, []] : [];
+    return matchesFilter(exchange.request, filter) ? [heading, []] : [];
   });
 }
 
-/** What a newcomer reads where no answer is yet. */
+/** Shown until the first request. */
 export const RESULT_HINTS: readonly string[] = [
-  'To ask: choose an operation in panel 1 with the arrow keys, press Enter, fill in the form, and ' +
+  'To run: choose an operation in panel 1 with the arrow keys, press Enter, fill in the form, and ' +
     'press Enter again.',
-  'Answers will stand here, the newest first.',
+  'Answers appear here, newest first.',
   'Each says how fresh it is, or how many replicas hold the update on disk.',
 ];
 
 function linesOf(exchange: Exchange, width: number, raw: boolean): readonly Line[] {
-  const kept = keptLines.get(exchange);
+  const kept = cachedLines.get(exchange);
   if (kept?.width === width && kept.raw === raw) return kept.lines;
   const heading = between(
     [span(exchange.request, exchange.operation.kind)],
@@ -50,11 +47,11 @@ function linesOf(exchange: Exchange, width: number, raw: boolean): readonly Line
   );
   const answer = answerLines(exchange, width - INDENT, raw);
   const lines = [heading, ...answer.map((line) => [span(' '.repeat(INDENT)), ...line])];
-  keptLines.set(exchange, { width, raw, lines });
+  cachedLines.set(exchange, { width, raw, lines });
   return lines;
 }
 
-/** What was reached, at the right of the request. */
+/** Draws the guarantee, the copies or the error code beside a request. */
 function verdictOf({ outcome, consistency }: Exchange): Span[] {
   switch (outcome.kind) {
     case 'waiting':
@@ -81,7 +78,7 @@ function verdictOf({ outcome, consistency }: Exchange): Span[] {
 
 const took = (ms: number): Span[] => [span(` ${Math.round(ms)} ms`, 'faint')];
 
-/** `causal` where more was hoped for is worth a look. */
+/** Warns of a `causal` answer if the user asked for a stronger level. */
 export const guaranteeRole = (guarantee: 'causal' | 'fresh', asked: State['consistency']): Role =>
   guarantee === 'fresh' || asked === 'causal' ? 'good' : 'warning';
 
@@ -104,10 +101,7 @@ function answerLines({ outcome, operation }: Exchange, width: number, raw: boole
     case 'failed': {
       const lines = wrap(outcome.message, width, 'bad');
       if (outcome.definite || operation.kind === 'query') return lines;
-      return [
-        ...lines,
-        ...wrap('It may have been carried out, or may still be.', width, 'warning'),
-      ];
+      return [...lines, ...wrap('The update may or may not take effect.', width, 'warning')];
     }
   }
 }
@@ -117,7 +111,7 @@ function seenLines(timestamp: PlainTimestamp, width: number): Line[] {
   return text === '' ? [] : wrap(`at ${text}`, width, 'faint');
 }
 
-/** `rm-1:12 rm-2:3`, or with starts (`rm-1~3f:12`) where two starts of a member meet; '' for none. */
+/** Formats a timestamp as in the log: `rm-1:12 rm-2:3`. Two incarnations of a replica appear as `rm-1~3f:12`. */
 export function shortTimestamp(timestamp: PlainTimestamp): string {
   return describeEvent({ at: 0, host: '', event: '', after: timestamp }).replace(/^at /, '');
 }

@@ -1,6 +1,6 @@
 /**
- * All that the terminal client knows, as one immutable value. `update.ts` makes the next one from an
- * action, `frame.ts` draws it. What grows is bounded: exchanges and log lines forget the oldest first.
+ * Holds the state of the terminal client as one immutable value. `update.ts` computes the next state, and
+ * `frame.ts` draws it.
  */
 
 import type { ErrorCode } from '../../base/errors.js';
@@ -14,10 +14,10 @@ import { EMPTY_FIELD, type TextField } from './text-field.js';
 export const PANELS = ['operations', 'form', 'results', 'log'] as const;
 export type Panel = (typeof PANELS)[number];
 
-/** What can be searched: the lines of these panels, and the menu of the ordering screen. */
+/** The places that have a filter. */
 export type FilterPanel = Exclude<Panel, 'form'> | 'menu';
 
-/** Answers kept, and lines of the log: what a person may want to look back at. */
+/** Beyond these limits, the oldest results and log lines are dropped. */
 export const EXCHANGES_KEPT = 30;
 export const LOG_LINES_KEPT = 2000;
 
@@ -26,20 +26,19 @@ export interface Size {
   readonly rows: number;
 }
 
-/** What has been typed for one operation; kept while others are looked at. */
+/** The text typed for one operation. It is kept while the user visits other operations. */
 export interface Draft {
   /** One for each argument, in their order. */
   readonly fields: readonly TextField[];
   /** The argument that is being typed. */
   readonly active: number;
-  /** What is wrong, or null. */
+  /** The form's error message, or null. */
   readonly note: string | null;
-  /** The note asked whether empty texts are meant: Enter again sends them. */
+  /** The note warned of an empty text. A second Enter sends it. */
   readonly confirmsEmpty: boolean;
 }
 
 export type Outcome =
-  /** So many whole seconds by now. */
   | { readonly kind: 'waiting'; readonly seconds: number }
   | {
       readonly kind: 'value';
@@ -59,18 +58,18 @@ export type Outcome =
       readonly kind: 'failed';
       readonly code: ErrorCode;
       readonly message: string;
-      /** It certainly had no effect. */
+      /** The request certainly had no effect. */
       readonly definite: boolean;
       readonly tookMs: number;
     };
 
-/** One request and what came of it. */
+/** One request and its outcome. */
 export interface Exchange {
   readonly id: number;
   readonly operation: OperationDescription;
-  /** As line mode would take it: `rate movieId=1 rating=4.5`. */
+  /** The request in the syntax of line mode: `rate movieId=1 rating=4.5`. */
   readonly request: string;
-  /** The level asked for; updates have none. */
+  /** The requested level. Updates ignore it. */
   readonly consistency: Consistency;
   readonly outcome: Outcome;
 }
@@ -78,19 +77,19 @@ export interface Exchange {
 export interface LogLine {
   readonly text: string;
   readonly role: Role;
-  /** Null for what the launcher or this client says. */
+  /** Null for a message of the launcher or this client. */
   readonly event: TraceEvent | null;
 }
 
-/** Lines are known by their numbers, counted over all that ever came. */
+/** Lines are numbered from the start of the client. */
 export interface LogState {
   /** Oldest first. */
   readonly lines: readonly LogLine[];
-  /** The number of the first of them: so many are forgotten. */
+  /** The count of dropped lines, which is also the number of the first line. */
   readonly forgotten: number;
-  /** All lines of one update are one; else each stands for itself. */
+  /** Whether all lines of an update appear as one. */
   readonly isFolded: boolean;
-  /** Where the view stands still while lines go on arriving; null: it follows them. */
+  /** The paused position, or null while the view follows new lines. */
   readonly pause: LogPause | null;
   /** Cells that the view is moved to the right. */
   readonly shift: number;
@@ -99,9 +98,9 @@ export interface LogState {
 export interface LogPause {
   /** The line under the cursor. */
   readonly chosen: number;
-  /** The lowest one in view. */
+  /** The lowest visible line. */
   readonly lowest: number;
-  /** The next number when it began. */
+  /** The number of the first line that arrived during the pause. */
   readonly began: number;
 }
 
@@ -116,26 +115,26 @@ export interface State {
   readonly timestamp: PlainTimestamp;
   /** The level that the next queries ask for. */
   readonly consistency: Consistency;
-  /** What the last answered query reached. */
+  /** The guarantee of the latest answer. */
   readonly guarantee: 'causal' | 'fresh' | null;
   /** Durable copies of the last update. */
   readonly copies: number | null;
 
   readonly screen: 'operations' | 'shop';
-  /** What can be ordered and how far one is with it; null where the service has nothing to order. */
+  /** Null if the service is not a shop. */
   readonly shop: Shop | null;
 
   readonly focus: Panel;
   /** The focused panel fills the screen. */
   readonly zoomed: boolean;
-  /** What was not done and why, until the next key; null: nothing. */
+  /** Explains why the last input was ignored. The next key clears it. */
   readonly hint: string | null;
   /** How far help is scrolled; null while it is closed. */
   readonly help: number | null;
   /** The list of replicas; null while it is closed. */
   readonly replicas: Replicas | null;
   readonly filters: Readonly<Record<FilterPanel, string>>;
-  /** The filter being typed, already in force. */
+  /** The filter being typed, which already applies. */
   readonly prompt: { readonly panel: FilterPanel; readonly field: TextField } | null;
 
   /** Name of the operation in the form; null when the filter shows none. */
@@ -187,8 +186,8 @@ export function initialState(init: StateInit): State {
   return { ...state, selected: visibleOperations(state)[0]?.name ?? null };
 }
 
-/** Whether a text passes a filter: capitals and accents are the same to it as plain small letters. */
-export const passes = (text: string, filter: string): boolean =>
+/** Whether a text contains the filter, ignoring case and accents. */
+export const matchesFilter = (text: string, filter: string): boolean =>
   filter === '' || foldText(text).includes(foldText(filter));
 
 const foldText = (text: string): string =>
@@ -199,7 +198,7 @@ const foldText = (text: string): string =>
 
 /** The operations that pass the filter: queries, then updates, as the list shows them. */
 export function visibleOperations({ operations, filters }: State): OperationDescription[] {
-  const visible = operations.filter(({ name }) => passes(name, filters.operations));
+  const visible = operations.filter(({ name }) => matchesFilter(name, filters.operations));
   return [
     ...visible.filter(({ kind }) => kind === 'query'),
     ...visible.filter(({ kind }) => kind === 'update'),
@@ -210,7 +209,7 @@ export function selectedOperation({ operations, selected }: State): OperationDes
   return operations.find(({ name }) => name === selected) ?? null;
 }
 
-/** What has been typed for an operation so far. */
+/** Returns the draft of an operation, or an empty draft. */
 export function draftOf({ drafts }: State, operation: OperationDescription): Draft {
   return (
     drafts.get(operation.name) ?? {
@@ -222,20 +221,20 @@ export function draftOf({ drafts }: State, operation: OperationDescription): Dra
   );
 }
 
-/** What can be set, in the order in which it is offered. */
+/** The settable statuses, in display order. */
 export const STATUSES = ['ACTIVE', 'OVERLOADED', 'OFFLINE', 'random', 'auto'] as const;
 export type SettableStatus = (typeof STATUSES)[number];
 
 export interface Replicas {
   readonly id: number;
-  /** Null until somebody has answered. */
+  /** Null until the first answer. */
   readonly status: ClusterStatus | null;
   /** Name of the chosen replica; null while none is known. */
   readonly chosen: string | null;
-  /** What Enter sets. */
+  /** The status that Enter sets. */
   readonly value: SettableStatus;
-  /** Why the last question had no answer; null: it had one. */
+  /** The error of the latest status request, or null. */
   readonly failure: string | null;
-  /** What came of the last wish. */
+  /** The result of the latest attempt to set a status. */
   readonly note: { readonly text: string; readonly role: 'good' | 'bad' | 'faint' } | null;
 }

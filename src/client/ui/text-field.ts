@@ -1,7 +1,4 @@
-/**
- * A line of text under edit, as a value: what stands before the cursor and what stands after it.
- * Nothing here knows keys or the screen.
- */
+/** Edits one line of text, stored as the parts before and after the cursor. */
 
 export interface TextField {
   readonly before: string;
@@ -41,7 +38,7 @@ export function editField(field: TextField, edit: Edit): TextField {
   }
 }
 
-/** Far longer than what people see as one character, far shorter than what may be pasted. */
+/** Bounds the search for one character, because a pasted text can be very long. */
 const CHARACTER_LENGTH = 64;
 
 /** Characters as people see them: a letter with the marks that follow it, an emoji of several. */

@@ -1,7 +1,6 @@
 /**
- * The terminal itself: the one file that reads and writes it. blessed draws what changed and decodes keys;
- * pasted text is taken out before. What is switched on here is switched off when it closes, and at the
- * latest when the process exits.
+ * Reads and writes the terminal. blessed draws the changes and decodes keys, after pasted text is removed from
+ * the input. Closing restores the terminal's modes, at the latest when the process exits.
  */
 
 import { PassThrough } from 'node:stream';
@@ -11,11 +10,11 @@ import type { Key } from './keymap.js';
 import type { Size } from './state.js';
 
 export interface TtyInit {
-  /** Whether characters are typed into something now. */
+  /** Whether a text field has the focus. */
   readonly takesText: () => boolean;
   readonly onKey: (key: Key) => void;
   readonly onPaste: (paste: Extract<Input, { kind: 'paste' }>) => void;
-  /** The terminal sent what is no UTF-8. */
+  /** The terminal sent invalid UTF-8. */
   readonly onUnreadable: () => void;
   readonly onResize: () => void;
   /** The terminal was closed. */
@@ -23,12 +22,12 @@ export interface TtyInit {
 }
 
 const MARK_PASTES = '\u001b[?2004h';
-/** The screen is wiped as well: some terminals have only one. */
+/** Also clears the screen, because some terminals have no alternate screen. */
 const UNMARK_PASTES = '\u001b[?2004l\u001b[0m\u001b[2J\u001b[H';
 
 /**
- * All terminals of today know the sequences of this one, which blessed brings along. What a system says of
- * its terminals it cannot always read: it prints code, or turns grey into black where it counts 8 colours.
+ * Current terminals understand this terminfo entry, which ships with blessed. blessed misreads some system
+ * entries: it prints code, or draws grey as black.
  */
 const TERMINAL = 'xterm-256color';
 (blessed as unknown as { Tput: { ipaths: string[] } }).Tput.ipaths = [];
@@ -36,9 +35,9 @@ const TERMINAL = 'xterm-256color';
 export class Tty {
   readonly #init: TtyInit;
   readonly #reader: InputReader;
-  /** What is left for blessed to read: keys. */
+  /** The input for blessed, without pasted text. */
   readonly #keys = new PassThrough();
-  /** UTF-8 terminals are the only ones left, whatever LANG says. */
+  /** Assumes UTF-8, whatever LANG says. */
   readonly #screen = blessed.screen({
     input: this.#keys,
     terminal: TERMINAL,
@@ -53,12 +52,12 @@ export class Tty {
   constructor(init: TtyInit) {
     this.#init = init;
     this.#reader = new InputReader(init.takesText);
-    // Borders as UTF-8 like all other text: some terminals (PuTTY) do not know the older way with it.
+    // Draw borders in UTF-8, because PuTTY ignores the alternate character set in UTF-8 mode.
     (this.#screen as unknown as { tput: { brokenACS: boolean } }).tput.brokenACS = true;
-    // Lines have the screen's width: where blessed wraps them as well, it breaks those that end in colours.
+    // Lines already fit the screen, and blessed's wrapping breaks lines that end in a colour.
     (this.#canvas as unknown as { wrap: boolean }).wrap = false;
     this.#screen.on('keypress', (character: string | undefined, key: { readonly full: string }) => {
-      // blessed tells the key Enter twice, as `enter` and as `return`.
+      // blessed reports Enter twice, as `enter` and as `return`.
       if (!this.#isOpen || key.full === 'return') return;
       const name = key.full === 'linefeed' ? 'enter' : key.full;
       init.onKey({ name, character: character ?? '' });
@@ -78,7 +77,7 @@ export class Tty {
       stdin.off('data', read);
       process.off('exit', close);
     };
-    // These stay for good: a terminal that is gone may fail once more when it is given back.
+    // These listeners stay, because restoring a closed terminal may fail again.
     for (const stream of [stdin, stdout]) stream.on('error', init.onGone);
     stdin.on('end', init.onGone);
     this.#takeOver();
@@ -96,14 +95,14 @@ export class Tty {
     this.#screen.render();
   }
 
-  /** The next `draw` draws everything: somebody else has had the terminal. */
-  forget(): void {
+  /** Makes the next `draw` repaint everything, after another program used the terminal. */
+  invalidate(): void {
     if (!this.#isOpen) return;
     this.#takeOver();
     this.#screen.realloc();
   }
 
-  /** Gives the terminal back; does nothing the second time. */
+  /** Restores the terminal. A second call does nothing. */
   close(): void {
     if (!this.#isOpen) return;
     this.#isOpen = false;
@@ -115,7 +114,7 @@ export class Tty {
     process.stdin.pause();
   }
 
-  /** Whoever had the terminal may have left it in another mode. */
+  /** Sets the terminal's modes, which another program may have changed. */
   #takeOver(): void {
     process.stdin.setRawMode(false);
     process.stdin.setRawMode(true);
@@ -133,14 +132,17 @@ export class Tty {
   #take(inputs: readonly Input[]): void {
     for (const input of inputs) {
       if (!this.#isOpen) return;
-      // At once, so that keys and pasted text keep their order.
+      // Emit synchronously, so that keys and pasted text keep their order.
       if (input.kind === 'keys') this.#keys.emit('data', input.text);
       else this.#init.onPaste(input);
     }
   }
 }
 
-/** Calls when nothing came for so long. What came while this process was busy is read first, and stops it. */
+/**
+ * Calls `onPause` after `ms`. Input that arrived while the process was busy is read first, and can cancel the
+ * call.
+ */
 function waitForPause(ms: number, onPause: () => void): () => void {
   let immediate: NodeJS.Immediate | undefined;
   const timer = setTimeout(() => {

@@ -1,6 +1,6 @@
 /**
- * The next state after an action, and what is to be done outside: the only place where the state of the
- * terminal client moves. Pure, so that every key sequence can be a test.
+ * Computes the next state and its requests from an action. The function is pure, so any key sequence can be a
+ * test.
  */
 
 import { LIMITS } from '../../base/limits.js';
@@ -14,7 +14,7 @@ import { appendToLog, moveInLog, shiftLog, toggleFold, togglePause } from './log
 import { pastedInto } from './pasted.js';
 import {
   chooseStatus,
-  looked,
+  statusReceived,
   moveChosen,
   openReplicas,
   setStatus,
@@ -40,14 +40,14 @@ const NEXT_LEVEL: Readonly<Record<Consistency, Consistency>> = {
   causal: 'auto',
 };
 
-/** What happens by itself, while a person reads the last hint. */
-const UNASKED: readonly Action['kind'][] = [
-  ...(['started', 'resized', 'frontend-changed', 'waited', 'answered', 'looked'] as const),
+/** Actions that the user did not cause. They leave the hint in place. */
+const BACKGROUND_ACTIONS: readonly Action['kind'][] = [
+  ...(['started', 'resized', 'frontend-changed', 'waited', 'answered', 'status-received'] as const),
   ...(['status-set', 'logged'] as const),
 ];
 
 export function update(before: State, action: Action): Step {
-  const state = UNASKED.includes(action.kind) ? before : { ...before, hint: null };
+  const state = BACKGROUND_ACTIONS.includes(action.kind) ? before : { ...before, hint: null };
   const { shop, replicas } = state;
   const isCovered = state.help !== null || replicas !== null;
   const isOrdering = shop !== null && state.screen === 'shop' && !isCovered;
@@ -60,7 +60,7 @@ export function update(before: State, action: Action): Step {
     case 'unreadable':
       return only({
         ...state,
-        hint: 'Not typed: this terminal does not send UTF-8; set it to that.',
+        hint: 'Not typed: this terminal does not send UTF-8. Change its encoding.',
       });
     case 'quit':
     case 'redraw':
@@ -75,8 +75,8 @@ export function update(before: State, action: Action): Step {
       return openReplicas(state);
     case 'set-status':
       return replicas === null ? only(state) : setStatus(state, replicas);
-    case 'looked':
-      return looked(state, action.id, action.answer);
+    case 'status-received':
+      return statusReceived(state, action.id, action.answer);
     case 'answered': {
       const known = answered(state, action);
       return shop === null ? only(known) : shopAnswered(known, shop, action.id, action.outcome);
@@ -86,7 +86,7 @@ export function update(before: State, action: Action): Step {
   }
 }
 
-/** Pasted text is typed where text is typed; elsewhere its letters are no keys, and do nothing. */
+/** Inserts pasted text into the focused field. Pasted letters never act as keys. */
 function paste(state: State, { text, length }: Extract<Action, { kind: 'pasted' }>): Step {
   const typed = text === '' ? null : pastedInto(state, text);
   if (typed !== null) return update(state, { kind: 'edit', edit: { kind: 'insert', text: typed } });
@@ -94,12 +94,12 @@ function paste(state: State, { text, length }: Extract<Action, { kind: 'pasted' 
   const hint =
     length > LIMITS.argumentBytes
       ? `Not pasted: ${length} characters are more than a request can carry.`
-      : 'Not pasted: go to a field first, pasted text is no keys.';
+      : 'Not pasted: go to a field first.';
   return only({ ...state, hint });
 }
 
-/** Actions that may ask for something outside. */
-type Asking =
+/** Actions that may produce requests. */
+type RequestingKind =
   | 'pasted'
   | 'unreadable'
   | 'run'
@@ -109,9 +109,9 @@ type Asking =
   | 'answered'
   | 'open-replicas'
   | 'set-status'
-  | 'looked';
+  | 'status-received';
 
-function next(state: State, action: Exclude<Action, { kind: Asking }>): State {
+function next(state: State, action: Exclude<Action, { kind: RequestingKind }>): State {
   switch (action.kind) {
     // Keys of the ordering screen mean nothing elsewhere.
     case 'go':
@@ -169,7 +169,7 @@ function next(state: State, action: Exclude<Action, { kind: Asking }>): State {
       return appendToLog({ ...state, frontend: action.frontend }, [
         noticeLine(
           action.frontend === null
-            ? 'this client lost its front end and looks for one'
+            ? 'this client lost its front end and is reconnecting'
             : `this client uses front end ${action.frontend}`,
         ),
       ]);
@@ -180,7 +180,7 @@ function next(state: State, action: Exclude<Action, { kind: Asking }>): State {
   }
 }
 
-/** The state with another form; the same one where no operation is selected. */
+/** Changes the form of the selected operation, if there is one. */
 function withForm(state: State, change: (operation: OperationDescription) => State): State {
   const operation = selectedOperation(state);
   return operation === null ? state : change(operation);
@@ -195,7 +195,7 @@ function stepFocus(state: State, by: 1 | -1): State {
   }
   const focus = neighbour(state.focus, by);
   if (operation === null || focus !== 'form') return { ...state, focus };
-  // Coming from above one begins with the first field, from below with the last.
+  // Tab enters the form at its first field, Shift-Tab at its last.
   return { ...goToField(state, operation, by === 1 ? 0 : fields.length - 1), focus };
 }
 
@@ -213,7 +213,7 @@ function typeFilter(state: State, panel: FilterPanel, field: TextField): State {
   return withFilter({ ...state, prompt: { panel, field } }, panel, textOf(field));
 }
 
-/** A filter in force: the view starts anew, and what is selected is among what is shown. */
+/** Applies a filter, resets the scroll position, and keeps the selection visible. */
 function withFilter(state: State, panel: FilterPanel, filter: string): State {
   const filtered = { ...state, filters: { ...state.filters, [panel]: filter } };
   switch (panel) {

@@ -1,15 +1,15 @@
 /**
- * An answer's value as lines for a person: a list of objects as a table, an object as names and values,
- * everything else as JSON. The raw form is JSON throughout, and whole: tables shorten wide cells.
+ * Draws an answer: a list of objects as a table, an object as names and values, and other values as JSON.
+ * Tables shorten wide cells. The raw form is complete JSON.
  */
 
 import { cells, type Line, pad, span, widthOf, wrap } from './line.js';
 
 type Row = Readonly<Record<string, unknown>>;
 
-/** Blanks between columns. */
+/** Spaces between columns. */
 const GAP = 2;
-/** A column that is narrower says nothing. */
+/** The minimum width of a readable column. */
 const NARROWEST = 4;
 
 export function valueLines(value: unknown, width: number, raw: boolean): Line[] {
@@ -43,7 +43,7 @@ function objectLines(object: Row, width: number): Line[] {
 
 function tableLines(rows: readonly Row[], width: number): Line[] {
   const names = [...new Set(rows.flatMap((row) => Object.keys(row)))];
-  // More columns than fit are no table for a person.
+  // Fall back to JSON if the columns do not fit.
   if (names.length * (NARROWEST + GAP) > width) return jsonLines(rows, width);
   const table = rows.map((row) => names.map((name) => cellText(row[name])));
   const columns = names.map((name, index) => ({
@@ -70,14 +70,14 @@ function tableLines(rows: readonly Row[], width: number): Line[] {
   ];
 }
 
-/** The width of the widest of these safe texts; there may be too many of them for Math.max(...). */
+/** Returns the largest width. There may be too many texts for Math.max(...). */
 const widest = (texts: readonly string[]): number =>
   texts.reduce((width, text) => Math.max(width, widthOf(text)), 0);
 
 const isNumberOrNothing = (value: unknown): boolean =>
   typeof value === 'number' || value === null || value === undefined;
 
-/** Takes cell by cell from the widest columns until all fit. */
+/** Narrows the widest columns until the table fits. */
 function shrink(widths: readonly number[], room: number): number[] {
   const shrunk = widths.map((width) => Math.min(width, room));
   let excess = shrunk.reduce((sum, width) => sum + width, 0) - room;

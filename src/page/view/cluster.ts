@@ -1,6 +1,6 @@
 /**
- * What the page knows of the cluster: a session of its own, the events of all processes, and what every
- * part says of itself. Views are told when something has changed, at most once a frame.
+ * Connects the page to the cluster, and collects its events and status. Calls `onChange` when the views must
+ * redraw.
  */
 
 import { thrownText } from '../../base/errors.js';
@@ -18,20 +18,20 @@ import { Diagram } from '../diagram.js';
 import { Unrepeated } from '../../observe/unrepeated.js';
 import { Ways } from '../../observe/ways.js';
 
-/** Events of several processes come a little late: so long they wait for what caused them, ms. */
+/** Events wait this long, because their causes may arrive later from other processes. */
 const SETTLE_MS = 250;
 const LOOK_MS = 1000;
-/** A state hash reads the whole state: it is asked for once all is quiet, and no more often than this. */
+/** The minimum interval between hash requests, which read the whole state. */
 const HASH_MS = 5000;
 
-/** The same for equal timestamps, in whatever order their entries came. */
+/** Returns a canonical text for a timestamp. */
 const textOf = (timestamp: PlainTimestamp): string =>
   Object.entries(timestamp)
     .map(([origin, count]) => `${origin}:${count}`)
     .toSorted((one, other) => (one < other ? -1 : 1))
     .join(' ');
 
-/** What all replicas have applied, where that is the same; else null. */
+/** Returns the applied timestamp if all replicas share it, or else null. */
 function appliedBy({ members }: ClusterStatus): string | null {
   const applied = new Set(
     members.map(({ valueTS }) => (valueTS === null ? null : textOf(valueTS))),
@@ -44,19 +44,19 @@ export class Cluster {
   readonly diagram = new Diagram();
   readonly ways = new Ways();
   status: ClusterStatus | null = null;
-  /** Whether the states of all replicas are the same; null while they are on their way to it. */
+  /** Whether all replicas have the same state, or null while they are converging. */
   areAlike: boolean | null = null;
-  /** What stands in the way, in words. */
+  /** The latest connection or status error. */
   trouble: string | null = null;
   client: PageClient | null = null;
-  /** What was done to the parts by hand; null where nobody can do that: no launcher started them. */
+  /** The faults that users injected, or null if no launcher controls the processes. */
   disturbed: Disturbed | null = null;
-  /** The front end wants to know who this is, and the token, if there is one, does not say it. */
+  /** The front end requires a token, and the page has no valid token. */
   needsToken = false;
   readonly #who: ClientOptions;
   readonly #onChange: () => void;
   /** Recent events come again with every new connection. */
-  readonly #told = new Unrepeated();
+  readonly #seen = new Unrepeated();
   #events: TraceEvent[] = [];
   #timers: number[] = [];
   #hashedAtMs = 0;
@@ -75,7 +75,7 @@ export class Cluster {
     void this.client?.close();
   }
 
-  /** Looks at all parts at once: something was changed by hand. */
+  /** Fetches the status of all processes. */
   look = async (): Promise<void> => {
     const { client } = this;
     if (client === null || document.hidden) return;
@@ -98,18 +98,18 @@ export class Cluster {
     this.#onChange();
   };
 
-  /** Disturbs a part, or leaves it alone again. */
+  /** Injects or removes a fault in a process. */
   control = async (name: string, action: ControlAction): Promise<void> => {
     this.disturbed = (await this.client?.control(name, action)) ?? null;
   };
 
-  /** Somebody may have done something on another page. */
+  /** Fetches the injected faults, which a user of another page may have changed. */
   #lookForDisturbances = async (): Promise<void> => {
     const [first] = this.status?.members ?? [];
     if (this.disturbed !== null && first !== undefined) await this.control(first.name, 'look');
   };
 
-  /** Once all replicas have applied the same, and that is something new. */
+  /** Whether all replicas have reached the same timestamp, and it has not been hashed yet. */
   #isWorthHashing(): boolean {
     const applied = this.status === null ? null : appliedBy(this.status);
     const now = performance.now();
@@ -132,12 +132,12 @@ export class Cluster {
         this.trouble = thrownText(error);
         this.needsToken = error instanceof HearsayError && error.code === 'UNAUTHORIZED';
         this.#onChange();
-        // Only another token helps, and that begins anew.
+        // A retry needs another token, which creates a new Cluster.
         if (this.needsToken) return;
       }
     }
     this.client?.watch((event) => {
-      if (this.#told.isNew(event)) this.#events.push(event);
+      if (this.#seen.isNew(event)) this.#events.push(event);
     });
     this.client?.onFrontend(() => this.#onChange());
     await this.#findControls();
@@ -148,7 +148,7 @@ export class Cluster {
     await this.look();
   }
 
-  /** Only where a launcher started the cluster can replicas be stopped from here. */
+  /** Checks whether a launcher controls the processes. Only then can the page inject faults. */
   async #findControls(): Promise<void> {
     try {
       await this.control('rm-1', 'look');
@@ -157,7 +157,7 @@ export class Cluster {
     }
   }
 
-  /** Gives the diagram what is old enough for its causes to be here. */
+  /** Adds events to the diagram once their causes have had time to arrive. */
   #settle(): void {
     if (this.#events.length === 0) return;
     const newestMs = Math.max(...this.#events.slice(-100).map(({ at }) => at));

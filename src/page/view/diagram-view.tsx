@@ -1,6 +1,6 @@
 /**
- * The diagram to look at: it follows what happens until somebody drags it, zooms it or pauses it. A click
- * on an update lights up its past and its way; the arrow keys go from event to event.
+ * Shows the diagram, which follows new events until the user drags or pauses it. A click on an update
+ * highlights its dependencies and its route. The arrow keys step through events.
  */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
@@ -38,7 +38,7 @@ export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Lanes
   const canvas = useRef<HTMLCanvasElement>(null);
   const [follows, setFollows] = useState(true);
   const [choice, setChoice] = useState<Choice | null>(null);
-  /** What the loop below reads at each frame. */
+  /** The values that the drawing loop reads at each frame. */
   const now = useRef({ from: 0, zoom: 1, follows, choice, lanes });
   Object.assign(now.current, { follows, choice, lanes });
 
@@ -81,9 +81,9 @@ export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Lanes
   };
 
   return (
-    <section class="card gossip" aria-label="What happens">
+    <section class="card gossip" aria-label="Events">
       <header>
-        <h2>What happens</h2>
+        <h2>Events</h2>
         <ul class="legend">
           {LEGEND.map(([kind, words]) => (
             <li class={kind}>{words}</li>
@@ -120,8 +120,8 @@ export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Lanes
       />
       {choice === null ? (
         <p class="hint">
-          Each dot is something that happened, each colour an update. Click one to see what it knew
-          of and how it reached every replica.
+          Each dot is an event, and each colour an update. Click an update to see its dependencies
+          and how it reached every replica.
         </p>
       ) : choice.update === null ? (
         <p class="hint">
@@ -134,7 +134,7 @@ export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Lanes
   );
 }
 
-interface Now {
+interface FrameState {
   from: number;
   zoom: number;
   follows: boolean;
@@ -142,8 +142,8 @@ interface Now {
   lanes: Lanes;
 }
 
-/** Draws when something has changed, and glides after what happens. */
-function startDrawing(element: HTMLCanvasElement, cluster: Cluster, now: Now): () => void {
+/** Redraws after each change, and scrolls smoothly to new events. */
+function startDrawing(element: HTMLCanvasElement, cluster: Cluster, now: FrameState): () => void {
   const context = element.getContext('2d');
   if (context === null) return () => {};
   let colours = coloursOf(element);
@@ -210,11 +210,11 @@ function coloursOf(element: HTMLElement): Colours {
   };
 }
 
-/** The event at a place on the canvas; null = there is none near it. */
+/** Finds the event nearest to a point on the canvas, or null if none is close. */
 function nearest(
   { diagram }: Cluster,
   element: HTMLCanvasElement | null,
-  now: Now,
+  now: FrameState,
   x: number,
   y: number,
 ): Dot | null {
@@ -229,7 +229,7 @@ function nearest(
       screenX(dot.x, view) - x,
       laneY(lane, diagram.lanes.length, height) - y,
     );
-    // Of two that are as near, an update says more than a message.
+    // At equal distance, prefer an update to a message.
     const distance = away + (dot.event.id?.includes(':') === true ? 0 : 4);
     if (distance < least) [found, least] = [dot, distance];
   }
@@ -247,8 +247,8 @@ interface PointerListeners {
   readonly onPinch: (factor: number, x: number) => void;
 }
 
-/** One finger or the mouse drags, two fingers zoom, and what did not move was a click. */
-function usePointer(now: Now, { onDrag, onClick, onPinch }: PointerListeners) {
+/** Handles gestures: one pointer drags, two pointers zoom, and a pointer that did not move clicks. */
+function usePointer(now: FrameState, { onDrag, onClick, onPinch }: PointerListeners) {
   const fingers = useRef(new Map<number, { x: number; y: number }>());
   const moved = useRef(0);
   const end = (event: PointerEvent): void => {
@@ -294,7 +294,8 @@ function WayView({
   past: ReadonlySet<string>;
 }) {
   const way = cluster.ways.get(id);
-  if (way === null) return <p class="hint">This update is too old: its way was forgotten.</p>;
+  if (way === null)
+    return <p class="hint">This update is too old: the page has dropped its events.</p>;
   const after = (atMs: number): string => `${Math.max(0, Math.round(atMs - way.beganMs))} ms`;
   const steps = (all: readonly Step[]) =>
     all
@@ -311,11 +312,11 @@ function WayView({
     <div class="way">
       <p>
         <b class={`update-${(way.number % 7) + 1}`}>{way.operation}</b>{' '}
-        {way.doneMs === null ? 'is under way' : `was done after ${after(way.doneMs)}`}
+        {way.doneMs === null ? 'is in progress' : `was done after ${after(way.doneMs)}`}
         {isEverywhere ? `, and every replica had it after ${after(last)}.` : '.'}
       </p>
       <dl>
-        <dt>taken by</dt>
+        <dt>accepted by</dt>
         <dd>
           <ul>{steps(way.taken)}</ul>
         </dd>
@@ -323,11 +324,11 @@ function WayView({
         <dd>
           <ul>{steps(way.executed)}</ul>
         </dd>
-        <dt>its past</dt>
+        <dt>depends on</dt>
         <dd>
           {past.size === 0
-            ? 'no update that is still shown: it knew of none'
-            : `${past.size} ${past.size === 1 ? 'update' : 'updates'}, lit up above; all others are concurrent with it, or later`}
+            ? 'no update in the diagram'
+            : `${past.size} ${past.size === 1 ? 'update' : 'updates'}, highlighted above; all other updates are concurrent or later`}
         </dd>
       </dl>
     </div>

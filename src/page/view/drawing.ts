@@ -4,27 +4,27 @@ import type { Arrow, ArrowKind, Diagram, Dot } from '../diagram.js';
 import type { Ways } from '../../observe/ways.js';
 
 export interface View {
-  /** The diagram's place at the left edge, and how large a step in it is. */
+  /** The diagram position at the left edge. */
   readonly from: number;
   readonly zoom: number;
   readonly width: number;
   readonly height: number;
 }
 
-/** What a click has chosen: one update with its past, or one event. */
+/** The selection: one update with its dependencies, or one event. */
 export interface Choice {
   readonly dot: Dot;
   readonly update: string | null;
   readonly past: ReadonlySet<string>;
 }
 
-/** What is known of processes now, by their names. */
+/** The names of the processes whose lanes get a mark. */
 export interface Lanes {
-  /** They take no requests. */
+  /** Processes that take no requests. */
   readonly gone: readonly string[];
-  /** They send no gossip. */
+  /** Processes that send no gossip. */
   readonly silent: readonly string[];
-  /** They are on the far side of a cut. */
+  /** Processes on the far side of a partition. */
   readonly cutOff: readonly string[];
 }
 
@@ -107,7 +107,7 @@ export function draw(
   drawLabels(context, rows, view, colours, known);
 }
 
-/** The arrows that brought an update to who executed it; or those at one event. */
+/** Returns the arrows that delivered the selected update, or the arrows of the selected event. */
 function arrowsOf(diagram: Diagram, { dot, update }: Choice): ReadonlySet<Arrow> {
   const found = new Set<Arrow>();
   if (update === null) {
@@ -197,7 +197,7 @@ export function wordsOf(ms: number): string {
   return ms < 120_000 ? `${Math.round(ms / 1000)} s` : `${Math.round(ms / 60_000)} min`;
 }
 
-/** Names stand above whatever is drawn, at the left. */
+/** Draws the names of the lanes at the left, on top of the diagram. */
 function drawLabels(
   context: CanvasRenderingContext2D,
   rows: ReadonlyMap<string, number>,

@@ -1,4 +1,4 @@
-/** The page: who asks, what happens in the cluster, and the service itself. */
+/** Renders the page: a header with the user, and either the cluster views or the shop. */
 
 import { render } from 'preact';
 import { useEffect, useReducer, useState } from 'preact/hooks';
@@ -13,7 +13,10 @@ import { ShopView } from './shop-view.js';
 /** The user of the last visit, in this browser. */
 const USER = 'hearsay-user';
 
-/** Says who this is to front ends that ask. A link may bring it, as `#token=…`, which no server is told. */
+/**
+ * The storage key of the access token. A link can carry a token as `#token=…`, which browsers never send to a
+ * server.
+ */
 const TOKEN = 'hearsay-token';
 
 function firstToken(): string {
@@ -114,7 +117,7 @@ function Page() {
   );
 }
 
-/** What there is to say of processes beside their names. */
+/** Lists the processes that are down, muted or cut off. */
 function lanesOf({ status, disturbed }: Cluster): Lanes {
   const gone = (status?.members ?? [])
     .filter((member) => ['UNREACHABLE', 'OFFLINE'].includes(member.status.value))

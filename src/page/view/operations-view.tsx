@@ -1,4 +1,4 @@
-/** The service's operations as forms, drawn from what the front end says of them. */
+/** Shows a form for each operation that the front end describes. */
 
 import { useState } from 'preact/hooks';
 import { HearsayError } from '../../browser.js';
@@ -58,7 +58,7 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
         {operation.arguments.map(({ name: key, required, type, about }) => (
           <label key={`${operation.name} ${key}`}>
             {key}
-            {required ? '' : ' (may be left out)'}
+            {required ? '' : ' (optional)'}
             <input
               name={key}
               value={texts[key] ?? ''}
@@ -72,7 +72,7 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
         <div class="buttons">
           {operation.kind === 'query' ? (
             <select
-              aria-label="how fresh"
+              aria-label="consistency"
               value={consistency}
               onChange={(event) => setConsistency(event.currentTarget.value as Consistency)}
             >
@@ -82,7 +82,7 @@ export function OperationsView({ cluster }: { cluster: Cluster }) {
             </select>
           ) : null}
           <button type="submit" class="main">
-            {operation.kind === 'query' ? 'Ask' : 'Do it'}
+            {operation.kind === 'query' ? 'Run query' : 'Run update'}
           </button>
         </div>
       </form>
@@ -117,7 +117,7 @@ async function answerOf(
     return { answer, note: `on ${copies} ${copies === 1 ? 'disk' : 'disks'}`, isWrong: false };
   } catch (error) {
     if (!(error instanceof HearsayError)) throw error;
-    const note = error.definite ? error.code : `${error.code}: it may have happened`;
+    const note = error.definite ? error.code : `${error.code}: outcome unknown`;
     return { answer: error.message, note, isWrong: true };
   }
 }

@@ -1,4 +1,4 @@
-/** The replicas: what each says of itself, and what can be done to it here. */
+/** Shows the status of each replica, with controls to change it. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MemberStatus } from '../../browser.js';
@@ -8,26 +8,26 @@ import type { Cluster } from './cluster.js';
 
 const STATUSES = ['auto', 'ACTIVE', 'OVERLOADED', 'OFFLINE', 'random'] as const;
 
-/** What can be broken, where the launcher started the cluster. */
-const BREAKS = [
-  ['kill', 'Kill', 'kill -9; it is started again'],
-  ['pause', 'Pause', 'the process stands still and keeps its connections'],
-  ['stop', 'Stop', 'it ends in order and stays away'],
+/** The faults that the page can inject if a launcher started the cluster. */
+const FAULTS = [
+  ['kill', 'Kill', 'kill -9; the launcher restarts the process'],
+  ['pause', 'Pause', 'freezes the process; its connections stay open'],
+  ['stop', 'Stop', 'shuts the process down until you start it'],
 ] as const;
-/** What is undone by the same button. */
+/** Faults that one button turns on and off. */
 const SWITCHES = {
   silent: [
-    ['gossip-off', 'Mute', 'no gossip: it tells nobody by itself; others fetch what they need'],
-    ['gossip-on', 'Unmute', 'what was held back follows at once'],
+    ['gossip-off', 'Mute', 'stops its gossip; peers still fetch records on demand'],
+    ['gossip-on', 'Unmute', 'resumes gossip and sends the backlog'],
   ],
   cutOff: [
-    ['cut-off', 'Cut off', 'no message passes between it and those that are not cut off'],
-    ['connect', 'Connect', 'messages pass again'],
+    ['cut-off', 'Cut off', 'partitions it from the processes that are not cut off'],
+    ['connect', 'Connect', 'ends the partition'],
   ],
 } as const;
-const MENDS = {
-  pause: ['resume', 'Go on', 'the process goes on'],
-  stop: ['start', 'Start', 'it starts again'],
+const REPAIRS = {
+  pause: ['resume', 'Resume', 'unfreezes the process'],
+  stop: ['start', 'Start', 'restarts the process'],
 } as const;
 
 export function ReplicasView({ cluster }: { cluster: Cluster }) {
@@ -76,7 +76,7 @@ export function ReplicasView({ cluster }: { cluster: Cluster }) {
   );
 }
 
-/** Also those that the others have lost sight of, or nobody could connect them again. */
+/** Lists the front ends. Includes those that are cut off, so that the user can reconnect them. */
 function frontendsOf({ status, disturbed }: Cluster) {
   const known = status?.frontends ?? [];
   const names = new Set([...known, ...(status?.members ?? [])].map(({ name }) => name));
@@ -86,7 +86,7 @@ function frontendsOf({ status, disturbed }: Cluster) {
   );
 }
 
-/** For all replicas at once. */
+/** Switches gossip on or off for all replicas. */
 function GossipSwitch({ cluster }: { cluster: Cluster }) {
   const { status, disturbed } = cluster;
   const names = (status?.members ?? []).map(({ name }) => name);
@@ -103,7 +103,7 @@ function GossipSwitch({ cluster }: { cluster: Cluster }) {
   );
 }
 
-/** What can be done to a part, where the launcher started the cluster. */
+/** Shows the fault buttons of a process, if a launcher started the cluster. */
 function Buttons({
   cluster,
   name,
@@ -112,7 +112,7 @@ function Buttons({
 }: {
   cluster: Cluster;
   name: string;
-  breaks?: typeof BREAKS | readonly [];
+  breaks?: typeof FAULTS | readonly [];
   switches: readonly (keyof typeof SWITCHES)[];
 }) {
   const [trouble, setTrouble] = useState<string | null>(null);
@@ -142,7 +142,7 @@ function Buttons({
     <>
       <div class="buttons">
         {held !== undefined
-          ? button(MENDS[held], true)
+          ? button(REPAIRS[held], true)
           : [
               ...breaks.map((each) => button(each, false)),
               ...switches.map((each) => {
@@ -197,13 +197,13 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
       </div>
       <Timestamp entries={valueTS ?? {}} />
       {waitsFor === null ? null : <p class="hint">waits for {waitsFor}</p>}
-      <Buttons cluster={cluster} name={name} breaks={BREAKS} switches={['silent', 'cutOff']} />
+      <Buttons cluster={cluster} name={name} breaks={FAULTS} switches={['silent', 'cutOff']} />
       {trouble === null ? null : <p class="trouble">{trouble}</p>}
     </li>
   );
 }
 
-/** A vector timestamp entry by entry; what has just moved lights up. */
+/** Shows a vector timestamp, and highlights the entries that just changed. */
 function Timestamp({ entries }: { entries: Readonly<Record<string, number>> }) {
   const before = useRef<Readonly<Record<string, number>>>(entries);
   const sorted = Object.entries(entries).toSorted(([one], [other]) =>

@@ -272,7 +272,7 @@ function DetailsView({
 }: {
   details: Details | null;
   onSave: (details: Readonly<Record<Field, string>>) => Promise<void>;
-  /** What came of it. */
+  /** The result of saving. */
   children: ComponentChildren;
 }) {
   const empty = { first: '', last: '', phone: '', postcode: '', address: '' };

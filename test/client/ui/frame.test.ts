@@ -24,18 +24,18 @@ const AT_START = `
 │Updates         ││Press Enter to fill in this form.                           │
 │   rate         │└────────────────────────────────────────────────────────────┘
 │   tag          │┌─ 3 results ────────────────────────────────────────────────┐
-│                ││To ask: choose an operation in panel 1 with the arrow keys, │
+│                ││To run: choose an operation in panel 1 with the arrow keys, │
 │                ││press Enter, fill in the form, and press Enter again.       │
-│                ││Answers will stand here, the newest first.                  │
+│                ││Answers appear here, newest first.                          │
 │                ││Each says how fresh it is, or how many replicas hold the    │
 │                ││update on disk.                                             │
 │                ││                                                            │
 └────────────────┘└────────────────────────────────────────────────────────────┘
 ┌─ 4 gossip and timestamps ──────────────────────────────────────── following ─┐
-│What the replicas do and tell each other will stand here: send rate and watch │
-│it spread.                                                                    │
-│Each update is one line that grows: who took it, who executed it then, how    │
-│long that took.                                                               │
+│The events of replicas and front ends will appear here. Send rate and watch it│
+│spread.                                                                       │
+│Each update gets one line: the replicas that accepted and executed it, and its│
+│latency.                                                                      │
 │                                                                              │
 └──────────────────────────────────────────────────────────────────────────────┘
  user 42 │ via 127.0.0.1:7100 │ level auto │ nothing seen yet
@@ -44,11 +44,11 @@ const AT_START = `
 const AFTER_AN_ANSWER = `
 ┌─ 1 movies ─────┐┌─▸2 search ───────────────────────────────────────── query ─┐
 │Queries         ││Movies whose title contains a text and that have a genre, b…│
-│   average      ││title   toy                   part of the title, 1 to 255 c…│
-│ ▸ search       ││genre                         the whole name, the name of o…│
-│   genres       ││limit                         how many at most, a whole num…│
-│Updates         ││title (may stay empty): part of the title, 1 to 255         │
-│   rate         ││characters                                                  │
+│   average      ││                                                            │
+│ ▸ search       ││title   toy                   part of the title, 1 to 255 c…│
+│   genres       ││genre                         the whole name, the name of o…│
+│Updates         ││limit                         how many at most, a whole num…│
+│   rate         ││title (optional): part of the title, 1 to 255 characters    │
 │   tag          │└────────────────────────────────────────────────────────────┘
 │                │┌─ 3 results ───────────────────────────────────── 1-5 of 7 ─┐
 │                ││search title=toy                                  fresh 3 ms│

@@ -26,7 +26,7 @@ const STATUS: ClusterStatus = {
 
 /** The state after the answer to the newest list. */
 function looked(state: State, answer: ClusterStatus | Error = STATUS): State {
-  return update(state, { kind: 'looked', id: state.replicas?.id ?? 0, answer }).state;
+  return update(state, { kind: 'status-received', id: state.replicas?.id ?? 0, answer }).state;
 }
 
 describe('the list of replicas', () => {
@@ -34,7 +34,7 @@ describe('the list of replicas', () => {
     for (const key of ['s', 'f5']) {
       const open = press(startState(), key);
       expect(screenOf(open.state)).to.contain('Asking the replicas');
-      expect(open.requests).to.deep.equal([{ kind: 'look', id: 1, afterMs: 0 }]);
+      expect(open.requests).to.deep.equal([{ kind: 'get-status', id: 1, afterMs: 0 }]);
       for (const close of ['escape', 's', 'f5', 'q']) {
         expect(pressed(open.state, close).replicas).to.equal(null);
       }
@@ -78,17 +78,17 @@ describe('the list of replicas', () => {
 
   it('asks again and again while it is open, and not when it is closed', () => {
     const open = pressed(startState(), 's');
-    const again = update(open, { kind: 'looked', id: 1, answer: STATUS });
-    expect(again.requests).to.deep.equal([{ kind: 'look', id: 1, afterMs: 1000 }]);
+    const again = update(open, { kind: 'status-received', id: 1, answer: STATUS });
+    expect(again.requests).to.deep.equal([{ kind: 'get-status', id: 1, afterMs: 1000 }]);
     const reopened = pressed(open, 's', 's');
-    const late = update(reopened, { kind: 'looked', id: 1, answer: STATUS });
+    const late = update(reopened, { kind: 'status-received', id: 1, answer: STATUS });
     expect(late).to.deep.equal({ state: reopened, requests: [] });
   });
 
   it('keeps what it knows, and asks again, when nobody answers', () => {
     const known = looked(pressed(startState(), 's'));
     const answer = new Error('no front end');
-    const { state, requests } = update(known, { kind: 'looked', id: 1, answer });
+    const { state, requests } = update(known, { kind: 'status-received', id: 1, answer });
     expect(screenOf(state)).to.contain('no front end').and.to.contain('rm-3');
     expect(requests).to.have.length(1);
     expect(screenOf(looked(state))).not.to.contain('no front end');
@@ -101,7 +101,7 @@ describe('the list of replicas', () => {
     expect(screenOf(state)).to.contain('asking rm-2 to be OFFLINE');
     const set = { kind: 'status-set', id: 1, name: 'rm-2', value: 'OFFLINE' } as const;
     const done = update(state, { ...set, error: null }).state;
-    expect(screenOf(done)).to.contain('rm-2: takes no requests');
+    expect(screenOf(done)).to.contain('rm-2: drained; takes no requests');
     const refused = update(state, { ...set, error: 'it is gone' }).state;
     expect(screenOf(refused)).to.contain('rm-2 is not OFFLINE: it is gone');
     expect(screenOf(looked(refused)), 'it stays until a key is pressed').to.contain('it is gone');

@@ -49,7 +49,7 @@ describe('the terminal client in a terminal', () => {
     await terminal.see(/set rm-2 to/);
     terminal.press('Right');
     terminal.press('Right');
-    await terminal.see(/OFFLINE: takes no requests/);
+    await terminal.see(/OFFLINE: drained; takes no requests/);
     terminal.press('Enter');
     await terminal.see(/rm-2 +backup +OFFLINE \(hand\)/);
     terminal.press('End');

@@ -89,7 +89,7 @@ describe('the form', () => {
       'enter',
     );
     expect(requests).to.deep.equal([]);
-    expect(noteOf(state)).to.equal('rating is needed: 0.5 to 5 in steps of 0.5');
+    expect(noteOf(state)).to.equal('rating is required: 0.5 to 5 in steps of 0.5');
     expect(fieldsOf(pressed(state, '4'))).to.deep.equal(['1', '4']);
     expect(noteOf(pressed(state, '4'))).to.equal(null);
   });
@@ -106,7 +106,7 @@ describe('the form', () => {
   it('asks before it sends an empty text', () => {
     const asked = press(start, 'G', 'enter', '1', 'enter');
     expect(asked.requests).to.deep.equal([]);
-    expect(noteOf(asked.state)).to.equal('tag is empty: Enter again sends it so');
+    expect(noteOf(asked.state)).to.equal('tag is empty: Enter again sends it empty');
     const { requests } = press(asked.state, 'enter');
     expect(requests[0]).to.have.deep.nested.property('call.args', { movieId: 1, tag: '' });
     expect(press(asked.state, 'x', 'backspace', 'enter').requests).to.deep.equal([]);
@@ -201,7 +201,7 @@ describe('answers', () => {
       .to.match(/TIMEOUT 9 ms/)
       .and.include('no answer');
     expect(screenOf(failed(asked, false))).to.include('outcome unknown');
-    expect(screenOf(failed(asked, false))).to.not.include('It may have been carried out');
+    expect(screenOf(failed(asked, false))).to.not.include('The update may or may not take effect');
     const rated = pressed(
       start,
       '/',
@@ -213,7 +213,7 @@ describe('answers', () => {
       '4',
       'enter',
     );
-    expect(screenOf(failed(rated, false))).to.include('It may have been carried out');
+    expect(screenOf(failed(rated, false))).to.include('The update may or may not take effect');
   });
 
   it('that take their time say how long', () => {
@@ -258,7 +258,9 @@ describe('answers', () => {
     expect(filtered)
       .to.match(/count +2/)
       .and.not.match(/mean +3/);
-    expect(screenOf(pressed(state, '/', ...typing('zzz')))).to.include('Nothing passes the filter');
+    expect(screenOf(pressed(state, '/', ...typing('zzz')))).to.include(
+      'Nothing matches the filter',
+    );
     expect(pressed(state, 'down', 'pagedown').resultsScroll).to.equal(0);
     const long = Array.from({ length: 50 }, (_, n) => ({ n }));
     const table = pressed(

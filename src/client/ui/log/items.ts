@@ -1,6 +1,6 @@
 /**
- * The log as a person reads it: all lines of one update, query or fetch are one item, and what goes on by
- * itself (gossip without news, the order's own messages) is folded. The other view has every line for itself.
+ * Groups log lines into items, and summarizes each item in one line. An item holds all lines of one update,
+ * query or fetch, or a run of routine messages.
  */
 
 import { describeEvent, shortId } from '../../../observe/text.js';
@@ -9,7 +9,7 @@ import type { LogLine, LogState } from '../state.js';
 
 export interface LogItem {
   readonly kind: 'update' | 'query' | 'fetch' | 'routine' | 'line';
-  /** Number of its first line, counted over all that ever came. */
+  /** The number of the item's first line, counted from the start of the client. */
   readonly first: number;
   /** At least one. */
   readonly lines: readonly LogLine[];
@@ -19,18 +19,18 @@ interface Draft extends LogItem {
   readonly lines: LogLine[];
 }
 
-const keptItems = new WeakMap<readonly LogLine[], readonly LogItem[]>();
+const cachedItems = new WeakMap<readonly LogLine[], readonly LogItem[]>();
 
 /** One item for each line. */
 export const everyLine = ({ lines, forgotten }: LogState): LogItem[] =>
   lines.map((line, index) => ({ kind: 'line', first: forgotten + index, lines: [line] }));
 
-/** The oldest first. No frame folds again what the one before has folded. */
+/** Groups the lines, oldest first. The result is cached between frames. */
 export function foldedLines({ lines, forgotten }: LogState): readonly LogItem[] {
-  const kept = keptItems.get(lines);
+  const kept = cachedItems.get(lines);
   if (kept !== undefined) return kept;
   const items = fold(lines, forgotten);
-  keptItems.set(lines, items);
+  cachedItems.set(lines, items);
   return items;
 }
 
@@ -54,7 +54,7 @@ function fold(lines: readonly LogLine[], forgotten: number): LogItem[] {
   return [...drafts.values()];
 }
 
-/** What belongs to an update names it, or something that is known to be of it. */
+/** Returns the kind and id of the item that an event belongs to. */
 function keyOf(
   event: TraceEvent,
   owners: ReadonlyMap<string, string>,
@@ -75,20 +75,17 @@ function keyOf(
   return [subject === 'gossip' || ROUTINE.test(what) ? 'routine' : 'line', ''];
 }
 
-/** The last place in the order that a line is about. */
+/** Matches the last forced-log position that a line mentions. */
 const ENTRY = /\bentr(?:y|ies \d+ to) (\d+)|^nothing new, (\d+) committed/;
 
-/** What replicas do all the time, and at each change of the members. */
+/** Matches the routine messages of ordering and membership. */
 const ROUTINE =
   /^(?:prepare|committed|connected|follows|promises|asks for votes|may vote|reports|took the log|is claimed|members changed|ordered)/;
 
-/**
- * Ids of updates by what is theirs: the records that replicas made of them, their entries in the order, and
- * the check that a front end made just before it sent them.
- */
+/** Maps records, forced-log entries and preceding checks to the id of their update. */
 function ownersIn(lines: readonly LogLine[]): Map<string, string> {
   const owners = new Map<string, string>();
-  /** What each host did last. */
+  /** The latest event of each host. */
   const last = new Map<string, TraceEvent>();
   for (const { event } of lines) {
     if (event === null) continue;
@@ -112,15 +109,15 @@ function ownersIn(lines: readonly LogLine[]): Map<string, string> {
 
 type Events = readonly TraceEvent[];
 
-export function wordsOf({ kind, lines }: LogItem): string {
+export function summaryOf({ kind, lines }: LogItem): string {
   const events = lines.flatMap(({ event }) => event ?? []);
   switch (kind) {
     case 'update':
-      return updateWords(events);
+      return updateSummary(events);
     case 'query':
-      return queryWords(events);
+      return querySummary(events);
     case 'fetch':
-      return fetchWords(events);
+      return fetchSummary(events);
     case 'routine': {
       const names = [...new Set(events.map(({ event }) => event))];
       const count = lines.length === 1 ? '' : `, ${lines.length} lines`;
@@ -132,7 +129,7 @@ export function wordsOf({ kind, lines }: LogItem): string {
 }
 
 /** `rate V1StGX:7 → rm-4 rm-2, then rm-3 rm-1; done in 21 ms` */
-function updateWords(events: Events): string {
+function updateSummary(events: Events): string {
   const own = events.filter(({ event }) => !event.startsWith('check '));
   const taken = hostsOf(own, /^(?:accepted|ordered) /);
   const executed = hostsOf(own, /^executed /).filter((host) => !taken.includes(host));
@@ -148,7 +145,7 @@ function updateWords(events: Events): string {
 const isOfUpdate = ({ event }: TraceEvent): boolean => !event.startsWith('gossip ');
 
 /** `query average ← rm-2 (fresh) in 3 ms` */
-function queryWords(events: Events): string {
+function querySummary(events: Events): string {
   const [first] = events;
   const done = events.find(({ event }) => event.endsWith(' done'));
   const answer = done === undefined ? '' : ` ← ${done.from} (${done.detail})`;
@@ -159,14 +156,14 @@ function queryWords(events: Events): string {
 }
 
 /** `fetch → rm-1 asks for rm-2:3..5; got 3 records` */
-function fetchWords(events: Events): string {
+function fetchSummary(events: Events): string {
   const sent = events.find(({ event }) => event === 'fetch sent');
   const received = events.find(({ event }) => event === 'fetch received');
   const asked = sent === undefined ? '' : ` → ${sent.to} ${sent.detail}`;
   return `fetch${asked}${received === undefined ? '' : `; got ${received.detail}`}`;
 }
 
-/** Words behind `update`, `query` or `check` that are no operation. */
+/** Words that can follow `update`, `query` or `check` and do not name an operation. */
 const NO_OPERATION = ['waits', 'failed', 'refused', 'asks'];
 
 function operationOf(events: Events): string {
@@ -178,7 +175,7 @@ const hostsOf = (events: Events, kind: RegExp): string[] => [
   ...new Set(events.filter(({ event }) => kind.test(event)).map(({ host }) => host)),
 ];
 
-/** How long the front end had to do with it, or why it was not done; nothing while nobody knows. */
+/** Describes a request's duration at the front end, or its failure. Empty while the request runs. */
 function endOf(events: Events): string {
   const end = events.find(({ event }) => / (?:done|failed|refused)$/.test(event));
   if (end === undefined) return '';

@@ -1,4 +1,4 @@
-/** The pane of gossip: what the front end and the replicas do, as it happens, and the launcher's notices. */
+/** Draws the event log with the launcher's notices, and the details of the selected item. */
 
 import { describeEvent, formatText, headWidth } from '../../../observe/text.js';
 import { wayLines } from '../../../observe/way-text.js';
@@ -6,7 +6,7 @@ import { Ways } from '../../../observe/ways.js';
 import type { TraceEvent } from '../../../wire/messages.js';
 import { dropCells, type Line, pad, plainText, type Role, span, wrap } from '../line.js';
 import type { LogLine, LogState, Size, State } from '../state.js';
-import { type LogItem, wordsOf } from './items.js';
+import { type LogItem, summaryOf } from './items.js';
 import { logViewOf } from './view.js';
 
 /** The line of an event, coloured by what happened. */
@@ -14,10 +14,10 @@ export function logLineOf(event: TraceEvent): LogLine {
   return { text: formatText(event), role: roleOf(event.event), event };
 }
 
-/** What the launcher or the client itself has to say. */
+/** Creates a log line for a message of the launcher or this client. */
 export const noticeLine = (text: string): LogLine => ({ text, role: 'warning', event: null });
 
-/** The lines in view: the newest ones, or those up to where it was scrolled or paused. */
+/** Draws the visible items. */
 export function logLines(state: State, { columns, rows }: Size): Line[] {
   const { items, start, end, chosen } = logViewOf(state, rows);
   return items.slice(start, end).map((item, index) => {
@@ -29,13 +29,13 @@ export function logLines(state: State, { columns, rows }: Size): Line[] {
   });
 }
 
-/** Time and host stay where they are when the view is moved sideways. */
+/** Draws one item. Time and host do not scroll sideways. */
 function itemLine(item: LogItem, { isFolded, shift }: LogState): Line {
   const [first] = item.lines;
   if (first === undefined) return [];
   const { text, event, role } = first;
   const head = event === null ? 0 : headWidth(event);
-  const said = isFolded && event !== null ? wordsOf(item) : text.slice(head);
+  const said = isFolded && event !== null ? summaryOf(item) : text.slice(head);
   const colour = item.kind === 'line' ? role : COLOURS[item.kind];
   return [span(text.slice(0, head), colour), ...dropCells([span(said, colour)], shift)];
 }
@@ -50,8 +50,8 @@ const COLOURS: Readonly<Record<Exclude<LogItem['kind'], 'line'>, Role>> = {
 export function logHints(state: State): string[] {
   const update = state.operations.find(({ kind }) => kind === 'update')?.name ?? 'an update';
   return [
-    `What the replicas do and tell each other will stand here: send ${update} and watch it spread.`,
-    'Each update is one line that grows: who took it, who executed it then, how long that took.',
+    `The events of replicas and front ends will appear here. Send ${update} and watch it spread.`,
+    'Each update gets one line: the replicas that accepted and executed it, and its latency.',
   ];
 }
 
@@ -84,14 +84,14 @@ function textsOf({ kind, lines }: LogItem, all: readonly LogLine[]): readonly st
 const eventText = (event: TraceEvent): string =>
   formatText(event).slice(0, headWidth(event)) + describeEvent(event);
 
-const keptWays = new WeakMap<readonly LogLine[], Ways>();
+const cachedWays = new WeakMap<readonly LogLine[], Ways>();
 
-/** No frame looks again for what the one before has found. */
+/** Traces each update through the lines. The result is cached between frames. */
 function waysOf(lines: readonly LogLine[]): Ways {
-  const kept = keptWays.get(lines);
+  const kept = cachedWays.get(lines);
   if (kept !== undefined) return kept;
   const ways = new Ways();
   for (const { event } of lines) if (event !== null) ways.add(event);
-  keptWays.set(lines, ways);
+  cachedWays.set(lines, ways);
   return ways;
 }

@@ -1,22 +1,30 @@
-/** Which items of the log are in view, which of them is chosen, and what keys and new lines do to that. */
+/** Scrolls, pauses and extends the log, and tracks its selected item. */
 
 import { insideOf } from '../layout.js';
 import { type Move, scrolled } from '../scroll.js';
-import { LOG_LINES_KEPT, type LogLine, type LogState, passes, type State } from '../state.js';
+import {
+  LOG_LINES_KEPT,
+  type LogLine,
+  type LogState,
+  matchesFilter,
+  type State,
+} from '../state.js';
 import { everyLine, foldedLines, type LogItem } from './items.js';
 
 /** Cells that one key moves the log sideways. */
 const SHIFT_CELLS = 8;
 
-/** A filter looks at every line: what it finds must not stand inside another one. */
+/** Lists the items to show. A filter unfolds the log, so that no match is hidden inside an item. */
 export function logItems({ log, filters }: State): readonly LogItem[] {
   if (filters.log === '' && log.isFolded) return foldedLines(log);
-  return everyLine(log).filter(({ lines }) => lines.some(({ text }) => passes(text, filters.log)));
+  return everyLine(log).filter(({ lines }) =>
+    lines.some(({ text }) => matchesFilter(text, filters.log)),
+  );
 }
 
 export interface LogView {
   readonly items: readonly LogItem[];
-  /** Indexes: of the first item in view, behind the last one, and of the chosen one; -1: there is none. */
+  /** The visible items are `start` to `end`, exclusive. `chosen` is -1 if the log is empty. */
   readonly start: number;
   readonly end: number;
   readonly chosen: number;
@@ -28,7 +36,7 @@ export function logViewOf(state: State, rows = insideOf(state, 'log').rows): Log
   const last = items.length - 1;
   const chosen = pause === null ? last : indexOf(items, state.log, pause.chosen);
   const lowest = pause === null ? last : indexOf(items, state.log, pause.lowest);
-  // Where lines are forgotten, or there is more room than before, no row stays empty.
+  // Fill all rows, even after old lines were dropped or the panel grew.
   const end = Math.max(lowest + 1, Math.min(rows, items.length));
   const start = Math.max(0, end - rows);
   return chosen < start
@@ -36,11 +44,11 @@ export function logViewOf(state: State, rows = insideOf(state, 'log').rows): Log
     : { items, start, end, chosen };
 }
 
-/** Items that are new since the view stands still. */
+/** Counts the items that arrived during the pause. */
 export const unseenIn = ({ items }: LogView, began: number): number =>
   items.filter(({ first }) => first >= began).length;
 
-/** The item in which a line stands, else the last one before it. */
+/** Finds the item that contains a line, or else the last item before that line. */
 function indexOf(items: readonly LogItem[], log: LogState, number: number): number {
   const line = log.lines[Math.max(0, number - log.forgotten)];
   const exact = items.findIndex(({ lines }) => line !== undefined && lines.includes(line));
@@ -59,7 +67,7 @@ const withLog = (state: State, change: Partial<LogState>): State => ({
 export const follow = (state: State): State => withLog(state, { pause: null });
 
 export function togglePause(state: State): State {
-  return state.log.pause === null ? standAt(state, logViewOf(state)) : follow(state);
+  return state.log.pause === null ? pauseAt(state, logViewOf(state)) : follow(state);
 }
 
 export const toggleFold = (state: State): State =>
@@ -68,18 +76,18 @@ export const toggleFold = (state: State): State =>
 export const shiftLog = (state: State, by: 1 | -1): State =>
   withLog(state, { shift: Math.max(0, state.log.shift + by * SHIFT_CELLS) });
 
-/** Chooses another item; the view moves when it must. */
+/** Selects another item, and scrolls if needed. */
 export function moveInLog(state: State, action: Move): State {
   if (action.unit === 'end' && action.by === 1) return follow(state);
   const { rows } = insideOf(state, 'log');
   const view = logViewOf(state, rows);
   const chosen = scrolled(view.chosen, action, rows, view.items.length - 1);
   const end = chosen < view.start ? chosen + rows : Math.max(view.end, chosen + 1);
-  return standAt(state, { ...view, chosen, end });
+  return pauseAt(state, { ...view, chosen, end });
 }
 
-/** Where there is nothing to stand at, the log goes on following. */
-function standAt(state: State, { items, chosen, end }: LogView): State {
+/** Pauses the log at an item. An empty log keeps following. */
+function pauseAt(state: State, { items, chosen, end }: LogView): State {
   const { pause, lines, forgotten } = state.log;
   const item = items[chosen];
   const lowest = items[Math.min(end, items.length) - 1];

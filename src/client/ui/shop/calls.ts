@@ -1,8 +1,4 @@
-/**
- * What the ordering screen asks of the service. Queries are asked anew whenever a page is opened or what
- * they depend on changes, and only the answer to the last one of a kind counts. Updates go one at a time:
- * while one is under way, which the screen tells, the keys for others do nothing.
- */
+/** Drives the shop model for the terminal: sends its requests, applies the replies, and moves between pages. */
 
 import type { Arguments } from '../../../wire/messages.js';
 import { type Details, isPlaced, type Question } from '../../shop/answers.js';
@@ -23,7 +19,7 @@ import {
   startUpdate,
 } from '../../shop/model.js';
 import { noteProblem, submit } from '../form.js';
-import { andThen, call, callOnRecord, only, type Step } from '../request.js';
+import { andThen, call, callAndRecord, only, type Step } from '../request.js';
 import { draftOf, type State } from '../state.js';
 import { EMPTY_FIELD, textOf } from '../text-field.js';
 import { chosenOrder, type Page, type Shop } from './shop.js';
@@ -33,7 +29,7 @@ const INSTRUCTIONS: Instructions = {
   checkOrders: 'press 3 to check your orders',
 };
 
-/** What each page shows. */
+/** The queries that each page needs. */
 const QUESTIONS: Readonly<Record<Page, readonly Question[]>> = {
   menu: ['motd', 'menu'],
   checkout: ['deliveries', 'details', 'cost'],
@@ -48,12 +44,12 @@ export function withShop(state: State, change: Partial<Shop>): State {
 export const withNotice = (state: State, role: Notice['role'], text: string): State =>
   withShop(state, { notice: { role, text } });
 
-/** Opens a page, and asks for what it shows. */
+/** Opens a page and reloads its data. */
 export function goTo(state: State, page: Page): Step {
   return ask(withShop(state, { page, notice: null, cancelling: null }), QUESTIONS[page]);
 }
 
-/** Asks for what the page shows, and for the rest that a newcomer needs soon. */
+/** Loads the current page, and the data that a first order needs. */
 export function askAll(state: State): Step {
   const page = state.shop?.page ?? 'menu';
   return ask(state, [
@@ -91,24 +87,24 @@ export function placeOrder(state: State, shop: Shop): Step {
     case 'invalid-tip':
       return only(withNotice(state, 'bad', INVALID_TIP));
     case 'no-price': {
-      const text = 'The price is being asked for: press Enter again once you see it.';
+      const text = 'The price is loading: press Enter again once you see it.';
       return ask(
         withNotice(state, 'warning', text),
         shop.asked.cost === undefined ? QUESTIONS.checkout : [],
       );
     }
     case 'address-loading': {
-      const text = 'Your address is being asked for: press Enter again once you see it.';
+      const text = 'Your address is loading: press Enter again once you see it.';
       return ask(withNotice(state, 'warning', text), ['details']);
     }
     case 'no-address': {
-      const text = 'Where shall it go? Fill in your details and press Enter.';
+      const text = 'Delivery needs an address. Fill in your details and press Enter.';
       return andThen(goTo(state, 'details'), (opened) => only(withNotice(opened, 'warning', text)));
     }
   }
 }
 
-/** The first press asks, the second one cancels. */
+/** Asks for confirmation at the first press, and cancels the order at the second. */
 export function cancelOrder(state: State, shop: Shop): Step {
   const order = chosenOrder(shop);
   if (order === null || shop.sent !== null) return only(state);
@@ -125,7 +121,7 @@ export function cancelOrder(state: State, shop: Shop): Step {
   );
 }
 
-/** Sends the details as they stand in the form, or notes there what is missing. */
+/** Submits the details form, or marks the missing field. */
 export function saveDetails(state: State, shop: Shop): Step {
   if (shop.sent !== null) return only(state);
   const { state: next, requests } = submit(state, shop.operations.register);
@@ -137,7 +133,7 @@ function send(state: State, { operations }: Shop, update: ShopUpdate, args: Argu
   const pairs = Object.entries(args).map(
     ([name, value]) => [name, typeof value === 'string' ? value : JSON.stringify(value)] as const,
   );
-  const step = callOnRecord(state, operations[update.kind], args, pairs);
+  const step = callAndRecord(state, operations[update.kind], args, pairs);
   return { ...step, state: withShop(step.state, startUpdate(update, state.nextId)) };
 }
 
@@ -156,7 +152,7 @@ export function shopAnswered(state: State, shop: Shop, id: number, reply: Reply)
   return question === 'deliveries' && lacksBill ? ask(next, ['cost']) : only(next);
 }
 
-/** What is registered stands in the form to be changed, unless something was typed there. */
+/** Fills the form with the saved details, unless the user has typed in it. */
 function withKnownDetails(state: State, { operations }: Shop, details: Details | null): State {
   const operation = operations.register;
   const draft = draftOf(state, operation);

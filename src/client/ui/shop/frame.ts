@@ -1,4 +1,4 @@
-/** The ordering screen above the two bars: message of the day, tabs, panels, and what there is to say. */
+/** Lays out and draws the ordering screen: message of the day, tabs, two panels and the notice. */
 
 import { cartValue, dishCount, noticeOf } from '../../shop/model.js';
 import { pounds } from '../../shop/money.js';
@@ -12,7 +12,7 @@ import { type Page, PAGES, type Shop } from './shop.js';
 /** The tabs, and the two bars at the bottom. */
 const FIXED_ROWS = 3;
 
-/** One row in so many may go to the message of the day, and one to notices. */
+/** The message of the day and the notice may each use one row in this many. */
 const ROWS_FOR_EACH = 8;
 
 /** The panel at the right gets this part of the width. */
@@ -23,7 +23,7 @@ export interface ShopLayout {
   readonly notice: readonly Line[];
   /** Rows of both panels, border included. */
   readonly rows: number;
-  /** Columns of the panel in which one moves, and of the one that tells more. */
+  /** The widths of the two panels. */
   readonly left: number;
   readonly right: number;
 }
@@ -43,7 +43,6 @@ export function shopLayout({ size: { columns, rows } }: State, shop: Shop): Shop
   };
 }
 
-/** With a blank before each line. */
 const indented = (lines: readonly Line[]): Line[] => lines.map((line) => [span(' '), ...line]);
 
 const DRAW: Readonly<Record<Page, DrawPage>> = {
@@ -102,6 +101,6 @@ function tabs(shop: Shop, columns: number): Line {
     shop.cart.size === 0
       ? span('the cart is empty ', 'faint')
       : span(`cart: ${dishCount(shop.cart.values())}, ${pounds(cartValue(shop))} `, 'strong');
-  // Where there is not room for both, knowing the pages is worth more.
+  // If both do not fit, the tabs matter more than the cart.
   return lineWidth([...words, cart]) < columns ? between(words, [cart], columns) : words;
 }

@@ -1,4 +1,4 @@
-/** What keys do on the ordering screen. */
+/** Handles keys on the ordering screen. */
 
 import { INVALID_TIP, quantityOf, withQuantity } from '../../shop/model.js';
 import { readPounds } from '../../shop/money.js';
@@ -22,7 +22,7 @@ import { shopLayout } from './frame.js';
 import { chosenDish, shownDishes } from './pages.js';
 import { checkoutRows, chosenOrder, chosenRow, PAGES, type Shop } from './shop.js';
 
-/** The keys that this screen gives a meaning; all others mean the same everywhere. */
+/** The actions that this screen handles itself. */
 const KINDS = [
   'go',
   'step',
@@ -80,7 +80,7 @@ function onKey(state: State, shop: Shop, action: ShopKey): Step {
   }
 }
 
-/** To the next field of the form, else to the next page; the last is followed by the first. */
+/** Moves to the next or previous field, or else page, wrapping around. */
 function step(state: State, shop: Shop, by: 1 | -1): Step {
   if (shop.page === 'details') {
     const { active, fields } = draftOf(state, shop.operations.register);
@@ -90,7 +90,7 @@ function step(state: State, shop: Shop, by: 1 | -1): Step {
   const page = PAGES[index] ?? 'menu';
   const opened = goTo(state, page);
   if (page !== 'details') return opened;
-  // Coming from before one begins with the first field, from behind with the last.
+  // Tab enters the form at its first field, Shift-Tab at its last.
   const { register } = shop.operations;
   const field = by === 1 ? 0 : register.arguments.length - 1;
   return andThen(opened, (there) => only(goToField(there, register, field)));

@@ -1,4 +1,4 @@
-/** What the pages of the ordering screen have in common. */
+/** Draws the four pages of the ordering screen: menu, checkout, orders and details. */
 
 import type { Bill, Delivery, Details, Dish } from '../../shop/answers.js';
 import {
@@ -15,16 +15,16 @@ import { pounds } from '../../shop/money.js';
 import { formLines, inputSpans, widestField } from '../form-pane.js';
 import { cells, type Line, pad, type Role, span, widthOf, wrap } from '../line.js';
 import { around } from '../scroll.js';
-import { draftOf, passes, type Size, type State } from '../state.js';
+import { draftOf, matchesFilter, type Size, type State } from '../state.js';
 import { type CheckoutRow, checkoutRows, chosenOrder, chosenRow, type Shop } from './shop.js';
 
-/** What stands in a panel; lines beyond its size are cut off. */
+/** The content of a panel. Lines that do not fit are cut off. */
 export interface Side {
   readonly title: string;
   readonly lines: readonly Line[];
 }
 
-/** The panel in which one moves, and the one beside it. */
+/** The two panels of a page. The cursor is in the left panel. */
 export interface Drawing {
   readonly left: Side;
   readonly right: Side;
@@ -32,27 +32,27 @@ export interface Drawing {
 
 export type DrawPage = (state: State, shop: Shop, left: Size, right: Size) => Drawing;
 
-/** A text at the left, one at the right that is never cut, and blanks between. */
-function ends(left: string, right: string, width: number): string {
+/** Aligns two texts at the ends of a line. Only the left text is clipped. */
+function justify(left: string, right: string, width: number): string {
   const room = Math.max(0, width - widthOf(cells(right)) - 1);
   return `${pad(left, room)} ${right}`;
 }
 
-/** A line that can be chosen: marked and, where it is the chosen one, in full width. */
+/** Draws a selectable line. */
 const choice = (text: string, isChosen: boolean, width: number, role: Role = 'plain'): Line =>
   isChosen ? [span(pad(` ▸ ${text}`, width), 'selected')] : [span(`   ${text}`, role)];
 
 /** Cells of the mark before a choice. */
 const MARK = 3;
 
-/** The total is always among the lines that fit into `rows`; dishes give way. */
+/** Draws a bill. If rows are scarce, dishes are omitted, but never the total. */
 function billLines(
   { items, delivery, tip, total }: Bill,
   columns: number,
   rows: number,
   notes: ReadonlyMap<string, string>,
 ): Line[] {
-  const line = (text: string, pence: number): Line => [span(ends(text, pounds(pence), columns))];
+  const line = (text: string, pence: number): Line => [span(justify(text, pounds(pence), columns))];
   const dishes = items.flatMap(({ item, name, quantity, total: price }): Line[] => {
     const note = notes.get(item);
     const dish = line(`${quantity} × ${name}`, price);
@@ -61,18 +61,18 @@ function billLines(
   const below: Line[] = [
     line(`delivery: ${delivery.delivery}`, delivery.price),
     ...(tip === 0 ? [] : [line('tip', tip)]),
-    [span(ends('total', pounds(total), columns), 'strong')],
+    [span(justify('total', pounds(total), columns), 'strong')],
   ];
   const room = Math.max(0, rows - below.length);
   if (dishes.length <= room) return [...dishes, ...below];
-  const more: Line = [span(`… ${items.length} lines in all`, 'faint')];
+  const more: Line = [span(`… ${items.length} lines in total`, 'faint')];
   return [...dishes.slice(0, Math.max(0, room - 1)), more, ...below];
 }
 
-/** Found by name, course or what is said of them. */
+/** Lists the dishes whose name, course or description matches the search. */
 export const shownDishes = ({ filters }: State, { answers }: Shop): readonly Dish[] =>
   (answers.menu ?? []).filter(({ name, course, about = '' }) =>
-    passes(`${name} ${course} ${about}`, filters.menu),
+    matchesFilter(`${name} ${course} ${about}`, filters.menu),
   );
 
 export function chosenDish(state: State, shop: Shop): Dish | null {
@@ -80,11 +80,11 @@ export function chosenDish(state: State, shop: Shop): Dish | null {
   return dishes.find(({ item }) => item === shop.item) ?? dishes[0] ?? null;
 }
 
-/** Cells of the columns behind the name. */
+/** The widths of the columns after the name. */
 const PRICE_WIDTH = 8;
 const COUNT_WIDTH = 6;
 
-/** Below this many rows dishes go before what is said of the chosen one. */
+/** With fewer rows, the menu omits the description of the selected dish. */
 const ROWS_FOR_ABOUT = 10;
 
 export const menuPage: DrawPage = (state, shop, left, right) => ({
@@ -96,10 +96,10 @@ const titleOf = ({ filters: { menu } }: State): string => (menu === '' ? 'menu' 
 
 function menuLines(state: State, shop: Shop, { columns, rows }: Size): Line[] {
   const { menu } = shop.answers;
-  if (menu === undefined) return [[span('The menu is on its way …', 'faint')]];
+  if (menu === undefined) return [[span('Loading the menu …', 'faint')]];
   if (menu.length === 0) return [[span('There is nothing on the menu.', 'faint')]];
   const dishes = shownDishes(state, shop);
-  if (dishes.length === 0) return [[span('No dish has that in it; Esc shows all.', 'faint')]];
+  if (dishes.length === 0) return [[span('No dish matches; Esc shows all.', 'faint')]];
   const chosen = chosenDish(state, shop);
   const heading: Line = [span(rowText('', 'price', 'left', 'cart', columns), 'faint')];
   const about =
@@ -145,20 +145,16 @@ function rowText(name: string, price: string, left: string, cart: string, column
 function cartPanel(shop: Shop, { columns, rows }: Size): Line[] {
   const lines = cartLines(shop);
   if (lines.length === 0) {
-    return wrap(
-      'Empty. Choose a dish with the arrow keys; Enter puts one in here.',
-      columns,
-      'faint',
-    );
+    return wrap('Empty. Choose a dish with the arrow keys; Enter adds it.', columns, 'faint');
   }
   const dishes = lines.flatMap(({ dish, quantity }): Line[] => {
-    const text = ends(`${quantity} × ${dish.name}`, pounds(dish.price * quantity), columns);
+    const text = justify(`${quantity} × ${dish.name}`, pounds(dish.price * quantity), columns);
     if (quantity <= dish.stock) return [[span(text)]];
     const left = shortageText(dish.stock);
     return [[span(text, 'bad')], [span(`    ${left}`, 'bad')]];
   });
   const below: Line[] = [
-    [span(ends('together', pounds(cartValue(shop)), columns), 'strong')],
+    [span(justify('subtotal', pounds(cartValue(shop)), columns), 'strong')],
     ...wrap('Press 2 for delivery and price.', columns, 'faint'),
   ];
   const room = rows - below.length;
@@ -171,7 +167,7 @@ const TIP_WIDTH = 8;
 export const checkoutPage: DrawPage = (_state, shop, left, right) => ({
   left: { title: 'delivery, tip and address', lines: choiceLines(shop, left) },
   right: {
-    title: shop.asked.cost === undefined ? 'bill' : 'bill, being asked for …',
+    title: shop.asked.cost === undefined ? 'bill' : 'bill, loading …',
     lines: billPanel(shop, right),
   },
 });
@@ -201,7 +197,7 @@ function rowLines(shop: Shop, row: CheckoutRow, isChosen: boolean, columns: numb
         [
           span(isChosen ? ' ▸ Tip         £ ' : '   Tip         £ '),
           ...inputSpans(shop.tipField, TIP_WIDTH, isChosen),
-          span(shop.tip === null ? '  no amount' : '', 'bad'),
+          span(shop.tip === null ? '  not an amount' : '', 'bad'),
         ],
       ];
     case 'address': {
@@ -236,8 +232,8 @@ function addressLines(shop: Shop): [first: string, ...more: string[]] {
   const { details } = shop.answers;
   const delivery = chosenDelivery(shop);
   if (delivery !== null && !needsAddress(delivery)) return ['none: you collect it'];
-  if (details === undefined) return ['on its way …'];
-  return details === null ? ['not known yet: Enter to give it'] : detailLines(details);
+  if (details === undefined) return ['loading …'];
+  return details === null ? ['missing: press Enter to add it'] : detailLines(details);
 }
 
 const detailLines = ({ first, last, address, postcode }: Details): [string, ...string[]] => [
@@ -251,11 +247,11 @@ function hintOf(row: CheckoutRow): string {
     case 'delivery':
       return `Enter: ${row.delivery.delivery}, ${row.delivery.about}`;
     case 'tip':
-      return 'For the rider, in pounds, like 1.50; may stay empty.';
+      return 'For the rider, in pounds, like 1.50. Optional.';
     case 'address':
       return 'Enter: change your details';
     case 'place':
-      return 'Enter: order what the bill says';
+      return 'Enter: order at this price';
   }
 }
 
@@ -264,12 +260,11 @@ function billPanel(shop: Shop, { columns, rows }: Size): Line[] {
     return wrap('The cart is empty: press 1 and add something to it.', columns, 'faint');
   }
   const { cost } = shop.answers;
-  if (shop.tip === null)
-    return wrap('There is a bill once the tip is an amount.', columns, 'faint');
+  if (shop.tip === null) return wrap('Correct the tip to see the bill.', columns, 'faint');
   if (cost === undefined) return [];
   const notes = new Map(cost.short.map(({ item, left }) => [item, shortageText(left)]));
   const lines = billLines(cost, columns, rows, notes);
-  // What is shown until the new bill comes is no longer what is asked for.
+  // Fade the outdated bill until the new bill arrives.
   return billOf(shop) === null
     ? lines.map((line) => line.map(({ text }) => span(text, 'faint')))
     : lines;
@@ -288,7 +283,7 @@ export const ordersPage: DrawPage = (_state, shop, left, right) => {
 
 function orderLines(shop: Shop, { columns, rows }: Size): Line[] {
   const { orders } = shop.answers;
-  if (orders === undefined) return [[span('Your orders are on their way …', 'faint')]];
+  if (orders === undefined) return [[span('Loading your orders …', 'faint')]];
   if (orders.length === 0) {
     return wrap('You have not ordered anything yet: press 1 for the menu.', columns, 'faint');
   }
@@ -316,15 +311,15 @@ export const detailsPage: DrawPage = (state, shop, left, right) => {
         widestField(register, left.columns),
       ),
     },
-    right: { title: 'registered now', lines: registeredLines(shop, right.columns) },
+    right: { title: 'saved details', lines: registeredLines(shop, right.columns) },
   };
 };
 
 function registeredLines({ answers: { details } }: Shop, columns: number): Line[] {
-  if (details === undefined) return [[span('on its way …', 'faint')]];
+  if (details === undefined) return [[span('loading …', 'faint')]];
   if (details === null) {
     return wrap(
-      'Nothing yet. Orders are brought to the address that you give here.',
+      'Nothing yet. Orders are delivered to the address that you save here.',
       columns,
       'faint',
     );

@@ -1,7 +1,6 @@
 /**
- * What the ordering screen knows, as one immutable value inside the client's state. Only `keys.ts`,
- * `calls.ts` and `answered.ts` make the next one. Dishes and orders are chosen by their ids, so a choice
- * stays on the same one when a newer answer has others before it.
+ * Extends the shop model with the terminal's page and cursors. Cursors hold ids, so the selection survives a
+ * reload.
  */
 
 import type { OperationDescription } from '../../../wire/messages.js';

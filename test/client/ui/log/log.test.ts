@@ -1,4 +1,4 @@
-/** The log of the terminal client: what belongs together is one line, and the chosen line tells all. */
+/** The log of the terminal client: what belongs together is one line, and selected line tells all. */
 
 import { expect } from 'chai';
 import { logLineOf } from '../../../../src/client/ui/log/log-pane.js';

@@ -15,7 +15,7 @@ const MENU = `
 │Starters                                      ││1 × Crab Toast           £7.95│
 │   Tomato Soup               £4.50    10    ×2││4 × Steak Pie           £50.00│
 │   Crab Toast                £7.95     2    ×1││    only 3 left               │
-│Mains                                         ││together                £66.95│
+│Mains                                         ││subtotal                £66.95│
 │ ▸ Steak Pie                £12.50     3    ×4││Press 2 for delivery and      │
 │   Birthday Cake            £24.00  none      ││price.                        │
 │                                              ││                              │
@@ -43,7 +43,7 @@ const CHECKOUT = `
 │                                              ││    only 3 left               │
 │   Tip         £ 1.50                         ││delivery: express        £5.49│
 │                                              ││tip                      £1.50│
-│   Address     not known yet: Enter to give it││total                   £73.94│
+│   Address     missing: press Enter to add it ││total                   £73.94│
 │                                              ││                              │
 │ ▸ Place the order: £73.94                    ││                              │
 │                                              ││                              │
@@ -53,7 +53,7 @@ const CHECKOUT = `
 │                                              ││                              │
 │                                              ││                              │
 │                                              ││                              │
-│Enter: order what the bill says               ││                              │
+│Enter: order at this price                    ││                              │
 └──────────────────────────────────────────────┘└──────────────────────────────┘
 
  user alice │ via 127.0.0.1:7100 │ level auto → fresh │ !0:3 rm-1:2
@@ -62,10 +62,10 @@ const CHECKOUT = `
 const DETAILS = `
  We are open
   1 menu   2 checkout   3 my orders   4 my details       cart: 7 dishes, £66.95
-┌─ 4 my details ───────────────────────────────┐┌─ registered now ─────────────┐
+┌─ 4 my details ───────────────────────────────┐┌─ saved details ──────────────┐
 │Say who you are and where; again to change it ││Nothing yet. Orders are       │
-│                                              ││brought to the address that   │
-│first    * Alice                              ││you give here.                │
+│                                              ││delivered to the address that │
+│first    * Alice                              ││you save here.                │
 │last     * Liddell                            ││                              │
 │phone    * 01865-276-150                      ││                              │
 │postcode * EH99 9ZZ                           ││                              │
@@ -104,7 +104,7 @@ const ORDERING = `
 │                                              ││                              │
 │                                              ││                              │
 │                                              ││                              │
-│Enter: order what the bill says               ││                              │
+│Enter: order at this price                    ││                              │
 └──────────────────────────────────────────────┘└──────────────────────────────┘
  Ordering … 4 s (the replicas may be agreeing on a new primary, or too few of
  them are up)
@@ -133,7 +133,7 @@ const ORDERS = `
 │                                              ││                              │
 │                                              ││                              │
 └──────────────────────────────────────────────┘└──────────────────────────────┘
- Thank you! Order 2 is placed: £9.99 in all.
+ Thank you! Order 2 is placed: £9.99 in total.
  user alice │ via 127.0.0.1:7100 │ level auto → fresh │ copies 2 │ !0:3 rm-1:2
  x cancel it  a operations  ? help  q quit  Tab next  Esc back`;
 
@@ -193,7 +193,7 @@ describe('the ordering screen, seen', () => {
   it('has no bill for a tip that is no amount, and waits for none', async () => {
     const customer = await Customer.enter();
     customer.press('enter', '2', 'end', 'up', 'up', 'x');
-    expect(customer.screen).to.include('There is a bill once').and.not.include('being asked for');
+    expect(customer.screen).to.include('Correct the tip').and.not.include('being asked for');
     customer.press('backspace', '1', ',', '5', '0');
     expect(customer.screen).to.match(/tip +£1\.50/);
   });
@@ -205,13 +205,13 @@ describe('the ordering screen, seen', () => {
     }
     customer.press('r', ...Array.from({ length: 9 }, () => ['enter', 'j']).flat(), '2');
     expect(customer.screen)
-      .to.match(/… 9 lines in all/)
+      .to.match(/… 9 lines in total/)
       .and.match(/total +£56\.94/);
     expect(customer.screen).to.include('4 my details');
     customer.press('end');
     expect(customer.screen).to.include('▸ Place the order: £56.94');
     customer.press('1');
-    expect(customer.screen).to.match(/together +£53\.95/);
+    expect(customer.screen).to.match(/subtotal +£53\.95/);
   });
 
   it('is as large as the terminal and safe for it, whatever happens', async () => {

@@ -29,7 +29,7 @@ describe('the ordering screen', () => {
   it('shows what there is while it comes', async () => {
     const customer = await Customer.enter(undefined, true);
     expect(customer.waiting).to.deep.equal(['motd', 'menu', 'deliveries', 'details']);
-    expect(customer.screen).to.include('The menu is on its way');
+    expect(customer.screen).to.include('Loading the menu');
     customer.answer();
     expect(customer.screen)
       .to.include('We are open')
@@ -73,7 +73,9 @@ describe('the ordering screen', () => {
   it('says what did not come, and asks again', async () => {
     const customer = await Customer.enter(undefined, true);
     customer.fail('menu', TIMEOUT);
-    expect(customer.screen).to.include('No answer for the menu: no answer came (r asks again)');
+    expect(customer.screen).to.include(
+      'No answer for the menu: no answer came (press r to reload)',
+    );
     customer.answerWith('motd', {
       kind: 'value',
       value: { text: 1 },
@@ -125,7 +127,7 @@ describe('the cart', () => {
     expect(customer.screen).not.to.include('/TOMA');
     customer.press('/');
     customer.type('xyz');
-    expect(customer.screen).to.include('No dish has that in it; Esc shows all.');
+    expect(customer.screen).to.include('No dish matches; Esc shows all.');
     customer.press('enter', 'enter', 'down');
     expect(customer.shop.cart.size, 'there is nothing to add').to.equal(1);
   });
@@ -155,11 +157,11 @@ describe('the checkout', () => {
     expect(customer.screen).to.include('▸ Place the order');
   });
 
-  it('takes no tip that is no amount', async () => {
+  it('takes no tip that is not an amount', async () => {
     const customer = await atCheckout();
     customer.press('end', 'up', 'up');
     customer.type('much');
-    expect(textsIn(customer.state, 'bad')).to.include('no amount');
+    expect(textsIn(customer.state, 'bad')).to.include('not an amount');
     customer.press('enter', 'down', 'down', 'enter');
     expect(customer.screen).to.include('A tip is an amount in pounds like 1.50');
     expect(customer.shop.sent).to.equal(null);
@@ -172,7 +174,7 @@ describe('the checkout', () => {
     customer.press('1', 'enter');
     customer.isHeld = true;
     customer.press('2', 'enter');
-    expect(customer.screen).to.include('The price is being asked for').and.include('bill, being');
+    expect(customer.screen).to.include('The price is loading').and.include('bill, loading');
     expect(customer.shop.sent).to.equal(null);
   });
 
@@ -198,10 +200,10 @@ describe('the checkout', () => {
 
   it('leads to the form for an address, and back', async () => {
     const customer = await atCheckout();
-    expect(customer.screen).to.include('not known yet: Enter to give it');
+    expect(customer.screen).to.include('missing: press Enter to add it');
     customer.press('end', 'enter');
     expect(customer.shop.page).to.equal('details');
-    expect(customer.screen).to.include('Where shall it go?');
+    expect(customer.screen).to.include('Delivery needs an address.');
     customer.register();
     expect(customer.shop.page).to.equal('checkout');
     expect(customer.screen).to.include('Your details are saved').and.include('OX1 1DP');
@@ -220,7 +222,7 @@ describe('the checkout', () => {
     customer.press('enter', '2', 'end');
     customer.answerOne('cost');
     customer.press('enter');
-    expect(customer.screen).to.include('Your address is being asked for');
+    expect(customer.screen).to.include('Your address is loading');
     expect(customer.shop.page).to.equal('checkout');
   });
 });

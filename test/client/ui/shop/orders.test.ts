@@ -21,7 +21,7 @@ describe('an order', () => {
       tip: 0,
     });
     customer.answer();
-    expect(customer.screen).to.include('Order 1 is placed: £11.99 in all.');
+    expect(customer.screen).to.include('Order 1 is placed: £11.99 in total.');
     expect(customer.shop.page).to.equal('orders');
     expect(customer.screen).to.include('the cart is empty').and.include('order 1, placed');
     expect(stockOf(customer, 'soup')).to.equal(8);
@@ -73,6 +73,14 @@ describe('an order', () => {
     customer.answer();
     expect(customer.screen).to.include('It is not known whether');
   });
+
+  it('whose outcome is unknown keeps that warning if the next queries fail too', async () => {
+    const customer = await readyToOrder();
+    customer.isHeld = true;
+    customer.press('enter');
+    for (const name of ['order', 'menu', 'orders', 'cost']) customer.fail(name, TIMEOUT);
+    expect(customer.screen).to.include('It is not known whether the order was placed');
+  });
 });
 
 describe('my orders', () => {
@@ -96,12 +104,12 @@ describe('my orders', () => {
   it('are cancelled by a second press of the key, and only then', async () => {
     const customer = await withTwoOrders();
     customer.press('x');
-    expect(customer.screen).to.include('Cancel order 2 over £15.49?');
+    expect(customer.screen).to.include('Cancel order 2 for £15.49?');
     customer.press('down', 'x', 'up', 'x', 'S-tab', '3', 'x', 'r');
     expect(customer.screen).to.not.include('Cancel order');
     expect(stockOf(customer, 'pie')).to.equal(2);
     customer.press('x', 'x');
-    expect(customer.screen).to.include('Order 2 is cancelled; £15.49 goes back to you.');
+    expect(customer.screen).to.include('Order 2 is cancelled. Your refund is £15.49.');
     expect(customer.screen).to.match(/▸ 2 +cancelled/);
     expect(stockOf(customer, 'pie')).to.equal(3);
   });
