@@ -125,8 +125,8 @@ const TABLE = {
     may: ['jose', 'frontend', 'wire', 'ports', 'base', 'client/session', 'observe', 'service'],
     main: ['transport', 'node/system', 'node:*', 'client/ui/tty'],
   },
-  'client/ui/tty': { may: ['client', 'client/ui/utf8', 'node:stream', 'blessed'] },
-  'client/ui/utf8': { may: ['node:string_decoder'] },
+  'client/ui/tty': { may: ['client', 'client/ui/input', 'node:stream', 'blessed'] },
+  'client/ui/input': { may: ['base', 'node:string_decoder'] },
   'client/connect': {
     may: [
       ...['base', 'client', 'discovery', 'node/system', 'transport', 'nanoid'],
@@ -144,8 +144,7 @@ const TABLE = {
       ...['page', 'browser', 'observe', 'service/arguments', 'type:wire/messages', 'preact'],
       'base/errors',
       'client/divergence',
-      'client/ui/shop/answers',
-      'client/ui/shop/money',
+      'client/shop',
     ],
   },
   browser: { may: ['base', 'client', 'client/browser-connect', 'type:wire/messages'] },

@@ -71,7 +71,7 @@ async function orderFood(page) {
   for (const dish of ['Charred Leeks', 'Harbour Crab Toast']) {
     await page.click(`button[aria-label="Add ${dish}"]`);
   }
-  await page.waitForSelector('button:text("Order for")');
+  await page.selectOption('.cart select', 'collect');
   await page.click('button:text("Order for")');
   await page.waitForSelector('text=Thank you!');
   await page.click('button[aria-label="Add Squeaky Halloumi Fingers"]');

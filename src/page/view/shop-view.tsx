@@ -155,7 +155,9 @@ function CheckoutView({ driver }: { driver: ShopDriver }) {
           </label>
           {checkout.kind === 'invalid-tip' ? <p class="trouble">{INVALID_TIP}</p> : null}
           {checkout.kind === 'no-address' ? (
-            <p class="trouble">Delivery needs an address. Save your details below.</p>
+            <p class="trouble">
+              Delivery needs an address. Save your details below, or choose collect.
+            </p>
           ) : null}
           <button type="submit" class="main" disabled={checkout.kind !== 'ready'}>
             Order{bill === null ? '' : ` for ${pounds(bill.total)}`}
