@@ -278,10 +278,6 @@ export interface BackupClient extends Client {
   readonly cluster: Pick<ClusterIdentity, 'clusterId' | 'service' | 'schemaHash'> | null;
   /** The next piece of a snapshot of the replica `name`; of a new one where `resume` is null. */
   snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart>;
-}
-
-/** A client with more to it, for `hearsay failed`. */
-export interface FailedUpdatesClient extends Client {
   /** A page of the failed updates at the replica `name`. `after` is empty, or `next` of the previous page. */
   failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage>;
 }

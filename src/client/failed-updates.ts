@@ -3,9 +3,9 @@
 import { HearsayError } from '../base/errors.js';
 import { NOW } from '../base/operation-description.js';
 import { DISCARD, type FailedUpdate, RETRY } from '../wire/failed-updates.js';
-import type { FailedUpdatesClient } from './api.js';
+import type { BackupClient } from './api.js';
 
-type Operator = Pick<FailedUpdatesClient, 'status' | 'query' | 'update' | 'failedUpdatesAt'>;
+type Operator = Pick<BackupClient, 'status' | 'query' | 'update' | 'failedUpdatesAt'>;
 
 export interface ListedUpdate extends FailedUpdate {
   /** The replicas at which the update failed. */

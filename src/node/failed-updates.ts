@@ -9,8 +9,6 @@ import type { StateDatabase } from '../ports/database.js';
 import { stampText } from '../timestamp/stamp.js';
 import type { FailedUpdate, FailedUpdatesPage } from '../wire/failed-updates.js';
 
-export const FAILED_UPDATES_TABLE = 'hearsay_failed_updates';
-
 /** A discarded update keeps its row until the horizon, so that a client's late retry still gets the error. */
 const SCHEMA = `
   CREATE TABLE hearsay_failed_updates (
@@ -44,8 +42,9 @@ export class FailedUpdates {
   /** The first failure creates the table. Until then no request pays for a look into it. */
   get #exists(): boolean {
     this.#hasTable ??=
-      this.#database.get('SELECT 1 FROM sqlite_schema WHERE name = ?', [FAILED_UPDATES_TABLE]) !==
-      undefined;
+      this.#database.get('SELECT 1 FROM sqlite_schema WHERE name = ?', [
+        'hearsay_failed_updates',
+      ]) !== undefined;
     return this.#hasTable;
   }
 

@@ -112,6 +112,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
       frontends: [],
     }),
     cluster: { clusterId: 'c', service: 'fake', schemaHash: '' },
+    failedUpdatesAt: () => Promise.reject(new Error('no failed updates were expected')),
     snapshotPart: () => Promise.reject(new Error('no snapshot was expected')),
     setStatus: async () => {},
     retire: async (name) => ({ epoch: 2, message: `${name} is retired` }),

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
-import type { FailedUpdatesClient } from '../../src/client/api.js';
+import type { BackupClient } from '../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
 import type { Database } from '../../src/ports/database.js';
 import { refuse } from '../../src/service/contract.js';
@@ -75,13 +75,13 @@ const NOTES = defineService({
 
 describe('a service that fails', () => {
   let world: World;
-  let client: FailedUpdatesClient;
+  let client: BackupClient;
 
   beforeEach(async () => {
     Object.assign(faults, { query: true, apply: true });
     world = new World({ seed: 1, service: NOTES, members: 'founded', replicas: 3, frontends: 1 });
     await world.start();
-    client = (await world.client([], { user: 'ann' })) as FailedUpdatesClient;
+    client = (await world.client([], { user: 'ann' })) as BackupClient;
   });
   afterEach(() => world.close());
 

@@ -12,6 +12,7 @@ export const COMMANDS: Commands = {
   retire: async () => (await import('./retire.js')).retireCommand,
   rebuild: async () => (await import('./rebuild.js')).rebuildCommand,
   recover: async () => (await import('./recover.js')).recoverCommand,
+  failed: async () => (await import('./failed.js')).failedCommand,
   log: async () => (await import('./log.js')).logCommand,
   trace: async () => (await import('./trace.js')).traceCommand,
   import: async () => (await import('./import.js')).importCommand,
