@@ -36,6 +36,15 @@ groups:
           summary: '{{ $labels.member }} is {{ $value | humanizeDuration }} behind'
           description: It can be reached and does not catch up. Look at its processor, its disk and its network.
 
+      - alert: HearsayUpdatesFailed
+        expr: max by (job) (hearsay_failed_updates) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Failed updates wait for an operator: {{ $value }}'
+          description: List them with `hearsay failed`. Fix the service and retry them, or discard them.
+
       - alert: HearsayReplicasDiverged
         expr: max by (job) (hearsay_member_diverged) == 1
         labels:

@@ -48,6 +48,7 @@ export type {
   Setting,
   Update,
   UpdateContext,
+  ApplyContext,
 } from './service/contract.js';
 export { defineService } from './service/define.js';
 export type { CallsOf, Decision, Service, TypedService } from './service/define.js';

@@ -2,7 +2,7 @@
  * A service is data and functions, written once and run at every replica.
  *
  * `apply` of an update must be synchronous and deterministic: no I/O, and time and random numbers only from
- * its context. If it throws, its writes are rolled back (rule A16).
+ * its context. If it throws, its writes are rolled back (rule A19).
  * *Causal* updates arrive in different orders at different replicas, so any causal
  * order of the same updates must end in the same state; each operation says why in its comment.
  * *Forced* updates are executed in one sequence everywhere, but with different causal updates around

@@ -76,6 +76,11 @@ interface Case {
 const CASES: readonly Case[] = [
   { when: 'all is well', but: {}, fires: [] },
   {
+    when: 'a replica keeps a failed update',
+    but: { [of('hearsay_failed_updates', 'process="rm-1"')]: '1x40' },
+    fires: ['HearsayUpdatesFailed'],
+  },
+  {
     when: 'nobody reaches a replica, which is behind therefore',
     but: { [reachable('fe-1', 'rm-2')]: '0x40', [lag]: '0+60x40' },
     fires: ['HearsayReplicaGone'],
