@@ -150,8 +150,8 @@ function roughness({ operations }: History, from: number): string[] {
     const isAnswer =
       outcome.kind === 'answered' ||
       outcome.kind === 'updated' ||
-      (outcome.kind === 'failed' &&
-        (outcome.code === 'REFUSED' || IMPOSSIBLE.test(outcome.message)));
+      outcome.code === 'REFUSED' ||
+      (outcome.kind === 'failed' && IMPOSSIBLE.test(outcome.message));
     if (isAnswer) return [];
     const why = 'message' in outcome ? outcome.message : '';
     return [`${operation} of ${session} ${outcome.kind}: ${why}`];
