@@ -11,6 +11,7 @@ import {
 } from '../flags/options.js';
 import {
   address,
+  byteSize,
   discoverySource,
   either,
   listOf,
@@ -155,6 +156,11 @@ export const REPLICA_FLAGS = {
     '--state URL',
     'keep the state in PostgreSQL (postgres://…) instead of memory',
     postgresUrl,
+  ),
+  quotaBytes: flag(
+    '--quota SIZE',
+    'refuse updates that add data once the state has this size (default: 2GiB, none with --state)',
+    byteSize,
   ),
   importFrom: flag('--import DIR', 'build the initial state from this folder or zip file').default(
     null,

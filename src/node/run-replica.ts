@@ -22,6 +22,7 @@ import { ReplicaMeter } from './metrics/replica-meter.js';
 import { replicaMetrics } from './metrics/serve.js';
 import { LoopDelay } from './loop-delay.js';
 import type { ReplicaOptions, Running } from './options.js';
+import { quotaFrom } from './quota.js';
 import { type LifeCluster, type LifeComponents, ReplicaLife } from './replica-life.js';
 import {
   discoveryOf,
@@ -53,6 +54,7 @@ export interface RunInit {
 export async function runReplica(options: ReplicaOptions, init: RunInit): Promise<Running> {
   const service = serviceOf(options.service);
   const name = nameOf(options.name);
+  const quotaBytes = quotaFrom(options.quotaBytes, options.state === undefined);
   const random = new SystemRandom();
   const scheduler = new RealScheduler(options.clockOffsetMs);
   const sinks = await openSinks(options);
@@ -128,6 +130,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         tuning: {
           ...DEFAULT_TUNING,
           logBytesLimit: logBytesLimit(),
+          quotaBytes,
           gossip: options.gossip,
           gossipIntervalMs: options.gossipIntervalMs,
           recoversPair: options.ownsAll === true,

@@ -17,6 +17,8 @@ export interface ClusterOptions {
   readonly importDir?: string;
   /** With `off`, replicas only fetch updates on demand. Use it for experiments. @default 'on' */
   readonly gossip?: 'on' | 'off';
+  /** The size of the state at which replicas refuse updates that add data. @default 2 GiB */
+  readonly quotaBytes?: number;
   /** The user who may run the service's administrator operations. @default 'admin' */
   readonly administrator?: string;
   /** Settings of the service's lookups, by name. @default the service's defaults */
