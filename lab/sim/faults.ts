@@ -5,6 +5,7 @@
 
 import { clockFaults, farClockJump } from './faults/clocks.js';
 import { diskFaults } from './faults/disks.js';
+import { failingApply } from './faults/failing-apply.js';
 import type { FaultKind } from './faults/fault.js';
 import { founderFaults } from './faults/founders.js';
 import { identityFaults } from './faults/identities.js';
@@ -23,6 +24,7 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   ...diskFaults,
   ...clockFaults,
   farClockJump,
+  failingApply,
   ...memberFaults,
   ...identityFaults,
   ...founderFaults,

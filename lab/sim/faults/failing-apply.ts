@@ -66,7 +66,8 @@ export function withTraps(service: Service): Service {
 }
 
 export const failingApply: FaultKind = {
-  name: 'failing-apply',
+  name: 'apply throws',
+  inOneSeedOf: 7,
   replicasAtLeast: 1,
   async strike({ world, random, note }) {
     const key = random.nonce(8);
