@@ -420,7 +420,7 @@ export class ReplicaDriver {
       state: this.#state,
       address: this.#ownAddress,
       pid: this.#init.pid,
-      failedUpdates: this.#service.failed.count,
+      failedUpdates: this.#service.failedCount,
       status: this.#status.current,
       stateHash: withHash ? this.#service.hash : null,
       comparison: this.#comparison,

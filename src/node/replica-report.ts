@@ -130,7 +130,7 @@ export function replicaFigures(
     epoch: state.label.epoch,
     snapshotPauseMs: donor.longestPauseMs,
     updatesExecuted: executed,
-    failedUpdates: service.failed.count,
+    failedUpdates: service.failedCount,
     applyErrors: service.failures,
     logRecords: state.log.size,
     logLimit: state.tuning.logLimit,

@@ -62,8 +62,13 @@ export class ServiceState {
   }
 
   /** The causal updates whose `apply` failed here. */
-  get failed(): Pick<FailedUpdates, 'count' | 'errorOf' | 'page'> {
+  get failed(): Pick<FailedUpdates, 'errorOf' | 'page'> {
     return this.#runner.failed;
+  }
+
+  /** Metrics and reports may still ask while the replica stops. */
+  get failedCount(): number {
+    return this.#isClosed ? 0 : this.#runner.failed.count;
   }
 
   /** How often `apply` or `forget` has thrown since the start. */

@@ -115,7 +115,7 @@ describe('a replica with a mistaken service', () => {
       writesThen('causal', mistake);
       state.apply(bodyOf('causal'));
       await setImmediate();
-      expect([rows(), state.failed.count, logged]).to.deep.equal([[], 1, ['causal']]);
+      expect([rows(), state.failedCount, logged]).to.deep.equal([[], 1, ['causal']]);
     });
   }
 
@@ -168,6 +168,11 @@ describe('a replica with a mistaken service', () => {
       HearsayError,
       'move the transform into apply',
     );
+  });
+
+  it('can be asked for its figures after it has closed', () => {
+    state.close();
+    expect(state.failedCount).to.equal(0);
   });
 
   it('rolls back a forget that throws', () => {

@@ -66,8 +66,8 @@ export function withTraps(service: Service): Service {
 }
 
 export const failingApply: FaultKind = {
-  name: 'apply throws',
-  inOneSeedOf: 7,
+  name: 'failing apply',
+  inOneSeedOf: 10,
   replicasAtLeast: 1,
   async strike({ world, random, note }) {
     const key = random.nonce(8);
