@@ -143,6 +143,7 @@ const TABLE = {
     may: [
       ...['page', 'browser', 'observe', 'service/arguments', 'type:wire/messages', 'preact'],
       'base/errors',
+      'client/clock-warnings',
       'client/divergence',
       'client/shop',
     ],

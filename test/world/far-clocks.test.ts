@@ -78,6 +78,8 @@ describe('a clock that is far off', function () {
         await write('put');
         await step([world.replica('rm-1')], -byMs);
         await expectUnharmed();
+        for (const other of world.replicas.slice(1)) await world.until(other.crash());
+        expect(await write('set')).to.equal(1);
       });
     }
 

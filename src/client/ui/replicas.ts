@@ -4,6 +4,7 @@
  */
 
 import type { ClusterStatus, MemberStatus } from '../api.js';
+import { clockWarnings } from '../clock-warnings.js';
 import { roleOf } from '../member-words.js';
 import { clip, type Line, pad, type Role, span, wrap } from './line.js';
 import { only, type Step } from './request.js';
@@ -132,6 +133,7 @@ function headLines({ clusterId, epoch, view, members }: ClusterStatus, columns: 
         ? [span('   no primary', 'warning')]
         : [span('   view ', 'faint'), span(`${view.n}`), span(' led by ', 'faint'), span(primary)]),
     ],
+    ...clockWarnings(members).flatMap((warning) => wrap(warning, columns, 'warning')),
     ...[...waits].flatMap((words) => wrap(`waits for ${words}`, columns, 'warning')),
     [],
   ];

@@ -2,6 +2,7 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MemberStatus } from '../../browser.js';
+import { clockWarnings } from '../../client/clock-warnings.js';
 import { DIVERGENCE_REMEDY, divergences } from '../../client/divergence.js';
 import type { ControlAction } from '../../wire/messages.js';
 import type { Cluster } from './cluster.js';
@@ -54,6 +55,11 @@ export function ReplicasView({ cluster }: { cluster: Cluster }) {
           <p>{DIVERGENCE_REMEDY}</p>
         </div>
       )}
+      {clockWarnings(members).map((warning) => (
+        <p key={warning} class="trouble">
+          {warning}
+        </p>
+      ))}
       <ul>
         {members.map((member) => (
           <ReplicaView key={member.name} cluster={cluster} member={member} />

@@ -76,6 +76,12 @@ describe('the list of replicas', () => {
     ]);
   });
 
+  it('warns of a replica at which updates expire', () => {
+    const spoiled = { ...STATUS, members: [{ ...MEMBER, floorAheadMs: 60_000 }] };
+    const state = looked(pressed(startState(), 's'), spoiled);
+    expect(textsIn(state, 'warning').join(' ')).to.include('rejects causal updates as EXPIRED');
+  });
+
   it('asks again and again while it is open, and not when it is closed', () => {
     const open = pressed(startState(), 's');
     const again = update(open, { kind: 'status-received', id: 1, answer: STATUS });
