@@ -77,6 +77,7 @@ const TABLE = {
   access: {
     may: [
       ...['base', 'ports', 'wire', 'node/trouble-log', 'transport/address', 'transport/words'],
+      'transport/watched-connection',
       ...['zod', 'jose', 'node:crypto', 'node:fs', 'node:os', 'node:tls'],
     ],
   },

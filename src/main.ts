@@ -13,7 +13,6 @@ import { errorText, exitStatusOf } from './launch/errors.js';
 import { manifest } from './launch/package.js';
 import { troubleAt } from './launch/ports.js';
 import {
-  credentialsFrom,
   END_SIGNALS,
   outlivesTerminal,
   type Surroundings,
@@ -32,7 +31,8 @@ const surroundings: Surroundings = {
   die,
   async connect(urls, options, credentials = {}) {
     const { connectForBackup } = await import('./client/connect.js');
-    return connectForBackup(urls, { ...options, ...credentialsFrom(credentials, process.env) });
+    const { credentialsFrom } = await import('./launch/secret-files.js');
+    return connectForBackup(urls, { ...options, ...(await credentialsFrom(credentials, surroundings)) });
   },
   async runningClusters() {
     const { runningClusters } = await import('./launch/running-clusters.js');
@@ -84,7 +84,9 @@ for (const stream of [process.stdout, process.stderr]) stream.on('error', () => 
 
 /** Exits, with a failure if output was lost. A reader that closed the pipe is not a failure. */
 function end(status: number, lost: NodeJS.ErrnoException | null): never {
-  if (lost === null || lost.code === 'EPIPE' || lost.code === 'EIO') process.exit(status);
+  // EIO means a closed window for a terminal, and lost data for a file.
+  const isReaderGone = lost?.code === (process.stdout.isTTY ? 'EIO' : 'EPIPE');
+  if (lost === null || isReaderGone) process.exit(status);
   die(new FatalError(`the output could not be written: ${lost.message}`));
 }
 

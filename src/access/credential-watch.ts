@@ -2,7 +2,7 @@
 
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Connection } from '../ports/transport.js';
-import { WatchedConnection } from './watched-connection.js';
+import { WatchedConnection } from '../transport/watched-connection.js';
 
 /** The longest time for which anything outlives its credential. */
 const CHECK_MS = 1000;

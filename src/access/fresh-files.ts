@@ -36,8 +36,9 @@ export function freshFiles<Value>({ paths, read, onTrouble }: FreshFilesInit<Val
 function stampOf(paths: readonly string[]): string {
   const stamps = paths.map((path) => {
     try {
-      const { ino, size, mtimeMs } = statSync(path);
-      return [ino, size, mtimeMs].join(' ');
+      const stats = statSync(path);
+// A second read of a pipe would block the process.
+return stats.isFIFO() ? 'pipe' : [stats.ino, stats.size, stats.mtimeMs].join(' ');
     } catch {
       // Reading the file fails too, and reports why.
       return 'unreadable';

@@ -3,8 +3,9 @@
 import { readFileSync } from 'node:fs';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { withoutSecretPaths } from '../base/secrets.js';
+import type { ClientOptions } from '../client/api.js';
 import { isPipeOrDevice, isStdin, readStdin } from './streams.js';
-import type { Surroundings } from './surroundings.js';
+import type { Credentials, Surroundings } from './surroundings.js';
 
 /** `-` is standard input. Throws HearsayError INVALID, which never repeats a secret given in place of its file. */
 export async function readSecretFile(
@@ -30,4 +31,18 @@ export function expectEditable(file: string): void {
     'INVALID',
     `${file} is a stream, and this command changes the key file: name the file itself`,
   );
+}
+
+/** Distinguishes a token from a file name. */
+const TOKEN = /^\s*eyJ[\w-]+\.[\w-]+\.[\w-]+\s*$/;
+
+/** Reads a client's credentials. Flags override the environment. */
+export async function credentialsFrom(flags: Credentials, surroundings: Pick<Surroundings, 'stdin' | 'environment'>): Promise<Pick<ClientOptions, 'ca' | 'token'>> {
+  const { environment } = surroundings;
+  const { ca = environment['HEARSAY_TLS_CA'], token = environment['HEARSAY_TOKEN'] } = flags;
+  const trust = ca ? { ca: await readSecretFile(ca, '--tls-ca and HEARSAY_TLS_CA take a PEM file', surroundings) } : {};
+  if (!token) return trust;
+  const remedy = '--token and HEARSAY_TOKEN take a whole token, or a file that holds one';
+  const text = TOKEN.test(token) ? token : await readSecretFile(token, remedy, surroundings);
+  return { ...trust, token: text.trim() };
 }

@@ -3,12 +3,9 @@
  * supplies the real ones, and tests supply fakes.
  */
 
-import { readFileSync } from 'node:fs';
 import type { Readable, Writable } from 'node:stream';
-import { HearsayError, thrownText } from '../base/errors.js';
 import type { Random } from '../base/random.js';
 import type { BackupClient, Client, ClientOptions } from '../client/api.js';
-import type { Environment } from '../flags/options.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { LauncherChannel } from './cluster/launcher-channel.js';
 import type { RunningCluster } from './running-clusters.js';
@@ -75,30 +72,4 @@ export interface Credentials {
   readonly ca?: string;
   /** A token, or a file that contains one. */
   readonly token?: string;
-}
-
-/** Distinguishes a token from a file name. */
-const TOKEN = /^eyJ[\w-]+\.[\w-]+\.[\w-]+$/;
-
-/**
- * Reads the credentials. Flags override the environment. Throws HearsayError INVALID for an unreadable
- * file.
- */
-export function credentialsFrom(
-  flags: Credentials,
-  environment: Environment,
-): Pick<ClientOptions, 'ca' | 'token'> {
-  const { ca = environment['HEARSAY_TLS_CA'], token = environment['HEARSAY_TOKEN'] } = flags;
-  return {
-    ...(ca ? { ca: textOf(ca) } : {}),
-    ...(token ? { token: TOKEN.test(token) ? token : textOf(token).trim() } : {}),
-  };
-}
-
-function textOf(file: string): string {
-  try {
-    return readFileSync(file, 'utf8');
-  } catch (cause) {
-    throw new HearsayError('INVALID', `cannot read ${file}: ${thrownText(cause)}`, { cause });
-  }
 }

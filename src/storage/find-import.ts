@@ -27,6 +27,9 @@ const ZIP_MAGIC = 'PK';
  * folder or several in it hold tables.
  */
 export async function findImportFiles(path: string): Promise<FoundFiles> {
+  if (path === '-' || attempt(path, () => statSync(path).isFIFO())) {
+    throw invalid(`${path} is a stream, and an import needs a folder or a zip file: save it first`);
+  }
   const place = isFolder(path, path)
     ? folderAt(path, path, { left: NAMES_MAX })
     : await zipAt(path);

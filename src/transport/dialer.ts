@@ -9,7 +9,8 @@ import { thrownText } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { Random } from '../base/random.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import type { CloseReason, Connection, Transport } from '../ports/transport.js';
+import type { Connection, Transport } from '../ports/transport.js';
+import { WatchedConnection } from './watched-connection.js';
 
 export interface DialerInit {
   readonly transport: Transport;
@@ -110,41 +111,5 @@ class ConnectionKeeper implements Dialer {
     const maxPauseMs = isEager ? EAGER_PAUSES * this.#minPauseMs : this.#maxPauseMs;
     this.#pauseMs = nextPauseMs(random, this.#pauseMs, this.#minPauseMs, maxPauseMs);
     this.#pause = scheduler.after(this.#pauseMs, () => this.dial());
-  }
-}
-
-/** A connection whose end two want to know of: its owner, who may change handlers, and the dialer. */
-class WatchedConnection implements Connection {
-  onFrame: (frame: Uint8Array) => void = () => {};
-  onClose: (error: string | null) => void = () => {};
-  readonly #inner: Connection;
-
-  constructor(inner: Connection, onEnd: () => void) {
-    this.#inner = inner;
-    inner.onFrame = (frame) => this.onFrame(frame);
-    inner.onClose = (error) => {
-      this.onClose(error);
-      onEnd();
-    };
-  }
-
-  get remote(): string {
-    return this.#inner.remote;
-  }
-
-  get bufferedBytes(): number {
-    return this.#inner.bufferedBytes;
-  }
-
-  send(frame: Uint8Array): void {
-    this.#inner.send(frame);
-  }
-
-  accepted(): void {
-    this.#inner.accepted();
-  }
-
-  close(reason: CloseReason): void {
-    this.#inner.close(reason);
   }
 }

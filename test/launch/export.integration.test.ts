@@ -104,6 +104,14 @@ describe('hearsay export', () => {
     expect(restored).to.equal(0);
   });
 
+  it('writes long integers with all their digits', async () => {
+    const kv = serviceByName('kv');
+    const insert = "INSERT INTO stocks (key, amount) VALUES ('a', 1234567890123456789)";
+    await made({ ...kv, orderingOf: () => 'causal', apply: (db) => void db.run(insert) }, [['set', { key: 'a', value: 1 }]]);
+    await run(join(folder, 'csv'), 'csv');
+    expect(readFileSync(join(folder, 'csv/stocks.csv'), 'utf8')).to.include('a,1234567890123456789\r\n');
+  });
+
   it('gives an SQLite file, and replaces nothing', async () => {
     const kv = serviceByName('kv');
     const stateHash = await made(kv, [['put', { key: 'a', value: '=1' }]]);

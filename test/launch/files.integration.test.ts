@@ -44,6 +44,7 @@ import { PROGRAM } from './hearsay-process.js';
 
   it('passes a backup through pipes', async () => {
     await shell('hearsay backup - $AT --json | tee piped | hearsay verify -');
+    await shell('cat piped | hearsay restore - --data restored');
     await shell('hearsay backup /dev/stdout $AT >redirected; hearsay verify <(cat redirected)');
     await shell(
       'mkfifo fifo; hearsay backup fifo $AT & hearsay verify fifo; wait $!; test -p fifo',
@@ -77,10 +78,17 @@ import { PROGRAM } from './hearsay-process.js';
     ).to.match(/^eyJ/);
   });
 
-  it('refuses a stream that cannot hold the result', async () => {
+  it('refuses a stream where only a file will do', async () => {
     await shell('hearsay export - --format csv $AT', 2);
     await shell('hearsay key add -', 2);
+    await shell('hearsay client --token - $AT </dev/null', 2);
+    expect(await shell('mkfifo zip; hearsay import zip --data imported', 2)).to.include('is a stream');
     await shell('hearsay token revoke --user ann --token-key <(hearsay key make -)', 2);
+  });
+
+  it('accepts a token with a line end, and never prints a broken one', async () => {
+    await shell(`HEARSAY_TOKEN=$'eyJhbGciOiJI.SECRET.SECRET\\r\\n' hearsay status $AT`);
+    expect(await shell('hearsay status $AT --token "Bearer eyJhbGciOiJI.SECRET.SECRET"', 2)).not.to.include('SECRET');
   });
 
   it('does not fall back to a plain connection', async () => {

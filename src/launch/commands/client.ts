@@ -10,6 +10,7 @@ import { Notices } from '../notices.js';
 import { servePrompt } from '../prompt.js';
 import { CLUSTER, type ClusterChoice, reach } from '../reach.js';
 import { readLines } from '../read-lines.js';
+import { isStdin } from '../streams.js';
 import type { Surroundings } from '../surroundings.js';
 
 /** Not every line had its answer. */
@@ -34,7 +35,13 @@ type ClientFlags = Values<typeof CLIENT_OPTIONS>;
 export const clientCommand = command({
   about: 'opens a client: full screen in a terminal, line by line otherwise',
   options: { ...CLIENT_OPTIONS, cluster: CLUSTER },
-  check: checkUser,
+  check(options) {
+    checkUser(options);
+    const { token = '', ca = '' } = options.cluster;
+    if ([token, ca].some(isStdin)) {
+      throw usageError('the client reads its requests from standard input: give --token and --tls-ca as files');
+    }
+  },
   run: (options, surroundings) =>
     serveClient(
       options,
