@@ -1,7 +1,7 @@
 /**
- * Takes a snapshot of a running cluster: of one replica, at one instant, which is a causal cut by itself. First it asks what an
- * answer would reflect now, then takes the snapshot where that is part of the state. So all that was
- * acknowledged before is in it.
+ * Takes and inspects backups. A backup is the snapshot of one replica, which is always causally
+ * consistent. The replica must cover the timestamp of a query made just before, so the backup holds
+ * all acknowledged updates.
  */
 
 import { FatalError, HearsayError, thrownText } from '../base/errors.js';
@@ -23,7 +23,7 @@ import { openSqlDatabase } from '../storage/sql-database.js';
 import { isStdin, readStdin } from './streams.js';
 import type { Surroundings } from './surroundings.js';
 
-/** As long as no replica has all of it, or the one that was asked goes away, ms. */
+/** How long to retry while no replica is up to date or the donor fails. */
 const PATIENCE_MS = 60_000;
 const AGAIN_MS = 100;
 
@@ -35,10 +35,10 @@ export interface TakenBackup {
   readonly snapshot: Uint8Array;
 }
 
-/** A replica makes the snapshot, and waits for its disk, before the first piece comes. */
+/** The first piece takes long: the replica builds the snapshot and syncs its disk. */
 export const BACKUP_OPTIONS = { timeoutMs: 30_000 } as const;
 
-/** Shows on a terminal how much has come. Rejects with HearsayError. */
+/** Downloads a snapshot, and shows the progress on a terminal. Rejects with HearsayError. */
 export async function takeBackup(
   client: BackupClient,
   { scheduler, stderr }: Pick<Surroundings, 'scheduler' | 'stderr'>,
@@ -88,7 +88,10 @@ async function take(
   }
 }
 
-/** Making a snapshot holds a replica up for a moment: one that leads nobody is the better choice. */
+/**
+ * Chooses a replica that covers `timestamp`. Avoids the primary, because a snapshot stalls its replica
+ * briefly.
+ */
 export function donorOf(
   members: readonly MemberStatus[],
   timestamp: PlainTimestamp,
@@ -116,7 +119,7 @@ async function download(
       if (whole !== null) return whole;
       onProgress(under.progress);
     } catch (error) {
-      // Somebody else takes a backup as well.
+      // OVERLOADED means that another backup is in progress.
       if (!(error instanceof HearsayError) || error.code !== 'OVERLOADED') throw error;
       await pause();
     }
@@ -139,13 +142,13 @@ export interface BackupContent {
   readonly replica: string;
   readonly guarantee: 'causal' | 'fresh';
   readonly hash: string;
-  /** Sessions whose updates are known, so that none of them is executed twice. */
+  /** Number of sessions that the backup remembers to deduplicate retries. */
   readonly sessions: number;
-  /** By table. */
+  /** Number of rows by table. */
   readonly rows: Readonly<Record<string, number>>;
 }
 
-/** Reads all of a backup that is whole. Throws HearsayError INVALID where what it holds cannot be restored. */
+/** Summarizes a backup. Throws HearsayError INVALID if its content cannot be restored. */
 export async function contentOf({ header, snapshot, hash }: Backup): Promise<BackupContent> {
   const { service, takenAt, clusterId, replica, guarantee } = header;
   const { state, database } = decodeSnapshot(snapshot);
@@ -155,7 +158,7 @@ export async function contentOf({ header, snapshot, hash }: Backup): Promise<Bac
   return { ...told, sessions: new Set(known).size, rows };
 }
 
-/** Opens the state of a backup for as long as it is used. Throws HearsayError INVALID where that is damaged. */
+/** Opens the state of a backup while `use` runs. Throws HearsayError INVALID if the state is damaged. */
 export async function inDatabase<Result>(
   { database: bytes }: Pick<DecodedSnapshot, 'database'>,
   use: (database: StateDatabase) => Result | Promise<Result>,
@@ -173,7 +176,7 @@ export async function inDatabase<Result>(
   }
 }
 
-/** Names of the service's tables, in their order. */
+/** Returns the names of the service's tables, sorted. */
 export const tablesIn = (database: StateDatabase): readonly string[] =>
   database
     .all<{ name: string }>(
@@ -190,7 +193,7 @@ function rowsOf(database: StateDatabase): Readonly<Record<string, number>> {
   return Object.fromEntries(entries);
 }
 
-/** Lines for people, or one JSON object; `title` says what became of the file. */
+/** Formats the summary as lines under `title`, or as one JSON object. */
 export function shown(title: string, content: BackupContent, json: boolean): string {
   if (json) return printableJson(content);
   const { service, takenAt, clusterId, replica, guarantee, hash, sessions, rows } = content;
@@ -211,7 +214,7 @@ export function shown(title: string, content: BackupContent, json: boolean): str
   return lines.map(printable).join('\n');
 }
 
-/** What goes wrong with a file is said with its name. */
+/** Runs `write`, and adds the file's name to a system error. */
 export async function writing<Result>(file: string, write: () => Promise<Result>): Promise<Result> {
   try {
     return await write();

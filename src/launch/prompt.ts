@@ -1,7 +1,4 @@
-/**
- * Line mode for a person at a terminal without full screen: a prompt with history and completion. Lines are
- * answered as those that are piped in, in words where that says more.
- */
+/** Line mode on a terminal: a prompt with history and completion. */
 
 import { createInterface, type Interface } from 'node:readline';
 import { HearsayError } from '../base/errors.js';
@@ -18,7 +15,7 @@ interface PromptInit {
   readonly interrupted: Promise<unknown>;
 }
 
-/** Serves until the user leaves or is interrupted; gives the exit status. */
+/** Runs the prompt until the user quits or a signal arrives. Returns the exit status. */
 export async function servePrompt(
   client: Client,
   { json, interrupted }: PromptInit,
@@ -70,7 +67,7 @@ export async function servePrompt(
   }
 }
 
-/** Prompts for each line once the one before is answered. */
+/** Prompts for each line once the previous line is answered. */
 async function* typedLines(
   reader: Interface,
   write: (text: string) => void,
@@ -82,7 +79,7 @@ async function* typedLines(
     if (next.done === true) return write('\n');
     const line: string = next.value;
     yield line.includes('\uFFFD')
-      ? new HearsayError('INVALID', 'this terminal does not send UTF-8; set it to that')
+      ? new HearsayError('INVALID', 'this terminal does not send UTF-8; set its encoding to UTF-8')
       : line;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Finds the front ends that a command is for: those that were named, else those of the cluster that
- * `hearsay up` runs here, else the usual address. Where nobody listens it says so soon, and what to do.
+ * Connects a command to a running cluster. Tries the named front ends, else the cluster of a local
+ * `hearsay up`, else the default address. Fails fast if no front end listens.
  */
 
 import { resolve } from 'node:path';
@@ -77,19 +77,19 @@ export const CLUSTER: Option<ClusterChoice> = group(CLUSTER_FLAGS, (choice, give
 });
 
 /** Selects among the clusters that `hearsay up` runs on this machine. Null matches every cluster. */
-interface ClusterHere {
+interface LocalFilter {
   readonly service: string | null;
   readonly serviceFile?: string;
   readonly data: string | null;
 }
 
-type WantedFrontends = readonly string[] | ClusterHere;
+type WantedFrontends = readonly string[] | LocalFilter;
 
 const DEFAULT_FRONTEND = 'ws://127.0.0.1:7100';
 
 /** A front end that starts at the same time as the command gets this long to listen, ms. */
 const PATIENCE_MS = 700;
-/** The same for a cluster that says of itself that it is starting. */
+/** The wait for a local cluster that is known to be starting. */
 const START_PATIENCE_MS = 10_000;
 const LOOK_AGAIN_MS = 50;
 
@@ -99,8 +99,8 @@ type World = Pick<
 >;
 
 /**
- * A client of the wanted cluster. Rejects with what `connect` does, with UNAVAILABLE where nobody listens
- * for `patienceMs`, and with INVALID where it cannot be told which of several clusters is meant.
+ * Returns a connected client. Rejects with UNAVAILABLE if no front end listens within `patienceMs`,
+ * and with INVALID if the choice matches several clusters.
  */
 export async function reach(
   choice: ClusterChoice,
@@ -112,7 +112,7 @@ export async function reach(
   return world.connect(await findFrontends(wanted, world, patienceMs), options, choice);
 }
 
-async function localFilter(choice: ClusterChoice): Promise<ClusterHere> {
+async function localFilter(choice: ClusterChoice): Promise<LocalFilter> {
   const { service = null, data = null } = choice;
   if (service === null || !isServiceFile(service)) return { service, data };
   return { service: (await loadService(service)).name, serviceFile: resolve(service), data };
@@ -125,12 +125,12 @@ async function findFrontends(
 ): Promise<readonly string[]> {
   const { scheduler, stderr } = world;
   const beganMs = scheduler.monotonicMs();
-  let hasSaid = false;
+  let hasReported = false;
   for (;;) {
     const here = await world.runningClusters();
     const found = isNamed(wanted)
-      ? await tried(wanted, here, world)
-      : await chosen(wanted, here, world);
+      ? await probeFrontends(wanted, here, world)
+      : await findLocalCluster(wanted, here, world);
     if (found.kind === 'found') {
       if (found.notice !== null && stderr.isTTY === true) {
         stderr.write(`${printable(found.notice)}\n`);
@@ -143,9 +143,9 @@ async function findFrontends(
       if (!isNamed(wanted)) expectService(wanted, here);
       throw new HearsayError('UNAVAILABLE', found.why);
     }
-    if (found.kind === 'starting' && waitedMs >= PATIENCE_MS && !hasSaid) {
+    if (found.kind === 'starting' && waitedMs >= PATIENCE_MS && !hasReported) {
       stderr.write(`${printable(found.why)} …\n`);
-      hasSaid = true;
+      hasReported = true;
     }
     await new Promise<void>((done) => scheduler.after(LOOK_AGAIN_MS, done));
   }
@@ -155,14 +155,14 @@ type Found =
   | {
       readonly kind: 'found';
       readonly frontends: readonly string[];
-      /** What a person should know of the choice, or null. */
+      /** Explains an ambiguous choice, or is null. */
       readonly notice: string | null;
     }
   | { readonly kind: 'starting' | 'nobody'; readonly why: string };
 
-/** A name that no service has, neither one that comes with the program nor one that runs here, was mistyped. */
+/** Rejects a mistyped service: a name that is neither built in nor running locally. */
 function expectService(
-  { service, serviceFile }: ClusterHere,
+  { service, serviceFile }: LocalFilter,
   here: readonly RunningCluster[],
 ): void {
   if (service === null || serviceFile !== undefined) return;
@@ -171,8 +171,8 @@ function expectService(
 
 const isNamed = (wanted: WantedFrontends): wanted is readonly string[] => Array.isArray(wanted);
 
-/** These front ends, if anybody may listen at one of them. */
-async function tried(
+/** Succeeds if at least one of the front ends may be listening. */
+async function probeFrontends(
   frontends: readonly string[],
   here: readonly RunningCluster[],
   { troubleAt }: World,
@@ -183,16 +183,16 @@ async function tried(
   const remedy =
     ready.length === 0
       ? '"hearsay up" starts a cluster, --frontend URL names one elsewhere'
-      : `here runs ${ready.map(describe).join('; ')}`;
+      : `running locally: ${ready.map(describe).join('; ')}`;
   return {
     kind: 'nobody',
     why: `no front end at ${frontends.join(', ')}: ${troubles[0]}; ${remedy}`,
   };
 }
 
-/** The cluster here that is meant; without one, and where no other is wanted, the usual front end. */
-async function chosen(
-  wanted: ClusterHere,
+/** Finds the matching local cluster. Without a filter, falls back to the default address. */
+async function findLocalCluster(
+  wanted: LocalFilter,
   here: readonly RunningCluster[],
   world: World,
 ): Promise<Found> {
@@ -201,16 +201,18 @@ async function chosen(
   const meant = here.filter(
     (each) => (service ?? each.service) === each.service && (data ?? each.data) === each.data,
   );
-  const answers = await Promise.all(meant.map(({ frontends }) => tried(frontends, [], world)));
+  const answers = await Promise.all(
+    meant.map(({ frontends }) => probeFrontends(frontends, [], world)),
+  );
   const ready = meant.filter((_, index) => answers[index]?.kind === 'found');
   const [first] = ready;
-  if (first !== undefined) return oneOf(first, ready);
+  if (first !== undefined) return preferDefault(first, ready);
   const [starting] = meant;
   if (starting !== undefined) {
     const why = `the cluster of ${starting.service} that was started here does not answer yet`;
     return { kind: 'starting', why };
   }
-  if (service === null && data === null) return tried([DEFAULT_FRONTEND], here, world);
+  if (service === null && data === null) return probeFrontends([DEFAULT_FRONTEND], here, world);
   const words = [
     ...(service === null ? [] : ['--service', wanted.serviceFile ?? service]),
     ...(data === null ? [] : ['--data', data]),
@@ -219,33 +221,35 @@ async function chosen(
   return { kind: 'nobody', why };
 }
 
-/** Of several clusters that answer the one at the usual address, where commands have always gone. */
-function oneOf(first: RunningCluster, ready: readonly RunningCluster[]): Found {
+/** Among several running clusters, prefers the one at the default address. */
+function preferDefault(first: RunningCluster, ready: readonly RunningCluster[]): Found {
   if (ready.length === 1) return { kind: 'found', frontends: first.frontends, notice: null };
   const all = `several clusters run here: ${ready.map(describe).join('; ')}`;
   const usual = ready.find(({ frontends }) => frontends.includes(DEFAULT_FRONTEND));
   if (usual === undefined) {
     throw new HearsayError('INVALID', `${all}; choose one with --service, --data or --frontend`);
   }
-  const notice = `${all}; this asks ${usual.service}, --service or --data chooses`;
+  const notice = `${all}; using ${usual.service} (choose with --service or --data)`;
   return { kind: 'found', frontends: usual.frontends, notice };
 }
 
-/** `movies at ws://127.0.0.1:7100`, and where its data are when they are kept. */
 const describe = ({ service, data, frontends: [first = ''] }: RunningCluster): string =>
   `${service} at ${first}${data === null ? '' : ` with data in ${data}`}`;
 
-interface Asking {
+interface Request {
   readonly cluster: ClusterChoice;
   readonly options?: ClientOptions;
-  /** How long to wait for somebody to listen there, ms; else for less than a second. */
+  /** How long to wait for a front end to listen. @default PATIENCE_MS */
   readonly patienceMs?: number | undefined;
   readonly json: boolean;
 }
 
-/** The answer goes to stdout, errors to stderr or, with `--json`, as objects to stdout. */
+/**
+ * Connects, prints the answer of `ask` and returns the exit status. With `json`, errors go to stdout
+ * as objects.
+ */
 export async function printAnswer(
-  { cluster, options = {}, patienceMs, json }: Asking,
+  { cluster, options = {}, patienceMs, json }: Request,
   surroundings: Surroundings,
   ask: (client: BackupClient) => Promise<string>,
 ): Promise<number> {
@@ -269,15 +273,12 @@ export async function printAnswer(
   }
 }
 
-/**
- * The longest that it waits, ms: a replica hands over what it holds, and every other one that may hold
- * something of it has to answer.
- */
+/** A membership change can take long: the replica hands over its updates, and its peers must answer. */
 export const CHANGE_TIMEOUT_MS = 60_000;
 
-/** Prints what came of it; answers the exit status. */
+/** Runs a membership change, prints its outcome and returns the exit status. */
 export const changeMembers = (
-  { cluster, json }: Asking,
+  { cluster, json }: Request,
   surroundings: Surroundings,
   change: (client: Client) => Promise<MembersChange>,
 ): Promise<number> =>

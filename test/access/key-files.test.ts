@@ -63,7 +63,7 @@ describe('a key file', () => {
     const [key] = open()();
     expect(told.join()).to.include(key?.id).and.not.include(key?.secret);
     if (process.platform !== 'win32') expect(statSync(file).mode & 0o777).to.equal(0o600);
-    expect(await refusalOf(run('make'), 'REFUSED')).to.match(/is there already: "hearsay key add"/);
+    expect(await refusalOf(run('make'), 'REFUSED')).to.match(/already exists: "hearsay key add"/);
   });
 
   it('changes what a running process knows, and a damaged one does not', async () => {

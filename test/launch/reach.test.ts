@@ -68,7 +68,7 @@ describe('finding the cluster that a command is for', () => {
     expect(world.stderr.text, 'for programs nothing is different').to.equal('');
     world.stderr.isTTY = true;
     await found(ANY);
-    expect(world.stderr.text).to.match(/hungry at .*7101; movies at .*7100.* this asks movies/);
+    expect(world.stderr.text).to.match(/hungry at .*7101; movies at .*7100.* using movies/);
   });
 
   it('guesses nothing where none of several is at the usual address', async () => {
@@ -94,7 +94,7 @@ describe('finding the cluster that a command is for', () => {
     world.clusters = [FOOD];
     world.troubles.set('ws://h:1', 'there is no such host');
     expect(String(await found({ frontends: ['ws://h:1'] }))).to.match(
-      /no such host; here runs hungry at .*7101/,
+      /no such host; running locally: hungry at .*7101/,
     );
   });
 

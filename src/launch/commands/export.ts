@@ -75,8 +75,8 @@ function expectFree({ to, format }: ExportOptions): void {
   // `mktemp` makes an empty file.
   const found = statSync(to);
   if (format === 'sqlite' && found.isFile() && found.size === 0) return;
-  const wanted = format === 'csv' ? 'an empty folder, or one that is not there yet' : 'a new name';
-  throw new HearsayError('INVALID', `${to} is there already, and stays as it is: give ${wanted}`);
+  const wanted = format === 'csv' ? 'a new or empty folder' : 'a new name';
+  throw new HearsayError('INVALID', `${to} already exists and was not changed: choose ${wanted}`);
 }
 
 function isEmptyFolder(path: string): boolean {
@@ -87,7 +87,7 @@ function isEmptyFolder(path: string): boolean {
   }
 }
 
-/** Answers what was written, in words. */
+/** Writes the export, and returns the line to print. */
 async function write(
   { to, format }: ExportOptions,
   stream: OutputStream | null,
@@ -116,9 +116,9 @@ async function write(
   return printable(`${to} has ${what}: ${names.join(', ')}`);
 }
 
-/** The answer to a query as a file, made while it is written: it may be longer than the memory. */
+/** Streams the result of a query as CSV, because the text may not fit into memory. */
 function* asCsv(database: StateDatabase, sql: string): Generator<Uint8Array, void, undefined> {
-  // One row at least has the names of the columns.
+  // The join yields a row with the column names even if the result is empty.
   const [first = {}] = database.all(
     `SELECT rows.* FROM (SELECT 1) LEFT JOIN (${sql}) rows LIMIT 1`,
   );

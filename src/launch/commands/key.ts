@@ -10,7 +10,7 @@ import { expectEditable } from '../secret-files.js';
 import { outputStream, reportingBeside } from '../streams.js';
 
 const HEAD =
-  '# Whoever has this file may be a replica. One key a line; the first one both sides have counts.';
+  '# Keep this file secret: it admits replicas. One key per line; peers use the first key they share.';
 
 export const keyCommand = command({
   about: 'creates a key file for a cluster, or adds a key to the file',
@@ -36,7 +36,7 @@ export const keyCommand = command({
   },
 });
 
-/** The text with one more key. Throws HearsayError INVALID where it holds something else, or too many. */
+/** Appends a key. Throws HearsayError INVALID if the text is not a key file or has too many keys. */
 function withKey(text: string, secret: string, file: string): string {
   const longer = `${text.trimEnd()}\n${secret}\n`;
   readKeys(text, file);
@@ -57,7 +57,7 @@ function write(file: string, text: string, flag: 'w' | 'wx'): void {
     writeFileSync(file, text, { flag, mode: 0o600 });
   } catch (cause) {
     if (cause instanceof Error && 'code' in cause && cause.code === 'EEXIST') {
-      const words = `${file} is there already: "hearsay key add" puts a new key beside the old one`;
+      const words = `${file} already exists: "hearsay key add" adds a key to it`;
       throw new HearsayError('REFUSED', words);
     }
     throw new FatalError(`cannot write ${file}: ${thrownText(cause)}`, { cause });

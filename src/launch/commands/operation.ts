@@ -72,12 +72,12 @@ async function answer(
   degraded: DegradedResults,
 ): Promise<string> {
   const line = await answerWords(client, [operation, ...words], json, degraded);
-  if (line === 'quit') throw new HearsayError('INVALID', 'quit is no operation');
+  if (line === 'quit') throw new HearsayError('INVALID', 'quit is not an operation');
   if (line.error !== null) throw withShellHint(line.error, words);
   return line.text;
 }
 
-/** Says how to keep JSON whole where a shell has taken its quotes away, or made words of `{…,…}`. */
+/** Adds a hint if the shell seems to have removed JSON's quotes or expanded its braces. */
 function withShellHint(error: HearsayError, words: readonly string[]): HearsayError {
   const names = words.map((word) => word.split('=', 1)[0] ?? '');
   const changed = names.find(
@@ -88,7 +88,10 @@ function withShellHint(error: HearsayError, words: readonly string[]): HearsayEr
   return new HearsayError('INVALID', `${error.message} (${hint})`);
 }
 
-/** `query` must not write, and a line's other words (`help`) are no operations. */
+/**
+ * Rejects an operation of the other kind, so that `query` never writes. Also rejects line-mode words
+ * such as `help`.
+ */
 function expectKind(client: Client, kind: Kind, name: string): void {
   const found = named(name, client.operations);
   if (found?.kind === kind) return;

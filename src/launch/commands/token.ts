@@ -64,8 +64,7 @@ export const tokenCommand = command({
     const file =
       options.keyFile || environment['HEARSAY_TOKEN_KEY'] || environment['HEARSAY_CLUSTER_KEY'];
     if (file === undefined || file === '') {
-      const words =
-        'no key is named that signs tokens: give --token-key FILE, or set HEARSAY_TOKEN_KEY';
+      const words = 'the signing key is missing: pass --token-key FILE, or set HEARSAY_TOKEN_KEY';
       throw new HearsayError('INVALID', `${words}; "hearsay key make FILE" makes one`);
     }
     return options.action === 'make'
@@ -81,7 +80,8 @@ async function make(
 ): Promise<number> {
   const { keys } = readTokenKeys(await readSecretFile(file, NO_KEY, { stdin }), file);
   const [key] = keys;
-  if (key === undefined || user === null) throw new HearsayError('INVALID', 'say for whom');
+  if (key === undefined || user === null)
+    throw new HearsayError('INVALID', 'a token needs a key and a user');
   const id = random.nonce(ID_LENGTH);
   const untilMs = scheduler.wallMs() + days * DAY_MS;
   const token = await makeToken(key, { user, role, untilMs }, id);
@@ -110,9 +110,8 @@ async function revoke(
   } catch (cause) {
     throw new FatalError(`cannot write ${file}: ${thrownText(cause)}`, { cause });
   }
-  const what =
-    'id' in revoked ? `token ${revoked.id} counts` : `all tokens of ${revoked.user} count`;
-  stdout.write(`${printable(`${what} no more where ${file} is: copy it to all front ends`)}\n`);
+  const what = 'id' in revoked ? `token ${revoked.id}` : `all tokens of ${revoked.user}`;
+  stdout.write(`${printable(`revoked ${what}: copy ${file} to all front ends`)}\n`);
   return 0;
 }
 
@@ -121,7 +120,7 @@ function ofToken(token: string, nowMs: number): Revocation {
   if (/^[a-z0-9]+$/i.test(id)) return { id, untilS: Math.ceil(untilMs / 1000) };
   throw new HearsayError(
     'INVALID',
-    'that is no token, and no id that "hearsay token make" has told',
+    'expected a token, or the id that "hearsay token make" printed',
   );
 }
 
