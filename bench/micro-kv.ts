@@ -1,6 +1,6 @@
 /** The service's state: checking arguments, executing updates in transactions of 64, answering reads. */
 
-import { ServiceState } from '../src/node/service-state.js';
+import { ServiceState } from '../src/server/replica/state/service-state.js';
 import type { StateDatabase } from '../src/ports/database.js';
 import { kv } from '../src/service/kv/kv.js';
 import { openSqlDatabase } from '../src/storage/sql-database.js';

@@ -2,8 +2,8 @@
 
 import { CausalQueue } from '../src/log/causal-queue.js';
 import type { TravellingRecord } from '../src/log/record.js';
-import { OperationMeter } from '../src/node/metrics/operation-meter.js';
-import { ReplicaMeter } from '../src/node/metrics/replica-meter.js';
+import { OperationMeter } from '../src/server/metrics/operation-meter.js';
+import { ReplicaMeter } from '../src/server/metrics/replica-meter.js';
 import { kv } from '../src/service/kv/kv.js';
 import { TimestampBuilder } from '../src/timestamp/vector-timestamp.js';
 import type { MessageOf } from '../src/wire/messages.js';

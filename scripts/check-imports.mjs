@@ -70,20 +70,22 @@ const TABLE = {
       'node:tls',
     ],
   },
-  'transport/memory': {
+  'lab/network': {
     may: ['ports', 'base', 'transport/address', 'transport/transport-limits', 'transport/words'],
   },
   // Who may come in: below the drivers, which get connections that were asked already.
   access: {
     may: [
-      ...['base', 'ports', 'wire', 'node/trouble-log', 'transport/address', 'transport/words'],
+      ...['base', 'ports', 'wire', 'runtime/trouble-log', 'transport/address', 'transport/words'],
       'transport/watched-connection',
       ...['zod', 'jose', 'node:crypto', 'node:fs', 'node:os', 'node:tls'],
     ],
   },
   service: { may: ['base', 'ports', 'zod', 'jsonc-parser', 'node:util', 'service/hungry'] },
   'service/hungry': { may: ['base', 'ports', 'service', 'zod', 'postcode'] },
-  node: {
+  // What clients and servers both need around their cores.
+  runtime: { may: ['base', 'ports', 'service/failure-text'] },
+  server: {
     may: [
       ...[
         'base',
@@ -99,44 +101,59 @@ const TABLE = {
       ],
       'type:access/tls-files',
       'access/proof',
+      'runtime',
       // The same words come of every transport.
       'transport/words',
     ],
     main: ['*'],
   },
   // It asks as a client does.
-  'node/api': {
+  'server/http': {
     may: [
-      ...['base', 'wire', 'ports', 'service', 'timestamp', 'frontend', 'node'],
-      'client/changing-answers',
+      ...['base', 'wire', 'ports', 'service', 'timestamp', 'frontend', 'server'],
+      'runtime/changing-answers',
     ],
   },
-  'node/system': { may: ['base', 'ports', 'node:crypto'] },
-  // The adapters' side of src/node: what these build, the drivers take as ports.
-  'node/run': { may: ['*'] },
-  'node/http': { may: ['ports'] },
-  'node/loop-delay': { may: ['node:perf_hooks'] },
-  'node/metrics/registry': { may: ['ports', 'node/metrics', 'prom-client'] },
-  'node/metrics/serve': {
-    may: ['ports', 'node', 'node/system', 'node/metrics/registry', 'node:fs'],
+  'runtime/system': { may: ['base', 'ports', 'node:crypto'] },
+  // The adapters' side of src/server: what these build, the drivers take as ports.
+  'server/shared/run': { may: ['*'] },
+  'server/replica/run': { may: ['*'] },
+  'server/frontend/run': { may: ['*'] },
+  'server/http/health': { may: ['ports'] },
+  'server/replica/loop-delay': { may: ['node:perf_hooks'] },
+  'server/metrics/registry': { may: ['ports', 'server/metrics', 'prom-client'] },
+  'server/metrics/serve': {
+    may: ['ports', 'server', 'runtime/system', 'server/metrics/registry', 'node:fs'],
   },
-  'node/page-files': { may: ['ports', 'node:fs'] },
-  'node/initial-state': { may: ['base', 'ports', 'service', 'storage', 'node:fs', 'node:url'] },
+  'server/http/page-files': { may: ['ports', 'runtime', 'node:fs'] },
+  'server/replica/disk/initial-state': {
+    may: ['base', 'ports', 'service', 'storage', 'runtime', 'node:fs', 'node:url'],
+  },
   client: {
-    may: ['jose', 'frontend', 'wire', 'ports', 'base', 'client/session', 'observe', 'service'],
-    main: ['transport', 'node/system', 'node:*', 'client/ui/tty'],
+    may: [
+      'jose',
+      'runtime',
+      'frontend',
+      'wire',
+      'ports',
+      'base',
+      'client/session',
+      'observe',
+      'service',
+    ],
+    main: ['transport', 'runtime/system', 'node:*', 'client/ui/tty'],
   },
   'client/ui/tty': { may: ['client', 'client/ui/input', 'node:stream', 'blessed'] },
   'client/ui/input': { may: ['base', 'node:string_decoder'] },
   'client/connect': {
     may: [
-      ...['base', 'client', 'discovery', 'node/system', 'transport', 'nanoid'],
+      ...['base', 'client', 'discovery', 'runtime/system', 'transport', 'nanoid'],
       'type:service/define',
     ],
   },
   'client/session': { may: ['frontend', 'type:wire/messages', 'ports', 'base', 'timestamp'] },
   'client/browser-connect': {
-    may: ['base', 'client', 'node/system', 'transport', 'nanoid', 'type:service/define'],
+    may: ['base', 'client', 'runtime/system', 'transport', 'nanoid', 'type:service/define'],
   },
   // What a browser is given. The views, which run there, know the client as any page does.
   page: { may: ['observe', 'type:wire/messages'] },
@@ -153,10 +170,10 @@ const TABLE = {
   // What is promised, judged by what clients saw: it knows nothing of how it comes about.
   'lab/check': { may: ['base', 'zod'] },
   // Replica cores without drivers: what a step wants done, on plain disks, and what must hold after it.
-  'lab/cores': { may: ['base', 'timestamp', 'log', 'wire', 'replica', ...LAYERS, 'node'] },
+  'lab/cores': { may: ['base', 'timestamp', 'log', 'wire', 'replica', ...LAYERS, 'server'] },
   'lab/explore': {
     may: [
-      ...['base', 'timestamp', 'log', 'wire', 'replica', ...LAYERS, 'frontend', 'ports', 'node'],
+      ...['base', 'timestamp', 'log', 'wire', 'replica', ...LAYERS, 'frontend', 'ports', 'server'],
       ...['client/session', 'lab/cores'],
     ],
     main: ['node:*'],
@@ -187,14 +204,18 @@ const TABLE = {
         'observe',
         'discovery/place',
         'transport/address',
-        'type:node/options',
+        'type:server/shared/options',
         'type:wire/messages',
-        'node/system',
-        'node/initial-state',
-        'node/restored-past',
-        'node/snapshot',
+        'runtime/system',
+        'server/replica/disk/initial-state',
+        'server/replica/disk/restored-past',
+        'server/replica/disk/snapshot',
+        'server/replica/life/snapshot-download',
         'flags',
-        'node/run',
+        'runtime',
+        'server/shared/run',
+        'server/replica/run',
+        'server/frontend/run',
         'launch/own-service',
         'access/shared-keys',
         'access/tokens',
@@ -210,8 +231,8 @@ const TABLE = {
     may: [
       ...['access/keyed-transport', 'access/shared-keys'],
       ...['base', 'timestamp', 'log', 'wire', 'replica', 'frontend', 'ports', 'observe', 'service'],
-      ...['node', 'client', 'client/session', 'lab/check', 'discovery/dns-name'],
-      ...['storage/memory', 'transport/memory', 'transport/dialer'],
+      ...['server', 'client', 'client/session', 'lab/check', 'discovery/dns-name'],
+      ...['storage/memory', 'lab/network', 'transport/dialer'],
     ],
     main: ['lab/sim', 'lab/sim/components', 'lab/sim/crew', 'node:*'],
   },

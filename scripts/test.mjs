@@ -24,7 +24,7 @@ const LINGER_MS = 10_000;
 const DEFAULT_JOBS = Math.min(availableParallelism(), 4);
 
 /** The integration tests in these folders choose their own ports. The rest may use those of `hearsay up`. */
-const OWN_PORTS = /^(chaos|discovery|integration|node|storage|tooling|transport)\//;
+const OWN_PORTS = /^(chaos|discovery|integration|server|storage|tooling|transport)\//;
 /** These tests skip without the right to create namespaces, which no installed program can give. */
 const NEEDS_PRIVILEGES = /^(integration\/namespaces|storage\/journal-process)\./;
 

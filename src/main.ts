@@ -12,12 +12,8 @@ import { COMMANDS } from './launch/commands/index.js';
 import { errorText, exitStatusOf } from './launch/errors.js';
 import { manifest } from './launch/package.js';
 import { troubleAt } from './launch/ports.js';
-import {
-  END_SIGNALS,
-  outlivesTerminal,
-  type Surroundings,
-} from './launch/surroundings.js';
-import { RealScheduler, SystemRandom } from './node/system.js';
+import { END_SIGNALS, outlivesTerminal, type Surroundings } from './launch/surroundings.js';
+import { RealScheduler, SystemRandom } from './runtime/system.js';
 import * as zlib from 'node:zlib';
 
 const surroundings: Surroundings = {
@@ -32,7 +28,10 @@ const surroundings: Surroundings = {
   async connect(urls, options, credentials = {}) {
     const { connectForBackup } = await import('./client/connect.js');
     const { credentialsFrom } = await import('./launch/secret-files.js');
-    return connectForBackup(urls, { ...options, ...(await credentialsFrom(credentials, surroundings)) });
+    return connectForBackup(urls, {
+      ...options,
+      ...(await credentialsFrom(credentials, surroundings)),
+    });
   },
   async runningClusters() {
     const { runningClusters } = await import('./launch/running-clusters.js');

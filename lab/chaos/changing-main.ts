@@ -9,7 +9,7 @@ import { flag, readValues } from '../../src/flags/options.js';
 import { splitWords } from '../../src/flags/split.js';
 import { oneOf } from '../../src/flags/values.js';
 import { END_SIGNALS } from '../../src/launch/surroundings.js';
-import { SystemRandom } from '../../src/node/system.js';
+import { SystemRandom } from '../../src/runtime/system.js';
 import { runChanging } from './changing/run.js';
 import { type Scenario, SCENARIOS } from './changing/scenarios.js';
 import { inWords } from './figures.js';

@@ -10,7 +10,7 @@
 
 import { assert } from '../../src/base/assert.js';
 import type { Scheduler, TimerHandle } from '../../src/ports/scheduler.js';
-import { MemoryBacklog } from '../../src/transport/memory-backlog.js';
+import { MemoryBacklog } from '../network/memory-backlog.js';
 
 const MILLION = 1_000_000;
 

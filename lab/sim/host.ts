@@ -11,7 +11,7 @@ import type { Scheduler } from '../../src/ports/scheduler.js';
 import type { KeepConnected, Transport } from '../../src/ports/transport.js';
 import type { Outside } from '../../src/service/contract.js';
 import type { Service } from '../../src/service/define.js';
-import type { MemoryNetwork } from '../../src/transport/memory-transport.js';
+import type { MemoryNetwork } from '../network/memory-transport.js';
 import type { MemberAddress } from '../../src/wire/messages.js';
 import { HostScheduler } from './host-scheduler.js';
 import type { VirtualScheduler } from './virtual-scheduler.js';

@@ -5,7 +5,7 @@ import { drawSecret, keyOf } from '../../src/access/shared-keys.js';
 import type { Name } from '../../src/base/ids.js';
 import type { Scheduler } from '../../src/ports/scheduler.js';
 import type { Transport } from '../../src/ports/transport.js';
-import type { MemoryNetwork } from '../../src/transport/memory-transport.js';
+import type { MemoryNetwork } from '../network/memory-transport.js';
 
 /** The seed decides nothing of it: the bytes differ, their number and when they are sent do not. */
 const KEYS = [keyOf(drawSecret())];

@@ -4,7 +4,7 @@
  */
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
-import type { MemoryNetworkInit } from '../../src/transport/memory-transport.js';
+import type { MemoryNetworkInit } from '../network/memory-transport.js';
 import { FAULT_KINDS, type FaultKind } from './faults.js';
 import { leastReplicas } from './faults/fault.js';
 import { WORKLOADS } from './workloads/all.js';

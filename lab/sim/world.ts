@@ -21,7 +21,7 @@ import {
   MemoryNetwork,
   type MemoryNetworkInit,
   type NetworkConditions,
-} from '../../src/transport/memory-transport.js';
+} from '../network/memory-transport.js';
 import type { MemoryResidence } from '../../src/storage/memory-place.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
 import type { MembershipCounts } from './audit/cluster-book.js';

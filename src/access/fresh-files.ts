@@ -37,8 +37,8 @@ function stampOf(paths: readonly string[]): string {
   const stamps = paths.map((path) => {
     try {
       const stats = statSync(path);
-// A second read of a pipe would block the process.
-return stats.isFIFO() ? 'pipe' : [stats.ino, stats.size, stats.mtimeMs].join(' ');
+      // A second read of a pipe would block the process.
+      return stats.isFIFO() ? 'pipe' : [stats.ino, stats.size, stats.mtimeMs].join(' ');
     } catch {
       // Reading the file fails too, and reports why.
       return 'unreadable';

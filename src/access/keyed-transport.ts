@@ -7,7 +7,7 @@
 import { HearsayError } from '../base/errors.js';
 import type { Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
-import { TroubleLog } from '../node/trouble-log.js';
+import { TroubleLog } from '../runtime/trouble-log.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
 import { parseAddress } from '../transport/address.js';

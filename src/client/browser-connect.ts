@@ -3,7 +3,7 @@
 import { nanoid } from 'nanoid';
 import { HearsayError } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
-import { RealScheduler, SystemRandom } from '../node/system.js';
+import { RealScheduler, SystemRandom } from '../runtime/system.js';
 import { BrowserTransport, type BrowserWebSocket } from '../transport/browser-transport.js';
 import type { Service } from '../service/define.js';
 import { unlessAborted } from './abortable.js';

@@ -4,7 +4,7 @@ import { nanoid } from 'nanoid';
 import { HearsayError } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
 import { openDiscovery } from '../discovery/open.js';
-import { RealScheduler, SystemRandom } from '../node/system.js';
+import { RealScheduler, SystemRandom } from '../runtime/system.js';
 import type { TlsAccess } from '../transport/secure-door.js';
 import { SharedTransport } from '../transport/shared-transport.js';
 import { WebSocketTransport } from '../transport/ws-transport.js';

@@ -2,7 +2,10 @@
 
 import type { MemberStatus } from './api.js';
 
-export type StateReport = Pick<MemberStatus, 'name' | 'stateHash' | 'statePosition' | 'differsFrom'>;
+export type StateReport = Pick<
+  MemberStatus,
+  'name' | 'stateHash' | 'statePosition' | 'differsFrom'
+>;
 
 export const DIVERGENCE_REMEDY =
   'Make every update of the service deterministic and every causal update commute. Then run: hearsay rebuild NAME --from PEER';

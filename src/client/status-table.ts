@@ -5,7 +5,7 @@ import type { ClusterStatus, MemberStatus, PlainTimestamp } from './api.js';
 import { clockWarnings } from './clock-warnings.js';
 import { DIVERGENCE_REMEDY, divergences } from './divergence.js';
 import { roleOf } from './member-words.js';
-import { printable } from './printable.js';
+import { printable } from '../base/printable.js';
 
 /** Digits of a state hash that tell equal states from different ones on a screen. */
 const HASH_SHOWN = 8;

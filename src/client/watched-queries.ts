@@ -5,7 +5,7 @@
 
 import type { Scheduler } from '../ports/scheduler.js';
 import type { QueryResult } from './api.js';
-import { ChangingAnswers } from './changing-answers.js';
+import { ChangingAnswers } from '../runtime/changing-answers.js';
 import type { FrontendConnection } from './frontend-connection.js';
 
 export class WatchedQueries {

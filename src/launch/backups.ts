@@ -7,9 +7,9 @@
 import { FatalError, HearsayError, thrownText } from '../base/errors.js';
 import { NOW } from '../base/operation-description.js';
 import type { BackupClient, MemberStatus, PlainTimestamp } from '../client/api.js';
-import { printable, printableJson } from '../client/printable.js';
-import { SnapshotDownload } from '../node/snapshot-download.js';
-import { type DecodedSnapshot, decodeSnapshot } from '../node/snapshot.js';
+import { printable, printableJson } from '../base/printable.js';
+import { SnapshotDownload } from '../server/replica/life/snapshot-download.js';
+import { type DecodedSnapshot, decodeSnapshot } from '../server/replica/disk/snapshot.js';
 import type { StateDatabase } from '../ports/database.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import {

@@ -3,9 +3,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { PACKAGE_ROOT } from '../runtime/package-root.js';
 
-/** The package's folder. The bundles lie as deep below it as this module, so the path holds for them too. */
-export const PACKAGE = fileURLToPath(new URL('../../../', import.meta.url)).replace(/[\\/]$/, '');
+export const PACKAGE = fileURLToPath(PACKAGE_ROOT).replace(/[\\/]$/, '');
 
 /** The bundled `hearsay` command. */
 export const PROGRAM = fileURLToPath(new URL('../program/main.js', import.meta.url));

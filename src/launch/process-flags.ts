@@ -23,7 +23,7 @@ import {
   wholeNumber,
   wrongValue,
 } from '../flags/values.js';
-import type { Address } from '../node/options.js';
+import type { Address } from '../server/shared/options.js';
 import type { Service } from '../service/define.js';
 import { services } from '../service/registry.js';
 import { isWebAddress, settingsOf } from '../service/settings.js';

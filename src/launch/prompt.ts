@@ -6,7 +6,7 @@ import type { Client } from '../client/api.js';
 import { completeLine } from '../client/complete-line.js';
 import { DegradedResults } from '../client/degraded-results.js';
 import { runLines } from '../client/line-mode.js';
-import { printable } from '../client/printable.js';
+import { printable } from '../base/printable.js';
 import type { Notices } from './notices.js';
 import type { Surroundings } from './surroundings.js';
 

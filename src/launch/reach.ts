@@ -6,7 +6,7 @@
 import { resolve } from 'node:path';
 import { HearsayError } from '../base/errors.js';
 import type { BackupClient, Client, ClientOptions, MembersChange } from '../client/api.js';
-import { printable, printableJson } from '../client/printable.js';
+import { printable, printableJson } from '../base/printable.js';
 import { readPlace } from '../discovery/place.js';
 import { flag, forbid, group, type Option, type Values } from '../flags/options.js';
 import { address, listOf, type ValueType } from '../flags/values.js';

@@ -37,10 +37,15 @@ export function expectEditable(file: string): void {
 const TOKEN = /^\s*eyJ[\w-]+\.[\w-]+\.[\w-]+\s*$/;
 
 /** Reads a client's credentials. Flags override the environment. */
-export async function credentialsFrom(flags: Credentials, surroundings: Pick<Surroundings, 'stdin' | 'environment'>): Promise<Pick<ClientOptions, 'ca' | 'token'>> {
+export async function credentialsFrom(
+  flags: Credentials,
+  surroundings: Pick<Surroundings, 'stdin' | 'environment'>,
+): Promise<Pick<ClientOptions, 'ca' | 'token'>> {
   const { environment } = surroundings;
   const { ca = environment['HEARSAY_TLS_CA'], token = environment['HEARSAY_TOKEN'] } = flags;
-  const trust = ca ? { ca: await readSecretFile(ca, '--tls-ca and HEARSAY_TLS_CA take a PEM file', surroundings) } : {};
+  const trust = ca
+    ? { ca: await readSecretFile(ca, '--tls-ca and HEARSAY_TLS_CA take a PEM file', surroundings) }
+    : {};
   if (!token) return trust;
   const remedy = '--token and HEARSAY_TOKEN take a whole token, or a file that holds one';
   const text = TOKEN.test(token) ? token : await readSecretFile(token, remedy, surroundings);

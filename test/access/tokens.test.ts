@@ -6,7 +6,7 @@ import { SignJWT } from 'jose';
 import { openTokenKeys, tokenKeyOf } from '../../src/access/key-files.js';
 import { drawSecret, keyOf } from '../../src/access/shared-keys.js';
 import { makeToken, readToken, type TokenWish } from '../../src/access/tokens.js';
-import { RealScheduler } from '../../src/node/system.js';
+import { RealScheduler } from '../../src/runtime/system.js';
 import { refusalOf, runLine } from '../launch/command-line.js';
 import { FakeSurroundings } from '../launch/fake-surroundings.js';
 

@@ -9,7 +9,7 @@ import type { ConnectOptions } from '../../src/client/api.js';
 import { SessionClient } from '../../src/client/client-driver.js';
 import type { ClientEvent } from '../../src/client/client-events.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import { MemoryNetwork } from '../../src/transport/memory-transport.js';
+import { MemoryNetwork } from '../../lab/network/memory-transport.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import type { ClientQuery, ClientUpdate, Message } from '../../src/wire/messages.js';
 import { passing } from '../sim/passing.js';

@@ -7,7 +7,7 @@ import { SessionClient } from '../../src/client/client-driver.js';
 import type { Discovery } from '../../src/ports/discovery.js';
 import type { Connection, Listener } from '../../src/ports/transport.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
-import { MemoryNetwork } from '../../src/transport/memory-transport.js';
+import { MemoryNetwork } from '../../lab/network/memory-transport.js';
 import { encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import type { FrontendHello } from '../../src/wire/messages.js';
 

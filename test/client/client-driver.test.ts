@@ -7,7 +7,7 @@ import { SeededRandom } from '../../src/base/random.js';
 import { SessionClient } from '../../src/client/client-driver.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import { MemoryNetwork } from '../../src/transport/memory-transport.js';
+import { MemoryNetwork } from '../../lab/network/memory-transport.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import type {
   ChangeMembers,

@@ -12,7 +12,7 @@ import { SessionClient } from '../../src/client/client-driver.js';
 import type { Connection, Listener } from '../../src/ports/transport.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import { MemoryNetwork } from '../../src/transport/memory-transport.js';
+import { MemoryNetwork } from '../../lab/network/memory-transport.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import type { ClientUpdate, FrontendHello, Message } from '../../src/wire/messages.js';
 import { passing } from '../sim/passing.js';

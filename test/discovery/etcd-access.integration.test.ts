@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { postJsonWith } from '../../src/discovery/network.js';
 import { openDiscovery } from '../../src/discovery/open.js';
-import { RealScheduler, SystemRandom } from '../../src/node/system.js';
+import { RealScheduler, SystemRandom } from '../../src/runtime/system.js';
 import type { Discovery } from '../../src/ports/discovery.js';
 import { until } from '../../lab/processes/until.js';
 import { makeAuthority, makeCertificate } from '../../lab/processes/certificates.js';

@@ -5,13 +5,13 @@ import { expect } from 'chai';
 import { EtcdDiscovery } from '../../src/discovery/etcd.js';
 import { postJson } from '../../src/discovery/network.js';
 import { openDiscovery } from '../../src/discovery/open.js';
-import { RealScheduler, SystemRandom } from '../../src/node/system.js';
+import { RealScheduler, SystemRandom } from '../../src/runtime/system.js';
 import type { Discovery, Registration } from '../../src/ports/discovery.js';
 import { until } from '../../lab/processes/until.js';
 import { RealEtcd } from './real-etcd.js';
 
 const OPEN = fileURLToPath(new URL('../../src/discovery/open.js', import.meta.url));
-const SYSTEM = fileURLToPath(new URL('../../src/node/system.js', import.meta.url));
+const SYSTEM = fileURLToPath(new URL('../../src/runtime/system.js', import.meta.url));
 
 /** The shortest that etcd gives. */
 const SHORT_LEASE_SECONDS = 2;

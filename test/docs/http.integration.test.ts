@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { type Cluster, startCluster } from '../../src/index.js';
-import { STATUS_OF } from '../../src/node/api/answers.js';
+import { STATUS_OF } from '../../src/server/http/answers.js';
 import { movies } from '../../src/service/movies/movies.js';
 import { blocks, read, ROOT, tableRows } from './pages.js';
 

@@ -21,7 +21,7 @@ import { ProcessCluster } from '../../lab/processes/cluster.js';
 import { FatalError } from '../../src/base/errors.js';
 import { memberIdOf, type Name, originOf } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { recoverReplica } from '../../src/node/recovery.js';
+import { recoverReplica } from '../../src/server/replica/disk/recovery.js';
 import { DEFAULT_TUNING } from '../../src/replica/state.js';
 import { startReplica } from '../../src/replica/step.js';
 import { openLevelJournal } from '../../src/storage/level-journal.js';

@@ -5,7 +5,7 @@ import { ProcessCluster } from '../../lab/processes/cluster.js';
 import type { Client } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
 import { openDiscovery } from '../../src/discovery/open.js';
-import { RealScheduler, SystemRandom } from '../../src/node/system.js';
+import { RealScheduler, SystemRandom } from '../../src/runtime/system.js';
 import type { Discovery } from '../../src/ports/discovery.js';
 import { RealEtcd } from '../discovery/real-etcd.js';
 import { Load } from './support/load.js';

@@ -5,8 +5,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSy
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { prepareInitialState } from '../../src/node/initial-state.js';
-import { encodeSnapshot } from '../../src/node/snapshot.js';
+import { prepareInitialState } from '../../src/server/replica/disk/initial-state.js';
+import { encodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
 import type { Service } from '../../src/service/define.js';
 import { serviceByName } from '../../src/service/registry.js';
@@ -107,9 +107,13 @@ describe('hearsay export', () => {
   it('writes long integers with all their digits', async () => {
     const kv = serviceByName('kv');
     const insert = "INSERT INTO stocks (key, amount) VALUES ('a', 1234567890123456789)";
-    await made({ ...kv, orderingOf: () => 'causal', apply: (db) => void db.run(insert) }, [['set', { key: 'a', value: 1 }]]);
+    await made({ ...kv, orderingOf: () => 'causal', apply: (db) => void db.run(insert) }, [
+      ['set', { key: 'a', value: 1 }],
+    ]);
     await run(join(folder, 'csv'), 'csv');
-    expect(readFileSync(join(folder, 'csv/stocks.csv'), 'utf8')).to.include('a,1234567890123456789\r\n');
+    expect(readFileSync(join(folder, 'csv/stocks.csv'), 'utf8')).to.include(
+      'a,1234567890123456789\r\n',
+    );
   });
 
   it('gives an SQLite file, and replaces nothing', async () => {

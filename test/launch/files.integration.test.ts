@@ -82,13 +82,17 @@ import { PROGRAM } from './hearsay-process.js';
     await shell('hearsay export - --format csv $AT', 2);
     await shell('hearsay key add -', 2);
     await shell('hearsay client --token - $AT </dev/null', 2);
-    expect(await shell('mkfifo zip; hearsay import zip --data imported', 2)).to.include('is a stream');
+    expect(await shell('mkfifo zip; hearsay import zip --data imported', 2)).to.include(
+      'is a stream',
+    );
     await shell('hearsay token revoke --user ann --token-key <(hearsay key make -)', 2);
   });
 
   it('accepts a token with a line end, and never prints a broken one', async () => {
     await shell(`HEARSAY_TOKEN=$'eyJhbGciOiJI.SECRET.SECRET\\r\\n' hearsay status $AT`);
-    expect(await shell('hearsay status $AT --token "Bearer eyJhbGciOiJI.SECRET.SECRET"', 2)).not.to.include('SECRET');
+    expect(
+      await shell('hearsay status $AT --token "Bearer eyJhbGciOiJI.SECRET.SECRET"', 2),
+    ).not.to.include('SECRET');
   });
 
   it('does not fall back to a plain connection', async () => {

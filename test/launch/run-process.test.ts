@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { FatalError, HearsayError } from '../../src/base/errors.js';
 import type { ChildMessage } from '../../src/launch/cluster/child-process.js';
 import { runProcess, type StartServing } from '../../src/launch/run-process.js';
-import type { Running } from '../../src/node/options.js';
+import type { Running } from '../../src/server/shared/options.js';
 import { settle } from './fake-parts.js';
 import { FakeSurroundings } from './fake-surroundings.js';
 

@@ -3,7 +3,7 @@
 import type * as assertions from '../../src/base/assert.js';
 import type * as ids from '../../src/base/ids.js';
 import type * as forcedLog from '../../src/log/forced-log.js';
-import type * as saver from '../../src/node/snapshot-saver.js';
+import type * as saver from '../../src/server/replica/disk/snapshot-saver.js';
 import type * as counted from '../../src/replica/gossip/counted.js';
 import type * as fetch from '../../src/replica/gossip/fetch.js';
 import type * as gossip from '../../src/replica/gossip/gossip.js';
@@ -128,7 +128,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
     rule: 'A14',
     about: 'a snapshot is saved, and loaded, that holds more than the durable log',
     wrappers: [
-      wrap<typeof saver>('src/node/snapshot-saver.ts', {
+      wrap<typeof saver>('src/server/replica/disk/snapshot-saver.ts', {
         SnapshotSaver: (SnapshotSaver) =>
           class extends SnapshotSaver {
             constructor(init: saver.SnapshotSaverInit) {
@@ -146,16 +146,16 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
       wrap<typeof ids>(
         'src/base/ids.ts',
         { isReservedOrigin: () => () => true },
-        'src/node/recovery.ts',
+        'src/server/replica/disk/recovery.ts',
       ),
       wrap<typeof forcedLog>(
         'src/log/forced-log.ts',
         { orderedIn: () => () => 0 },
-        'src/node/recovery.ts',
+        'src/server/replica/disk/recovery.ts',
       ),
     ],
     test: {
-      file: 'test/node/snapshot-saver.test.ts',
+      file: 'test/server/snapshot-saver.test.ts',
       title: 'saves it once the log is durable as far as it goes',
     },
   },
@@ -192,7 +192,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/node/trimmed-recovery.test.ts',
+      file: 'test/server/trimmed-recovery.test.ts',
       title: 'comes back from any crash with all that it acknowledged',
     },
   },

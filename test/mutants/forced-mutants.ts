@@ -2,7 +2,7 @@
 
 import type * as assertions from '../../src/base/assert.js';
 import type * as forcedLog from '../../src/log/forced-log.js';
-import type * as journalWriter from '../../src/node/journal-writer.js';
+import type * as journalWriter from '../../src/server/replica/disk/journal-writer.js';
 import type * as waiting from '../../src/replica/gossip/waiting.js';
 import type * as advance from '../../src/replica/order/advance.js';
 import type * as backup from '../../src/replica/order/backup.js';
@@ -89,7 +89,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         'src/replica/order/state-transfer.ts',
       ),
       // Transitions of one step would be in one write all the same.
-      wrap<typeof journalWriter>('src/node/journal-writer.ts', {
+      wrap<typeof journalWriter>('src/server/replica/disk/journal-writer.ts', {
         JournalWriter: (JournalWriter) =>
           class extends JournalWriter {
             override append(item: journalWriter.JournalItem): void {

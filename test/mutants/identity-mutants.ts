@@ -7,8 +7,8 @@ import type { Origin } from '../../src/base/ids.js';
 import type * as dns from '../../src/discovery/dns-name.js';
 import { FirstLook } from '../../src/discovery/first-look.js';
 import type * as membership from '../../src/log/membership.js';
-import type * as clusterChoice from '../../src/node/cluster-choice.js';
-import type * as lookout from '../../src/node/lookout.js';
+import type * as clusterChoice from '../../src/server/frontend/cluster-choice.js';
+import type * as lookout from '../../src/server/replica/life/lookout.js';
 import type * as clocks from '../../src/replica/gossip/clocks.js';
 import type * as collect from '../../src/replica/gossip/collect.js';
 import type * as horizon from '../../src/replica/gossip/horizon.js';
@@ -331,7 +331,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     about: 'a founder founds at once where it was told no address, though members miss it',
     seed: 39,
     wrappers: [
-      wrap<typeof lookout>('src/node/lookout.ts', {
+      wrap<typeof lookout>('src/server/replica/life/lookout.ts', {
         Lookout: (Lookout) =>
           class extends Lookout {
             constructor(init: lookout.LookoutInit) {
@@ -373,12 +373,12 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     about:
       'a front end serves the cluster of the first replica that answers, whatever is at the other addresses',
     wrappers: [
-      wrap<typeof clusterChoice>('src/node/cluster-choice.ts', {
+      wrap<typeof clusterChoice>('src/server/frontend/cluster-choice.ts', {
         ClusterChoice: (ClusterChoice) => override(ClusterChoice, { isOpen: false }),
       }),
     ],
     test: {
-      file: 'test/node/two-clusters.test.ts',
+      file: 'test/server/two-clusters.test.ts',
       title: 'serves neither, names both',
     },
   },

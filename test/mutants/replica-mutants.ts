@@ -2,7 +2,7 @@
 
 import type * as ids from '../../src/base/ids.js';
 import { isAlias, timestampOf, type TravellingRecord } from '../../src/log/record.js';
-import type * as journalWriter from '../../src/node/journal-writer.js';
+import type * as journalWriter from '../../src/server/replica/disk/journal-writer.js';
 import { toldEpoch } from '../../src/replica/gossip/label.js';
 import type * as store from '../../src/replica/gossip/store.js';
 import { appendOwn } from '../../src/replica/gossip/store.js';
@@ -72,7 +72,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     about: 'records count as durable when their write begins',
     seed: 1,
     wrappers: [
-      wrap<typeof journalWriter>('src/node/journal-writer.ts', {
+      wrap<typeof journalWriter>('src/server/replica/disk/journal-writer.ts', {
         JournalWriter: (JournalWriter) =>
           class extends JournalWriter {
             constructor(init: journalWriter.JournalWriterInit) {

@@ -7,7 +7,7 @@ import type * as stamps from '../../src/frontend/stamps.js';
 import type * as frontendState from '../../src/frontend/state.js';
 import type * as target from '../../src/frontend/target.js';
 import { fail } from '../../src/frontend/turn.js';
-import type * as serviceState from '../../src/node/service-state.js';
+import type * as serviceState from '../../src/server/replica/state/service-state.js';
 import type * as past from '../../src/frontend/past.js';
 import { nextStamp, ZERO_STAMP } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -149,7 +149,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     rule: 'A9',
     about: 'a replica refuses an update on its state, and the first refusal is told to the client',
     wrappers: [
-      wrap<typeof serviceState>('src/node/service-state.ts', {
+      wrap<typeof serviceState>('src/server/replica/state/service-state.ts', {
         ServiceState: (ServiceState) =>
           class extends ServiceState {
             override bodyOf(update: Parameters<serviceState.ServiceState['bodyOf']>[0]) {
@@ -162,7 +162,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
       firstRefusalOfUpdates(),
     ],
     test: {
-      file: 'test/node/service-state.test.ts',
+      file: 'test/server/service-state.test.ts',
       title: 'looks at no state, also where the update has a precondition',
     },
   },

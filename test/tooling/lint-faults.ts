@@ -46,12 +46,12 @@ export function step(count: number, message: Message): number {
 }
 `,
   'src/ports/clock.ts': 'export interface Clock {\n  nowMs(): number;\n}\n',
-  'src/node/driver.ts': `import type { Clock } from '../ports/clock.js';
+  'src/server/driver.ts': `import type { Clock } from '../ports/clock.js';
 import { step } from '../replica/step.js';
 
 export const drive = (clock: Clock): number => step(clock.nowMs(), { kind: 'bye' });
 `,
-  'src/node/main.ts': `#!/usr/bin/env node
+  'src/server/main.ts': `#!/usr/bin/env node
 import { readFileSync } from 'node:fs';
 import { encode } from '../wire/codec.js';
 import { drive } from './driver.js';
@@ -59,9 +59,9 @@ import { drive } from './driver.js';
 const random = Math.random() + Date.now();
 setTimeout(() => console.log(drive({ nowMs: () => random }), encode(1), readFileSync), 1);
 `,
-  'src/index.ts': "export { drive } from './node/driver.js';\n",
+  'src/index.ts': "export { drive } from './server/driver.js';\n",
   'lab/explore/main.ts':
-    "import { drive } from '../../src/node/driver.js';\n\ndrive({ nowMs: () => 0 });\n",
+    "import { drive } from '../../src/server/driver.js';\n\ndrive({ nowMs: () => 0 });\n",
 };
 
 const using = (expression: string): string => `export const used = () => ${expression};\n`;
@@ -100,15 +100,15 @@ const FORBIDDEN_IMPORTS = `
   transport/import-wire < type ../wire/messages.js
   transport/import-log < ../log/timer.js
   transport/import-sql < sql.js
-  transport/memory-import < ws
+  lab/network/import < ws
   service/import-wire < ../wire/codec.js
   service/import-replica < ../replica/step.js
   service/import-node < node:path
-  node/import-node < node:fs
-  node/import-ws < ws
-  node/import-sql < sql.js
-  node/import-storage < ../storage/clock.js
-  node/import-system < ./system.js
+  server/import-node < node:fs
+  server/import-ws < ws
+  server/import-sql < sql.js
+  server/import-storage < ../storage/clock.js
+  server/import-system < ../runtime/system.js
   client/import-replica < ../replica/step.js
   client/import-log < ../log/timer.js
   client/import-storage < ../storage/clock.js
@@ -124,7 +124,7 @@ const FORBIDDEN_IMPORTS = `
   lab/sim/import-ws < ws
   lab/sim/import-node < node:fs
   lab/sim/import-storage < ../../src/storage/clock.js
-  lab/sim/import-entry < ../../src/node/main.js
+  lab/sim/import-entry < ../../src/server/main.js
   lab/check/import-log < ../../src/log/timer.js
   lab/nowhere/import < ../check/finding.js
   nowhere/import < ../base/ids.js`;
@@ -145,8 +145,8 @@ const CORE = ['base', 'timestamp', 'log', 'wire', 'replica', 'frontend'];
 const SIMULATED = [
   'service',
   'lab/sim',
-  'node',
-  'transport/memory',
+  'server',
+  'lab/network',
   'storage/memory',
   'client/session',
 ];

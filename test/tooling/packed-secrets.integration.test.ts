@@ -1,5 +1,13 @@
 import { execSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -19,11 +27,23 @@ describe('a package made in a checkout that holds secrets', () => {
     writeFileSync(join(folder, 'package.json'), JSON.stringify({ ...manifest, scripts: {} }));
     cpSync(join(root, 'deploy'), join(folder, 'deploy'), { recursive: true });
     mkdirSync(join(folder, 'examples'));
-    const secrets = ['deploy/cluster.key', 'deploy/secret.yaml', 'examples/a.key', 'examples/a.pem', 'examples/a.token', 'examples/.env'];
+    const secrets = [
+      'deploy/cluster.key',
+      'deploy/secret.yaml',
+      'examples/a.key',
+      'examples/a.pem',
+      'examples/a.token',
+      'examples/.env',
+    ];
     for (const secret of secrets) writeFileSync(join(folder, secret), 'secret');
-    const listing = execSync('npm pack --dry-run --json --offline', { cwd: folder, encoding: 'utf8' });
+    const listing = execSync('npm pack --dry-run --json --offline', {
+      cwd: folder,
+      encoding: 'utf8',
+    });
     expect(secrets.filter((secret) => listing.includes(secret))).to.deep.equal([]);
-    const recipes = readdirSync(join(root, 'deploy')).filter((name) => !/\.(?:key|pem|token|env)$/.test(name));
+    const recipes = readdirSync(join(root, 'deploy')).filter(
+      (name) => !/\.(?:key|pem|token|env)$/.test(name),
+    );
     expect(recipes.filter((name) => !listing.includes(`deploy/${name}`))).to.deep.equal([]);
   });
 });

@@ -4,7 +4,7 @@ import { SeededRandom } from '../../src/base/random.js';
 import type { Connection, Listener } from '../../src/ports/transport.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { type Dialer, keepConnected, nextPauseMs } from '../../src/transport/dialer.js';
-import { MemoryNetwork, type MemoryTransport } from '../../src/transport/memory-transport.js';
+import { MemoryNetwork, type MemoryTransport } from '../../lab/network/memory-transport.js';
 import { bytes, turn } from './support.js';
 
 describe('keepConnected', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Connection } from '../../src/ports/transport.js';
-import type { MemoryTransport } from '../../src/transport/memory-transport.js';
+import type { MemoryTransport } from '../../lab/network/memory-transport.js';
 import { transportContract } from '../contract/transport-contract.js';
 import { MemoryWorld } from './memory-world.js';
 import { bytes } from './support.js';

@@ -1,7 +1,7 @@
 /** Two hosts in a network in memory, for the tests of its faults. */
 
 import type { Connection } from '../../src/ports/transport.js';
-import type { MemoryNetworkInit } from '../../src/transport/memory-transport.js';
+import type { MemoryNetworkInit } from '../../lab/network/memory-transport.js';
 import { MemoryWorld } from './memory-world.js';
 import { bytes } from './support.js';
 

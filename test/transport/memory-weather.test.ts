@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { SeededRandom } from '../../src/base/random.js';
 import type { Connection } from '../../src/ports/transport.js';
-import { MemoryWeather, type NetworkConditions } from '../../src/transport/memory-conditions.js';
+import { MemoryWeather, type NetworkConditions } from '../../lab/network/memory-conditions.js';
 import { MemoryWorld } from './memory-world.js';
 import { numbered, TwoHosts } from './memory-two-hosts.js';
 import { bytes } from './support.js';

@@ -3,7 +3,7 @@
 import { SeededRandom } from '../../src/base/random.js';
 import type { Connection } from '../../src/ports/transport.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
-import { MemoryNetwork, type MemoryNetworkInit } from '../../src/transport/memory-transport.js';
+import { MemoryNetwork, type MemoryNetworkInit } from '../../lab/network/memory-transport.js';
 import { turn } from './support.js';
 
 /** A network whose time a test moves. */

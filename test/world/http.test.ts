@@ -2,9 +2,9 @@
 
 import { expect } from 'chai';
 import { SeededRandom } from '../../src/base/random.js';
-import { Api } from '../../src/node/api/api.js';
+import { Api } from '../../src/server/http/api.js';
 import { kv } from '../../src/service/kv/kv.js';
-import { after, ask } from '../node/api/support.js';
+import { after, ask } from '../server/api/support.js';
 import { between, cut, mend } from './crowd.js';
 import { World } from './world.js';
 

@@ -5,7 +5,7 @@
  */
 
 import type { Name, SessionId } from '../../src/base/ids.js';
-import { clusterOf } from '../../src/node/handshake.js';
+import { clusterOf } from '../../src/server/shared/handshake.js';
 import type { Connection, Transport } from '../../src/ports/transport.js';
 import type { Service } from '../../src/service/define.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';

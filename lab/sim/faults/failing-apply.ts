@@ -5,7 +5,7 @@
 
 import { HearsayError } from '../../../src/base/errors.js';
 import { NOW, type OperationDescription } from '../../../src/base/operation-description.js';
-import { FailedUpdates } from '../../../src/node/failed-updates.js';
+import { FailedUpdates } from '../../../src/server/replica/state/failed-updates.js';
 import type { Database, StateDatabase } from '../../../src/ports/database.js';
 import type { Arguments, Ordering } from '../../../src/service/contract.js';
 import type { Service } from '../../../src/service/define.js';

@@ -1,7 +1,7 @@
 /** Links that let nothing through, in one direction or both, and links that are slow or lose frames. */
 
 import type { Random } from '../../../src/base/random.js';
-import type { NetworkConditions } from '../../../src/transport/memory-transport.js';
+import type { NetworkConditions } from '../../network/memory-transport.js';
 import { drawMs, type FaultKind, type Scene } from './fault.js';
 
 /** How long a cut lasts, ms. */

@@ -3,12 +3,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HearsayError } from '../../base/errors.js';
 import { connectForBackup } from '../../client/connect.js';
-import { printable } from '../../client/printable.js';
+import { printable } from '../../base/printable.js';
 import { withDefaults } from '../../flags/options.js';
-import type { Running } from '../../node/options.js';
-import { runFrontend } from '../../node/run-frontend.js';
-import { runReplica } from '../../node/run-replica.js';
-import { RealScheduler, SystemRandom } from '../../node/system.js';
+import type { Running } from '../../server/shared/options.js';
+import { runFrontend } from '../../server/frontend/run-frontend.js';
+import { runReplica } from '../../server/replica/run-replica.js';
+import { RealScheduler, SystemRandom } from '../../runtime/system.js';
 import type { Service } from '../../service/define.js';
 import { findFreePorts } from '../ports.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS } from '../process-flags.js';

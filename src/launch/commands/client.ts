@@ -39,7 +39,9 @@ export const clientCommand = command({
     checkUser(options);
     const { token = '', ca = '' } = options.cluster;
     if ([token, ca].some(isStdin)) {
-      throw usageError('the client reads its requests from standard input: give --token and --tls-ca as files');
+      throw usageError(
+        'the client reads its requests from standard input: give --token and --tls-ca as files',
+      );
     }
   },
   run: (options, surroundings) =>

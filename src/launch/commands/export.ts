@@ -1,10 +1,10 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
-import { printable } from '../../client/printable.js';
+import { printable } from '../../base/printable.js';
 import { argument, flag, type Values } from '../../flags/options.js';
 import { oneOf } from '../../flags/values.js';
-import { decodeSnapshot } from '../../node/snapshot.js';
+import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import type { StateDatabase } from '../../ports/database.js';
 import { csvLine } from '../../service/csv-text.js';
 import { exportsOf } from '../../service/exports.js';

@@ -5,7 +5,7 @@ import {
   listFailed,
   resolveFailed,
 } from '../../client/failed-updates.js';
-import { printable, printableJson } from '../../client/printable.js';
+import { printable, printableJson } from '../../base/printable.js';
 import { argument, toggle, usageError } from '../../flags/options.js';
 import { oneOf } from '../../flags/values.js';
 import { command, JSON_OUTPUT } from '../command.js';

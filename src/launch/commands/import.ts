@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
-import { printable } from '../../client/printable.js';
+import { printable } from '../../base/printable.js';
 import { argument, flag } from '../../flags/options.js';
-import { prepareInitialState } from '../../node/initial-state.js';
+import { prepareInitialState } from '../../server/replica/disk/initial-state.js';
 import { command } from '../command.js';
 import { Notices } from '../notices.js';
 import { loadService } from '../own-service.js';

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { drawSecret, keyOf, readKeys } from '../../access/shared-keys.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { withoutSecretPaths } from '../../base/secrets.js';
-import { printable } from '../../client/printable.js';
+import { printable } from '../../base/printable.js';
 import { argument } from '../../flags/options.js';
 import { oneOf } from '../../flags/values.js';
 import { command } from '../command.js';

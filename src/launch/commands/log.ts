@@ -1,5 +1,5 @@
 import type { Client } from '../../client/api.js';
-import { printable } from '../../client/printable.js';
+import { printable } from '../../base/printable.js';
 import { flag } from '../../flags/options.js';
 import { duration, listOf, oneOf, onOrOff, processName } from '../../flags/values.js';
 import { EVENT_KINDS, isChosen } from '../../observe/event-filter.js';

@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
-import { printable } from '../../client/printable.js';
+import { printable } from '../../base/printable.js';
 import { argument } from '../../flags/options.js';
 import { show } from '../../service/messages.js';
 import { services } from '../../service/registry.js';

@@ -4,7 +4,7 @@
  */
 
 import { compareNames } from '../../base/ids.js';
-import { printable } from '../../client/printable.js';
+import { printable } from '../../base/printable.js';
 import { flag, toggle, usageError } from '../../flags/options.js';
 import { listOf, processName } from '../../flags/values.js';
 import { command, JSON_OUTPUT } from '../command.js';

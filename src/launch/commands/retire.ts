@@ -1,7 +1,7 @@
 import { createInterface } from 'node:readline';
 import { HearsayError } from '../../base/errors.js';
 import type { Client } from '../../client/api.js';
-import { printable } from '../../client/printable.js';
+import { printable } from '../../base/printable.js';
 import { argument, toggle } from '../../flags/options.js';
 import { processName } from '../../flags/values.js';
 import { command, JSON_OUTPUT } from '../command.js';

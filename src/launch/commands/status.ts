@@ -1,4 +1,4 @@
-import { printableJson } from '../../client/printable.js';
+import { printableJson } from '../../base/printable.js';
 import { statusTable } from '../../client/status-table.js';
 import { argument, usageError } from '../../flags/options.js';
 import { either, processName, valueType } from '../../flags/values.js';

@@ -8,7 +8,7 @@ import {
   saidBy,
 } from '../../access/tokens.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
-import { printable } from '../../client/printable.js';
+import { printable } from '../../base/printable.js';
 import { argument, flag, usageError, type Values } from '../../flags/options.js';
 import { oneOf, wholeNumber } from '../../flags/values.js';
 import { command } from '../command.js';

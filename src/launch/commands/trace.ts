@@ -1,5 +1,5 @@
 import { HearsayError } from '../../base/errors.js';
-import { printable, printableJson } from '../../client/printable.js';
+import { printable, printableJson } from '../../base/printable.js';
 import { argument } from '../../flags/options.js';
 import { isCalled } from '../../observe/event-filter.js';
 import { wayLines } from '../../observe/way-text.js';

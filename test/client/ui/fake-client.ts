@@ -5,8 +5,8 @@
 
 import { HearsayError } from '../../../src/base/errors.js';
 import { ConnectionTeller } from '../../../src/client/client-events.js';
-import { ChangingAnswers } from '../../../src/client/changing-answers.js';
-import { RealScheduler } from '../../../src/node/system.js';
+import { ChangingAnswers } from '../../../src/runtime/changing-answers.js';
+import { RealScheduler } from '../../../src/runtime/system.js';
 import type {
   Client,
   ClusterStatus,

@@ -1,0 +1,138 @@
+/**
+ * Which replicas a front end dials: the members, wherever the configuration says they are; and while it
+ * reaches none of them, also those that discovery names and every address at which it has heard of one,
+ * for a whole cluster may have been replaced while this process was cut off.
+ */
+
+import type { Name } from '../../base/ids.js';
+import type { Discovery } from '../../ports/discovery.js';
+import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import type { MemberAddress } from '../../wire/messages.js';
+import { Dialled, type DialledInit } from '../shared/dialled.js';
+import type { LinkId } from '../shared/links.js';
+
+/** How long no member is reached before others are asked where they are; and how often that is looked at. */
+const PATIENCE_MS = 3000;
+const LOOK_AGAIN_MS = 1000;
+
+/** Addresses remembered at most; the oldest is forgotten first. */
+const REMEMBERED = 64;
+
+export interface ReplicaFinderInit extends Omit<DialledInit, 'endsUnwanted'> {
+  readonly scheduler: Scheduler;
+  /** Where to begin; null where all members are given, once for all. */
+  readonly discovery: Discovery | null;
+}
+
+export class ReplicaFinder {
+  readonly #init: ReplicaFinderInit;
+  /** By address. */
+  readonly #dialled: Dialled<string>;
+  /** Connections to replicas whose hello was accepted, and where those are. */
+  readonly #up = new Map<LinkId, string>();
+  /** Names of the members by address. */
+  #members = new Map<string, Name>();
+  readonly #remembered = new Set<string>();
+  /** Others than members are dialled as well. */
+  #isSeeking: boolean;
+  #timer: TimerHandle | null = null;
+  #isStopped = false;
+
+  constructor(init: ReplicaFinderInit) {
+    this.#init = init;
+    this.#dialled = new Dialled({ ...init, endsUnwanted: true });
+    this.#isSeeking = init.discovery !== null;
+  }
+
+  /** Begins with what discovery names. */
+  start(): void {
+    this.#dial();
+    this.#lookAgain();
+  }
+
+  /** Dials these members from now on, and no longer those that are none any more. */
+  follow(members: readonly MemberAddress[]): void {
+    this.#members = new Map(members.map(({ name, address }) => [address, name]));
+    for (const address of this.#members.keys()) this.remember(address);
+    this.#dial();
+    this.#lookAgain();
+  }
+
+  /** Remembers an address where a replica is, or was: one to ask when the members have gone. */
+  remember(address: string): void {
+    this.#remembered.delete(address);
+    this.#remembered.add(address);
+    const [oldest] = this.#remembered;
+    if (oldest !== undefined && this.#remembered.size > REMEMBERED) this.#remembered.delete(oldest);
+  }
+
+  /** The member that must be at the other end, where members are given by name; null for any other connection. */
+  expectedAt(link: LinkId): Name | null {
+    const address = this.#dialled.keyOf(link);
+    if (address === null || this.#init.discovery !== null) return null;
+    return this.#members.get(address) ?? null;
+  }
+
+  /** Whether this process dialled the connection. */
+  hasDialled(link: LinkId): boolean {
+    return this.#dialled.keyOf(link) !== null;
+  }
+
+  /** A replica at the other end was accepted. */
+  up(link: LinkId): void {
+    const address = this.#dialled.keyOf(link);
+    if (address === null) return;
+    this.#up.set(link, address);
+    this.remember(address);
+    this.#lookAgain();
+  }
+
+  /** The connection has ended. */
+  forget(link: LinkId): void {
+    this.#up.delete(link);
+    this.#lookAgain();
+  }
+
+  /** All addresses dialled now. */
+  get addresses(): string[] {
+    return this.#dialled.keys;
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#dialled.stop();
+  }
+
+  get #reachesMember(): boolean {
+    return [...this.#up.values()].some((address) => this.#members.has(address));
+  }
+
+  /** Seeks others while no member is reached, at the earliest after some patience with them. */
+  #lookAgain(): void {
+    const { discovery, scheduler } = this.#init;
+    if (discovery === null || this.#isStopped) return;
+    if (this.#reachesMember) {
+      this.#timer?.cancel();
+      this.#timer = null;
+      if (!this.#isSeeking) return;
+      this.#isSeeking = false;
+      return this.#dial();
+    }
+    this.#timer ??= scheduler.after(this.#isSeeking ? LOOK_AGAIN_MS : PATIENCE_MS, () => {
+      this.#timer = null;
+      this.#isSeeking = true;
+      if (this.#up.size === 0) discovery.refresh();
+      this.#dial();
+      this.#lookAgain();
+    });
+  }
+
+  #dial(): void {
+    if (this.#isStopped) return;
+    const { discovery } = this.#init;
+    const others = this.#isSeeking ? [...(discovery?.addresses() ?? []), ...this.#remembered] : [];
+    const wanted = [...this.#members.keys(), ...others];
+    this.#dialled.dial(new Map(wanted.map((address) => [address, address])));
+  }
+}

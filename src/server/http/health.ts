@@ -1,0 +1,34 @@
+/** Answers of a process over HTTP, on its port: whether it lives, whether it is ready, and its metrics. */
+
+import type { HttpAnswer } from '../../ports/transport.js';
+
+const text = (status: number, body: string): HttpAnswer => ({
+  status,
+  contentType: 'text/plain; charset=utf-8',
+  body: `${body}\n`,
+});
+
+/** Answers `/livez`, `/readyz` and `/metrics`; null for any other path. */
+export function httpAnswers(
+  isReady: () => boolean,
+  /** Null: it has none, and says that there is nothing. */
+  metrics: (() => Promise<HttpAnswer>) | null,
+  /** In words, what a process that is not ready waits for; null: nothing in particular. */
+  waitsFor: () => string | null = () => null,
+): (path: string) => Promise<HttpAnswer | null> {
+  return async (path) => {
+    switch (path) {
+      case '/livez':
+        return text(200, 'alive');
+      case '/readyz':
+        return isReady() ? text(200, 'ready') : text(503, notReady(waitsFor()));
+      case '/metrics':
+        return metrics === null ? null : metrics();
+      default:
+        return null;
+    }
+  };
+}
+
+const notReady = (waitsFor: string | null): string =>
+  waitsFor === null ? 'not ready' : `not ready: waits for ${waitsFor}`;

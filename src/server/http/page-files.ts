@@ -1,0 +1,33 @@
+/**
+ * The page's files, as a front end serves them. Scripts come from here only, and no other page may frame
+ * this one: its buttons stop replicas.
+ */
+
+import { readFile } from 'node:fs/promises';
+import type { HttpAnswer } from '../../ports/transport.js';
+import { PACKAGE_ROOT } from '../../runtime/package-root.js';
+
+/** The build puts the page's files there. */
+const FOLDER = new URL('dist/src/page/files/', PACKAGE_ROOT);
+
+const FILES: Readonly<Record<string, readonly [name: string, contentType: string]>> = {
+  '/': ['index.html', 'text/html; charset=utf-8'],
+  '/page.js': ['page.js', 'text/javascript; charset=utf-8'],
+  '/page.css': ['page.css', 'text/css; charset=utf-8'],
+};
+
+const HEADERS = {
+  'Content-Security-Policy':
+    "default-src 'none'; script-src 'self'; style-src 'self'; img-src data:; " +
+    "connect-src ws: wss:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
+  'X-Content-Type-Options': 'nosniff',
+  'Referrer-Policy': 'no-referrer',
+};
+
+/** The file under this path; null = there is none. */
+export async function pageFile(path: string): Promise<HttpAnswer | null> {
+  const [name, contentType] = FILES[path] ?? [];
+  if (name === undefined || contentType === undefined) return null;
+  const body = await readFile(new URL(name, FOLDER), 'utf8');
+  return { status: 200, contentType, body, headers: HEADERS };
+}

@@ -1,0 +1,249 @@
+/**
+ * The state that all replicas of a cluster begin with: the one of `--data`, or built from the files of an
+ * import. It is built once for a `--data` and kept there, because replicas that began with different
+ * states could never agree. What it was built from is kept with it: the same import again is known by
+ * its files.
+ */
+
+import { existsSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
+import { FatalError, HearsayError } from '../../../base/errors.js';
+import type { Source } from '../../../ports/source.js';
+import type { Service } from '../../../service/define.js';
+import { filesOfFolder, findImportFiles } from '../../../storage/find-import.js';
+import { sourceOf } from '../../../storage/folder-source.js';
+import type { FoundFiles } from '../../../storage/import-files.js';
+import {
+  hasInitialState,
+  type InitialState,
+  readInitialState,
+  writeInitialState,
+} from '../../../storage/initial-state.js';
+import { openSqlDatabase } from '../../../storage/sql-database.js';
+import { PACKAGE_ROOT } from '../../../runtime/package-root.js';
+
+/** The folders of initial data that come with the program, by the service's name. */
+const SHIPPED_DATA = new URL('db/', PACKAGE_ROOT);
+
+/** The states that were made of them when the program was built, each in a folder as `--data` is. */
+const SHIPPED_STATES = new URL('dist/src/shipped/', PACKAGE_ROOT);
+
+const SHIPPED_LABEL = 'the shipped data';
+
+/** The share of reading the files in the whole work; after it the state is read once more, for its hash. */
+const SEED_SHARE = 0.8;
+
+export interface InitialStateWanted {
+  readonly service: Service;
+  /** The `--data` that keeps it, or null to keep it nowhere. */
+  readonly data: string | null;
+  /**
+   * The source to build it from: a folder, a zip, or the `--data` of an earlier import. Null: the state of
+   * `data`, else the shipped folder.
+   */
+  readonly importFrom: string | null;
+  /** Told how much is done while it is built, 0 to 1; not called when there is nothing to build. */
+  readonly onProgress: (done: number) => void;
+  /** Told in sentences, once it is built, what was assumed of the files, or left out. @default nobody is */
+  readonly onNotice?: (sentence: string) => void;
+}
+
+/**
+ * Finds the initial state in `data`, or builds it and writes it there.
+ * Throws HearsayError INVALID for malformed data, naming file and line, and when `data` holds another
+ * state than the one in `importFrom`; FatalError when `data` cannot be used.
+ */
+export async function prepareInitialState(wanted: InitialStateWanted): Promise<InitialState> {
+  const { service, data, importFrom } = wanted;
+  const kept = data === null ? null : await readKept(service, data);
+  if (kept !== null && importFrom === null) return kept;
+  const begun =
+    importFrom === null ? await shippedState(service) : await imported(wanted, importFrom, kept);
+  if (begun === kept) return kept;
+  if (kept !== null && (await isOfEarlierVersion(service, kept, begun))) {
+    wanted.onNotice?.(`${data} goes on with the state that an earlier version made of this import`);
+    const { readings } = begun;
+    const known = readings === undefined ? kept : { ...kept, readings };
+    if (data !== null) await writeInitialState(data, known);
+    return known;
+  }
+  if (kept !== null && kept.stateHash !== begun.stateHash) {
+    throw new HearsayError(
+      'INVALID',
+      `${data} holds another initial state (${kept.stateHash}) than ${importFrom} gives ` +
+        `(${begun.stateHash}): choose another --data for this one, or leave the import out`,
+    );
+  }
+  // Of the same state, what it was built from now is noted: the next start knows these files.
+  if (data !== null) await writeInitialState(data, begun);
+  return begun;
+}
+
+/**
+ * An earlier version of the service had other tables. An earlier version of this program, which noted no readings,
+ * kept some values as they were spelled, such as ids without their zeros: the same files gave another state then,
+ * with as many rows.
+ */
+async function isOfEarlierVersion(
+  service: Service,
+  kept: InitialState,
+  begun: InitialState,
+): Promise<boolean> {
+  if (kept.stateHash === begun.stateHash) return false;
+  if (kept.schemaHash !== begun.schemaHash)
+    return (await hashNow(service, kept)) === begun.stateHash;
+  if (kept.readings !== undefined || kept.restored !== undefined) return false;
+  const [before, now] = [await rowCounts(kept), await rowCounts(begun)];
+  return before.join() === now.join();
+}
+
+async function rowCounts({ database: bytes }: InitialState): Promise<readonly string[]> {
+  const database = await openSqlDatabase();
+  try {
+    database.load(bytes);
+    const tables = database.all<{ name: string }>(
+      "SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name",
+    );
+    return tables.map(({ name }) => {
+      const counted = database.get<{ rows: number }>(`SELECT count(*) AS rows FROM "${name}"`);
+      return `${name} ${counted?.rows}`;
+    });
+  } finally {
+    database.close();
+  }
+}
+
+async function readKept(service: Service, data: string): Promise<InitialState | null> {
+  const kept = await readInitialState(data);
+  if (kept === null) return null;
+  if (kept.service !== service.name) {
+    throw new FatalError(
+      `${data} was made for service ${kept.service}, not ${service.name}: choose another --data`,
+    );
+  }
+  if (kept.schemaHash === service.schemaHash) return kept;
+  try {
+    await hashNow(service, kept);
+    return kept;
+  } catch (cause) {
+    if (!(cause instanceof FatalError)) throw cause;
+    throw new FatalError(`cannot go on with ${data}: ${cause.message}`, { cause });
+  }
+}
+
+/** Of a state that may be of an earlier version: what its hash would be if this one had made it. */
+async function hashNow(service: Service, { database: bytes }: InitialState): Promise<string> {
+  const database = await openSqlDatabase();
+  try {
+    database.load(bytes);
+    service.bringForward(database);
+    return service.stateHash(database);
+  } finally {
+    database.close();
+  }
+}
+
+/** The state that an import gives; `kept` itself where that was built from the same files. */
+async function imported(
+  { service, onProgress, onNotice }: InitialStateWanted,
+  from: string,
+  kept: InitialState | null,
+): Promise<InitialState> {
+  const made = hasInitialState(from) ? await readKept(service, from) : null;
+  if (made !== null) return made;
+  if (!(await asksForFiles(service))) {
+    const message = `service ${service.name} begins empty: there is nothing to import`;
+    throw new HearsayError('INVALID', message);
+  }
+  const files = await findImportFiles(from);
+  if (kept?.readings !== undefined && files.answersLike(kept.readings)) return kept;
+  onProgress(0);
+  const notices = new Set<string>();
+  const source = sourceOf(files, (sentence) => notices.add(sentence));
+  const built = await build(service, source, onProgress);
+  onProgress(1);
+  for (const sentence of notices) onNotice?.(sentence);
+  return { ...built, readings: files.readings() };
+}
+
+async function build(
+  service: Service,
+  source: Source,
+  onProgress: (done: number) => void,
+): Promise<InitialState> {
+  const database = await openSqlDatabase();
+  try {
+    service.createTables(database);
+    service.seed(database, source, (done) => onProgress(done * SEED_SHARE));
+    return {
+      service: service.name,
+      schemaHash: service.schemaHash,
+      stateHash: service.stateHash(database),
+      database: database.export(),
+    };
+  } finally {
+    database.close();
+  }
+}
+
+/** False for a service that begins empty, whatever lies in the folder of an import. */
+async function asksForFiles(service: Service): Promise<boolean> {
+  let isAsked = false;
+  const ask = (): never => {
+    isAsked = true;
+    throw new HearsayError('INVALID', 'there are no files yet');
+  };
+  const database = await openSqlDatabase();
+  try {
+    service.createTables(database);
+    service.seed(database, { label: 'no files', has: ask, rows: ask }, () => {});
+  } catch (error) {
+    if (!isAsked) throw error;
+  } finally {
+    database.close();
+  }
+  return isAsked;
+}
+
+/**
+ * Makes the state of a service's shipped files, which the first start of a cluster would wait for.
+ *
+ * @public called by scripts/build.mjs
+ */
+export async function keepShippedState(service: Service): Promise<void> {
+  const files = shippedFiles(service.name);
+  if (files === null) return;
+  const built = await build(service, sourceOf(files), () => {});
+  await writeInitialState(shippedStateFolder(service), { ...built, readings: files.readings() });
+}
+
+/** As it was built before, unless somebody has changed the files since. */
+async function shippedState(service: Service): Promise<InitialState> {
+  const files = shippedFiles(service.name);
+  const kept = files === null ? null : await readInitialState(shippedStateFolder(service));
+  if (kept?.schemaHash === service.schemaHash && files?.answersLike(kept.readings ?? [])) {
+    const { readings: _, ...state } = kept;
+    return state;
+  }
+  return build(service, files === null ? nothing(service.name) : sourceOf(files), () => {});
+}
+
+const shippedStateFolder = ({ name }: Service): string =>
+  fileURLToPath(new URL(name, SHIPPED_STATES));
+
+/** Null for a service that begins empty. */
+function shippedFiles(service: string): FoundFiles | null {
+  const folder = fileURLToPath(new URL(service, SHIPPED_DATA));
+  return existsSync(folder) ? filesOfFolder(folder, SHIPPED_LABEL) : null;
+}
+
+/** A service that begins empty asks for no file. */
+const nothing = (service: string): Source => ({
+  label: SHIPPED_LABEL,
+  rows(file) {
+    throw new HearsayError(
+      'INVALID',
+      `service ${service} begins with ${file}, and no data came with it: name their folder with --import`,
+    );
+  },
+});

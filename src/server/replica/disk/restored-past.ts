@@ -1,0 +1,44 @@
+/**
+ * What a new cluster keeps of the one whose backup it begins with, besides the state: which updates were executed and
+ * what they came to, so that none is executed twice, and the greatest stamp, so that no clock goes back. The
+ * old timestamps stay behind: all that they named is part of what everybody here begins with.
+ */
+
+import { NO_FORCED } from '../../../log/forced-log.js';
+import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../replica/state.js';
+import { ZERO_BALLOT } from '../../../timestamp/ballot.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { decodeSnapshot, encodeSnapshot } from './snapshot.js';
+
+/** As bytes, for the file that a new cluster begins with. */
+export function pastOf({ executed, latest, results, forced }: SnapshotState): Uint8Array {
+  const sessions = results.sessions.map(
+    ([session, last, intervals, kept]) =>
+      [
+        session,
+        last,
+        intervals,
+        kept.map(([n, digest, outcome]) => [n, digest, outcome, VectorTimestamp.zero] as const),
+      ] as const,
+  );
+  const past: SnapshotState = {
+    ...EMPTY_SNAPSHOT,
+    ...{ executed, latest, results: { latest: results.latest, sessions } },
+    forced: {
+      ...{ ...NO_FORCED, executed: 0, executedView: ZERO_BALLOT },
+      // What was forgotten before it must not be executed again (rule A8).
+      floorMs: forced?.floorMs ?? 0,
+    },
+  };
+  return encodeSnapshot(past, new Uint8Array(0));
+}
+
+/** The first state of a cluster, with the past of the earlier one. */
+export function withPast(begun: SnapshotState, past: Uint8Array): SnapshotState {
+  const { executed, latest, results, forced } = decodeSnapshot(past).state;
+  const floorMs = forced?.floorMs ?? 0;
+  return {
+    ...{ ...begun, executed, latest, results },
+    forced: begun.forced === null ? null : { ...begun.forced, floorMs },
+  };
+}

@@ -1,0 +1,106 @@
+/**
+ * The one port of a process, open from its first moment to its last. Identities come and go behind it:
+ * connections go to the one that serves, and are turned away with a reason while there is none. Who came
+ * is told, for a founder has to know whether somebody misses it.
+ */
+
+import type {
+  Connection,
+  HttpAnswer,
+  ListenInit,
+  Listener,
+  Transport,
+} from '../../../ports/transport.js';
+import { HearsayError } from '../../../base/errors.js';
+import { decodeFrame, encodeFrames } from '../../../wire/codec.js';
+import type { Hello } from '../../../wire/messages.js';
+
+export interface FrontDoorInit {
+  readonly transport: Transport;
+  /** `HOST:PORT`; port 0 takes any free one. */
+  readonly address: string;
+  readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
+  readonly onNuisance: (what: string) => void;
+  /** Why nobody serves now, in words. */
+  readonly reason: () => string;
+  /** Somebody who is turned away has said this. */
+  readonly onCaller?: (hello: Hello) => void;
+}
+
+export class FrontDoor {
+  readonly #init: FrontDoorInit;
+  readonly #listener: Listener;
+  #within: ListenInit | null = null;
+
+  /** Rejects with FatalError when the address cannot be bound. */
+  static async open(init: FrontDoorInit): Promise<FrontDoor> {
+    let door: FrontDoor | null = null;
+    const { transport, address, onHttp, onNuisance } = init;
+    const listener = await transport.listen({
+      address,
+      onConnection: (connection) => {
+        if (door === null) connection.close({ kind: 'going-away', message: 'not open yet' });
+        else door.#onConnection(connection);
+      },
+      ...(onHttp === undefined ? {} : { onHttp }),
+      onNuisance,
+    });
+    door = new FrontDoor(init, listener);
+    return door;
+  }
+
+  private constructor(init: FrontDoorInit, listener: Listener) {
+    this.#init = init;
+    this.#listener = listener;
+  }
+
+  /** `HOST:PORT` as bound. */
+  get address(): string {
+    return this.#listener.address;
+  }
+
+  /** A transport whose only listener gets those who come to this door, until it is closed. */
+  transport(): Transport {
+    return {
+      dial: (address) => this.#init.transport.dial(address),
+      listen: async (within) => {
+        this.#within = within;
+        return {
+          address: this.address,
+          close: async () => {
+            if (this.#within === within) this.#within = null;
+          },
+        };
+      },
+    };
+  }
+
+  async close(): Promise<void> {
+    await this.#listener.close();
+  }
+
+  #onConnection(connection: Connection): void {
+    if (this.#within !== null) return this.#within.onConnection(connection);
+    connection.onClose = () => {};
+    // The side that dialled speaks first; one that says nothing is shown out by the listener.
+    connection.onFrame = (frame) => {
+      connection.onFrame = () => {};
+      const hello = helloIn(frame);
+      if (hello !== null) this.#init.onCaller?.(hello);
+      const message = this.#init.reason();
+      const rejected = { kind: 'rejected', code: 'UNAVAILABLE', message } as const;
+      for (const answer of encodeFrames([rejected])) connection.send(answer);
+      connection.close({ kind: 'going-away', message });
+    };
+  }
+}
+
+function helloIn(frame: Uint8Array): Hello | null {
+  try {
+    const [first] = decodeFrame(frame);
+    return first?.kind === 'hello' ? first : null;
+  } catch (error) {
+    if (error instanceof HearsayError) return null;
+    throw error;
+  }
+}

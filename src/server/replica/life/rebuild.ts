@@ -1,0 +1,121 @@
+/**
+ * Rebuilds this replica from a chosen member, the donor (rule C6). The replica leaves like any retired member,
+ * which loses nothing (C5). Then its process joins again with the donor's snapshot (`replica-life.ts`).
+ */
+
+import { HearsayError } from '../../../base/errors.js';
+import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
+import type { EventSink } from '../../../ports/event-sink.js';
+import type { Journal } from '../../../ports/journal.js';
+import type { Scheduler } from '../../../ports/scheduler.js';
+import { isMember } from '../../../replica/gossip/label.js';
+import { silentIn } from '../../../replica/members/propose.js';
+import type { ReplicaState } from '../../../replica/state.js';
+import type { Rebuild } from '../../../wire/membership-messages.js';
+import type { Message } from '../../../wire/messages.js';
+import { pack, unpack } from '../../../wire/msgpack.js';
+import type { LinkId } from '../../shared/links.js';
+import { declined } from '../state/service-state.js';
+
+/** The journal's metadata that name the donor. Without them a crash would turn a rebuild into a retirement. */
+const DONOR = 'rebuild-from';
+
+/** From this cluster version on, every primary understands `leave`. */
+const FIRST_VERSION = 3;
+
+/** Returns the donor of a rebuild that an earlier start accepted, or null. */
+export async function readDonor(journal: Journal): Promise<MemberId | null> {
+  const bytes = await journal.readMeta(DONOR);
+  return bytes === null ? null : (unpack(bytes) as MemberId);
+}
+
+export interface RebuilderInit {
+  readonly state: ReplicaState;
+  readonly donor: MemberId | null;
+  readonly journal: Journal;
+  readonly scheduler: Scheduler;
+  readonly sink: Pick<EventSink, 'say'>;
+  readonly send: (link: LinkId, message: Message) => void;
+  readonly askToLeave: (donor: MemberId) => void;
+  readonly onWriteFailure: (error: unknown) => void;
+}
+
+export class Rebuilder {
+  readonly #init: RebuilderInit;
+  #donor: MemberId | null;
+  #pendingWrites = 0;
+
+  constructor(init: RebuilderInit) {
+    this.#init = init;
+    this.#donor = init.donor;
+  }
+
+  /** Null unless a rebuild is under way. */
+  get donor(): Name | null {
+    return this.#donor === null ? null : nameOf(this.#donor);
+  }
+
+  /** Answers with the id of the identity that will end, once the request is durable. */
+  async onRequest(link: LinkId, { requestId, from }: Rebuild): Promise<void> {
+    const { state, send, sink } = this.#init;
+    const donor = this.#checkedDonor(from);
+    if (donor instanceof HearsayError) return send(link, declined(requestId, donor));
+    if (!(await this.#store(donor))) return;
+    sink.say('info', `leaves the cluster to be rebuilt from ${from}`);
+    send(link, { kind: 'status-report', requestId, report: { id: state.self.memberId } });
+    this.tick();
+  }
+
+  /** Called each second. Repeats the request to leave, because the primary may have changed. */
+  tick(): void {
+    const { state, askToLeave, sink } = this.#init;
+    const donor = this.#donor;
+    if (donor === null || this.#pendingWrites > 0 || !isMember(state)) return;
+    if (!state.membership.isRetired(donor)) return askToLeave(donor);
+    sink.say('warn', `the rebuild is cancelled: ${nameOf(donor)} left the cluster first`);
+    void this.#store(null);
+  }
+
+  async #store(donor: MemberId | null): Promise<boolean> {
+    this.#donor = donor;
+    this.#pendingWrites++;
+    try {
+      await this.#init.journal.writeMeta(DONOR, donor === null ? null : pack(donor));
+      this.#pendingWrites--;
+      return true;
+    } catch (error) {
+      this.#init.onWriteFailure(error);
+      return false;
+    }
+  }
+
+  #checkedDonor(from: Name): MemberId | HearsayError {
+    const { state, scheduler } = this.#init;
+    const { name } = state.self;
+    const { configuration, isFixed } = state.membership;
+    if (isFixed) {
+      return new HearsayError(
+        'INVALID',
+        'replicas that were started with --members cannot copy a state; take a backup and restore it into a new cluster',
+      );
+    }
+    const donor = configuration.members.find((member) => member.name === from)?.id ?? null;
+    if (donor === null || from === name) {
+      return new HearsayError('INVALID', `${name} can only be rebuilt from another member`);
+    }
+    if (this.#donor === donor) return donor;
+    if (this.#donor !== null) {
+      return new HearsayError('REFUSED', `${name} is already being rebuilt from ${this.donor}`);
+    }
+    if (!isMember(state)) return new HearsayError('REFUSED', `${name} is joining or leaving`);
+    if (configuration.version < FIRST_VERSION) {
+      return new HearsayError('REFUSED', 'upgrade all replicas before you rebuild one');
+    }
+    const silent = silentIn({ state, nowMs: scheduler.monotonicMs() }, configuration).join(', ');
+    if (silent === '') return donor;
+    return new HearsayError(
+      'REFUSED',
+      `a rebuild needs all members, and ${name} cannot reach ${silent}; start or retire ${silent} first`,
+    );
+  }
+}

@@ -1,0 +1,210 @@
+/**
+ * Builds a replica out of the real adapters: sockets, files, clocks, SQLite. Everything below this file
+ * takes them as ports.
+ */
+
+import { join } from 'node:path';
+import { getHeapStatistics } from 'node:v8';
+import type { FatalError, HearsayError } from '../../base/errors.js';
+import type { Name } from '../../base/ids.js';
+import { LIMITS } from '../../base/limits.js';
+import type { Discovery } from '../../ports/discovery.js';
+import type { ReplicaPlace } from '../../ports/replica-place.js';
+import { DEFAULT_TUNING } from '../../replica/state.js';
+import type { Service } from '../../service/define.js';
+import { MemoryPlace } from '../../storage/memory-place.js';
+import { ReplicaDirectory } from '../../storage/replica-directory.js';
+import { openSqlDatabase } from '../../storage/sql-database.js';
+import { announceReadiness } from '../shared/announce.js';
+import { httpAnswers } from '../http/health.js';
+import { prepareInitialState } from './disk/initial-state.js';
+import { ReplicaMeter } from '../metrics/replica-meter.js';
+import { replicaMetrics } from '../metrics/serve.js';
+import { LoopDelay } from './loop-delay.js';
+import type { ReplicaOptions, Running } from '../shared/options.js';
+import { quotaFrom } from './state/quota.js';
+import { type LifeCluster, type LifeComponents, ReplicaLife } from './life/replica-life.js';
+import {
+  discoveryOf,
+  keepConnectedWith,
+  membersOf,
+  nameOf,
+  openSinks,
+  readiness,
+  serviceOf,
+  waysOf,
+} from '../shared/run-adapters.js';
+import { RealScheduler, SystemRandom } from '../../runtime/system.js';
+
+/** Cluster versions that this program can run (rules I). */
+const CLUSTER_VERSIONS = [1, 3] as const;
+
+/** A running replica tells its owner how it ended by itself. */
+export interface RunInit {
+  /** The process must end with this error's exit status; to print it is left to whoever is told. */
+  readonly onHalt: (error: FatalError | HearsayError) => void;
+  /** An operator removed this replica from its cluster: exit status 0. */
+  readonly onRemoved: () => void;
+}
+
+/**
+ * Starts a replica; resolves once it serves, or waits for a cluster that it can join.
+ * Rejects with FatalError or HearsayError INVALID.
+ */
+export async function runReplica(options: ReplicaOptions, init: RunInit): Promise<Running> {
+  const service = serviceOf(options.service);
+  const name = nameOf(options.name);
+  const quotaBytes = quotaFrom(options.quotaBytes, options.state === undefined);
+  const random = new SystemRandom();
+  const scheduler = new RealScheduler(options.clockOffsetMs);
+  const sinks = await openSinks(options);
+  for (const warning of service.warnings ?? []) sinks.sink.say('warn', warning);
+  const { listen, transport } = waysOf(options, { scheduler, sink: sinks.sink, guards: true });
+  const loopDelay = new LoopDelay();
+  const { data, importFrom, metrics = true } = options;
+  const meter = metrics ? new ReplicaMeter(scheduler) : null;
+  let life: ReplicaLife | null = null;
+  let stopAnnouncing = (): void => {};
+  let opened: { readonly waitsFor: string | null } | null = null;
+  const waitsFor = (): string | null => (opened === null ? 'its start' : opened.waitsFor);
+  const isReady = readiness(
+    scheduler,
+    () => waitsFor() === null,
+    () => life?.isOfUse === true,
+  );
+  const discovery = discoveryOf(options, {
+    scheduler,
+    random,
+    say: (level, words) => sinks.sink.say(level, words),
+  });
+  let released: Promise<void> | null = null;
+  const release = (): Promise<void> => {
+    released ??= (async () => {
+      loopDelay.close();
+      await discovery?.close();
+      await sinks.close();
+    })();
+    return released;
+  };
+  const halt = async (error: FatalError | HearsayError): Promise<void> => {
+    stopAnnouncing();
+    sinks.keep('error', error.message);
+    try {
+      // The process may end at once: what it says last is in its file first.
+      await sinks.close();
+    } finally {
+      init.onHalt(error);
+      await release();
+    }
+  };
+  try {
+    life = await ReplicaLife.start(
+      {
+        scheduler,
+        random,
+        transport,
+        keepConnected: keepConnectedWith(transport, scheduler, random),
+        place: data === null ? new MemoryPlace() : placeIn(data, service, name),
+        openDatabase: databaseAt(options.state),
+        service,
+        sink: sinks.sink,
+        loopDelayMs: () => loopDelay.lookMs(),
+        ...(options.followDisturbance === undefined
+          ? {}
+          : { followDisturbance: options.followDisturbance }),
+        ...(meter === null ? {} : { meter }),
+      },
+      {
+        name,
+        cluster: clusterWanted(options, discovery),
+        versions: options.versions ?? CLUSTER_VERSIONS,
+        listen,
+        advertise: options.advertise,
+        pid: process.pid,
+        initial: () => {
+          const say = (words: string): void => sinks.sink.say('info', words);
+          const onProgress = importProgress(say);
+          return prepareInitialState({ service, data, importFrom, onProgress, onNotice: say });
+        },
+        expectsInitial: importFrom !== null,
+        tuning: {
+          ...DEFAULT_TUNING,
+          logBytesLimit: logBytesLimit(),
+          quotaBytes,
+          gossip: options.gossip,
+          gossipIntervalMs: options.gossipIntervalMs,
+          recoversPair: options.ownsAll === true,
+          trace: options.gossipLog === 'on',
+        },
+        onHttp: httpAnswers(
+          isReady,
+          meter && replicaMetrics(name, data, meter, () => life?.driver ?? null),
+          waitsFor,
+        ),
+        onOpen: (begun) => {
+          opened = begun;
+        },
+        onRemoved: () => {
+          stopAnnouncing();
+          void release();
+          init.onRemoved();
+        },
+        onHalt: (error) => void halt(error),
+      },
+    );
+  } catch (error) {
+    await release();
+    throw error;
+  }
+  const running = life;
+  const address = options.advertise ?? running.address;
+  discovery?.register({ kind: 'replica', name, address });
+  stopAnnouncing = announceReadiness(
+    { url: `${options.tls ? 'wss' : 'ws'}://${address}`, isReady, waitsFor },
+    { scheduler, ...sinks },
+  );
+  const ending = async (how: Promise<void>): Promise<void> => {
+    stopAnnouncing();
+    await how;
+    await release();
+  };
+  return {
+    address: running.address,
+    isReady,
+    close: () => ending(running.drain()),
+    kill: () => ending(running.kill()),
+  };
+}
+
+/** The logs grow to twice this limit, and a healed partition can bring as much again: half of the heap. */
+const logBytesLimit = (): number =>
+  Math.min(LIMITS.logBytes, Math.floor(getHeapStatistics().heap_size_limit / 8));
+
+/** Opens the database for a member's state. What PostgreSQL needs is loaded only for who has it. */
+function databaseAt(state: string | undefined): LifeComponents['openDatabase'] {
+  if (state === undefined) return openSqlDatabase;
+  return async (member) => {
+    const { openPostgresDatabase } = await import('../../storage/pages/postgres-database.js');
+    return openPostgresDatabase({ url: state, schema: member });
+  };
+}
+
+function placeIn(data: string, service: Service, name: Name): ReplicaPlace {
+  return new ReplicaDirectory({ path: join(data, name), service: service.name, name });
+}
+
+function clusterWanted(options: ReplicaOptions, seeds: Discovery | null): LifeCluster {
+  const { members, init = false, replace = false, clusterId = null } = options;
+  if (members.length > 0) return { kind: 'fixed', members: membersOf(members) };
+  return { kind: 'founded', founds: init, seeds, replaces: replace, clusterId };
+}
+
+/** A line at the beginning of an import, and at each quarter of it. */
+function importProgress(say: (words: string) => void): (done: number) => void {
+  let quarters = -1;
+  return (done) => {
+    if (Math.floor(done * 4) <= quarters) return;
+    quarters = Math.floor(done * 4);
+    say(`imports its initial data: ${quarters * 25} %`);
+  };
+}

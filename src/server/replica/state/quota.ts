@@ -1,0 +1,72 @@
+/**
+ * The quota on the size of the state (rule A18). It only decides whether a new update enters a log. Whatever is in a
+ * log is executed by every replica, so the quota cannot make replicas differ.
+ */
+
+import { describeBytes } from '../../../base/bytes.js';
+import { HearsayError } from '../../../base/errors.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { UpdateBody } from '../../../log/record.js';
+import type { Growth } from '../../../ports/database.js';
+import type { EventSink } from '../../../ports/event-sink.js';
+import type { ServiceState } from './service-state.js';
+
+/** The log warns at this share of the quota, as does the alert in deploy/alerts.yml. */
+const WARNING_SHARE = 0.8;
+
+/** A delete may write a stamp into the row that it marks. Such updates may add this much each, up to this share. */
+const TOMBSTONE_BYTES = 128;
+const TOMBSTONE_SHARE = 1.1;
+
+/** Returns the quota in bytes, infinite if there is none. Throws HearsayError INVALID. */
+export function quotaFrom(given: number | undefined, isInMemory: boolean): number {
+  if (given === undefined) return isInMemory ? LIMITS.stateBytes : Number.POSITIVE_INFINITY;
+  if (!Number.isSafeInteger(given) || given < 1) {
+    throw new HearsayError(
+      'INVALID',
+      `the quota must be a positive whole number of bytes, not ${given}`,
+    );
+  }
+  if (!isInMemory || given <= LIMITS.stateBytesMax) return given;
+  throw new HearsayError(
+    'INVALID',
+    `the quota of a state in memory can be at most ${describeBytes(LIMITS.stateBytesMax)}; keep a larger state in PostgreSQL (--state)`,
+  );
+}
+
+interface QuotaInit {
+  readonly name: string;
+  readonly bytes: number;
+  readonly service: Pick<ServiceState, 'usedBytes' | 'growthBy'>;
+  readonly sink: Pick<EventSink, 'say'>;
+}
+
+export class Quota {
+  readonly #init: QuotaInit;
+  #hasWarned = false;
+
+  constructor(init: QuotaInit) {
+    this.#init = init;
+  }
+
+  /** Explains why the update does not fit; undefined if it does. */
+  refusalOf(body: UpdateBody): string | undefined {
+    const { name, bytes, service, sink } = this.#init;
+    const { usedBytes } = service;
+    const share = usedBytes / bytes;
+    if (share < WARNING_SHARE) {
+      this.#hasWarned = false;
+      return undefined;
+    }
+    const usage = (): string =>
+      `the state of ${name} takes ${describeBytes(usedBytes)} of a quota of ${describeBytes(bytes)}; ` +
+      'delete data, or restart the replicas with a larger --quota';
+    if (!this.#hasWarned) sink.say('warn', usage());
+    this.#hasWarned = true;
+    if (share < 1 || isHarmless(service.growthBy(body), share)) return undefined;
+    return `${body.operation} would add data, and ${usage()}`;
+  }
+}
+
+const isHarmless = ({ rows, bytes }: Growth, share: number): boolean =>
+  bytes <= 0 || (rows <= 0 && bytes <= TOMBSTONE_BYTES && share < TOMBSTONE_SHARE);

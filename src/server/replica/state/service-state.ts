@@ -1,0 +1,338 @@
+/** The service's state at one replica: executes updates and runs queries on its database. */
+
+import { FatalError, HearsayError } from '../../../base/errors.js';
+import { LIMITS } from '../../../base/limits.js';
+import { NOW } from '../../../base/operation-description.js';
+import type { ForcedEntry } from '../../../log/forced-log.js';
+import { isAlias, type TravellingRecord, type UpdateBody } from '../../../log/record.js';
+import type { ForcedResult } from '../../../log/results-table.js';
+import type { Growth, StateDatabase } from '../../../ports/database.js';
+import type { AnswerBasis } from '../../../replica/effects.js';
+import type { Service } from '../../../service/define.js';
+import { failureText } from '../../../service/failure-text.js';
+import { stampTextFrom } from '../../../timestamp/stamp.js';
+import { checkArguments } from '../../../wire/arguments.js';
+import { bodyDigest } from '../../../wire/digest.js';
+import { RESOLUTIONS } from '../../../wire/failed-updates.js';
+import type { Forward } from '../../../wire/forced-messages.js';
+import type {
+  Answer,
+  Arguments,
+  Declined,
+  Outcome,
+  Query,
+  Update,
+} from '../../../wire/messages.js';
+import type { FailedUpdates } from './failed-updates.js';
+import { RoundedIntegers } from './rounded-integers.js';
+import type { TroubleLog } from '../../../runtime/trouble-log.js';
+import { UpdateRunner } from './update-runner.js';
+
+/** The image of a state that is kept where it is. */
+const NOWHERE = new Uint8Array();
+
+/** Another replica gets a state that is kept elsewhere through the memory of both, in one piece: 512 MB. */
+const GIVEN_BYTES_MAX = 512 * 1024 * 1024;
+
+/** Nobody else reads a state in memory, so many turns share a transaction: each page is written once for all of them. */
+const UPDATES_A_TRANSACTION = 1000;
+
+export interface FrozenState {
+  readonly image: Uint8Array;
+  /** Saves the state with the snapshot that has this image. @default the image is the state */
+  readonly save?: (snapshot: Uint8Array) => Promise<void>;
+}
+
+export class ServiceState {
+  readonly #service: Service;
+  readonly #database: StateDatabase;
+  readonly #rounded: RoundedIntegers;
+  readonly #runner: UpdateRunner;
+  /** Hash of the state as it is, once all of it was read. */
+  #hash: string | null = null;
+  #hashing: Generator<undefined, string> | null = null;
+  #uncommitted = 0;
+  /** Null after a write. */
+  #usedBytes: number | null = null;
+  #isClosed = false;
+  readonly #troubles: Pick<TroubleLog, 'tellFault'>;
+
+  /** `troubles` logs each error of the service's code, with its place in the source. */
+  constructor(service: Service, database: StateDatabase, troubles: Pick<TroubleLog, 'tellFault'>) {
+    this.#service = service;
+    this.#database = database;
+    this.#troubles = troubles;
+    this.#rounded = new RoundedIntegers(database, (message) =>
+      troubles.tellFault('reading an integer', message),
+    );
+    this.#runner = new UpdateRunner(service, database, troubles);
+  }
+
+  /** The causal updates whose `apply` failed here. */
+  get failed(): Pick<FailedUpdates, 'errorOf' | 'page'> {
+    return this.#runner.failed;
+  }
+
+  /** Metrics and reports may still ask while the replica stops. */
+  get failedCount(): number {
+    return this.#isClosed ? 0 : this.#runner.failed.count;
+  }
+
+  /** How often `apply` or `forget` has thrown since the start. */
+  get failures(): number {
+    return this.#runner.failures;
+  }
+
+  /** Checks an update's arguments and makes its body. Throws HearsayError INVALID. */
+  bodyOf({ operation, args, user, stamp, session, n }: Update | Forward): UpdateBody {
+    const parsed = this.#parseUpdate(operation, args, user);
+    if (!isUnchanged(parsed, args)) this.#expectPortable(operation, parsed, user);
+    const digest = bodyDigest(operation, parsed, user, stamp, session);
+    return { session, n, digest, stamp, operation, args: parsed, user };
+  }
+
+  #parseUpdate(operation: string, args: Arguments, user: string): Arguments {
+    if (!RESOLUTIONS.has(operation)) return this.#service.parse('update', operation, args, user);
+    const { id } = args;
+    if (typeof id === 'string') return { id };
+    throw new HearsayError('INVALID', `${operation} needs id: the id of a failed update`);
+  }
+
+  /** The log stores parsed arguments. If peers could not decode or parse those, gossip would stop for good. */
+  #expectPortable(operation: string, parsed: Arguments, user: string): void {
+    try {
+      checkArguments(parsed);
+      this.#parseUpdate(operation, parsed, user);
+    } catch (cause) {
+      if (!(cause instanceof HearsayError) || cause.code !== 'INVALID') throw cause;
+      const rule = `the args schema of ${operation} must return JSON that the schema itself accepts`;
+      throw new HearsayError(
+        'INVALID',
+        `${rule} (${cause.message}); move the transform into apply`,
+        { cause },
+      );
+    }
+  }
+
+  /** How an update is ordered; undefined when the service has no such update. */
+  orderingOf(operation: string): 'causal' | 'forced' | undefined {
+    return RESOLUTIONS.has(operation) ? 'forced' : this.#service.orderingOf(operation);
+  }
+
+  /**
+   * Checks what another replica sends: what is stored is executed by every replica, so nothing may be
+   * stored that cannot be. Throws HearsayError INVALID naming the record.
+   */
+  checkRecords(records: readonly TravellingRecord[]): void {
+    for (const record of records) {
+      if (!isAlias(record)) this.#check(record.body, 'causal', `${record.origin}:${record.seq}`);
+    }
+  }
+
+  /** The same for entries of the forced log. */
+  checkEntries(entries: readonly ForcedEntry[]): void {
+    for (const entry of entries) {
+      if (entry.kind === 'update') this.#check(entry.body, 'forced', `!:${entry.seq}`);
+    }
+  }
+
+  #check({ operation, args, user }: UpdateBody, ordering: string, which: string): void {
+    const cannot = `record ${which} cannot be executed here`;
+    try {
+      this.#parseUpdate(operation, args, user);
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      throw new HearsayError('INVALID', `${cannot}: ${error.message}`);
+    }
+    if (this.orderingOf(operation) === ordering) return;
+    throw new HearsayError('INVALID', `${cannot}: ${operation} is not ${ordering}`);
+  }
+
+  /** Executes a causal update. Throws FatalError if the machine fails. */
+  apply(body: UpdateBody): void {
+    this.#begin();
+    this.#runner.applyCausal(body);
+  }
+
+  /** Executes a forced update and returns its result. Throws FatalError if the machine fails. */
+  execute(body: UpdateBody): ForcedResult {
+    this.#begin();
+    return this.#runner.applyForced(body);
+  }
+
+  /** Returns what an update would add to the state, and leaves the state as it is. */
+  growthBy(body: UpdateBody): Growth {
+    this.#stopHashing();
+    return this.#runner.growthBy(body);
+  }
+
+  /** The size of the state, which the quota bounds. */
+  get usedBytes(): number {
+    this.#usedBytes ??= this.#isClosed ? 0 : this.#database.usedBytes();
+    return this.#usedBytes;
+  }
+
+  /** Deletes what was deleted before this stamp for good, in the same transaction: nobody sees a difference. */
+  forget(beforeMs: number): void {
+    this.#usedBytes = null;
+    this.#stopHashing();
+    this.#runner.forget(stampTextFrom(beforeMs));
+  }
+
+  #begin(): void {
+    this.#usedBytes = null;
+    this.#hash = null;
+    this.#stopHashing();
+    this.#uncommitted++;
+  }
+
+  /**
+   * Runs a query, or the precondition of an update. Throws HearsayError INVALID on wrong arguments, and
+   * where the service fails: that concerns this request alone.
+   */
+  read(query: Query): Outcome {
+    if (query.operation === NOW.name) return { kind: 'value', value: null };
+    this.#database.timeLimitMs = LIMITS.queryMs;
+    try {
+      return this.#read(query);
+    } catch (error) {
+      if (error instanceof FatalError) throw error;
+      if (error instanceof HearsayError) {
+        if (error.code === 'REFUSED') return { kind: 'refused', message: failureText(error) };
+        throw error;
+      }
+      this.#troubles.tellFault(query.operation, error);
+      const what = `${query.operation} of the service ${this.#service.name} failed`;
+      const message = `${what}: ${failureText(error)}; the service is to be mended, not the request`;
+      throw new HearsayError('INVALID', message, { cause: error });
+    } finally {
+      this.#database.timeLimitMs = null;
+    }
+  }
+
+  #read({ operation, args, user, precondition }: Query): Outcome {
+    if (precondition === null) {
+      const parsed = this.#service.parse('query', operation, args, user);
+      const value = this.#rounded.exactAnswerOf(() =>
+        this.#service.query(this.#database, operation, parsed, user),
+      );
+      return { kind: 'value', value };
+    }
+    const parsed = this.#service.parse('update', operation, args, user);
+    const refusal = this.#service.check(this.#database, operation, parsed, user);
+    return refusal === undefined
+      ? { kind: 'holds' }
+      : { kind: 'refused', message: failureText(refusal.refused) };
+  }
+
+  /** The answer to a query as it travels; a `declined` where its arguments are wrong. */
+  answer(query: Query, basis: AnswerBasis): Answer | Declined {
+    const { requestId } = query;
+    try {
+      const { valueTimestamp, replicaTimestamp, counted, epoch, tip, executedView, latest } = basis;
+      return {
+        kind: 'answer',
+        requestId,
+        valueTimestamp,
+        replicaTimestamp,
+        counted,
+        epoch,
+        tip,
+        executedView,
+        latest,
+        outcome: this.read(query),
+        ...(basis.unshared === undefined ? {} : { unshared: basis.unshared }),
+      };
+    } catch (error) {
+      if (error instanceof HearsayError) return declined(requestId, error);
+      throw error;
+    }
+  }
+
+  /** Called after each turn: ends the transaction that its updates share with others, where that is due. */
+  commit(): void {
+    if (this.#database.kept === undefined && this.#uncommitted < UPDATES_A_TRANSACTION) return;
+    this.#uncommitted = 0;
+    this.#database.commit();
+  }
+
+  export(): Uint8Array {
+    this.#stopHashing();
+    return this.#database.export();
+  }
+
+  /** The state as it is now, for a later start of this replica. */
+  freeze(): FrozenState {
+    const { kept } = this.#database;
+    return kept === undefined ? { image: this.export() } : { image: NOWHERE, save: kept.freeze() };
+  }
+
+  /** In words, why no other replica can be given this state; null: it can. */
+  get whyNotGiven(): string | null {
+    const { bytes = 0 } = this.#database.kept ?? {};
+    if (bytes <= GIVEN_BYTES_MAX) return null;
+    const [size, most] = [bytes, GIVEN_BYTES_MAX].map((each) => Math.round(each / 1e6));
+    return `has a state of ${size} MB, and can give ${most} MB to another replica`;
+  }
+
+  /** More of the state waits to be kept than there should be in memory. */
+  get isFull(): boolean {
+    return this.#database.kept?.isDue === true;
+  }
+
+  /** Hash of the state as it is; null until `readForHash` was through with it. */
+  get hash(): string | null {
+    return this.#hash;
+  }
+
+  /** Reads on for the hash; false when `isTimeUp` came first, true also once this is closed. Whatever changes the state begins it anew. */
+  readForHash(isTimeUp: () => boolean): boolean {
+    while (this.#hash === null && !this.#isClosed) {
+      this.#hashing ??= this.#service.hashing(this.#database);
+      const step = this.#nextOf(this.#hashing);
+      if (step === null) break;
+      const { done, value } = step;
+      if (done === true) {
+        this.#hash = value;
+        this.#hashing = null;
+      } else if (isTimeUp()) return false;
+    }
+    return true;
+  }
+
+  /** Null if a statement of `visibleState` fails on the present rows: the hash stays unknown. */
+  #nextOf(hashing: Generator<undefined, string>): IteratorResult<undefined, string> | null {
+    try {
+      return hashing.next();
+    } catch (error) {
+      if (error instanceof FatalError) throw error;
+      this.#hashing = null;
+      this.#troubles.tellFault('visibleState', error);
+      return null;
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#stopHashing();
+    this.#database.close();
+  }
+
+  #stopHashing(): void {
+    this.#hashing?.return('');
+    this.#hashing = null;
+  }
+}
+
+/** Whether parsing kept every value as it came. Schemas copy objects and lists, so those count as changed. */
+function isUnchanged(parsed: Arguments, given: Arguments): boolean {
+  for (const key in parsed) if (parsed[key] !== given[key]) return false;
+  return true;
+}
+
+export const declined = (requestId: number, { code, message }: HearsayError): Declined => ({
+  kind: 'declined',
+  requestId,
+  code,
+  message: failureText(message),
+});

@@ -1,0 +1,135 @@
+/**
+ * Runs the service code that writes: `apply` and `forget` (rule A19). If that code throws, its writes are rolled
+ * back and the replica goes on. If the machine fails, every method throws FatalError, and the replica stops.
+ */
+
+import { bytesOf } from '../../../base/bytes.js';
+import { FatalError } from '../../../base/errors.js';
+import { isMachineFailure } from '../../../base/machine-failure.js';
+import { numberOf, type UpdateBody } from '../../../log/record.js';
+import type { ForcedResult } from '../../../log/results-table.js';
+import type { Growth, StateDatabase } from '../../../ports/database.js';
+import type { UpdateContext } from '../../../service/contract.js';
+import type { Service } from '../../../service/define.js';
+import { failureText } from '../../../service/failure-text.js';
+import { stampText } from '../../../timestamp/stamp.js';
+import { DISCARD, RETRY } from '../../../wire/failed-updates.js';
+import { FailedUpdates } from './failed-updates.js';
+import type { TroubleLog } from '../../../runtime/trouble-log.js';
+
+const NO_GROWTH: Growth = { rows: 0, bytes: 0 };
+
+export class UpdateRunner {
+  readonly failed: FailedUpdates;
+  /** How often the service's code has thrown since the start. */
+  failures = 0;
+  readonly #service: Service;
+  readonly #database: StateDatabase;
+  readonly #troubles: Pick<TroubleLog, 'tellFault'>;
+
+  constructor(service: Service, database: StateDatabase, troubles: Pick<TroubleLog, 'tellFault'>) {
+    this.#service = service;
+    this.#database = database;
+    this.#troubles = troubles;
+    this.failed = new FailedUpdates(database);
+  }
+
+  /** Executes a causal update, or keeps it with its error. Returns whether it took effect. */
+  applyCausal(body: UpdateBody): boolean {
+    const { operation, args } = body;
+    try {
+      this.#database.atomically(() =>
+        this.#service.apply(this.#database, operation, copyOf(args), contextOf(body)),
+      );
+      return true;
+    } catch (error) {
+      this.failed.keep(body, this.#report(operation, error));
+      return false;
+    }
+  }
+
+  /** Executes a forced update. An error becomes the update's result. */
+  applyForced(body: UpdateBody): ForcedResult {
+    const { operation, args } = body;
+    if (operation === RETRY.name || operation === DISCARD.name) return this.#resolve(body);
+    try {
+      return this.#database.atomically(() =>
+        this.#service.applyForced(this.#database, operation, copyOf(args), contextOf(body)),
+      );
+    } catch (error) {
+      const what = `${operation} of the service ${this.#service.name} failed and changed nothing`;
+      return { kind: 'refused', message: `${what}: ${this.#report(operation, error)}` };
+    }
+  }
+
+  /** Tries an update and rolls it back. Returns what executing it would add to the state. */
+  growthBy(body: UpdateBody): Growth {
+    const { operation, args } = body;
+    if (operation === RETRY.name || operation === DISCARD.name) return NO_GROWTH;
+    const isCausal = this.#service.orderingOf(operation) === 'causal';
+    const call = [this.#database, operation, copyOf(args), contextOf(body)] as const;
+    try {
+      return this.#database.growthBy(() =>
+        isCausal ? this.#service.apply(...call) : this.#service.applyForced(...call),
+      );
+    } catch (error) {
+      if (error instanceof FatalError) throw error;
+      // A failed causal update is kept in the state.
+      return isCausal ? { rows: 1, bytes: bytesOf(args) } : NO_GROWTH;
+    }
+  }
+
+  /** Deletes tombstones older than `horizon`, except those that a failed update must still meet when it is retried. */
+  forget(horizon: string): void {
+    const oldest = this.failed.oldestStamp ?? horizon;
+    this.failed.forgetDiscarded(horizon);
+    try {
+      this.#database.atomically(() =>
+        this.#service.forget(this.#database, oldest < horizon ? oldest : horizon),
+      );
+    } catch (error) {
+      this.#report('forget', error);
+    }
+  }
+
+  /** Acts only at replicas that keep the update as failed. Those may differ, so the result says nothing. */
+  #resolve({ operation, args }: UpdateBody): ForcedResult {
+    const id = String(args['id']);
+    if (operation === DISCARD.name) this.failed.discard(id);
+    else {
+      for (const body of this.failed.withId(id))
+        if (this.applyCausal(body)) this.failed.remove(body);
+    }
+    return { kind: 'value', value: null };
+  }
+
+  /** Logs the service's error and returns its text. Throws FatalError if the machine failed instead. */
+  #report(operation: string, error: unknown): string {
+    if (error instanceof FatalError) throw error;
+    const text = failureText(error);
+    if (isMachineFailure(error)) {
+      throw new FatalError(
+        `${operation} ran out of memory (${text}); restart this replica with more memory`,
+        { cause: error },
+      );
+    }
+    this.failures++;
+    this.#troubles.tellFault(operation, error);
+    return text;
+  }
+}
+
+const contextOf = (body: UpdateBody): UpdateContext => ({
+  user: body.user,
+  stamp: stampText(body.stamp, body.session, body.digest),
+  id: numberOf(body),
+});
+
+/** The log sends the same arguments to peers later. If `apply` changed them, peers would see a second update. */
+function copyOf<Value>(value: Value): Value {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(copyOf) as Value;
+  const copy = { ...value };
+  for (const key in copy) if (typeof copy[key] === 'object') copy[key] = copyOf(copy[key]);
+  return copy;
+}

@@ -1,0 +1,81 @@
+/**
+ * The connections that a process dials and keeps. Each has a key: the name of the member that must be at the
+ * other end, or only the address.
+ */
+
+import type { KeepConnected } from '../../ports/transport.js';
+import type { Hello } from '../../wire/messages.js';
+import type { LinkId, Links } from './links.js';
+
+export interface DialledInit {
+  readonly keepConnected: KeepConnected;
+  readonly links: Links;
+  /** The first message on each connection. */
+  readonly hello: () => Hello;
+  /** Whether a connection ends at once when it is not wanted any more; else it is only not dialled again. */
+  readonly endsUnwanted: boolean;
+}
+
+interface Kept {
+  readonly address: string;
+  readonly dialer: { stop(): void };
+  /** The connection that there is now, greeted or not. */
+  link: LinkId | null;
+}
+
+export class Dialled<Key extends string> {
+  readonly #init: DialledInit;
+  readonly #kept = new Map<Key, Kept>();
+  readonly #keys = new Map<LinkId, Key>();
+
+  constructor(init: DialledInit) {
+    this.#init = init;
+  }
+
+  /** Keeps a connection for each of these keys, to its address, and dials no others. */
+  dial(wanted: ReadonlyMap<Key, string>): void {
+    for (const [key, { address, dialer, link }] of this.#kept) {
+      if (wanted.get(key) === address || (link !== null && !this.#init.endsUnwanted)) continue;
+      this.#kept.delete(key);
+      dialer.stop();
+    }
+    for (const [key, address] of wanted) if (!this.#kept.has(key)) this.#begin(key, address);
+  }
+
+  #begin(key: Key, address: string): void {
+    const { keepConnected, links, hello } = this.#init;
+    const dialer = keepConnected(address, (connection) => {
+      const link = links.add(connection);
+      this.#keys.set(link, key);
+      const kept = this.#kept.get(key);
+      if (kept !== undefined) kept.link = link;
+      // Links tell nobody of a connection that ends before its hello.
+      const { onClose } = connection;
+      connection.onClose = (error) => {
+        onClose(error);
+        this.#keys.delete(link);
+        if (kept?.link === link) kept.link = null;
+      };
+      links.send(link, hello());
+    });
+    this.#kept.set(key, { address, dialer, link: null });
+  }
+
+  get keys(): Key[] {
+    return [...this.#kept.keys()];
+  }
+
+  /** The connection that stands; null while there is none. */
+  linkTo(key: Key): LinkId | null {
+    return this.#kept.get(key)?.link ?? null;
+  }
+
+  /** The key of a connection; null where somebody else dialled it. */
+  keyOf(link: LinkId): Key | null {
+    return this.#keys.get(link) ?? null;
+  }
+
+  stop(): void {
+    for (const { dialer } of this.#kept.values()) dialer.stop();
+  }
+}

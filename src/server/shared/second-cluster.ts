@@ -1,0 +1,159 @@
+/**
+ * A founder that lost its disk and is started again by the same command would found a second cluster
+ * beside the first. The first one tells: its members miss this replica, and dial it (rule C1). What
+ * clients have written to a second one by then is kept until a person has said which of the two stays.
+ */
+
+import { FatalError } from '../../base/errors.js';
+import { memberIdOf, memberOf, type Name, type Origin, originOf } from '../../base/ids.js';
+import type { UpdateBody } from '../../log/record.js';
+import type { EventSink } from '../../ports/event-sink.js';
+import type { Identity, ReplicaPlace, Residence } from '../../ports/replica-place.js';
+import type { ReplicaState } from '../../replica/state.js';
+import type { Hello } from '../../wire/messages.js';
+import { pack, unpack } from '../../wire/msgpack.js';
+import { givenClusterId } from './handshake.js';
+import { unsharedUpdates } from '../replica/life/own-updates.js';
+import { encodeUpdates, readUpdates, RESUBMIT } from '../replica/life/resubmission.js';
+
+/** The first cluster, as one of its members told. */
+export interface FirstCluster {
+  readonly clusterId: string;
+  /** The member that told, with its address. */
+  readonly teller: string;
+  /** Where its members are, this replica left out. */
+  readonly addresses: readonly string[];
+}
+
+/** All that clients wrote to a cluster whose founder is its only member. */
+export interface Written {
+  readonly causal: readonly UpdateBody[];
+  readonly forced: readonly UpdateBody[];
+  /** Nothing has left the logs: that is all of it. */
+  readonly isWhole: boolean;
+}
+
+/** The cluster that counts a replica of this name among its members, by the word of another member. */
+export function clusterMissing(name: Name, service: string, hello: Hello): FirstCluster | null {
+  if (hello.role !== 'replica' || hello.cluster.service !== service) return null;
+  const { members, cluster, address } = hello;
+  if (hello.name === name || !members.some((member) => member.name === name)) return null;
+  // Where members are given once for all (`--members`), nobody can join.
+  const names = members.map((member) => member.name);
+  if (cluster.clusterId === givenClusterId(service, names)) return null;
+  const others = members.filter((member) => member.name !== name).map((each) => each.address);
+  return {
+    clusterId: cluster.clusterId,
+    teller: `${hello.name} (${address})`,
+    addresses: [...new Set([address, ...others])].filter((each) => each !== ''),
+  };
+}
+
+/** Null where others are, or were, members: they have it as well, and no founder gives that up alone. */
+export function writtenToFounder(state: ReplicaState): Written | null {
+  const { self, membership, forced, log } = state;
+  const { members } = membership.configuration;
+  const isOwn = (origin: Origin): boolean => memberOf(origin) === self.memberId;
+  const closed = [...membership.settled.keys(), ...membership.dropped.keys()];
+  const isAlone = members.length === 1 && members[0]?.id === self.memberId;
+  if (!isAlone || membership.generation > 0 || membership.proposed !== null) return null;
+  if (!closed.every(isOwn)) return null;
+  const { base, op } = forced.log;
+  const entries = forced.log.slice(base + 1, op);
+  return {
+    causal: unsharedUpdates(state, []),
+    forced: entries.flatMap((entry) => (entry.kind === 'update' ? [entry.body] : [])),
+    isWhole: log.base === 0 && base === 0,
+  };
+}
+
+const isNothing = ({ causal, forced, isWhole }: Written): boolean =>
+  isWhole && causal.length + forced.length === 0;
+
+/** The journal's metadata that say which cluster was there first, until that is decided. */
+const FIRST_CLUSTER = 'first-cluster';
+
+/** For log lines: why a founder founds nothing, or does not go on. */
+export const missedWords = (name: Name, { clusterId, teller }: FirstCluster): string =>
+  `cluster ${clusterId} is there already, and ${name} is missing in it, says ${teller}`;
+
+interface Surroundings {
+  readonly name: Name;
+  readonly place: ReplicaPlace;
+  readonly sink: EventSink;
+  /** An operator has said that it takes its old place. */
+  readonly replaces: boolean;
+}
+
+/**
+ * Ends the founder of a second cluster. Answers what its next identity takes along. Rejects with
+ * FatalError where clients wrote something, and nobody has said that this one is to go.
+ */
+export async function giveUpSecond(
+  driver: { kill(keep: () => Promise<void>): Promise<void> },
+  written: Written,
+  first: FirstCluster,
+  { identity, journal }: Residence,
+  { name, place, sink, replaces }: Surroundings,
+): Promise<readonly UpdateBody[]> {
+  const { causal, forced } = written;
+  await driver.kill(async () => {
+    if (isNothing(written)) return;
+    const origin = originOf(memberIdOf(name, identity.nonce), 'second');
+    await journal.writeMeta(RESUBMIT, encodeUpdates(causal, origin));
+    await journal.writeMeta(FIRST_CLUSTER, pack({ ...first }));
+  });
+  if (forced.length > 0) {
+    const where = await place.keep('lost-forced', forced);
+    const what = `cluster ${identity.clusterId} has answered forced updates (${forced.length})`;
+    sink.say('error', `${what}, which cannot be ordered in another one: ${where} has them`);
+  }
+  if (!isNothing(written) && !replaces) throw undecided(name, identity, place, first);
+  sink.say('warn', `gives up cluster ${identity.clusterId}: ${missedWords(name, first)}`);
+  // Else the next start would serve it again.
+  if (isNothing(written)) await place.putAway();
+  return causal;
+}
+
+/** The findings of a start whose data are of a second cluster. */
+export interface GivenUp {
+  readonly first: FirstCluster;
+  readonly takeOver: readonly UpdateBody[];
+}
+
+/**
+ * At a start: null where these data are to be served. Rejects with FatalError where they are of a second
+ * cluster, and nobody has decided.
+ */
+export async function decidedAgainst(
+  { identity, journal }: Residence,
+  { name, place, replaces }: Omit<Surroundings, 'sink'>,
+  isMissedIn: (first: FirstCluster) => Promise<boolean>,
+): Promise<GivenUp | null> {
+  const bytes = await journal.readMeta(FIRST_CLUSTER);
+  if (bytes === null) return null;
+  const first = unpack(bytes) as FirstCluster;
+  if (replaces) {
+    const takeOver = await readUpdates(journal);
+    await journal.close();
+    return { first, takeOver };
+  }
+  if (await isMissedIn(first)) throw undecided(name, identity, place, first);
+  await journal.writeMeta(FIRST_CLUSTER, null);
+  return null;
+}
+
+function undecided(
+  name: Name,
+  { clusterId: second }: Identity,
+  { where }: ReplicaPlace,
+  { clusterId, teller }: FirstCluster,
+): FatalError {
+  return new FatalError(
+    `there are two clusters: ${name} founded ${second} without its old disk, while ${clusterId}, of which ` +
+      `${teller} is a member, counts ${name} among its own. Clients have written to both, so ${name} serves ` +
+      `neither. To keep ${clusterId}, start ${name} with --replace: it joins, makes the causal updates in its ` +
+      `log again, and puts ${where} away with the rest. To keep ${second}, end all replicas of ` +
+      `${clusterId}, or retire ${name} there, and start ${name} again`,
+  );
+}

@@ -1,0 +1,251 @@
+/** What requests over HTTP become, and what is said of wrong ones. */
+
+import { expect } from 'chai';
+import { HearsayError } from '../../../src/base/errors.js';
+import type { Origin } from '../../../src/base/ids.js';
+import { LIMITS } from '../../../src/base/limits.js';
+import { SeededRandom } from '../../../src/base/random.js';
+import { Api } from '../../../src/server/http/api.js';
+import type { ClientAnswer, ClientRequest } from '../../../src/server/frontend/request-check.js';
+import type { HttpAnswer } from '../../../src/ports/transport.js';
+import { serviceByName } from '../../../src/service/registry.js';
+import { ZERO_STAMP } from '../../../src/timestamp/stamp.js';
+import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
+import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { passing } from '../../sim/passing.js';
+import { after, ask, type Asked } from './support.js';
+
+const DONE = VectorTimestamp.of([['rm-1.ab~cd' as Origin, 1]]);
+const STAMP = { physicalMs: 1_700_000_000_000, logical: 0 };
+
+const updated: ClientAnswer = {
+  ...{ kind: 'updated', requestId: 1, copies: 2, timestamp: DONE, latest: STAMP, result: null },
+};
+
+/** A front end that keeps what it is asked, and says what a test wants. */
+class FakeFrontend {
+  clusterId = 'cluster-1';
+  readonly stamps = { latest: ZERO_STAMP, clockMs: STAMP.physicalMs };
+  readonly asked: ClientRequest[] = [];
+  readonly movers = new Set<() => void>();
+  answers: (request: ClientRequest) => ClientAnswer = () => updated;
+
+  readonly follow = (onMove: () => void): (() => void) => {
+    this.movers.add(onMove);
+    return () => void this.movers.delete(onMove);
+  };
+
+  ask(request: ClientRequest): Promise<ClientAnswer> {
+    this.asked.push(request);
+    return Promise.resolve(this.answers(request));
+  }
+}
+
+describe('the HTTP service of a front end', () => {
+  let frontend: FakeFrontend;
+  let scheduler: VirtualScheduler;
+
+  beforeEach(() => {
+    frontend = new FakeFrontend();
+    scheduler = new VirtualScheduler();
+  });
+
+  const apiOf = (service: string): Api =>
+    new Api({
+      service: serviceByName(service),
+      scheduler,
+      random: new SeededRandom(1),
+      frontend,
+    });
+
+  const errorOf = ({ status, body }: HttpAnswer): string => {
+    const { error } = JSON.parse(body) as { error: { code: string; message: string } };
+    return `${status} ${error.code}: ${error.message}`;
+  };
+
+  const keyFrom = async (api: Api): Promise<Readonly<Record<string, string>>> => {
+    const { body } = await ask(api, '/v1/key');
+    return { 'idempotency-key': body.trim() };
+  };
+
+  it('sends an update again as it was, whichever front end gets it', async () => {
+    const here = apiOf('kv');
+    const asked = { body: { key: 'c', amount: 1 }, headers: await keyFrom(here) };
+    await ask(here, '/v1/update/add', asked);
+    const [first] = frontend.asked;
+    frontend = new FakeFrontend();
+    await ask(apiOf('kv'), '/v1/update/add', asked);
+    expect(frontend.asked).to.deep.equal([first]);
+  });
+
+  it('gives each other update an id of its own, and takes its past from the header', async () => {
+    const api = apiOf('kv');
+    const body = { key: 'c', amount: 1 };
+    const answer = await ask(api, '/v1/update/add', { body });
+    await ask(api, '/v1/update/add', { body, headers: after(answer) });
+    const [first, second] = frontend.asked;
+    if (first?.kind !== 'client-update' || second?.kind !== 'client-update') throw new Error();
+    expect([first.n, second.n]).to.deep.equal([1, 2]);
+    expect(second.session).to.equal(first.session);
+    expect(first.prev.size).to.equal(0);
+    expect(second.prev.toJSON()).to.deep.equal(DONE.toJSON());
+  });
+
+  it('takes no key that is older than what its session has read', async () => {
+    const api = apiOf('kv');
+    const headers = {
+      ...(await keyFrom(api)),
+      'hearsay-timestamp': `cluster-1/${STAMP.physicalMs}.9/0/`,
+    };
+    const answer = await ask(api, '/v1/update/add', { body: { key: 'c', amount: 1 }, headers });
+    expect(errorOf(answer)).to.match(/^400 INVALID: the key is older than/);
+    expect(frontend.asked).to.deep.equal([]);
+  });
+
+  it('leaves text as it is, the user too', async () => {
+    const body = { key: 'ключ ✓', value: '50% "off" \u0000 + ü' };
+    const user = 'Zoë +1 & 100%';
+    await ask(apiOf('kv'), `/v1/update/set?user=${encodeURIComponent(user)}`, { body });
+    expect(frontend.asked[0]).to.deep.include({ args: body, user });
+  });
+
+  it('looks up what an update needs, but for one with a key, which has to say the same each time', async () => {
+    const api = apiOf('hungry');
+    const given = { first: 'Ann', last: 'Lee', phone: '01632960001', address: '1 Quay' };
+    const body = { ...given, postcode: 'BS1 4DJ' };
+    const args = { ...body, latitude: 51.45, longitude: -2.6 };
+    frontend.answers = (request) =>
+      request.kind === 'client-lookup' ? { kind: 'looked-up', requestId: 1, args } : updated;
+    const register = '/v1/update/register?user=ann';
+    await ask(api, register, { body });
+    expect(frontend.asked.map(({ kind }) => kind)).to.deep.equal([
+      'client-lookup',
+      'client-update',
+    ]);
+    expect(frontend.asked[1]?.args).to.deep.equal(args);
+    const headers = await keyFrom(api);
+    const refused = await ask(api, register, { body, headers });
+    expect(errorOf(refused)).to.match(/^400 INVALID: .*what POST \/v1\/lookup\/register answers/);
+    const found = await ask(api, '/v1/lookup/register?user=ann', { body });
+    expect((await ask(api, register, { body: found.body, headers })).status).to.equal(200);
+  });
+
+  it('tells each new answer of a watched query, with what the session has seen', async () => {
+    const api = apiOf('kv');
+    let value = 1;
+    frontend.answers = () => ({
+      ...{ kind: 'answered', requestId: 1, guarantee: 'fresh', timestamp: DONE, latest: STAMP },
+      value,
+    });
+    const signal = new AbortController();
+    const args = encodeURIComponent('{"key":"k"}');
+    const answer = await ask(api, `/v1/watch/get?args=${args}`, { signal: signal.signal });
+    const id = /^retry: 500\n\nid: (.*)\ndata: {"value":1,"guarantee":"fresh"}\n\n$/.exec(
+      answer.body,
+    );
+    expect(id?.[1]).to.include('rm-1.ab~cd:1');
+    const more = answer.more?.[Symbol.asyncIterator]();
+    const next = more?.next();
+    value = 2;
+    for (const onMove of frontend.movers) onMove();
+    expect((await passing(scheduler, Promise.resolve(next)))?.value).to.match(/"value":2/);
+    await ask(api, '/v1/watch/get', { headers: { 'last-event-id': id?.[1] ?? '' } });
+    const again = frontend.asked.at(-1);
+    if (again?.kind !== 'client-query') throw new Error();
+    expect(again.prev.toJSON()).to.deep.equal(DONE.toJSON());
+    const last = more?.next();
+    signal.abort();
+    expect(await last).to.have.property('done', true);
+    api.close();
+    expect(frontend.movers.size).to.equal(0);
+  });
+
+  describe('before it knows its cluster', () => {
+    const seen = 'cluster-1/5.0/3/rm-1.ab~cd:1';
+
+    beforeEach(() => {
+      frontend.clusterId = '?';
+      frontend.answers = () => ({
+        kind: 'failed',
+        requestId: 1,
+        code: 'UNAVAILABLE',
+        message: 'no replica',
+        definite: true,
+      });
+    });
+
+    it('asks a session to retry, and returns no timestamp', async () => {
+      for (const headers of [{}, { 'hearsay-timestamp': seen }]) {
+        const answer = await ask(apiOf('kv'), '/v1/query/get', { body: {}, headers });
+        expect(answer.status).to.equal(503);
+        expect(answer.headers).not.to.have.property('Hearsay-Timestamp');
+      }
+    });
+
+    it('makes an EventSource reconnect, and returns 503 to other watchers', async () => {
+      for (const headers of [{ 'last-event-id': seen }, { accept: 'text/event-stream' }]) {
+        const answer = await ask(apiOf('kv'), '/v1/watch/get', { headers });
+        expect(answer).to.include({ status: 200, contentType: 'text/event-stream' });
+        expect(answer.body).to.match(/^retry: 500\n: UNAVAILABLE: .*\n$/);
+      }
+      expect((await ask(apiOf('kv'), '/v1/watch/get')).status).to.equal(503);
+    });
+  });
+
+  it('accepts the empty timestamp of an older front end that knew no cluster', async () => {
+    const headers = { 'hearsay-timestamp': '?/0.0/3/' };
+    expect((await ask(apiOf('kv'), '/v1/update/set', { body: {}, headers })).status).to.equal(200);
+  });
+
+  it('ends a waiting update with its token, and leaves the outcome open', async () => {
+    const token = new AbortController();
+    frontend.ask = () =>
+      new Promise(() => token.abort(new HearsayError('UNAUTHORIZED', 'revoked')));
+    const update = async () =>
+      (await ask(apiOf('kv'), '/v1/update/set', { body: {}, signal: token.signal })).body;
+    expect(await update()).to.include('"revoked","definite":false');
+    expect(await update(), 'ended before it was sent').to.include('"revoked","definite":true');
+  });
+
+  it('tells errors by their codes, and the place of a refusal that has one', async () => {
+    const failure = { kind: 'failed', requestId: 1, message: 'no', definite: true } as const;
+    frontend.answers = () => ({ ...failure, code: 'REFUSED', timestamp: DONE });
+    const refused = await ask(apiOf('kv'), '/v1/update/set', { body: { key: 'k', value: 1 } });
+    expect(errorOf(refused)).to.equal('409 REFUSED: no');
+    expect(after(refused)['hearsay-timestamp']).to.include('rm-1.ab~cd:1');
+    frontend.answers = () => ({ ...failure, code: 'UNAVAILABLE', definite: false });
+    const away = await ask(apiOf('kv'), '/v1/query/get', { body: { key: 'k' } });
+    expect([away.status, away.headers?.['Retry-After']]).to.deep.equal([503, '1']);
+  });
+
+  it('says what is wrong with a request, and sends nothing', async () => {
+    const get = '/v1/query/get';
+    const told: [address: string, asked: Asked, said: RegExp][] = [
+      ['/v1/query/gett', {}, /^404 INVALID: kv has no query "gett"; did you mean get/],
+      ['/v1/query/set', {}, /^404 INVALID: set is an update, not a query/],
+      ['/v1/queries/get', {}, /^404 INVALID: there is no \/v1\/queries\/get here/],
+      [get, { method: 'GET' }, /^405 INVALID: \/v1\/query\/get takes POST, not GET/],
+      [`${get}?key=k`, {}, /^400 INVALID: there is no option "key" here/],
+      [`${get}?user=a&user=b`, {}, /^400 INVALID: user is given twice/],
+      [`${get}?user=100%`, {}, /^400 INVALID: user must be UTF-8 in percent-encoding/],
+      [`${get}?consistency=new`, {}, /^400 INVALID: consistency must be auto, causal or/],
+      [`${get}?timeoutMs=60001`, {}, /^400 INVALID: timeoutMs must be .* from 1 to 60000/],
+      [`${get}?user=${'x'.repeat(LIMITS.stringLength + 1)}`, {}, /^413 TOO_LARGE: user is/],
+      [get, { body: 'key=k' }, /^400 INVALID: the arguments must be an object in JSON/],
+      [get, { body: '[1]' }, /^400 INVALID: arguments must be a map/],
+      [get, { body: '{"key":"k"' }, /^400 INVALID: the JSON of the arguments lacks/],
+      [get, { body: '{"key":12345678901234567890}' }, /^400 INVALID: .*holds/],
+      [get, { body: Uint8Array.of(0x22, 0xff, 0x22) }, /^400 INVALID: .*JSON in UTF-8/],
+      [get, { body: ' '.repeat(LIMITS.httpBodyBytes + 1) }, /^413 TOO_LARGE: the body/],
+      [get, { headers: { 'hearsay-timestamp': 'x' } }, /^400 INVALID: Hearsay-Timestamp/],
+      ['/v1/update/set', { headers: { 'idempotency-key': 'x' } }, /^400 INVALID: Idempotency-Key/],
+      [get, { objection: 'no pages' }, /^403 UNAUTHORIZED: no pages$/],
+      [get, { accepted: () => false }, /^503 OVERLOADED: no room/],
+    ];
+    for (const [address, asked, said] of told) {
+      const answer = await ask(apiOf('kv'), address, { body: '', ...asked });
+      expect(errorOf(answer), address).to.match(said);
+    }
+    expect(frontend.asked).to.deep.equal([]);
+  });
+});

@@ -1,0 +1,88 @@
+import { expect } from 'chai';
+import { SeededRandom } from '../../../src/base/random.js';
+import { keyText, readKey, UpdateNumbers } from '../../../src/server/http/update-numbers.js';
+import { compareStamps, type Stamp, ZERO_STAMP } from '../../../src/timestamp/stamp.js';
+import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
+import { passing } from '../../sim/passing.js';
+
+const CLOCK_MS = 1_700_000_000_000;
+
+describe('ids of updates over HTTP', () => {
+  let scheduler: VirtualScheduler;
+  let numbers: UpdateNumbers;
+  let latest: Stamp;
+  let clockMs: number;
+
+  const wait = (ms: number): Promise<void> =>
+    passing(scheduler, new Promise((resolve) => void scheduler.after(ms, resolve)));
+
+  beforeEach(() => {
+    scheduler = new VirtualScheduler();
+    latest = ZERO_STAMP;
+    clockMs = CLOCK_MS;
+    numbers = new UpdateNumbers({
+      scheduler,
+      random: new SeededRandom(1),
+      stamps: () => ({ latest, clockMs }),
+    });
+  });
+
+  it('count on in a few sessions, each later than all that was seen or done', () => {
+    const first = numbers.next(3, ZERO_STAMP);
+    latest = { physicalMs: CLOCK_MS + 5, logical: 2 };
+    const second = numbers.next(3, ZERO_STAMP);
+    const seen = { physicalMs: CLOCK_MS + 9, logical: 0 };
+    const third = numbers.next(3, seen);
+    expect([first.n, second.n, third.n]).to.deep.equal([1, 2, 3]);
+    expect(new Set([first, second, third].map(({ session }) => session)).size).to.equal(1);
+    expect(compareStamps(second.stamp, latest)).to.be.greaterThan(0);
+    expect(compareStamps(third.stamp, seen)).to.be.greaterThan(0);
+    expect(numbers.next(4, ZERO_STAMP).session).not.to.equal(first.session);
+  });
+
+  it('return to the clock after it was ahead', () => {
+    clockMs = CLOCK_MS + 86_400_000;
+    numbers.next(3, ZERO_STAMP);
+    clockMs = CLOCK_MS;
+    expect(numbers.next(3, ZERO_STAMP).stamp.physicalMs).to.equal(CLOCK_MS);
+  });
+
+  it('are not drawn into the future by a timestamp that nobody gave', () => {
+    const seen = { physicalMs: CLOCK_MS + 3_600_000, logical: 0 };
+    expect(() => numbers.next(3, seen)).to.throw(/3600 s ahead/);
+    expect(numbers.next(3, ZERO_STAMP).stamp.physicalMs).to.equal(CLOCK_MS);
+  });
+
+  it('let results go that are older than any retry, and never newer ones', async () => {
+    for (let n = 1; n <= 5; n++) numbers.next(0, ZERO_STAMP);
+    await wait(119_000);
+    expect(numbers.next(0, ZERO_STAMP).answered).to.equal(0);
+    await wait(2000);
+    expect(numbers.next(0, ZERO_STAMP).answered).to.equal(0);
+    await wait(121_000);
+    expect(numbers.next(0, ZERO_STAMP).answered).to.equal(6);
+  });
+
+  it('end with their session after an hour, for replicas to forget it', async () => {
+    const { session } = numbers.next(0, ZERO_STAMP);
+    await wait(3_601_000);
+    const next = numbers.next(0, ZERO_STAMP);
+    expect(next.session).not.to.equal(session);
+    expect(next.n).to.equal(1);
+  });
+
+  it('are read from keys as they were, and from nothing else', () => {
+    const given = numbers.next(0, ZERO_STAMP);
+    expect(readKey(keyText(given))).to.deep.equal({ ...given, answered: 0 });
+    const text = keyText(given);
+    for (const wrong of [
+      '',
+      'my-key',
+      crypto.randomUUID(),
+      `${text}.0`,
+      text.replace('.1.', '.0.'),
+    ]) {
+      expect(() => readKey(wrong), wrong).to.throw(/must be one that GET \/v1\/key gave/);
+    }
+  });
+});

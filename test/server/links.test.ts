@@ -1,0 +1,75 @@
+import { expect } from 'chai';
+import { LIMITS } from '../../src/base/limits.js';
+import { Links } from '../../src/server/shared/links.js';
+import type { Connection } from '../../src/ports/transport.js';
+import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
+import { ZERO_STAMP } from '../../src/timestamp/stamp.js';
+import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
+import type { Message } from '../../src/wire/messages.js';
+
+describe('links', () => {
+  let links: Links;
+  let link: number;
+  let bufferedBytes: number;
+  let closed: string | null;
+
+  beforeEach(() => {
+    links = new Links({
+      onHello: () => null,
+      onMessage: () => {},
+      onDown: () => {},
+      onTrouble: () => {},
+      onDirty: () => {},
+    });
+    bufferedBytes = 0;
+    closed = null;
+    const connection: Connection = {
+      remote: 'slow',
+      get bufferedBytes() {
+        return bufferedBytes;
+      },
+      onFrame: () => {},
+      onClose: () => {},
+      send: (frame) => (bufferedBytes += frame.length),
+      accepted: () => {},
+      close: ({ kind }) => (closed = kind),
+    };
+    link = links.add(connection);
+  });
+
+  it('are congested by large answers, queued or buffered, until the peer has read them', () => {
+    const { zero } = VectorTimestamp;
+    const answer: Message = {
+      kind: 'answer',
+      requestId: 1,
+      valueTimestamp: zero,
+      replicaTimestamp: zero,
+      counted: true,
+      epoch: 1,
+      tip: { seq: 0, view: ZERO_BALLOT },
+      executedView: ZERO_BALLOT,
+      latest: ZERO_STAMP,
+      outcome: { kind: 'value', value: 'x'.repeat(LIMITS.queueBytes / 32) },
+    };
+    for (let count = 0; count < 32; count++) {
+      expect(links.isCongested(link)).to.equal(false);
+      links.send(link, answer);
+    }
+    expect(links.isCongested(link)).to.equal(true);
+    links.flush();
+    expect([links.isCongested(link), closed]).to.deep.equal([true, null]);
+    bufferedBytes = 0;
+    expect(links.isCongested(link)).to.equal(false);
+  });
+
+  it('queue nothing more on a connection that is cut off for what is queued', () => {
+    const bytes = new Uint8Array(LIMITS.snapshotPartBytes);
+    const part: Message = { kind: 'snapshot-part', hash: 'h', size: 1, offset: 0, bytes };
+    const tooMany = LIMITS.bufferedBytes / LIMITS.snapshotPartBytes + 8;
+    for (let i = 0; i < tooMany; i++) links.send(link, part);
+    links.flush();
+    expect(closed).to.equal('overloaded');
+    expect(bufferedBytes).to.be.above(LIMITS.bufferedBytes);
+    expect(bufferedBytes).to.be.below(LIMITS.bufferedBytes + 2 * LIMITS.messageBytes);
+  });
+});

@@ -1,0 +1,152 @@
+/** What real processes serve at /metrics, held against promtool, the dashboard and the alert rules. */
+
+import { expect } from 'chai';
+import { ProcessCluster } from '../../../lab/processes/cluster.js';
+import { until } from '../../../lab/processes/until.js';
+import type { Client } from '../../../src/client/api.js';
+import { FRONTEND_METRICS } from '../../../src/server/metrics/frontend-metrics.js';
+import { REPLICA_METRICS } from '../../../src/server/metrics/replica-metrics.js';
+import { read } from '../../docs/pages.js';
+import { isInstalled, promtool, RealPrometheus } from './prometheus.js';
+
+const JOB = 'films';
+
+const MOST = Number.MAX_SAFE_INTEGER;
+
+/** What promtool may find: old names, which go, and some that the library gives to Node's own. */
+const KNOWN_FAULTS = /^(hearsay_(clock_ahead|snapshot_pause)_ms|nodejs_active_\w+_total) /;
+
+interface Dashboard {
+  readonly panels: readonly { readonly title: string; readonly targets?: readonly Target[] }[];
+}
+
+interface Target {
+  readonly expr: string;
+}
+
+/** The dashboard's queries, with Grafana's variables filled in. */
+function dashboardQueries(): string[] {
+  const { panels } = JSON.parse(read('deploy/grafana-dashboard.json')) as Dashboard;
+  return panels
+    .flatMap(({ targets = [] }) => targets)
+    .map(({ expr }) => expr.replaceAll('$job', JOB).replaceAll('$__rate_interval', '10s'));
+}
+
+/** Names of metrics in a text that have samples; those of a histogram are its three kinds of series. */
+const servedIn = (text: string): string[] =>
+  [...text.matchAll(/^([a-z]\w*)[{ ]/gm)].map(([, name = '']) => name);
+
+describe('metrics of real processes', () => {
+  let cluster: ProcessCluster;
+  let client: Client;
+  /** `HOST:PORT` of all, the front end first. */
+  let addresses: string[];
+
+  before(async () => {
+    cluster = await ProcessCluster.start({ replicas: 3, frontends: 1 });
+    client = await cluster.client();
+    const { members } = await client.status();
+    addresses = [...cluster.urls.map((url) => new URL(url).host), ...members.map(addressOf)];
+    await useAll(client);
+  });
+
+  after(() => cluster?.close());
+
+  const textOf = async (address = ''): Promise<string> =>
+    (await fetch(`http://${address}/metrics`)).text();
+
+  const texts = (): Promise<string[]> => Promise.all(addresses.map(textOf));
+
+  it('count operations by kind, ordering, guarantee and outcome', async () => {
+    const [frontend = ''] = await texts();
+    for (const labels of [
+      'kind="update",ordering="causal",outcome="OK"',
+      'kind="update",ordering="forced",outcome="OK"',
+      'kind="query",guarantee="fresh",outcome="OK"',
+      'kind="query",outcome="REFUSED"',
+    ]) {
+      expect(frontend).to.match(new RegExp(`^hearsay_operations_total{${labels},.*} [1-9]`, 'm'));
+    }
+  });
+
+  it('tell how far a member is behind, until it has caught up', async () => {
+    const lagOf = async (unit: string): Promise<number> => {
+      const text = await textOf(addresses[1]);
+      const found = new RegExp(`^hearsay_member_lag_${unit}{member="rm-3",.*} (.*)$`, 'm').exec(
+        text,
+      );
+      return Number(found?.[1]);
+    };
+    await until('nobody to lag', async () => (await lagOf('records')) === 0);
+    cluster.part('rm-3').freeze();
+    try {
+      for (const operation of ['set', 'put'])
+        await client.update(operation, { key: 'b', value: 1 });
+      await until('two records that it lacks', async () => (await lagOf('records')) >= 2);
+      await until('half a second', async () => (await lagOf('seconds')) > 0.5);
+    } finally {
+      cluster.part('rm-3').thaw();
+    }
+    await until('it to have caught up', async () => (await lagOf('records')) === 0);
+    expect(await lagOf('seconds')).to.equal(0);
+  });
+
+  it('have a value each, of all that are declared', async () => {
+    const [frontend = '', replica = ''] = await texts();
+    for (const [text, metrics] of [
+      [frontend, FRONTEND_METRICS],
+      [replica, REPLICA_METRICS],
+    ] as const) {
+      const served = servedIn(text).map((name) => name.replace(/_(bucket|sum|count)$/, ''));
+      expect(served).to.include.members(metrics.map(({ name }) => name));
+    }
+  });
+
+  it('are sound to promtool', async function () {
+    if (!isInstalled) return this.skip();
+    for (const text of await texts()) {
+      const { said } = promtool(['check', 'metrics'], text);
+      const faults = said.split('\n').filter((line) => line !== '' && !KNOWN_FAULTS.test(line));
+      expect(faults).to.deep.equal([]);
+    }
+  });
+
+  it('are what the alert rules ask for', async () => {
+    const served = new Set((await texts()).flatMap(servedIn));
+    const named = read('deploy/alerts.yml').match(/\bhearsay_\w+/g) ?? [];
+    expect(named).to.have.length.above(7);
+    expect([...served]).to.include.members(named);
+  });
+
+  it('give an answer to every query of the dashboard', async function () {
+    if (!isInstalled) return this.skip();
+    const prometheus = await RealPrometheus.start(JOB, addresses);
+    try {
+      let silent = dashboardQueries();
+      expect(silent).to.have.length.above(20);
+      await until('an answer to each', async () => {
+        await useAll(client);
+        const answers = await Promise.all(silent.map((query) => prometheus.query(query)));
+        silent = silent.filter((_, index) => answers[index]?.length === 0);
+        return silent.length === 0;
+      }).catch((error: unknown) => {
+        throw new Error(`without an answer: ${silent.join('\n')}`, { cause: error });
+      });
+    } finally {
+      await prometheus.close();
+    }
+  });
+});
+
+const addressOf = ({ address }: { readonly address: string }): string => address;
+
+/** One of each kind of request, and one that is refused. */
+async function useAll(client: Client): Promise<void> {
+  await client.update('set', { key: 'a', value: 'b' });
+  await client.update('put', { key: 'a', value: 'b' });
+  await client.query('get', { key: 'a' }, { consistency: 'fresh' });
+  // More than JSON can say.
+  for (let n = 0; n < 2; n++) await client.update('add', { key: 'a', amount: MOST });
+  const refusal = await client.query('count', { key: 'a' }).catch((error: unknown) => error);
+  expect(refusal).to.have.property('code', 'REFUSED');
+}

@@ -1,0 +1,45 @@
+import { expect } from 'chai';
+import { LIMITS } from '../../src/base/limits.js';
+import { byteSize } from '../../src/flags/values.js';
+import { Quota, quotaFrom } from '../../src/server/replica/state/quota.js';
+import { body } from '../replica/support.js';
+
+describe('the quota (A18)', () => {
+  it('has a default and a maximum only for a state in memory', () => {
+    expect(quotaFrom(undefined, true)).to.equal(LIMITS.stateBytes);
+    expect(quotaFrom(undefined, false)).to.equal(Number.POSITIVE_INFINITY);
+    expect(quotaFrom(LIMITS.stateBytesMax, true)).to.equal(LIMITS.stateBytesMax);
+    expect(() => quotaFrom(LIMITS.stateBytesMax + 1, true)).to.throw('at most 3 GiB');
+    expect(quotaFrom(2 ** 40, false)).to.equal(2 ** 40);
+    expect(() => quotaFrom(Number.NaN, true)).to.throw('positive whole number');
+  });
+
+  it('is typed with a unit', () => {
+    const parse = (typed: string): number => byteSize.parse(typed, '--quota');
+    expect(['1.5GiB', '500mb', '7B'].map(parse)).to.deep.equal([1.5 * 2 ** 30, 5e8, 7]);
+    for (const typed of ['2', '0MB', '-1GB', 'GiB']) expect(() => parse(typed)).to.throw('such as');
+  });
+
+  for (const [usedBytes, rows, bytes, isAccepted, warnings] of [
+    [799, 1, 5000, true, 0],
+    [999, 1, 5000, true, 1],
+    [1000, 1, 1, false, 1],
+    [1000, 0, 129, false, 1],
+    [1099, 0, 128, true, 1],
+    [1100, 0, 1, false, 1],
+    [9000, 0, 0, true, 1],
+  ] as const) {
+    it(`${isAccepted ? 'accepts' : 'refuses'} ${rows} rows of ${bytes} bytes at ${usedBytes} of 1000`, () => {
+      const said: string[] = [];
+      const service = { usedBytes, growthBy: () => ({ rows, bytes }) };
+      const quota = new Quota({
+        name: 'rm-1',
+        bytes: 1000,
+        service,
+        sink: { say: (_, text) => void said.push(text) },
+      });
+      for (const n of [1, 2]) expect(quota.refusalOf(body(n)) === undefined).to.equal(isAccepted);
+      expect(said).to.have.length(warnings);
+    });
+  }
+});
