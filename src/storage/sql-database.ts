@@ -108,12 +108,14 @@ export class SqlDatabase implements StateDatabase {
 
   #rowOf(statement: SqlStatement, columns: readonly string[]): SqlRow {
     const values = statement.get();
-    const row: SqlRow = {};
+    let row: SqlRow = {};
     for (const [index, column] of columns.entries()) {
       const value = values[index] ?? null;
       const exact = longIntegerAt(statement, index, value);
       if (exact !== null && exact !== BigInt(Number(exact))) this.onRounded(exact, column);
-      row[column] = value;
+      // Assignment would drop this one key.
+      if (column === '__proto__') row = { ...row, [column]: value };
+      else row[column] = value;
     }
     return row;
   }
