@@ -99,7 +99,7 @@ const TABLE = {
         'observe',
         'service',
       ],
-      'type:access/tls-files',
+      'flags',
       'access/proof',
       'runtime',
       // The same words come of every transport.
@@ -205,6 +205,7 @@ const TABLE = {
         'discovery/place',
         'transport/address',
         'type:server/shared/options',
+        'server/flags',
         'type:wire/messages',
         'runtime/system',
         'server/replica/disk/initial-state',

@@ -13,13 +13,13 @@ import {
   type Values,
 } from '../flags/options.js';
 import { splitWords } from '../flags/split.js';
+import { SERVICE, settingFlag } from '../server/flags.js';
 import type { Service } from '../service/define.js';
 import { alternatives, show } from '../service/messages.js';
 import { type Command, type Commands, tableOf } from './command.js';
 import { commandHelp, overview, serviceHelp } from './help.js';
 import { loadService } from './own-service.js';
 import { manifest } from './package.js';
-import { SERVICE, settingFlag } from './process-flags.js';
 import type { Surroundings } from './surroundings.js';
 
 /** A text to print, or a command to run. */

@@ -1,9 +1,9 @@
 /** The shape of a command. Each file in commands/ declares one, and commands/index.ts lists them. */
 
 import { type Given, type Table, toggle, type Values } from '../flags/options.js';
+import { DEFAULT_SERVICE } from '../server/flags.js';
 import type { Service } from '../service/define.js';
 import { serviceByName } from '../service/registry.js';
-import { DEFAULT_SERVICE } from './process-flags.js';
 import type { Surroundings } from './surroundings.js';
 
 export interface Command<T extends Table = Table> {

@@ -3,10 +3,10 @@
 import { usageOf } from '../client/pairs.js';
 import { columns, helpText, type Row, rowOf } from '../flags/help.js';
 import { syntaxOf } from '../flags/options.js';
+import { settingFlagsOf } from '../server/flags.js';
 import type { Service } from '../service/define.js';
 import { services } from '../service/registry.js';
 import { type Command, type Commands, loadAll, tableOf } from './command.js';
-import { settingFlagsOf } from './process-flags.js';
 
 export async function overview(commands: Commands): Promise<string> {
   const all = await loadAll(commands);

@@ -5,15 +5,15 @@
 
 import { resolve } from 'node:path';
 import { HearsayError } from '../base/errors.js';
-import type { BackupClient, Client, ClientOptions, MembersChange } from '../client/api.js';
 import { printable, printableJson } from '../base/printable.js';
+import type { BackupClient, Client, ClientOptions, MembersChange } from '../client/api.js';
 import { readPlace } from '../discovery/place.js';
 import { flag, forbid, group, type Option, type Values } from '../flags/options.js';
 import { address, listOf, type ValueType } from '../flags/values.js';
+import { serviceName } from '../server/flags.js';
 import { serviceByName } from '../service/registry.js';
 import { errorText, exitStatusOf } from './errors.js';
 import { isServiceFile, loadService } from './own-service.js';
-import { serviceName } from './process-flags.js';
 import type { RunningCluster } from './running-clusters.js';
 import type { Surroundings } from './surroundings.js';
 

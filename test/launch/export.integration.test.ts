@@ -127,7 +127,9 @@ describe('hearsay export', () => {
     database.close();
     for (const format of ['sqlite', 'csv'] as const) {
       const refusal: unknown = await run(to, format).catch((error: unknown) => error);
-      expect(refusal).to.have.property('message').that.contains('is there already');
+      expect(refusal)
+        .to.have.property('message')
+        .that.contains('already exists and was not changed');
     }
     writeFileSync(backup, 'no backup');
     const error: unknown = await run(join(folder, 'new'), 'csv').catch((each: unknown) => each);

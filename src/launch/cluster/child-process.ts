@@ -8,9 +8,9 @@ import type { Readable } from 'node:stream';
 import type { Disturbed } from '../../client/api.js';
 import { writeWords } from '../../flags/options.js';
 import type { Disturbance } from '../../ports/disturbance.js';
+import { FRONTEND_FLAGS, REPLICA_FLAGS, settingFlag } from '../../server/flags.js';
 import type { ControlAction } from '../../wire/messages.js';
 import { PROGRAM } from '../package.js';
-import { FRONTEND_FLAGS, REPLICA_FLAGS, settingFlag } from '../process-flags.js';
 import type { Obstacle, ProcessSpec } from './runner.js';
 
 /** How a process ended: by itself with a status, or by a signal. */

@@ -2,16 +2,16 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HearsayError } from '../../base/errors.js';
-import { connectForBackup } from '../../client/connect.js';
 import { printable } from '../../base/printable.js';
+import { connectForBackup } from '../../client/connect.js';
 import { withDefaults } from '../../flags/options.js';
-import type { Running } from '../../server/shared/options.js';
+import { RealScheduler, SystemRandom } from '../../runtime/system.js';
+import { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../server/flags.js';
 import { runFrontend } from '../../server/frontend/run-frontend.js';
 import { runReplica } from '../../server/replica/run-replica.js';
-import { RealScheduler, SystemRandom } from '../../runtime/system.js';
+import type { Running } from '../../server/shared/options.js';
 import type { Service } from '../../service/define.js';
 import { findFreePorts } from '../ports.js';
-import { FRONTEND_FLAGS, REPLICA_FLAGS } from '../process-flags.js';
 import type { Cluster, ClusterOptions } from './api.js';
 import { LocalCluster } from './local-cluster.js';
 import { FRONTENDS_MAX, lockDataFolder, planCluster, REPLICAS_MAX } from './plan.js';

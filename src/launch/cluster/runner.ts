@@ -2,7 +2,7 @@
 
 import { FatalError } from '../../base/errors.js';
 import type { Values } from '../../flags/options.js';
-import type { FRONTEND_FLAGS, REPLICA_FLAGS } from '../process-flags.js';
+import type { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../server/flags.js';
 
 /** Values for the flags of replicas and front ends. Each process ignores the flags of the other role. */
 export interface ProcessFlags

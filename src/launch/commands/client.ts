@@ -1,4 +1,4 @@
-/** The client in this terminal: full screen where there is one, else a prompt; without a terminal line by line. */
+/** Runs the client in one of three modes: full screen, prompt, or piped lines. */
 
 import type { Client } from '../../client/api.js';
 import { DegradedResults } from '../../client/degraded-results.js';
@@ -13,7 +13,7 @@ import { readLines } from '../read-lines.js';
 import { isStdin } from '../streams.js';
 import type { Surroundings } from '../surroundings.js';
 
-/** Not every line had its answer. */
+/** The exit status if a line is left unanswered. */
 const UNANSWERED = 3;
 
 /** The MovieLens data has the users 1 to 610. */
@@ -58,7 +58,7 @@ export function checkUser({ userArgument, user }: ClientFlags): void {
   throw usageError(`the user is named twice, ${show(userArgument)} and --user ${show(user)}`);
 }
 
-/** A user of the shipped data, and says which; none where a token names one. */
+/** Picks and prints a random user, unless a token names the user. */
 function drawUser(
   { token }: ClusterChoice,
   { random, environment }: Pick<Surroundings, 'random' | 'environment'>,
@@ -70,7 +70,7 @@ function drawUser(
   return user;
 }
 
-/** Resolves at the first signal to end, or when nobody reads the output any more. */
+/** Resolves at the first end signal, or when standard output is closed. */
 export function interruption({
   onEndSignal,
   onOutputClosed,
@@ -81,7 +81,7 @@ export function interruption({
   });
 }
 
-/** Serves the user until there is no more input, the user leaves, or an interruption. */
+/** Runs the client until the input ends, the user quits or a signal arrives. Returns the exit status. */
 export async function serveClient(
   options: ClientFlags & { readonly cluster: ClusterChoice },
   interrupted: Promise<'interrupted'>,
@@ -105,7 +105,7 @@ export async function serveClient(
   }
 }
 
-/** The full-screen client, where there is a terminal; a signal is a way to leave like any other. */
+/** Runs the full-screen client. Returns 'none' if there is no terminal. A signal counts as a normal exit. */
 async function serveScreen(
   client: Client,
   interrupted: Promise<'interrupted'>,

@@ -1,7 +1,7 @@
 import { usageError } from '../../flags/options.js';
+import { FRONTEND_FLAGS, locatesCluster, serviceSettings } from '../../server/flags.js';
 import { command } from '../command.js';
 import { loadService } from '../own-service.js';
-import { FRONTEND_FLAGS, locatesCluster, serviceSettings } from '../process-flags.js';
 import { launcherOptions, runProcess, withReloadSignal } from '../run-process.js';
 
 export const frontendCommand = command({

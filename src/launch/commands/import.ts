@@ -1,12 +1,11 @@
 import { resolve } from 'node:path';
 import { printable } from '../../base/printable.js';
 import { argument, flag } from '../../flags/options.js';
+import { DEFAULT_SERVICE, SERVICE } from '../../server/flags.js';
 import { prepareInitialState } from '../../server/replica/disk/initial-state.js';
 import { command } from '../command.js';
-import { Notices } from '../notices.js';
+import { Notices, showingProgress } from '../notices.js';
 import { loadService } from '../own-service.js';
-import { DEFAULT_SERVICE, SERVICE } from '../process-flags.js';
-import { showingProgress } from '../notices.js';
 
 export const importCommand = command({
   about: 'checks initial data and builds the initial state, without starting a cluster',

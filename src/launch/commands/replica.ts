@@ -1,8 +1,8 @@
 import { join } from 'node:path';
 import { forbid, usageError } from '../../flags/options.js';
+import { checkStorageFlags, locatesCluster, REPLICA_FLAGS } from '../../server/flags.js';
 import { command } from '../command.js';
 import { loadService } from '../own-service.js';
-import { checkStorageFlags, locatesCluster, REPLICA_FLAGS } from '../process-flags.js';
 import { launcherOptions, runProcess, withReloadSignal } from '../run-process.js';
 
 export const replicaCommand = command({

@@ -6,6 +6,14 @@ import { join, resolve } from 'node:path';
 import { HearsayError } from '../../base/errors.js';
 import { argument, flag, toggle, type Values } from '../../flags/options.js';
 import { wholeNumber } from '../../flags/values.js';
+import {
+  checkStorageFlags,
+  DEFAULT_SERVICE,
+  FRONTEND_FLAGS,
+  REPLICA_FLAGS,
+  SERVICE,
+  serviceSettings,
+} from '../../server/flags.js';
 import type { Service } from '../../service/define.js';
 import { checkReadiness, spawnChild } from '../cluster/child-process.js';
 import { LocalCluster } from '../cluster/local-cluster.js';
@@ -16,14 +24,6 @@ import { defaultData } from '../default-data.js';
 import { Notices, showingProgress } from '../notices.js';
 import { loadService } from '../own-service.js';
 import { findFreePorts } from '../ports.js';
-import {
-  checkStorageFlags,
-  DEFAULT_SERVICE,
-  FRONTEND_FLAGS,
-  REPLICA_FLAGS,
-  SERVICE,
-  serviceSettings,
-} from '../process-flags.js';
 import { ClusterNote } from '../running-clusters.js';
 import type { Surroundings } from '../surroundings.js';
 import { checkUser, CLIENT_OPTIONS, interruption, serveClient } from './client.js';

@@ -16,6 +16,7 @@ import type { Visitor } from '../../ports/visitor.js';
 import type { Outside } from '../../service/contract.js';
 import type { Service } from '../../service/define.js';
 import type { MemberAddress } from '../../wire/messages.js';
+import type { FrontendFlags } from '../flags.js';
 import type { OperationMeter } from '../metrics/operation-meter.js';
 import type { ControlParts } from './operator-requests.js';
 
@@ -36,23 +37,17 @@ export interface FrontendComponents {
   readonly meter?: OperationMeter;
 }
 
-export interface FrontendInit {
+export interface FrontendInit extends Partial<FrontendFlags> {
   readonly name: Name;
   /** All members, fixed for ever; or empty: then replicas tell who the members are. */
   readonly members: readonly MemberAddress[];
-  /** Without members: the only cluster to serve. @default null, that of the first replica that answers */
-  readonly clusterId?: string | null;
   readonly listen: string;
-  /** Where clients reach it, if that is not where it listens. */
-  readonly advertise?: string | null;
   /** Before the address that others are told, where they cannot know it. @default '' */
   readonly scheme?: string;
   readonly pid: number;
   readonly trace: boolean;
   /** The user to whom the administrator's operations are left. */
   readonly administrator: string;
-  /** Requests a second that one connection may send. @default as many as it can */
-  readonly clientRate?: number;
   readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
   readonly httpService?: HttpService;
   /** Asks the launcher of a local cluster to break or mend a replica; left out where there is none. */

@@ -4,16 +4,15 @@
  */
 
 import { HearsayError } from '../../base/errors.js';
+import { RealScheduler, SystemRandom } from '../../runtime/system.js';
 import { settingsOf } from '../../service/settings.js';
-import { announceReadiness } from '../shared/announce.js';
 import { Api } from '../http/api.js';
-import { FrontendDriver } from './frontend-driver.js';
 import { httpAnswers } from '../http/health.js';
-import type { FrontendOptions, Running } from '../shared/options.js';
+import { pageFile } from '../http/page-files.js';
 import { OperationMeter } from '../metrics/operation-meter.js';
 import { frontendMetrics } from '../metrics/serve.js';
-import { httpOutside } from './outside.js';
-import { pageFile } from '../http/page-files.js';
+import { announceReadiness } from '../shared/announce.js';
+import type { FrontendOptions, Running } from '../shared/options.js';
 import {
   discoveryOf,
   keepConnectedWith,
@@ -21,14 +20,14 @@ import {
   nameOf,
   openSinks,
   readiness,
-  serviceOf,
   waysOf,
 } from '../shared/run-adapters.js';
-import { RealScheduler, SystemRandom } from '../../runtime/system.js';
+import { FrontendDriver } from './frontend-driver.js';
+import { httpOutside } from './outside.js';
 
 /** Starts a front end; resolves once it serves. Rejects with FatalError or HearsayError. */
 export async function runFrontend(options: FrontendOptions): Promise<Running> {
-  const service = serviceOf(options.service);
+  const { service, page, metrics } = options;
   const settings = settingsOf(service, options.settings);
   const name = nameOf(options.name);
   const scheduler = new RealScheduler(options.clockOffsetMs);
@@ -56,7 +55,6 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     () => waitsFor() === null,
     () => driver.reachableReplicas > 0,
   );
-  const { page = true, metrics = true } = options;
   const meter = metrics ? new OperationMeter(service.operations) : null;
   const answers = httpAnswers(
     isReady,
@@ -77,17 +75,13 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
       ...(meter === null ? {} : { meter }),
     },
     {
+      ...options,
       name,
       members: membersOf(options.members),
-      clusterId: options.clusterId ?? null,
       listen,
-      advertise: options.advertise ?? null,
       ...(options.tls ? { scheme: 'wss://' } : {}),
       pid: process.pid,
       trace: options.gossipLog === 'on',
-      administrator: options.administrator,
-      ...(options.clientRate === undefined ? {} : { clientRate: options.clientRate }),
-      ...(options.control === undefined ? {} : { control: options.control }),
       httpService: { path: '/v1', answer: (request) => api.answer(request) },
       onHttp: async (path) => (await answers(path)) ?? (page ? pageFile(path) : null),
     },

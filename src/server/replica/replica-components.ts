@@ -16,6 +16,7 @@ import type { ReplicaTuning } from '../../replica/state.js';
 import type { Service } from '../../service/define.js';
 import type { Boot } from '../../wire/membership-messages.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';
+import type { ReplicaFlags } from '../flags.js';
 import type { ReplicaMeter } from '../metrics/replica-meter.js';
 
 export interface ReplicaComponents {
@@ -65,23 +66,28 @@ export interface IdentityEnd {
   readonly others: readonly MemberAddress[];
 }
 
-export interface ReplicaInit {
+/** The settings that stay the same for all identities of a replica's process. */
+export interface ReplicaSettings extends Partial<ReplicaFlags> {
   readonly name: Name;
+  /** The lowest and highest supported cluster version (rules I). */
+  readonly versions: readonly [number, number];
+  readonly listen: string;
+  readonly advertise: string | null;
+  readonly pid: number;
+  /** The settings of the core. */
+  readonly tuning: ReplicaTuning;
+  /** Updates executed between two snapshots. @default 50,000 */
+  readonly snapshotEvery?: number;
+  readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
+}
+
+export interface ReplicaInit extends ReplicaSettings {
   readonly memberId: MemberId;
   readonly origin: Origin;
   /** This start of its process (rules E). */
   readonly boot: Boot;
-  /** Cluster versions that it can run (rules I). */
-  readonly versions: readonly [number, number];
   readonly cluster: ReplicaCluster;
   readonly initialHash: string;
-  readonly listen: string;
-  /** Where others reach it; null = where it listens. */
-  readonly advertise: string | null;
-  readonly pid: number;
-  readonly tuning: ReplicaTuning;
-  /** Updates executed between two snapshots. @default 50,000 */
-  readonly snapshotEvery?: number;
   /** Updates of an earlier identity, which are taken again once this one is a member. @default none */
   readonly resubmit?: readonly UpdateBody[];
   /** The donor of a rebuild that an earlier start accepted (rule C6). @default null */
@@ -90,7 +96,6 @@ export interface ReplicaInit {
   readonly onResubmitted?: () => void;
   /** Keeps updates for people that are too old to be executed. */
   readonly onUnsettled?: (bodies: readonly UpdateBody[]) => Promise<void>;
-  readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
   /** A replica of another cluster came, and was refused. */
   readonly onStranger?: (hello: Hello) => void;
   /** The replica cannot go on; it has stopped. */

@@ -11,19 +11,16 @@ import { LIMITS } from '../../base/limits.js';
 import type { Discovery } from '../../ports/discovery.js';
 import type { ReplicaPlace } from '../../ports/replica-place.js';
 import { DEFAULT_TUNING } from '../../replica/state.js';
+import { RealScheduler, SystemRandom } from '../../runtime/system.js';
 import type { Service } from '../../service/define.js';
 import { MemoryPlace } from '../../storage/memory-place.js';
 import { ReplicaDirectory } from '../../storage/replica-directory.js';
 import { openSqlDatabase } from '../../storage/sql-database.js';
-import { announceReadiness } from '../shared/announce.js';
 import { httpAnswers } from '../http/health.js';
-import { prepareInitialState } from './disk/initial-state.js';
 import { ReplicaMeter } from '../metrics/replica-meter.js';
 import { replicaMetrics } from '../metrics/serve.js';
-import { LoopDelay } from './loop-delay.js';
+import { announceReadiness } from '../shared/announce.js';
 import type { ReplicaOptions, Running } from '../shared/options.js';
-import { quotaFrom } from './state/quota.js';
-import { type LifeCluster, type LifeComponents, ReplicaLife } from './life/replica-life.js';
 import {
   discoveryOf,
   keepConnectedWith,
@@ -31,10 +28,12 @@ import {
   nameOf,
   openSinks,
   readiness,
-  serviceOf,
   waysOf,
 } from '../shared/run-adapters.js';
-import { RealScheduler, SystemRandom } from '../../runtime/system.js';
+import { prepareInitialState } from './disk/initial-state.js';
+import { type LifeCluster, type LifeComponents, ReplicaLife } from './life/replica-life.js';
+import { LoopDelay } from './loop-delay.js';
+import { quotaFrom } from './state/quota.js';
 
 /** Cluster versions that this program can run (rules I). */
 const CLUSTER_VERSIONS = [1, 3] as const;
@@ -52,7 +51,7 @@ export interface RunInit {
  * Rejects with FatalError or HearsayError INVALID.
  */
 export async function runReplica(options: ReplicaOptions, init: RunInit): Promise<Running> {
-  const service = serviceOf(options.service);
+  const { service, data, importFrom, metrics } = options;
   const name = nameOf(options.name);
   const quotaBytes = quotaFrom(options.quotaBytes, options.state === undefined);
   const random = new SystemRandom();
@@ -61,7 +60,6 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   for (const warning of service.warnings ?? []) sinks.sink.say('warn', warning);
   const { listen, transport } = waysOf(options, { scheduler, sink: sinks.sink, guards: true });
   const loopDelay = new LoopDelay();
-  const { data, importFrom, metrics = true } = options;
   const meter = metrics ? new ReplicaMeter(scheduler) : null;
   let life: ReplicaLife | null = null;
   let stopAnnouncing = (): void => {};
@@ -115,11 +113,11 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         ...(meter === null ? {} : { meter }),
       },
       {
+        ...options,
         name,
         cluster: clusterWanted(options, discovery),
         versions: options.versions ?? CLUSTER_VERSIONS,
         listen,
-        advertise: options.advertise,
         pid: process.pid,
         initial: () => {
           const say = (words: string): void => sinks.sink.say('info', words);
@@ -133,7 +131,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
           quotaBytes,
           gossip: options.gossip,
           gossipIntervalMs: options.gossipIntervalMs,
-          recoversPair: options.ownsAll === true,
+          recoversPair: options.ownsAll,
           trace: options.gossipLog === 'on',
         },
         onHttp: httpAnswers(
@@ -194,7 +192,7 @@ function placeIn(data: string, service: Service, name: Name): ReplicaPlace {
 }
 
 function clusterWanted(options: ReplicaOptions, seeds: Discovery | null): LifeCluster {
-  const { members, init = false, replace = false, clusterId = null } = options;
+  const { members, init, replace, clusterId } = options;
   if (members.length > 0) return { kind: 'fixed', members: membersOf(members) };
   return { kind: 'founded', founds: init, seeds, replaces: replace, clusterId };
 }

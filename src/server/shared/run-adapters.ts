@@ -5,8 +5,8 @@ import { pino } from 'pino';
 import { watchingAuthorities } from '../../access/authority-watch.js';
 import { openKeys, openTokenKeys, placeToListen, tokenKeyOf } from '../../access/key-files.js';
 import { KeyedTransport } from '../../access/keyed-transport.js';
-import { TokenGate } from '../../access/token-gate.js';
 import { openTls } from '../../access/tls-files.js';
+import { TokenGate } from '../../access/token-gate.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { isName, type Name, NAME_FORM } from '../../base/ids.js';
 import { printable } from '../../base/printable.js';
@@ -16,8 +16,8 @@ import { formatTraceJson } from '../../observe/json.js';
 import type { Discovery } from '../../ports/discovery.js';
 import type { EventSink } from '../../ports/event-sink.js';
 import type { KeepConnected, Transport } from '../../ports/transport.js';
-import type { Service } from '../../service/define.js';
-import { serviceByName } from '../../service/registry.js';
+import type { RealScheduler, SystemRandom } from '../../runtime/system.js';
+import { TroubleLog } from '../../runtime/trouble-log.js';
 import { makeDirectory } from '../../storage/atomic-file.js';
 import { RotatingFile } from '../../storage/rotating-file.js';
 import { keepConnected } from '../../transport/dialer.js';
@@ -25,9 +25,8 @@ import { DisturbedTransport } from '../../transport/disturbed-transport.js';
 import { errorCodeOf, isTlsTrouble } from '../../transport/words.js';
 import { WebSocketTransport } from '../../transport/ws-transport.js';
 import type { MemberAddress } from '../../wire/messages.js';
-import type { Address, FrontendOptions, ReplicaOptions } from './options.js';
-import type { RealScheduler, SystemRandom } from '../../runtime/system.js';
-import { TroubleLog } from '../../runtime/trouble-log.js';
+import type { Address } from '../flags.js';
+import type { FrontendOptions, ReplicaOptions } from './options.js';
 
 /** A process is ready after this long even where others are missing. */
 const READY_PATIENCE_MS = 3000;
@@ -50,7 +49,7 @@ export function readiness(
 
 /** Where a process looks for replicas; null where it is given all members, or nowhere to look. */
 export function discoveryOf(
-  { members, join: seeds = [], discover = null }: ReplicaOptions | FrontendOptions,
+  { members, join: seeds, discover }: ReplicaOptions | FrontendOptions,
   components: OpenComponents,
 ): Discovery | null {
   if (members.length > 0) return null;
@@ -72,7 +71,7 @@ export function waysOf(
   options: ReplicaOptions | FrontendOptions,
   { scheduler, sink, guards }: TransportComponents,
 ): Ways {
-  const { name, listen, clusterKey = null, insecure = false, tls = null } = options;
+  const { name, listen, clusterKey, insecure, tls } = options;
   const place = placeToListen({ listen, clusterKey, insecure });
   const onTrouble = (words: string): void => sink.say('warn', words);
   const identity = tls === null ? null : openTls(tls, onTrouble);
@@ -195,9 +194,6 @@ export async function openSinks(
 export function membersOf(addresses: readonly Address[]): MemberAddress[] {
   return addresses.map(({ name, address }) => ({ name: nameOf(name), address }));
 }
-
-export const serviceOf = (service: string | Service): Service =>
-  typeof service === 'string' ? serviceByName(service) : service;
 
 export function nameOf(text: string): Name {
   if (isName(text)) return text;

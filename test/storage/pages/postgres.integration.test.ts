@@ -4,18 +4,20 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import { LonePostgres } from '../../../bench/beside/lone-postgres.js';
 import { FatalError } from '../../../src/base/errors.js';
 import { connect } from '../../../src/client/connect.js';
+import { withDefaults } from '../../../src/flags/options.js';
 import { findFreePorts } from '../../../src/launch/ports.js';
-import type { Running } from '../../../src/server/shared/options.js';
+import type { StateDatabase } from '../../../src/ports/database.js';
+import { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../../src/server/flags.js';
 import { runFrontend } from '../../../src/server/frontend/run-frontend.js';
 import { runReplica } from '../../../src/server/replica/run-replica.js';
-import type { StateDatabase } from '../../../src/ports/database.js';
-import type { kv } from '../../../src/service/kv/kv.js';
+import type { Running } from '../../../src/server/shared/options.js';
+import { kv } from '../../../src/service/kv/kv.js';
 import { openPagedDatabase } from '../../../src/storage/pages/paged-database.js';
 import { openPostgresStore } from '../../../src/storage/pages/postgres-store.js';
 import { databaseContract } from '../../contract/database-contract.js';
-import { LonePostgres } from '../../../bench/beside/lone-postgres.js';
 
 describe('a state in PostgreSQL (left out where that is not installed)', () => {
   let server: LonePostgres;
@@ -97,15 +99,15 @@ describe('a state in PostgreSQL (left out where that is not installed)', () => {
     const start = (state?: string): Promise<Running> =>
       runReplica(
         {
-          ...{ ...common, name: 'rm-1', listen: address, data, advertise: null },
+          ...withDefaults(REPLICA_FLAGS, { ...common, name: 'rm-1', listen: address, data }),
           ...(state === undefined ? {} : { state }),
-          ...{ importFrom: null, gossip: 'on', gossipIntervalMs: 1000 },
+          service: kv,
         },
         { onHalt: (error) => expect.fail(error.message), onRemoved: () => {} },
       );
     const frontend = await runFrontend({
-      ...{ ...common, name: 'fe-1', listen: '127.0.0.1:0', join: [] },
-      ...{ administrator: 'admin', settings: {}, page: false },
+      ...withDefaults(FRONTEND_FLAGS, { ...common, name: 'fe-1', listen: '127.0.0.1:0' }),
+      ...{ service: kv, settings: {}, page: false },
     });
     const client = await connect<typeof kv>([`ws://${frontend.address}`]);
     const add = () => client.update('add', { key: 'visits', amount: 1 });

@@ -1,13 +1,11 @@
 /** Components and settings of the life of a replica's process. */
 
 import type { FatalError, HearsayError } from '../../../base/errors.js';
-import type { MemberId, Name } from '../../../base/ids.js';
+import type { MemberId } from '../../../base/ids.js';
 import type { StateDatabase } from '../../../ports/database.js';
 import type { ReplicaPlace } from '../../../ports/replica-place.js';
-import type { HttpAnswer } from '../../../ports/transport.js';
-import type { ReplicaTuning } from '../../../replica/state.js';
 import type { MemberAddress } from '../../../wire/messages.js';
-import type { ReplicaComponents, Seeds } from '../replica-components.js';
+import type { ReplicaComponents, ReplicaSettings, Seeds } from '../replica-components.js';
 
 export interface LifeComponents extends Omit<ReplicaComponents, 'journal' | 'database'> {
   readonly place: ReplicaPlace;
@@ -40,20 +38,12 @@ export interface BeginningState {
   readonly restored?: { readonly clusterId: string; readonly past: Uint8Array };
 }
 
-export interface LifeInit {
-  readonly name: Name;
+export interface LifeInit extends ReplicaSettings {
   readonly cluster: LifeCluster;
-  readonly versions: readonly [number, number];
-  readonly listen: string;
-  readonly advertise: string | null;
-  readonly pid: number;
-  readonly tuning: ReplicaTuning;
-  readonly snapshotEvery?: number;
   /** The state that a new cluster begins with; asked for only where it is needed. */
   readonly initial: () => Promise<BeginningState>;
   /** Data that began otherwise, or a cluster that did, are refused (`--import`). */
   readonly expectsInitial: boolean;
-  readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
   /** Its port is open; what it waits for, before it has its data or serves, can be asked for. */
   readonly onOpen?: (life: { readonly waitsFor: string | null }) => void;
   /** The process must end, with the error's status; the life is over. */

@@ -1,4 +1,7 @@
-/** The flags of replicas and front ends. Each key names the option that the process receives. */
+/**
+ * The flags of replicas and front ends. The parsed values travel as one object to `runReplica` or
+ * `runFrontend`, and on to the driver's `init`, so a new flag needs only its row here and its use.
+ */
 
 import {
   flag,
@@ -8,6 +11,7 @@ import {
   type Option,
   toggle,
   usageError,
+  type Values,
 } from '../flags/options.js';
 import {
   address,
@@ -23,7 +27,6 @@ import {
   wholeNumber,
   wrongValue,
 } from '../flags/values.js';
-import type { Address } from '../server/shared/options.js';
 import type { Service } from '../service/define.js';
 import { services } from '../service/registry.js';
 import { isWebAddress, settingsOf } from '../service/settings.js';
@@ -36,6 +39,12 @@ const TEN_YEARS_MS = 10 * 365 * 24 * HOUR_MS;
 const VERSION_MAX = 1000;
 
 export const serviceName: ValueType<string> = { ...text, suggestions: [...services.keys()] };
+
+export interface Address {
+  readonly name: string;
+  /** `HOST:PORT`. */
+  readonly address: string;
+}
 
 const member: ValueType<Address> = {
   format: ({ name, address }) => `${name}=${address}`,
@@ -72,7 +81,7 @@ const TLS = group(
   {
     cert: flag('--tls-cert FILE', 'encrypt all connections with this certificate (PEM)'),
     key: flag('--tls-key FILE', 'private key of the certificate'),
-    ca: flag('--tls-ca FILE', "CA certificates to trust (default: the system's)"),
+    ca: flag('--tls-ca FILE', "CA certificates to trust (default: Node's built-in list)"),
   },
   (files) => {
     const { cert, key } = files;
@@ -200,6 +209,10 @@ export const FRONTEND_FLAGS = {
   ...SECURITY,
   ...DIAGNOSTICS,
 };
+
+/** The values of the flags. The loaded service replaces the text of `--service`. */
+export type ReplicaFlags = Omit<Values<typeof REPLICA_FLAGS>, 'service'>;
+export type FrontendFlags = Omit<Values<typeof FRONTEND_FLAGS>, 'service'>;
 
 /** Whether a flag locates the cluster. Rejects a command line with several such flags. */
 export function locatesCluster(given: Given): boolean {
