@@ -89,7 +89,7 @@ export class TroubleLog {
 /** What was thrown, and where in the service's own files. */
 function faultWords(error: unknown): string {
   if (!(error instanceof Error)) return failureText(error);
-  const [what = error.message, ...frames] = String(error.stack ?? error.message).split(/\n +at /);
+  const [what = error.message, ...frames] = failureText(error.stack ?? error).split(/\n +at /);
   const own = frames.filter((frame) => !OF_OTHERS.test(frame));
-  return [failureText(what), ...own.slice(0, FRAMES)].join(' at ');
+  return [what, ...own.slice(0, FRAMES)].join(' at ');
 }

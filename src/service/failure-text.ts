@@ -9,7 +9,9 @@ const TEXT_LENGTH_MAX = 15 * LIMITS.stringLength;
 
 export function failureText(thrown: unknown): string {
   try {
-    const text = String(isRefusal(thrown) ? thrown.refused : thrownText(thrown));
+    // A service in JavaScript may put any value there.
+    const message: unknown = isRefusal(thrown) ? thrown.refused : thrownText(thrown);
+    const text = String(message);
     return (
       text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}…` : text
     ).toWellFormed();

@@ -16,6 +16,7 @@ const INTERFACES = {
     'CausalUpdate',
     'QueryContext',
     'UpdateContext',
+    'ApplyContext',
   ],
 };
 

@@ -68,8 +68,8 @@ const THROWS: Readonly<Record<string, (db: Database) => unknown>> = {
 
 const BAD_RESULTS: Readonly<Record<string, () => unknown>> = {
   'returns a bigint': () => 1n,
-  'returns the key __proto__': () => JSON.parse('{"__proto__": 1}'),
-  'returns 129 nested lists': () => JSON.parse('['.repeat(129) + ']'.repeat(129)),
+  'returns the key __proto__': (): unknown => JSON.parse('{"__proto__": 1}'),
+  'returns 129 nested lists': (): unknown => JSON.parse('['.repeat(129) + ']'.repeat(129)),
 };
 
 describe('a replica with a mistaken service', () => {

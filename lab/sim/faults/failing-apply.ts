@@ -69,7 +69,8 @@ export const failingApply: FaultKind = {
   name: 'failing apply',
   inOneSeedOf: 10,
   replicasAtLeast: 1,
-  async strike({ world, random, note }) {
+  async strike(scene) {
+    const { world, random } = scene;
     const key = random.nonce(8);
     const operation = random.pick(['trap', 'trap', 'forcedTrap']);
     const host = world.newClient([], { timeoutMs: 1500 }, `trap-${key}`);
@@ -77,12 +78,12 @@ export const failingApply: FaultKind = {
     const send = (name: string, args: Arguments) => errorOf(host.client.update(name, args));
     try {
       if ((await errorOf(host.client.ready())) !== null) return false;
-      note(`${operation} ${key} is sent, and its apply throws`);
+      scene.note(`${operation} ${key} is sent, and its apply throws`);
       const error = await send(operation, { key, inSql: random.chance(1, 2) });
       if (error === null) throw new Error(`${operation} ${key} failed, and its client saw success`);
       const id = /update (\S+) was rolled back/.exec(error.message)?.[1];
       if (id !== undefined && random.chance(2, 3)) {
-        note(`trap ${key} is disarmed and retried twice`);
+        scene.note(`trap ${key} is disarmed and retried twice`);
         await send('disarm', { key });
         await send(RETRY.name, { id });
         await send(RETRY.name, { id });
