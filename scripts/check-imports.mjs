@@ -84,7 +84,7 @@ const TABLE = {
   service: { may: ['base', 'ports', 'zod', 'jsonc-parser', 'node:util', 'service/hungry'] },
   'service/hungry': { may: ['base', 'ports', 'service', 'zod', 'postcode'] },
   // What clients and servers both need around their cores.
-  runtime: { may: ['base', 'ports', 'service/failure-text'] },
+  runtime: { may: ['base', 'ports', 'wire', 'transport/words', 'service/failure-text'] },
   server: {
     may: [
       ...[
@@ -100,7 +100,6 @@ const TABLE = {
         'service',
       ],
       'flags',
-      'access/proof',
       'runtime',
       // The same words come of every transport.
       'transport/words',

@@ -1,5 +1,5 @@
 /**
- * Cores that found a cluster, join it, leave it and come back, as processes do (src/server/replica/life/replica-life.ts) in
+ * Cores that found a cluster, join it, leave it and come back, as processes do (src/server/replica/life/life.ts) in
  * the simplest form: directories, donations, and what is said to identities that are over.
  */
 

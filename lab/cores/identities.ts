@@ -3,7 +3,7 @@
 import type { MemberId, Name, Origin } from '../../src/base/ids.js';
 import { NO_FORCED } from '../../src/log/forced-log.js';
 import { founded, type Member } from '../../src/log/membership.js';
-import { retirementOf } from '../../src/server/replica/replica-handshake.js';
+import { retirementOf } from '../../src/server/replica/handshake.js';
 import type { Counterpart } from '../../src/replica/events.js';
 import {
   EMPTY_SNAPSHOT,

@@ -9,12 +9,10 @@ import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { HearsayError } from '../base/errors.js';
 import { isName, type Name } from '../base/ids.js';
+import { KEY_EXCHANGE_MARK as MARK } from '../wire/key-exchange.js';
 import { pack } from '../wire/msgpack.js';
 import { unpackStrictly } from '../wire/unpack.js';
 import { isSeal, KEYS_MAX, seal, type SharedKey } from './shared-keys.js';
-
-/** Begins each of the three frames; nothing else on a connection looks like it. */
-const MARK = 'hearsay-cluster-key-1';
 
 const VALUES_MAX = 16 + KEYS_MAX;
 

@@ -3,7 +3,7 @@
  * Whatever a process has begun and not finished when it dies is not there for the next one.
  *
  * For a simulator: make one place a host, give it disks with the host's faults by `newDisk`, and start a
- * `ReplicaLife` (src/server/replica/life/replica-life.ts) on it for each life of the process. `disk` is the present one:
+ * `ReplicaLife` (src/server/replica/life/life.ts) on it for each life of the process. `disk` is the present one:
  * faults and crashes strike there. A disk that is lost: `lose()`. One that is put back as it was: set
  * `present` to a copy made earlier of both its disk and its identity. A clone: another place with that.
  */

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { KeyedTransport } from '../../src/access/keyed-transport.js';
 import { drawSecret, keyOf, type SharedKey } from '../../src/access/shared-keys.js';
 import type { Name } from '../../src/base/ids.js';
-import { Links } from '../../src/server/shared/links.js';
+import { Links } from '../../src/runtime/links.js';
 import type { Connection, Transport } from '../../src/ports/transport.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import type { Message } from '../../src/wire/messages.js';

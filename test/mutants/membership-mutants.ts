@@ -192,7 +192,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       wrap<typeof ending>(
         'src/replica/members/ending.ts',
         { isDispensable: () => () => true },
-        'src/server/replica/replica-handshake.ts',
+        'src/server/replica/handshake.ts',
       ),
     ],
     test: {

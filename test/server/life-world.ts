@@ -5,11 +5,8 @@ import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { Conversation } from '../../src/server/shared/conversation.js';
 import { foundedCluster, UNKNOWN_CLUSTER } from '../../src/server/shared/handshake.js';
-import type {
-  BeginningState,
-  WantedCluster,
-} from '../../src/server/replica/life/life-components.js';
-import { type LifeCluster, ReplicaLife } from '../../src/server/replica/life/replica-life.js';
+import type { BeginningState, WantedCluster } from '../../src/server/replica/life/components.js';
+import { type LifeCluster, ReplicaLife } from '../../src/server/replica/life/life.js';
 import { DEFAULT_TUNING } from '../../src/replica/state.js';
 import type { Service } from '../../src/service/define.js';
 import { kv } from '../../src/service/kv/kv.js';

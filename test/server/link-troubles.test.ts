@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Name } from '../../src/base/ids.js';
 import { foundedCluster } from '../../src/server/shared/handshake.js';
-import { Links } from '../../src/server/shared/links.js';
+import { Links } from '../../src/runtime/links.js';
 import type { LinkTrouble } from '../../src/runtime/trouble-log.js';
 import type { Connection } from '../../src/ports/transport.js';
 import { kv } from '../../src/service/kv/kv.js';

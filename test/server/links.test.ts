@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import { Links } from '../../src/server/shared/links.js';
+import { Links } from '../../src/runtime/links.js';
 import type { Connection } from '../../src/ports/transport.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { ZERO_STAMP } from '../../src/timestamp/stamp.js';

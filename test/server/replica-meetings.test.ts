@@ -2,8 +2,8 @@
 
 import { expect } from 'chai';
 import { foundedCluster } from '../../src/server/shared/handshake.js';
-import { Links } from '../../src/server/shared/links.js';
-import { ReplicaMeetings } from '../../src/server/replica/replica-meetings.js';
+import { Links } from '../../src/runtime/links.js';
+import { ReplicaMeetings } from '../../src/server/replica/meetings.js';
 import type { Transport } from '../../src/ports/transport.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { FoundedCluster } from '../../lab/cores/founded-cluster.js';

@@ -9,7 +9,7 @@ import type { FrontendState } from '../../frontend/state.js';
 import type { Scheduler } from '../../ports/scheduler.js';
 import type { Visitor } from '../../ports/visitor.js';
 import type { Stamp } from '../../timestamp/stamp.js';
-import type { LinkId } from '../shared/links.js';
+import type { LinkId } from '../../runtime/links.js';
 import type { Moves } from './moves.js';
 import { type ClientAnswer, type ClientRequest, refusalOf } from './request-check.js';
 

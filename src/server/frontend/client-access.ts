@@ -3,7 +3,7 @@
 import { HearsayError } from '../../base/errors.js';
 import type { Visitor } from '../../ports/visitor.js';
 import { ClientRate } from './client-rate.js';
-import type { LinkId } from '../shared/links.js';
+import type { LinkId } from '../../runtime/links.js';
 
 export class ClientAccess {
   readonly #clients = new Set<LinkId>();

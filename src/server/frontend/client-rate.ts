@@ -4,7 +4,7 @@
  */
 
 import { HearsayError } from '../../base/errors.js';
-import type { LinkId } from '../shared/links.js';
+import type { LinkId } from '../../runtime/links.js';
 
 interface Allowance {
   left: number;

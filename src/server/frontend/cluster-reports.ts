@@ -20,7 +20,7 @@ import type {
   SetStatus,
   StatusReport,
 } from '../../wire/messages.js';
-import type { LinkId } from '../shared/links.js';
+import type { LinkId } from '../../runtime/links.js';
 
 /** A state hash reads the whole state: it may take a while. Else whoever lives answers at once. */
 const HASH_MS = 5000;

@@ -2,7 +2,7 @@
 
 import type { FrontendState } from '../../frontend/state.js';
 import type { FrontendFigures } from './frontend-components.js';
-import type { Links } from '../shared/links.js';
+import type { Links } from '../../runtime/links.js';
 
 export function figuresOf(
   { pending, sentBack, replicaByLink, known, replicas }: FrontendState,

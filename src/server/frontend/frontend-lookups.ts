@@ -11,7 +11,7 @@ import type { Outside } from '../../service/contract.js';
 import type { Service } from '../../service/define.js';
 import { checkArguments } from '../../wire/arguments.js';
 import type { ClientLookup, Failed, LookedUp } from '../../wire/messages.js';
-import type { LinkId } from '../shared/links.js';
+import type { LinkId } from '../../runtime/links.js';
 import { refusalOf } from './request-check.js';
 
 export interface FrontendLookupsInit {

@@ -7,7 +7,7 @@
 import { compareNames, type Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { MemberAddress } from '../../wire/messages.js';
-import type { LinkId } from '../shared/links.js';
+import type { LinkId } from '../../runtime/links.js';
 
 export class KnownFrontends {
   readonly #self: () => MemberAddress;

@@ -7,7 +7,7 @@
 import type { ReplicaMessage } from '../../frontend/events.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { LinkId } from '../shared/links.js';
+import type { LinkId } from '../../runtime/links.js';
 
 const PERIOD_MS = 50;
 

@@ -20,7 +20,7 @@ import type {
 } from '../../wire/messages.js';
 import type { ClientAccess } from './client-access.js';
 import type { ClusterReports } from './cluster-reports.js';
-import type { LinkId } from '../shared/links.js';
+import type { LinkId } from '../../runtime/links.js';
 import { refusalOf } from './request-check.js';
 
 /** Asks the launcher to do something to a replica; answers who is held. */

@@ -7,9 +7,9 @@
 import type { Name } from '../../base/ids.js';
 import type { Discovery } from '../../ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import type { LinkId } from '../../runtime/links.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import { Dialled, type DialledInit } from '../shared/dialled.js';
-import type { LinkId } from '../shared/links.js';
 
 /** How long no member is reached before others are asked where they are; and how often that is looked at. */
 const PATIENCE_MS = 3000;

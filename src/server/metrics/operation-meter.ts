@@ -2,7 +2,7 @@
 
 import { LIMITS } from '../../base/limits.js';
 import type { OperationDescription } from '../../wire/messages.js';
-import type { LinkId } from '../shared/links.js';
+import type { LinkId } from '../../runtime/links.js';
 import type { ClientAnswer, ClientRequest } from '../frontend/request-check.js';
 import { Distribution, REQUEST_SECONDS } from './distribution.js';
 import type { Sample } from './metric.js';

@@ -11,7 +11,7 @@ import { RESOLUTIONS, RESOLUTIONS_CLUSTER_VERSION } from '../../wire/failed-upda
 import type { Forward } from '../../wire/forced-messages.js';
 import type { GetBackup, GetSnapshot } from '../../wire/membership-messages.js';
 import type { Hello, Message, SetStatus, Update } from '../../wire/messages.js';
-import type { LinkId, Links } from '../shared/links.js';
+import type { LinkId, Links } from '../../runtime/links.js';
 import type { ReplicaMeter } from '../metrics/replica-meter.js';
 import { Quota } from './state/quota.js';
 import type { Rebuilder } from './life/rebuild.js';

@@ -7,7 +7,7 @@ import { isMember, toldEpoch } from '../../replica/gossip/label.js';
 import { waitsFor } from '../../replica/members/operators.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { ReplicaStatus } from '../../wire/messages.js';
-import type { Links } from '../shared/links.js';
+import type { Links } from '../../runtime/links.js';
 import { type MemberLag, memberLags } from '../metrics/member-lags.js';
 import type { ReplicaComponents } from './replica-components.js';
 import type { ReplicaDisk } from './disk/replica-disk.js';

@@ -31,7 +31,7 @@ import {
   waysOf,
 } from '../shared/run-adapters.js';
 import { prepareInitialState } from './disk/initial-state.js';
-import { type LifeCluster, type LifeComponents, ReplicaLife } from './life/replica-life.js';
+import { type LifeCluster, type LifeComponents, ReplicaLife } from './life/life.js';
 import { LoopDelay } from './loop-delay.js';
 import { quotaFrom } from './state/quota.js';
 

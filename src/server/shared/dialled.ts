@@ -4,8 +4,8 @@
  */
 
 import type { KeepConnected } from '../../ports/transport.js';
+import type { LinkId, Links } from '../../runtime/links.js';
 import type { Hello } from '../../wire/messages.js';
-import type { LinkId, Links } from './links.js';
 
 export interface DialledInit {
   readonly keepConnected: KeepConnected;

@@ -10,7 +10,7 @@ import { RecentEvents, toTraceEvent } from '../../observe/trace.js';
 import type { EventSink } from '../../ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
 import type { Events, Trace, TraceEvent } from '../../wire/messages.js';
-import type { LinkId } from './links.js';
+import type { LinkId } from '../../runtime/links.js';
 
 const PERIOD_MS = 100;
 const LINES_A_PERIOD = 200;

@@ -8,9 +8,9 @@ import { founded, type Member } from '../../../log/membership.js';
 import type { Identity, ReplicaPlace, Residence } from '../../../ports/replica-place.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../replica/state.js';
 import { ZERO_BALLOT } from '../../../timestamp/ballot.js';
-import type { LifeInit } from './life-components.js';
 import { withPast } from '../disk/restored-past.js';
 import { encodeSnapshot } from '../disk/snapshot.js';
+import type { LifeInit } from './components.js';
 
 /** Characters of an identity's nonce: 36^8, so that no two are ever the same by chance. */
 const MEMBER_NONCE = 8;

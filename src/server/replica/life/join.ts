@@ -9,12 +9,12 @@ import type { Name } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { ReplicaHello } from '../../../wire/messages.js';
-import { type Asker, type Introduced, askReplica, Refusal } from '../../shared/ask-replica.js';
-import type { Seeds } from '../replica-components.js';
-import { DUPLICATE_NAME } from '../replica-handshake.js';
-import { decodeSnapshot } from '../disk/snapshot.js';
-import { SnapshotDownload } from './snapshot-download.js';
+import { type Asker, askReplica, type Introduced, Refusal } from '../../shared/ask-replica.js';
 import { surveyClusters } from '../../shared/survey.js';
+import { decodeSnapshot } from '../disk/snapshot.js';
+import { DUPLICATE_NAME } from '../handshake.js';
+import type { Seeds } from '../replica-components.js';
+import { SnapshotDownload } from './snapshot-download.js';
 
 /** Between two rounds of all addresses. */
 const PAUSE_MS = 500;

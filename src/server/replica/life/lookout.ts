@@ -5,10 +5,10 @@
  */
 
 import type { Hello } from '../../../wire/messages.js';
-import { type Asker, ASKS, askReplica } from '../../shared/ask-replica.js';
-import { findsCluster } from './join.js';
+import { type Asker, askReplica, ASKS } from '../../shared/ask-replica.js';
 import type { Seeds } from '../replica-components.js';
-import { clusterMissing, type FirstCluster } from '../../shared/second-cluster.js';
+import { findsCluster } from './join.js';
+import { clusterMissing, type FirstCluster } from './second-cluster.js';
 
 /**
  * Members dial one that is lost after `LOST_MS`, a second for the next look included, and then every

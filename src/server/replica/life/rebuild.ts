@@ -14,7 +14,7 @@ import type { ReplicaState } from '../../../replica/state.js';
 import type { Rebuild } from '../../../wire/membership-messages.js';
 import type { Message } from '../../../wire/messages.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
-import type { LinkId } from '../../shared/links.js';
+import type { LinkId } from '../../../runtime/links.js';
 import { declined } from '../state/service-state.js';
 
 /** The journal's metadata that name the donor. Without them a crash would turn a rebuild into a retirement. */

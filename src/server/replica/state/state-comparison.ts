@@ -12,7 +12,7 @@ import { isMember, isMemberIn } from '../../../replica/gossip/label.js';
 import type { GossipState, Peer } from '../../../replica/gossip/state.js';
 import type { StateCheck } from '../../../wire/messages.js';
 import { pack } from '../../../wire/msgpack.js';
-import type { LinkId } from '../../shared/links.js';
+import type { LinkId } from '../../../runtime/links.js';
 import type { ServiceState } from './service-state.js';
 
 /** The length of one slice of hashing, and of the pause after it. */

@@ -11,21 +11,21 @@
  * call `kill`.
  */
 
-import { type FatalError, fatal, HearsayError } from '../../../base/errors.js';
+import { fatal, type FatalError, HearsayError } from '../../../base/errors.js';
 import { memberIdOf, type Name, originOf } from '../../../base/ids.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { Beginning, Identity, Residence } from '../../../ports/replica-place.js';
-import { nextBoot } from './boot.js';
-import { expectSuitable, makeFirstIdentity, newNonce } from './first-identity.js';
-import { FrontDoor } from './front-door.js';
-import { Joiner, type JoinWish, NO_SEEDS, seedsBeside } from './join.js';
-import type { LifeComponents, LifeInit, WantedCluster } from './life-components.js';
 import type { Hello } from '../../../wire/messages.js';
-import { isMissed, Lookout } from './lookout.js';
-import { readDonor } from './rebuild.js';
 import { damageWords } from '../disk/recovery.js';
 import type { IdentityEnd, ReplicaCluster, Seeds } from '../replica-components.js';
 import { ReplicaDriver } from '../replica-driver.js';
+import { nextBoot } from './boot.js';
+import type { LifeComponents, LifeInit, WantedCluster } from './components.js';
+import { expectSuitable, makeFirstIdentity, newNonce } from './first-identity.js';
+import { FrontDoor } from './front-door.js';
+import { Joiner, type JoinWish, NO_SEEDS, seedsBeside } from './join.js';
+import { isMissed, Lookout } from './lookout.js';
+import { readDonor } from './rebuild.js';
 import { encodeUpdates, readUpdates, RESUBMIT } from './resubmission.js';
 import {
   clusterMissing,
@@ -33,9 +33,9 @@ import {
   type FirstCluster,
   giveUpSecond,
   missedWords,
-} from '../../shared/second-cluster.js';
+} from './second-cluster.js';
 
-export type { LifeCluster, LifeComponents, LifeInit } from './life-components.js';
+export type { LifeCluster, LifeComponents, LifeInit } from './components.js';
 
 export class ReplicaLife {
   readonly #components: LifeComponents;

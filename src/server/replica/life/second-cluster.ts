@@ -4,17 +4,17 @@
  * clients have written to a second one by then is kept until a person has said which of the two stays.
  */
 
-import { FatalError } from '../../base/errors.js';
-import { memberIdOf, memberOf, type Name, type Origin, originOf } from '../../base/ids.js';
-import type { UpdateBody } from '../../log/record.js';
-import type { EventSink } from '../../ports/event-sink.js';
-import type { Identity, ReplicaPlace, Residence } from '../../ports/replica-place.js';
-import type { ReplicaState } from '../../replica/state.js';
-import type { Hello } from '../../wire/messages.js';
-import { pack, unpack } from '../../wire/msgpack.js';
-import { givenClusterId } from './handshake.js';
-import { unsharedUpdates } from '../replica/life/own-updates.js';
-import { encodeUpdates, readUpdates, RESUBMIT } from '../replica/life/resubmission.js';
+import { FatalError } from '../../../base/errors.js';
+import { memberIdOf, memberOf, type Name, type Origin, originOf } from '../../../base/ids.js';
+import type { UpdateBody } from '../../../log/record.js';
+import type { EventSink } from '../../../ports/event-sink.js';
+import type { Identity, ReplicaPlace, Residence } from '../../../ports/replica-place.js';
+import type { ReplicaState } from '../../../replica/state.js';
+import type { Hello } from '../../../wire/messages.js';
+import { pack, unpack } from '../../../wire/msgpack.js';
+import { givenClusterId } from '../../shared/handshake.js';
+import { unsharedUpdates } from './own-updates.js';
+import { encodeUpdates, readUpdates, RESUBMIT } from './resubmission.js';
 
 /** The first cluster, as one of its members told. */
 export interface FirstCluster {

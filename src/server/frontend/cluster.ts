@@ -12,30 +12,30 @@ import type { FrontendEvent } from '../../frontend/events.js';
 import { type FrontendState, isMember } from '../../frontend/state.js';
 import type { Discovery } from '../../ports/discovery.js';
 import type { EventSink } from '../../ports/event-sink.js';
-import type { KeepConnected, Transport } from '../../ports/transport.js';
 import type { Scheduler } from '../../ports/scheduler.js';
-import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { KeepConnected, Transport } from '../../ports/transport.js';
+import type { LinkId, Links } from '../../runtime/links.js';
 import type { Service } from '../../service/define.js';
+import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type {
   Answered,
-  Failed,
-  Updated,
   ClusterIdentity,
   ConfigurationTold,
+  Failed,
   FrontendHello,
   MemberAddress,
   ReplicaHello,
+  Updated,
 } from '../../wire/messages.js';
-import { ClusterChoice } from './cluster-choice.js';
-import type { ClusterKnown } from './cluster-reports.js';
 import {
   clusterMismatch,
   clusterOf,
   foundedCluster,
   UNKNOWN_CLUSTER,
 } from '../shared/handshake.js';
+import { ClusterChoice } from './cluster-choice.js';
+import type { ClusterKnown } from './cluster-reports.js';
 import { KnownFrontends } from './known-frontends.js';
-import type { LinkId, Links } from '../shared/links.js';
 import { ReplicaFinder } from './replica-finder.js';
 
 export interface FrontendClusterInit {

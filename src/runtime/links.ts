@@ -3,16 +3,16 @@
  * flush, so that all that one turn of the event loop has to say to one peer goes in one frame.
  */
 
-import { readOpening } from '../../access/proof.js';
-import { bytesOf } from '../../base/bytes.js';
-import { HearsayError } from '../../base/errors.js';
-import { LIMITS } from '../../base/limits.js';
-import type { CloseReason, Connection } from '../../ports/transport.js';
-import { isDeparture } from '../../transport/words.js';
-import { decodeFrame, encodeFrames } from '../../wire/codec.js';
-import type { Hello, Message, Rejected } from '../../wire/messages.js';
-import { agreedVersion, OLDEST_PROTOCOL } from '../../wire/versions.js';
-import type { LinkTrouble } from '../../runtime/trouble-log.js';
+import { bytesOf } from '../base/bytes.js';
+import { HearsayError } from '../base/errors.js';
+import { LIMITS } from '../base/limits.js';
+import type { CloseReason, Connection } from '../ports/transport.js';
+import { isDeparture } from '../transport/words.js';
+import { decodeFrame, encodeFrames } from '../wire/codec.js';
+import { isKeyExchange } from '../wire/key-exchange.js';
+import type { Hello, Message, Rejected } from '../wire/messages.js';
+import { agreedVersion, OLDEST_PROTOCOL } from '../wire/versions.js';
+import type { LinkTrouble } from './trouble-log.js';
 
 export type LinkId = number;
 
@@ -164,7 +164,7 @@ export class Links {
       messages = decodeFrame(frame);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      return this.reject(link.id, readOpening(frame) === null ? error : KEYLESS);
+      return this.reject(link.id, isKeyExchange(frame) ? KEYLESS : error);
     }
     for (const message of messages) {
       if (!this.#links.has(link.id) || link.isRejected) return;

@@ -11,20 +11,20 @@ import type { KeepConnected, Transport } from '../../ports/transport.js';
 import type { Counterpart } from '../../replica/events.js';
 import { isMember } from '../../replica/gossip/label.js';
 import type { Peer } from '../../replica/gossip/state.js';
+import type { LinkId, Links } from '../../runtime/links.js';
 import type { Service } from '../../service/define.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';
-import { ASKS, askReplica } from '../shared/ask-replica.js';
+import { askReplica, ASKS } from '../shared/ask-replica.js';
 import { Dialled } from '../shared/dialled.js';
-import type { LinkId, Links } from '../shared/links.js';
-import { isListening } from './probe.js';
-import type { Seeds } from './replica-components.js';
 import {
   counterpartOf,
-  type ReplicaIntroduction,
   refusalOf,
   replicaHello,
+  type ReplicaIntroduction,
   retirementOf,
-} from './replica-handshake.js';
+} from './handshake.js';
+import { isListening } from './probe.js';
+import type { Seeds } from './replica-components.js';
 
 /**
  * A member that is not connected for so long may have moved, or not know that it should dial, or that
