@@ -60,6 +60,8 @@ export function drawPlan(seed: number): Plan {
   const fitting = WORKLOADS.filter((workload) => workload.service === service);
   const clients = 1 + smaller(random, CLIENTS_MOST);
   const minDelayMs = 1 + random.below(3);
+  const hasLargeValues =
+    members === 'founded' && service === 'kv' && random.child('values').chance(1, 3);
   return {
     seed,
     service,
@@ -77,8 +79,9 @@ export function drawPlan(seed: number): Plan {
     gossipIntervalMs: random.pick([200, 1000]),
     snapshotEvery: random.pick([5, 30, 50_000]),
     logLimit: members === 'founded' ? random.pick([null, 40, 200]) : null,
-    hasLargeValues:
-      members === 'founded' && service === 'kv' && random.child('values').chance(2, 3),
+    hasLargeValues,
+    // Small bounds on counts would hide a missing bound on bytes.
+    ...(hasLargeValues ? { snapshotEvery: 50_000, logLimit: null } : {}),
     network: { minDelayMs, maxDelayMs: minDelayMs + random.pick([0, 2, 15]) },
     healsInTwoSteps: replicas >= 3 && random.chance(1, 4),
   };
