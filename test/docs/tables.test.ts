@@ -48,7 +48,8 @@ describe('docs/limits.md', () => {
   });
 
   it('is what other pages mean by a name in code that ends like a limit', () => {
-    const names = Object.keys(LIMITS);
+    // The library's option quotaBytes is checked in library.test.ts.
+    const names = [...Object.keys(LIMITS), 'quotaBytes'];
     for (const page of allPages()) {
       for (const [, name = ''] of read(page).matchAll(
         /`([a-z]+(?:Bytes|Records|Messages|Nesting|Entries|Fragments))`/g,

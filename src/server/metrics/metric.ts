@@ -35,10 +35,7 @@ export function metricsOf<Source>() {
   };
 }
 
-/**
- * Names of the release before, which stay for this one: figures by their keys, as they were served, with
- * what to use instead.
- */
+/** Serves figures under the names of earlier releases, which existing dashboards rely on. */
 export function oldNames<Figures extends object>(
   newNames: Readonly<Partial<Record<keyof Figures & string, string>>>,
 ): Metric<{ readonly figures: Figures }>[] {
