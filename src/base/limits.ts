@@ -45,9 +45,9 @@ export const LIMITS = {
    */
   logBytes: 256 * 1024 * 1024,
   /** The default quota of a state in memory; beyond, updates that add data are TOO_LARGE. */
-  stateBytes: 2 * 1024 * 1024 * 1024,
+  quotaBytes: 2 * 1024 * 1024 * 1024,
   /** The largest such quota. A snapshot is one buffer of at most 4 GiB, which also holds log entries and results. */
-  stateBytesMax: 3 * 1024 * 1024 * 1024,
+  quotaBytesMax: 3 * 1024 * 1024 * 1024,
   /** Results of forced updates that are kept for retries; beyond, a retry of the oldest is EXPIRED. */
   resultsBytes: 64 * 1024 * 1024,
   /** Arguments or answers in any one queue. Less than `bufferedBytes`, so that a full queue closes no connection. */

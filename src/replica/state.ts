@@ -50,7 +50,7 @@ export const DEFAULT_TUNING: ReplicaTuning = {
   resultTtlMs: RESULT_TTL_MS,
   logLimit: LIMITS.logRecords,
   logBytesLimit: LIMITS.logBytes,
-  quotaBytes: LIMITS.stateBytes,
+  quotaBytes: LIMITS.quotaBytes,
   recoversPair: false,
   trace: false,
 };

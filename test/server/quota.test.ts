@@ -6,10 +6,10 @@ import { body } from '../replica/support.js';
 
 describe('the quota (A18)', () => {
   it('has a default and a maximum only for a state in memory', () => {
-    expect(quotaFrom(undefined, true)).to.equal(LIMITS.stateBytes);
+    expect(quotaFrom(undefined, true)).to.equal(LIMITS.quotaBytes);
     expect(quotaFrom(undefined, false)).to.equal(Number.POSITIVE_INFINITY);
-    expect(quotaFrom(LIMITS.stateBytesMax, true)).to.equal(LIMITS.stateBytesMax);
-    expect(() => quotaFrom(LIMITS.stateBytesMax + 1, true)).to.throw('at most 3 GiB');
+    expect(quotaFrom(LIMITS.quotaBytesMax, true)).to.equal(LIMITS.quotaBytesMax);
+    expect(() => quotaFrom(LIMITS.quotaBytesMax + 1, true)).to.throw('at most 3 GiB');
     expect(quotaFrom(2 ** 40, false)).to.equal(2 ** 40);
     expect(() => quotaFrom(Number.NaN, true)).to.throw('positive whole number');
   });

@@ -20,17 +20,17 @@ const TOMBSTONE_SHARE = 1.1;
 
 /** Returns the quota in bytes, infinite if there is none. Throws HearsayError INVALID. */
 export function quotaFrom(given: number | undefined, isInMemory: boolean): number {
-  if (given === undefined) return isInMemory ? LIMITS.stateBytes : Number.POSITIVE_INFINITY;
+  if (given === undefined) return isInMemory ? LIMITS.quotaBytes : Number.POSITIVE_INFINITY;
   if (!Number.isSafeInteger(given) || given < 1) {
     throw new HearsayError(
       'INVALID',
       `the quota must be a positive whole number of bytes, not ${given}`,
     );
   }
-  if (!isInMemory || given <= LIMITS.stateBytesMax) return given;
+  if (!isInMemory || given <= LIMITS.quotaBytesMax) return given;
   throw new HearsayError(
     'INVALID',
-    `the quota of a state in memory can be at most ${describeBytes(LIMITS.stateBytesMax)}; keep a larger state in PostgreSQL (--state)`,
+    `the quota of a state in memory can be at most ${describeBytes(LIMITS.quotaBytesMax)}; keep a larger state in PostgreSQL (--state)`,
   );
 }
 
