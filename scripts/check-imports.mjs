@@ -68,10 +68,11 @@ const TABLE = {
     may: [
       ...['ports', 'base', 'ws', 'node:events', 'node:http', 'node:net', 'node:stream'],
       'node:tls',
+      'runtime/retry',
     ],
   },
   'lab/network': {
-    may: ['ports', 'base', 'transport/address', 'transport/transport-limits', 'transport/words'],
+    may: ['ports', 'base', 'transport/address', 'transport/limits', 'transport/words'],
   },
   // Who may come in: below the drivers, which get connections that were asked already.
   access: {
@@ -179,7 +180,7 @@ const TABLE = {
   },
   discovery: {
     may: [
-      ...['base', 'ports', 'transport/address', 'transport/dialer', 'transport/words'],
+      ...['base', 'ports', 'transport/address', 'runtime/retry', 'transport/words'],
       ...['access/tls-files', 'node:dns', 'node:fs', 'node:http', 'node:https', 'node:tls'],
     ],
   },

@@ -9,7 +9,7 @@ import { assert } from '../../src/base/assert.js';
 import type { CloseReason, Connection } from '../../src/ports/transport.js';
 import type { Scheduler, TimerHandle } from '../../src/ports/scheduler.js';
 import type { MemoryWeather } from './memory-conditions.js';
-import { expectFits, type TransportLimits } from '../../src/transport/transport-limits.js';
+import { expectFits, type TransportLimits } from '../../src/transport/limits.js';
 import {
   CLOSE_CODES,
   closeMessage,

@@ -17,7 +17,7 @@ import {
   type MemoryLink,
 } from './memory-connection.js';
 import { dialInMemory, type MemoryDialArrival } from './memory-dial.js';
-import { type TransportLimits, withDefaults } from '../../src/transport/transport-limits.js';
+import { type TransportLimits, withDefaults } from '../../src/transport/limits.js';
 import { listenWords, lostWords, SILENT_PEER_WORDS } from '../../src/transport/words.js';
 
 export interface MemoryNetworkComponents {

@@ -1,7 +1,8 @@
 /** Ends connections and requests when the token, key or authority that admitted them stops being valid. */
 
+import type { SecureContextOptions } from 'node:tls';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import type { Connection } from '../ports/transport.js';
+import type { Connection, Transport } from '../ports/transport.js';
 import { WatchedConnection } from '../transport/watched-connection.js';
 
 /** The longest time for which anything outlives its credential. */
@@ -53,4 +54,44 @@ export class CredentialWatch<Credentials> {
       for (const check of this.#checks) check(current);
     });
   }
+}
+
+const CERTIFICATE = /-----BEGIN[^-]+-----[^-]+-----END/g;
+
+interface Trust {
+  readonly identity: () => Pick<SecureContextOptions, 'ca'>;
+  /** Peers that connect are checked against the authorities too. */
+  readonly isMutual: boolean;
+}
+
+/**
+ * Closes TLS connections when a certificate authority is removed from the CA file. TLS checks a peer during the
+ * handshake only, so every connection that the removed authority could have admitted has to repeat the handshake.
+ */
+export function watchingAuthorities(
+  inner: Transport,
+  { identity, isMutual }: Trust,
+  scheduler: Scheduler,
+): Transport {
+  const authorities = (): readonly string[] => String(identity().ca ?? '').match(CERTIFICATE) ?? [];
+  const watch = new CredentialWatch(scheduler, () => new Set(authorities()));
+  const bind = (connection: Connection, trusted: readonly string[]): Connection =>
+    watch.bind(connection, (current) =>
+      // A file is empty for a moment while it is overwritten.
+      current.size === 0 || trusted.every((authority) => current.has(authority))
+        ? null
+        : 'a certificate authority was removed',
+    );
+  return {
+    dial: async (address) => {
+      const trusted = authorities();
+      return bind(await inner.dial(address), trusted);
+    },
+    listen: (init) =>
+      inner.listen({
+        ...init,
+        onConnection: (connection) =>
+          init.onConnection(isMutual ? bind(connection, authorities()) : connection),
+      }),
+  };
 }

@@ -1,7 +1,6 @@
 /**
- * A client's connection to whichever front end answers, of those it was given and those that front ends
- * have told of since: hello, frames, and the next front end when one goes away. What is sent while there
- * is none is dropped: the session sends it again.
+ * Keeps a client connected to one front end, and moves to the next address when that front end fails.
+ * Messages sent while disconnected are dropped: the session resends them.
  */
 
 import { HearsayError, thrownText } from '../base/errors.js';
@@ -9,16 +8,19 @@ import type { Random } from '../base/random.js';
 import { withoutSecrets } from '../base/secrets.js';
 import type { Discovery } from '../ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import type { Connection, Transport } from '../ports/transport.js';
-import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../wire/codec.js';
-import { agreedVersion } from '../wire/versions.js';
+import type { CloseReason, Connection, Transport } from '../ports/transport.js';
+import { AddressBook, withoutScheme } from '../runtime/address-book.js';
+import { type LinkId, Links } from '../runtime/links.js';
+import { Backoff } from '../runtime/retry.js';
+import { PROTOCOL_VERSIONS } from '../wire/codec.js';
 import type {
   ClientToFrontend,
   FrontendHello,
   FrontendToClient,
+  Hello,
   Message,
+  Rejected,
 } from '../wire/messages.js';
-
 import type { ReconnectOptions } from './reconnect.js';
 
 export type FrontendMessage = ClientToFrontend;
@@ -27,6 +29,8 @@ export type FrontendMessage = ClientToFrontend;
 const PATIENCE_MS = 1000;
 /** The same for the only one there is. */
 const PATIENCE_ALONE_MS = 5000;
+
+const DONE: CloseReason = { kind: 'normal', message: 'the client is done' };
 
 interface Components {
   readonly scheduler: Scheduler;
@@ -52,30 +56,28 @@ interface Waiter {
   readonly timer: TimerHandle;
 }
 
-/** An address without the scheme that people write, to compare it with. */
-export const plain = (address: string): string =>
-  address.replace(/^wss?:\/\//, '').replace(/\/$/, '');
+export { withoutScheme as plain };
 
 export class FrontendConnection {
   readonly handlers: Handlers;
   readonly #components: Components;
-  readonly #addresses: readonly string[];
+  readonly #book: AddressBook;
+  readonly #backoff: Backoff;
+  readonly #links: Links;
   readonly #token: string;
-  /** Others that the last front end told of. */
-  #told: readonly string[] = [];
   /** The address dialled last. */
-  #last: string | null = null;
-  readonly #reconnect: Required<ReconnectOptions>;
-  #pauseMs: number;
+  #dialled = '';
   #helloAtMs = 0;
-  #connection: Connection | null = null;
+  #link: LinkId | null = null;
   #address: string | null = null;
   #frontend: FrontendHello | null = null;
-  #outbox: ClientToFrontend[] = [];
   #timer: TimerHandle | null = null;
   #waiter: Waiter | null = null;
   #lastTrouble = 'no attempt was made';
-  #isClosed = false;
+  /** Why the front end rejected the current link, if it did. */
+  #rejection: string | null = null;
+  /** Set once the client closes; runs when the link has ended. */
+  #onClosed: (() => void) | null = null;
 
   constructor(
     components: Components,
@@ -85,9 +87,16 @@ export class FrontendConnection {
   ) {
     this.#token = token;
     this.#components = components;
-    this.#reconnect = reconnect;
-    this.#pauseMs = reconnect.firstPauseMs;
-    this.#addresses = addresses;
+    this.#book = new AddressBook(components.discovery ?? null, addresses);
+    this.#backoff = new Backoff(reconnect.firstPauseMs, reconnect.longestPauseMs);
+    const flush = (): void => this.#links.flush();
+    this.#links = new Links({
+      allowsRepeatedHello: true,
+      onHello: (_, hello) => this.#onHello(hello),
+      onRejected: (_, rejected) => this.#onRejected(rejected),
+      onMessage: (link, message) => this.#onMessage(link, message),
+      onDirty: () => components.scheduler.soon(flush),
+    });
     this.handlers = handlers;
     this.#dial();
   }
@@ -109,87 +118,58 @@ export class FrontendConnection {
 
   /** All there are to go to, without the scheme. */
   get addresses(): readonly string[] {
-    return this.#all.map(plain);
+    return this.#book.addresses().map(withoutScheme);
   }
 
   /** There is another front end to go to. */
   get hasOthers(): boolean {
-    return this.#all.length > 1;
+    return this.#book.addresses().length > 1;
   }
 
-  /**
-   * Takes in which front ends there are, as the one in use tells. Those given at the start stay in the
-   * list; of others the last word counts, unless it names none.
-   */
+  /** Records the front ends that the current front end has announced. */
   learn(addresses: readonly string[]): void {
-    const given = new Set(this.#given.map(plain));
-    const others = addresses.filter((address) => !given.has(plain(address)));
     // Only the program may choose `ws://`: an announced address must not turn TLS off.
-    if (others.length > 0) this.#told = others.map((address) => address.replace(/^ws:\/\//, ''));
+    this.#book.replaceLearned(addresses.map((address) => address.replace(/^ws:\/\//, '')));
   }
 
   ready(timeoutMs: number): Promise<void> {
     if (this.#address !== null) return Promise.resolve();
     return new Promise((resolve, reject) => {
       const timer = this.#components.scheduler.after(timeoutMs, () => {
-        const given = this.#given;
+        const given = this.#book.configured;
         const where = given.length === 0 ? '' : ` at ${given.map(withoutSecrets).join(', ')}`;
-        this.#refuse(new HearsayError('UNAVAILABLE', `no front end${where}: ${this.#lastTrouble}`));
+        this.#failReady(
+          new HearsayError('UNAVAILABLE', `no front end${where}: ${this.#lastTrouble}`),
+        );
       });
       this.#waiter = { resolve, reject, timer };
     });
   }
 
   send(message: ClientToFrontend): void {
-    if (this.#address === null) return;
-    if (this.#outbox.push(message) === 1) this.#components.scheduler.soon(() => this.#flush());
+    if (this.#link !== null && this.#address !== null) this.#links.send(this.#link, message);
   }
 
-  /** Goes to the next front end: this one does not answer, so its goodbye is not waited for either. */
+  /** Moves on to the next front end. */
   leave(why = 'no answers came'): void {
-    const connection = this.#connection;
-    if (connection === null) return;
-    connection.onFrame = () => {};
-    connection.onClose = () => {};
-    connection.close({ kind: 'going-away', message: why });
-    this.#onClose(why);
+    if (this.#link !== null) this.#links.abandon(this.#link, why);
   }
 
-  async close(): Promise<void> {
-    this.#isClosed = true;
+  close(): Promise<void> {
     this.#timer?.cancel();
     this.#waiter?.timer.cancel();
-    this.#flush();
-    const connection = this.#connection;
-    if (connection === null) return;
-    await new Promise<void>((resolve) => {
-      connection.onClose = () => resolve();
-      connection.close({ kind: 'normal', message: 'the client is done' });
+    return new Promise((resolve) => {
+      this.#onClosed = resolve;
+      this.#links.flush();
+      if (this.#link === null) resolve();
+      else this.#links.close(this.#link, DONE);
     });
   }
 
-  /** The addresses given at the start, and those that discovery names now. */
-  get #given(): readonly string[] {
-    return [...this.#addresses, ...(this.#components.discovery?.addresses() ?? [])];
-  }
-
-  /** All there are to go to, each once. */
-  get #all(): readonly string[] {
-    const known = new Map<string, string>();
-    for (const address of [...this.#given, ...this.#told]) {
-      if (!known.has(plain(address))) known.set(plain(address), address);
-    }
-    return [...known.values()];
-  }
-
   #dial(): void {
-    const all = this.#all;
-    const next = this.#last === null ? 0 : all.indexOf(this.#last) + 1;
-    const address = all[next % all.length];
-    if (address === undefined) {
-      return this.#retry(this.#components.discovery?.trouble ?? 'none is known yet');
-    }
-    this.#last = address;
+    const address = this.#book.next();
+    if (address === undefined) return this.#retry(this.#book.trouble ?? 'none is known yet');
+    this.#dialled = address;
     let isLate = false;
     const giveUp = (why: string): void => {
       this.#timer?.cancel();
@@ -206,7 +186,7 @@ export class FrontendConnection {
           return connection.close({ kind: 'going-away', message: 'this came too late' });
         }
         this.#timer?.cancel();
-        this.#onConnection(connection, address);
+        this.#onConnection(connection);
       },
       (error: unknown) => {
         if (!isLate) giveUp(thrownText(error));
@@ -219,13 +199,12 @@ export class FrontendConnection {
     return this.hasOthers ? PATIENCE_MS : PATIENCE_ALONE_MS;
   }
 
-  #onConnection(connection: Connection, address: string): void {
-    if (this.#isClosed) {
-      return connection.close({ kind: 'normal', message: 'the client is done' });
-    }
-    this.#connection = connection;
-    connection.onFrame = (frame) => this.#onFrame(connection, address, frame);
-    connection.onClose = (error) => this.#onClose(error ?? 'the front end closed the connection');
+  #onConnection(connection: Connection): void {
+    if (this.#onClosed !== null) return connection.close(DONE);
+    this.#rejection = null;
+    this.#link = this.#links.add(connection, (error) =>
+      this.#onEnd(this.#rejection ?? error ?? 'the front end closed the connection'),
+    );
     const hello = {
       kind: 'hello',
       role: 'client',
@@ -235,35 +214,20 @@ export class FrontendConnection {
       stamps: true,
     } as const;
     this.#helloAtMs = this.#components.scheduler.monotonicMs();
-    for (const frame of encodeFrames([hello])) connection.send(frame);
+    this.#links.send(this.#link, hello);
+    this.#links.flush();
     const onSilence = (): void => this.leave('no hello came');
     this.#timer = this.#components.scheduler.after(this.#patienceMs, onSilence);
   }
 
-  #onFrame(connection: Connection, address: string, frame: Uint8Array): void {
-    let messages: Message[];
-    try {
-      messages = decodeFrame(frame);
-    } catch (error) {
-      if (!(error instanceof HearsayError)) throw error;
-      return connection.close({ kind: 'protocol-error', message: error.message });
-    }
-    for (const message of messages) {
-      // Left because of the one before.
-      if (connection !== this.#connection) return;
-      this.#onMessage(connection, address, message);
-    }
+  #onRejected({ code, message }: Rejected): void {
+    this.#rejection = `${this.#dialled}: ${message}`;
+    if (code === 'UNAUTHORIZED') this.handlers.onUnauthorized(this.#rejection);
+    this.#failReady(new HearsayError(code, this.#rejection));
   }
 
-  #onMessage(connection: Connection, address: string, message: Message): void {
+  #onMessage(link: LinkId, message: Message): void {
     switch (message.kind) {
-      case 'hello':
-        if (message.role === 'frontend') return this.#onHello(connection, address, message);
-        return this.#refuse(new HearsayError('INVALID', `${address} is no front end`));
-      case 'rejected':
-        this.#lastTrouble = `${address}: ${message.message}`;
-        if (message.code === 'UNAUTHORIZED') this.handlers.onUnauthorized(this.#lastTrouble);
-        return this.#refuse(new HearsayError(message.code, this.#lastTrouble));
       case 'updated':
       case 'answered':
       case 'looked-up':
@@ -277,33 +241,42 @@ export class FrontendConnection {
       case 'events':
         return this.handlers.onMessage(message);
       default:
-        connection.close({
+        this.#links.close(link, {
           kind: 'protocol-error',
           message: `${message.kind} is not for a client`,
         });
     }
   }
 
-  #onHello(connection: Connection, address: string, hello: FrontendHello): void {
+  #onHello(hello: Hello): HearsayError | null {
+    if (hello.role !== 'frontend') {
+      const error = new HearsayError('INVALID', `${this.#dialled} is not a front end`);
+      this.#failReady(error);
+      return error;
+    }
     this.#timer?.cancel();
-    const objection = this.handlers.objectionTo(hello, address);
-    if (objection !== null) return this.leave(objection);
-    connection.accepted();
+    const objection = this.handlers.objectionTo(hello, this.#dialled);
+    if (objection === null) this.#accept(hello, this.#dialled);
+    else this.leave(objection);
+    return null;
+  }
+
+  #accept(hello: FrontendHello, address: string): void {
     this.#frontend = hello;
     // A front end that was not sure of its cluster says hello again when it is.
     if (this.#address !== null) return;
     this.#address = address;
-    this.#pauseMs = this.#reconnect.firstPauseMs;
+    this.#backoff.reset();
     this.#waiter?.timer.cancel();
     this.#waiter?.resolve();
     this.#waiter = null;
     this.handlers.onUp(address);
   }
 
-  #onClose(why: string): void {
+  #onEnd(why: string): void {
     this.#timer?.cancel();
-    this.#connection = null;
-    this.#outbox = [];
+    this.#link = null;
+    if (this.#onClosed !== null) return this.#onClosed();
     const wasUp = this.#address !== null;
     this.#address = null;
     if (wasUp) this.handlers.onDown(why);
@@ -312,27 +285,18 @@ export class FrontendConnection {
 
   #retry(why: string): void {
     this.#lastTrouble = why;
-    if (this.#isClosed) return;
-    const { random, scheduler, discovery } = this.#components;
-    discovery?.refresh();
-    const pauseMs = this.#pauseMs / 2 + random.below(Math.ceil(this.#pauseMs / 2));
-    this.#pauseMs = Math.min(2 * this.#pauseMs, this.#reconnect.longestPauseMs);
+    if (this.#onClosed !== null) return;
+    const { random, scheduler } = this.#components;
+    this.#book.refresh();
+    const halfMs = this.#backoff.nextDoubling() / 2;
+    const pauseMs = halfMs + random.below(Math.ceil(halfMs));
     this.#timer = scheduler.after(pauseMs, () => this.#dial());
   }
 
-  /** The first connection cannot be had: whoever waits for it is told. */
-  #refuse(error: HearsayError): void {
+  #failReady(error: HearsayError): void {
     const waiter = this.#waiter;
     this.#waiter = null;
     waiter?.timer.cancel();
     waiter?.reject(error);
-  }
-
-  #flush(): void {
-    const messages = this.#outbox;
-    this.#outbox = [];
-    if (this.#connection === null) return;
-    const version = agreedVersion(this.#frontend?.protocol ?? PROTOCOL_VERSIONS);
-    for (const frame of encodeFrames(messages, version)) this.#connection.send(frame);
   }
 }

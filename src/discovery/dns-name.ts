@@ -8,10 +8,7 @@ import type { Random } from '../base/random.js';
 import type { Discovery } from '../ports/discovery.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import { formatAddress, type HostAndPort } from '../transport/address.js';
-import { FirstLook } from './first-look.js';
-import { Pause } from './pause.js';
-import { shuffled } from './shuffled.js';
-import { type Say, Trouble } from './trouble.js';
+import { FirstLook, Pause, type Say, shuffled, Trouble } from './polling.js';
 
 /** Between two lookups that went well. What names resolve to changes within seconds. */
 const LOOKUP_INTERVAL_MS = 5000;

@@ -6,7 +6,7 @@ import { request } from 'node:https';
 import type { SecureContextOptions } from 'node:tls';
 import { dialWords, errorCodeOf, lostWords } from '../transport/words.js';
 import type { Lookup } from './dns-name.js';
-import type { PostJson } from './etcd-gateway.js';
+import type { PostJson } from './etcd/gateway.js';
 
 /** Asks a resolver; that there is no such name is an answer of it. */
 export const lookupWith =

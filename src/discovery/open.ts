@@ -7,13 +7,11 @@ import type { Random } from '../base/random.js';
 import type { Discovery, Registration } from '../ports/discovery.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import { DnsName } from './dns-name.js';
-import { EtcdDiscovery } from './etcd.js';
-import { postAs } from './etcd-account.js';
-import type { PostJson } from './etcd-gateway.js';
+import { EtcdDiscovery } from './etcd/discovery.js';
+import { postAs, type PostJson } from './etcd/gateway.js';
 import { lookupHost, postJson, postJsonWith } from './network.js';
 import { type DiscoveryPlace, type EtcdAccount, readPlace } from './place.js';
-import { SeedList } from './seed-list.js';
-import type { Say } from './trouble.js';
+import type { Say } from './polling.js';
 
 export interface OpenComponents {
   readonly scheduler: Scheduler;
@@ -71,4 +69,26 @@ function passwordOf({ password }: EtcdAccount): () => string {
       throw new HearsayError('INVALID', `cannot read the file that ?password=FILE names (${code})`);
     }
   };
+}
+
+/** A fixed list of addresses. */
+export class SeedList implements Discovery {
+  readonly trouble = null;
+  readonly #addresses: readonly string[];
+
+  constructor(addresses: readonly string[]) {
+    this.#addresses = addresses;
+  }
+
+  addresses(): readonly string[] {
+    return this.#addresses;
+  }
+
+  async firstLook(): Promise<void> {}
+
+  refresh(): void {}
+
+  register(): void {}
+
+  async close(): Promise<void> {}
 }

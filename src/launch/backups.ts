@@ -6,12 +6,13 @@
 
 import { FatalError, HearsayError, thrownText } from '../base/errors.js';
 import { NOW } from '../base/operation-description.js';
-import type { BackupClient, MemberStatus, PlainTimestamp } from '../client/api.js';
 import { printable, printableJson } from '../base/printable.js';
-import { SnapshotDownload } from '../server/replica/life/snapshot-download.js';
-import { type DecodedSnapshot, decodeSnapshot } from '../server/replica/disk/snapshot.js';
+import type { BackupClient, MemberStatus, PlainTimestamp } from '../client/api.js';
 import type { StateDatabase } from '../ports/database.js';
 import type { Scheduler } from '../ports/scheduler.js';
+import { pause } from '../runtime/retry.js';
+import { type DecodedSnapshot, decodeSnapshot } from '../server/replica/disk/snapshot.js';
+import { SnapshotDownload } from '../server/replica/life/snapshot-download.js';
 import {
   type Backup,
   type BackupHeader,
@@ -60,7 +61,6 @@ async function take(
   scheduler: Scheduler,
   onProgress: (words: string) => void,
 ): Promise<TakenBackup> {
-  const pause = (): Promise<void> => new Promise((done) => void scheduler.after(AGAIN_MS, done));
   const untilMs = scheduler.monotonicMs() + PATIENCE_MS;
   for (;;) {
     const takenAt = new Date(scheduler.wallMs()).toISOString();
@@ -71,7 +71,7 @@ async function take(
     let trouble = new HearsayError('UNAVAILABLE', 'no replica holds all that was acknowledged');
     try {
       if (donor !== null && cluster !== null) {
-        const snapshot = await download(client, donor, pause, onProgress);
+        const snapshot = await download(client, donor, scheduler, onProgress);
         const { service, schemaHash, clusterId } = cluster;
         const header = {
           ...{ service, schemaHash, clusterId, replica: donor, takenAt, guarantee },
@@ -84,7 +84,7 @@ async function take(
       trouble = error;
     }
     if (scheduler.monotonicMs() >= untilMs) throw trouble;
-    await pause();
+    await pause(scheduler, AGAIN_MS);
   }
 }
 
@@ -108,7 +108,7 @@ export function donorOf(
 async function download(
   client: BackupClient,
   replica: string,
-  pause: () => Promise<void>,
+  scheduler: Scheduler,
   onProgress: (words: string) => void,
 ): Promise<Uint8Array> {
   const under = new SnapshotDownload();
@@ -121,7 +121,7 @@ async function download(
     } catch (error) {
       // OVERLOADED means that another backup is in progress.
       if (!(error instanceof HearsayError) || error.code !== 'OVERLOADED') throw error;
-      await pause();
+      await pause(scheduler, AGAIN_MS);
     }
   }
 }

@@ -10,6 +10,7 @@ import type { BackupClient, Client, ClientOptions, MembersChange } from '../clie
 import { readPlace } from '../discovery/place.js';
 import { flag, forbid, group, type Option, type Values } from '../flags/options.js';
 import { address, listOf, type ValueType } from '../flags/values.js';
+import { pause } from '../runtime/retry.js';
 import { serviceName } from '../server/flags.js';
 import { serviceByName } from '../service/registry.js';
 import { errorText, exitStatusOf } from './errors.js';
@@ -147,7 +148,7 @@ async function findFrontends(
       stderr.write(`${printable(found.why)} …\n`);
       hasReported = true;
     }
-    await new Promise<void>((done) => scheduler.after(LOOK_AGAIN_MS, done));
+    await pause(scheduler, LOOK_AGAIN_MS);
   }
 }
 

@@ -1,6 +1,6 @@
 /**
- * A process's connections: each has a number, says hello first, and gathers messages until the next
- * flush, so that all that one turn of the event loop has to say to one peer goes in one frame.
+ * The connections of a client, front end or replica. Each link has a number and begins with a hello. It queues
+ * messages until the next flush, so one turn of the event loop sends one frame to each peer.
  */
 
 import { bytesOf } from '../base/bytes.js';
@@ -17,13 +17,17 @@ import type { LinkTrouble } from './trouble-log.js';
 export type LinkId = number;
 
 export interface LinkHandlers {
-  /** The other side's hello; answers why it is refused, or null to go on. */
+  /** Set by clients: a front end repeats its hello once it knows its cluster. */
+  readonly allowsRepeatedHello?: boolean;
+  /** Returns the reason to reject the peer, or null to accept it. */
   onHello(link: LinkId, hello: Hello): HearsayError | null;
   onMessage(link: LinkId, message: Message, from: Hello['role']): void;
   /** Called once for each link whose hello was accepted. */
-  onDown(link: LinkId): void;
-  /** Something wrong came, or a connection ended. */
-  onTrouble(trouble: LinkTrouble): void;
+  onDown?(link: LinkId): void;
+  /** The peer has rejected this process. The link closes next. */
+  onRejected?(link: LinkId, rejected: Rejected): void;
+  /** Receives protocol errors and lost connections, for the log. */
+  onTrouble?(trouble: LinkTrouble): void;
   /** There is something to send: call `flush` once the present input has been taken in. */
   onDirty(): void;
 }
@@ -77,8 +81,8 @@ export class Links {
     return this.#links.size;
   }
 
-  /** Takes over a connection, one dialled or one accepted. Its hello is awaited. */
-  add(connection: Connection): LinkId {
+  /** Takes over a dialled or accepted connection. `onEnd` runs when the link ends, also before a hello. */
+  add(connection: Connection, onEnd?: Connection['onClose']): LinkId {
     const link: Link = {
       id: this.#nextId++,
       connection,
@@ -91,7 +95,10 @@ export class Links {
     };
     this.#links.set(link.id, link);
     connection.onFrame = (frame) => this.#onFrame(link, frame);
-    connection.onClose = (error) => this.#onClose(link, error);
+    connection.onClose = (error) => {
+      this.#onClose(link, error);
+      onEnd?.(error);
+    };
     return link.id;
   }
 
@@ -138,12 +145,12 @@ export class Links {
   }
 
   /** Says why, then closes. It is ordinary that one is not needed now, or there is nothing to have yet. */
-  reject(id: LinkId, error: HearsayError, isOrdinary = error.code === 'UNAVAILABLE'): void {
+  reject(id: LinkId, error: HearsayError, isRoutine = error.code === 'UNAVAILABLE'): void {
     const link = this.#links.get(id);
     if (link === undefined || link.isRejected) return;
     link.isRejected = true;
     const { code, message } = error;
-    this.#tell(link, isOrdinary, `: ${code}: ${message}`);
+    this.#report(link, isRoutine, `: ${code}: ${message}`);
     for (const frame of encodeFrames([{ kind: 'rejected', code, message }])) {
       link.connection.send(frame);
     }
@@ -152,6 +159,17 @@ export class Links {
 
   close(id: LinkId, reason: CloseReason): void {
     this.#links.get(id)?.connection.close(reason);
+  }
+
+  /** Ends a link at once, without waiting for a silent peer to confirm. */
+  abandon(id: LinkId, message: string): void {
+    const connection = this.#links.get(id)?.connection;
+    if (connection === undefined) return;
+    const { onClose } = connection;
+    connection.onFrame = () => {};
+    connection.onClose = () => {};
+    connection.close({ kind: 'going-away', message });
+    onClose(message);
   }
 
   closeAll(message: string): void {
@@ -178,15 +196,16 @@ export class Links {
     }
   }
 
-  /** The other side has said why it will not talk, and closes. */
-  #onRejected(link: Link, { code, message }: Rejected): void {
+  #onRejected(link: Link, rejected: Rejected): void {
+    const { code, message } = rejected;
     link.isRejected = true;
-    this.#tell(link, code === 'UNAVAILABLE', ` refused us: ${code}: ${message}`);
+    this.#report(link, code === 'UNAVAILABLE', ` refused us: ${code}: ${message}`);
+    this.#handlers.onRejected?.(link.id, rejected);
     this.close(link.id, { kind: 'normal', message: 'refused' });
   }
 
   #onHello(link: Link, hello: Hello): void {
-    if (link.role !== null) {
+    if (link.role !== null && this.#handlers.allowsRepeatedHello !== true) {
       const what = 'a second hello came; a connection has one';
       return this.reject(link.id, new HearsayError('INVALID', what));
     }
@@ -194,8 +213,8 @@ export class Links {
     link.version = agreedVersion(hello.protocol);
     const refusal = this.#handlers.onHello(link.id, hello);
     // A joiner of another cluster was given a wrong address: it cannot know, who started it should.
-    const isOrdinary = refusal?.code === 'UNAVAILABLE' && hello.role !== 'joiner';
-    if (refusal !== null) return this.reject(link.id, refusal, isOrdinary);
+    const isRoutine = refusal?.code === 'UNAVAILABLE' && hello.role !== 'joiner';
+    if (refusal !== null) return this.reject(link.id, refusal, isRoutine);
     link.role = hello.role;
     link.connection.accepted();
   }
@@ -204,16 +223,16 @@ export class Links {
     this.#links.delete(link.id);
     this.#dirty.delete(link);
     if (error !== null && !link.isRejected) {
-      this.#tell(link, isDeparture(error), `: ${error}`);
+      this.#report(link, isDeparture(error), `: ${error}`);
     }
-    if (link.role !== null) this.#handlers.onDown(link.id);
+    if (link.role !== null) this.#handlers.onDown?.(link.id);
   }
 
-  #tell({ connection, name }: Link, isOrdinary: boolean, words: string): void {
+  #report({ connection, name }: Link, isRoutine: boolean, words: string): void {
     const { remote } = connection;
     const who = name === null ? remote : `${name} (${remote})`;
-    const level = isOrdinary ? 'detail' : 'warn';
-    this.#handlers.onTrouble({ level, place: name ?? remote, words, line: `${who}${words}` });
+    const level = isRoutine ? 'detail' : 'warn';
+    this.#handlers.onTrouble?.({ level, place: name ?? remote, words, line: `${who}${words}` });
   }
 }
 
@@ -230,7 +249,7 @@ function framesOf(
     if (messages.length > 1)
       return messages.flatMap((message) => framesOf([message], version, handlers));
     const line = `not sent: ${error.message}`;
-    handlers.onTrouble({ level: 'warn', place: '', words: line, line });
+    handlers.onTrouble?.({ level: 'warn', place: '', words: line, line });
     const [message] = messages;
     const { code } = error;
     if (message?.kind === 'answer') {

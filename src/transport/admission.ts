@@ -1,13 +1,8 @@
-/**
- * Decides who may stay when many come. A guest is a newcomer from the moment its TCP connection is taken until
- * it is accepted (said hello) or leaves; half an HTTP request is a newcomer too. Newcomers are kept in
- * order of arrival, so the overdue ones are the first ones: nothing here looks at all guests.
- * Newcomers and accepted together never exceed the capacity, and accepted never the capacity less the
- * reserve; so a newcomer (a health check, for one) always gets in, at the cost of the oldest other one. Of the accepted
- * ones no place (an address) has more than its share.
- */
+/** Decides which connections a listener admits, and logs those that it turns away. */
 
+import type { IncomingMessage } from 'node:http';
 import { assert } from '../base/assert.js';
+import { isLoopbackHost, parseAddress } from './address.js';
 
 export interface AdmissionInit {
   /** Guests of both kinds together. */
@@ -20,6 +15,11 @@ export interface AdmissionInit {
   readonly patienceMs: number;
 }
 
+/**
+ * Bounds the number of connections ("guests"). A guest is a newcomer until its hello is accepted.
+ * Accepted guests never use the reserve, so a newcomer such as a health check always gets in, if necessary by evicting
+ * the oldest newcomer. Newcomers are kept in order of arrival, so no method scans all guests.
+ */
 export class Admission<Guest> {
   readonly #init: AdmissionInit;
   /** Newcomers and when they came, oldest first. */
@@ -112,5 +112,71 @@ export class Admission<Guest> {
     for (const guest of this.#newcomers.keys()) return guest;
     for (const guest of this.#waiting) return guest;
     return null;
+  }
+}
+
+/**
+ * Returns the origin of a web page that may not connect, else null. Browsers let any page open a WebSocket to this
+ * machine, so only pages of this host are admitted. A foreign name that resolves to 127.0.0.1 does not count.
+ */
+export function foreignPage({ headers, socket }: IncomingMessage): string | null {
+  const { origin, host = '' } = headers;
+  if (origin === undefined) return null;
+  const from = hostOf(origin.replace(/^https?:\/\//i, ''));
+  const here = hostOf(host);
+  if (from === null || here === null) return origin;
+  const isLocal = isLoopbackHost(here);
+  const isLoopback = isLoopbackHost(socket.localAddress?.replace('::ffff:', '') ?? '');
+  if (isLoopback && !isLocal) return origin;
+  return from === here || (isLocal && isLoopbackHost(from)) ? null : origin;
+}
+
+/** The host of `HOST` or `HOST:PORT`, in small letters; null where it is none. */
+function hostOf(text: string): string | null {
+  const withPort = /:\d+$/.test(text) && !text.endsWith('::1') ? text : `${text}:80`;
+  return parseAddress(withPort)?.host.toLowerCase() ?? null;
+}
+
+/** The kinds, and how many of them are called when they are counted. */
+const NUISANCES = {
+  silent: 'connections that said no hello in time',
+  evicted: 'connections without hello that had to make room',
+  'foreign-page': 'connections of pages of other hosts',
+  'no-tls': 'connections without proper TLS',
+  'no-certificate': 'connections without a certificate that is trusted',
+  full: 'connections refused for want of room',
+  'not-http': 'connections that sent neither HTTP nor WebSocket',
+  'bad-upgrade': 'WebSocket requests that were none',
+  text: 'text frames',
+  'bad-frame': 'broken or too large frames',
+  'long-hello': 'connections that sent much before a hello',
+  'slow-reader': 'connections closed because they do not read',
+  'accept-failed': 'connections that could not be taken',
+} as const;
+
+export type Nuisance = keyof typeof NUISANCES;
+
+/** Logs the first bad connection of each kind in a period and counts the rest, so that peers cannot flood the log. */
+export class NuisanceReporter {
+  readonly #log: (what: string) => void;
+  readonly #counts = new Map<Nuisance, number>();
+
+  constructor(log: (what: string) => void) {
+    this.#log = log;
+  }
+
+  /** Something wrong came; `what` says it in words and names the peer. */
+  report(kind: Nuisance, what: string): void {
+    const before = this.#counts.get(kind) ?? 0;
+    this.#counts.set(kind, before + 1);
+    if (before === 0) this.#log(what);
+  }
+
+  /** Ends a period: tells how many more of each kind there were. */
+  endPeriod(): void {
+    for (const [kind, count] of this.#counts) {
+      if (count > 1) this.#log(`${count - 1} more ${NUISANCES[kind]}`);
+    }
+    this.#counts.clear();
   }
 }

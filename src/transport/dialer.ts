@@ -1,8 +1,6 @@
 /**
- * Keeps one connection to one address: dials, hands the connection over, and dials again when it ends.
- * The pause before the next try is drawn from a range that grows with each failure (decorrelated
- * jitter), so that many who lost the same peer do not come back all at once. At any time there is at
- * most one dial, one connection or one pause.
+ * Keeps one connection to one address, and redials after a random pause when the connection ends.
+ * At any time there is at most one dial, one connection or one pause.
  */
 
 import { thrownText } from '../base/errors.js';
@@ -10,6 +8,7 @@ import { LIMITS } from '../base/limits.js';
 import type { Random } from '../base/random.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Connection, Transport } from '../ports/transport.js';
+import { Backoff } from '../runtime/retry.js';
 import { WatchedConnection } from './watched-connection.js';
 
 export interface DialerInit {
@@ -21,11 +20,7 @@ export interface DialerInit {
   readonly onConnection: (connection: Connection) => void;
   /** Told in words why a dial failed; how a connection ended is told to its own `onClose`. */
   readonly onFailure?: (error: string) => void;
-  /** @default LIMITS.reconnectMinMs */
-  readonly minPauseMs?: number;
-  /** @default LIMITS.reconnectMaxMs; a connection that lived this long makes the pauses short again */
-  readonly maxPauseMs?: number;
-  /** For so long from the beginning pauses stay short: who starts with others finds them any moment. @default 0 */
+  /** Pauses stay short for this long at first, because peers often start together. @default 0 */
   readonly eagerMs?: number;
 }
 
@@ -35,8 +30,8 @@ export interface Dialer {
   stop(): void;
 }
 
-/** The longest pause of who is eager, in shortest ones. */
-const EAGER_PAUSES = 2;
+/** The longest pause during `eagerMs`. */
+const EAGER_PAUSE_MS = 2 * LIMITS.reconnectMinMs;
 
 /** Keeps a connection to `address` until it is stopped. Never throws: failures go to `onFailure`. */
 export function keepConnected(init: DialerInit): Dialer {
@@ -45,28 +40,17 @@ export function keepConnected(init: DialerInit): Dialer {
   return dialer;
 }
 
-/** The next pause: from `minMs` to three times the last one, at most `maxMs`; whole milliseconds. */
-export function nextPauseMs(random: Random, lastMs: number, minMs: number, maxMs: number): number {
-  const upToMs = Math.min(maxMs, lastMs * 3);
-  return minMs + random.below(Math.max(1, upToMs - minMs + 1));
-}
-
 class ConnectionKeeper implements Dialer {
   readonly #init: DialerInit;
-  readonly #minPauseMs: number;
-  readonly #maxPauseMs: number;
+  readonly #backoff = new Backoff(LIMITS.reconnectMinMs, LIMITS.reconnectMaxMs);
   readonly #eagerUntilMs: number;
-  #pauseMs: number;
   #pause: TimerHandle | null = null;
   #connection: Connection | null = null;
   #isStopped = false;
 
   constructor(init: DialerInit) {
     this.#init = init;
-    this.#minPauseMs = init.minPauseMs ?? LIMITS.reconnectMinMs;
-    this.#maxPauseMs = init.maxPauseMs ?? LIMITS.reconnectMaxMs;
     this.#eagerUntilMs = init.scheduler.monotonicMs() + (init.eagerMs ?? 0);
-    this.#pauseMs = this.#minPauseMs;
   }
 
   dial(): void {
@@ -92,7 +76,8 @@ class ConnectionKeeper implements Dialer {
     this.#connection = connection;
     const onEnd = () => {
       this.#connection = null;
-      if (scheduler.monotonicMs() - sinceMs >= this.#maxPauseMs) this.#pauseMs = this.#minPauseMs;
+      // A peer that accepts and closes at once must not reset the backoff.
+      if (scheduler.monotonicMs() - sinceMs >= LIMITS.reconnectMaxMs) this.#backoff.reset();
       this.#dialLater();
     };
     this.#init.onConnection(new WatchedConnection(connection, onEnd));
@@ -108,8 +93,7 @@ class ConnectionKeeper implements Dialer {
     if (this.#isStopped) return;
     const { random, scheduler } = this.#init;
     const isEager = scheduler.monotonicMs() < this.#eagerUntilMs;
-    const maxPauseMs = isEager ? EAGER_PAUSES * this.#minPauseMs : this.#maxPauseMs;
-    this.#pauseMs = nextPauseMs(random, this.#pauseMs, this.#minPauseMs, maxPauseMs);
-    this.#pause = scheduler.after(this.#pauseMs, () => this.dial());
+    const longestMs = isEager ? EAGER_PAUSE_MS : LIMITS.reconnectMaxMs;
+    this.#pause = scheduler.after(this.#backoff.nextRandom(random, longestMs), () => this.dial());
   }
 }

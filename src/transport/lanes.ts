@@ -14,7 +14,7 @@ import {
   PIECE,
   pieceAt,
 } from './lane-format.js';
-import { expectFits } from './transport-limits.js';
+import { expectFits } from './limits.js';
 import { CLOSE_CODES, NO_ROOM, ownCloseWords, peerCloseWords } from './words.js';
 
 /** Who asks for lanes says so in a header of its request; who has them answers with the same one. */

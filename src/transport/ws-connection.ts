@@ -5,10 +5,13 @@
  */
 
 import type { Socket } from 'node:net';
+import type { SecureContextOptions } from 'node:tls';
 import { WebSocket } from 'ws';
+import { LIMITS } from '../base/limits.js';
 import type { CloseReason, Connection } from '../ports/transport.js';
+import type { Nuisance } from './admission.js';
 import type { Pulse } from './heartbeat.js';
-import type { Nuisance } from './nuisances.js';
+import { expectFits, type TransportLimits } from './limits.js';
 import {
   CLOSE_CODES,
   closeMessage,
@@ -19,8 +22,6 @@ import {
   peerCloseWords,
   SILENT_PEER_WORDS,
 } from './words.js';
-import { expectFits, type TransportLimits } from './transport-limits.js';
-import { UNSUPPORTED_DATA } from './ws-options.js';
 
 export interface WebSocketConnectionComponents {
   readonly webSocket: WebSocket;
@@ -173,4 +174,56 @@ export class WebSocketConnection implements Connection, Pulse {
     this.#corked = false;
     this.#socket.uncork();
   }
+}
+
+/** RFC 6455's code for a type of data that is not accepted: text, here. */
+export const UNSUPPORTED_DATA = 1003;
+
+/** The smallest pieces, in bytes, in which the reads of one message may come, on average. */
+const CHUNK_BYTES = 256;
+
+/** The ws library closes on broken frames by itself, with a bare code: this adds words to the code. */
+class ExplainingWebSocket extends WebSocket {
+  override close(code?: number, data?: string | Buffer): void {
+    super.close(code, data ?? (code === undefined ? undefined : EXPLANATIONS[code]));
+  }
+}
+
+const EXPLANATIONS: Readonly<Record<number, string>> = {
+  1002: 'broken WebSocket frame (RFC 6455)',
+  1007: 'text that is no UTF-8',
+  1008: 'a message in too many pieces',
+  1009: 'the message is larger than what is read here',
+};
+
+/** Options for both sides. Synchronous events: frames that came with one read share one turn. */
+function commonOptions(limits: TransportLimits) {
+  return {
+    perMessageDeflate: false,
+    allowSynchronousEvents: true,
+    maxPayload: limits.frameBytes,
+    maxFragments: LIMITS.frameFragments,
+    maxBufferedChunks: Math.ceil(limits.frameBytes / CHUNK_BYTES) + 1,
+    closeTimeout: limits.closeMs,
+  };
+}
+
+export function serverOptions(limits: TransportLimits) {
+  return {
+    ...commonOptions(limits),
+    noServer: true,
+    clientTracking: false,
+    WebSocket: ExplainingWebSocket,
+  } as const;
+}
+
+/** Begins to dial; the caller listens for `open` and `error`. */
+export function openWebSocket(
+  url: string,
+  limits: TransportLimits,
+  tls: SecureContextOptions = {},
+  headers: Readonly<Record<string, string>> = {},
+): WebSocket {
+  const options = { ...commonOptions(limits), ...tls, headers, followRedirects: false };
+  return new ExplainingWebSocket(url, options);
 }

@@ -13,18 +13,14 @@ import { FatalError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { Listener, ListenInit } from '../ports/transport.js';
 import { ADDRESS_FORM, formatAddress, parseAddress } from './address.js';
-import { Admission } from './admission.js';
-import { foreignPage } from './foreign-pages.js';
+import { Admission, foreignPage, type Nuisance, NuisanceReporter } from './admission.js';
 import type { Heartbeat } from './heartbeat.js';
-import { answerRequest, answerSocket, declineUpgrade, type HttpSide } from './http-answers.js';
-import { type Nuisance, NuisanceReporter } from './nuisances.js';
-import { certificateTrouble, secureDoor, type TlsAccess } from './secure-door.js';
-import { closeMessage, errorCodeOf, listenWords } from './words.js';
+import { answerRequest, answerSocket, declineUpgrade, type HttpSide } from './http.js';
 import { type Lane, Lanes, LANES_HEADER, LANES_VERSION } from './lanes.js';
-import { withNamePatience } from './name-patience.js';
-import { WebSocketConnection } from './ws-connection.js';
-import type { TransportLimits } from './transport-limits.js';
-import { serverOptions } from './ws-options.js';
+import type { TransportLimits } from './limits.js';
+import { certificateTrouble, secureDoor, type TlsAccess } from './tls.js';
+import { closeMessage, errorCodeOf, isUnansweredName, listenWords } from './words.js';
+import { serverOptions, WebSocketConnection } from './ws-connection.js';
 
 /** Connections that wait in the kernel to be taken: room for a crowd that comes at once. */
 const BACKLOG = 4096;
@@ -397,4 +393,29 @@ export class WebSocketListener implements Listener {
 function turnAway(guest: Guest, message: string): void {
   if (guest.connection === null) guest.socket.destroy();
   else guest.connection.turnAway({ kind: 'overloaded', message });
+}
+
+export interface Patience {
+  readonly pauseMs: number;
+  /** The first one included. */
+  readonly attempts: number;
+  /** Told once, before the first pause. */
+  readonly onWait: (code: string) => void;
+}
+
+/** Retries `act` while DNS gives no answer: a booting machine has its network before its resolver. */
+export async function withNamePatience(
+  act: () => Promise<void>,
+  { pauseMs, attempts, onWait }: Patience,
+): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await act();
+    } catch (cause) {
+      const code = errorCodeOf(cause);
+      if (!isUnansweredName(code) || attempt >= attempts) throw cause;
+      if (attempt === 1) onWait(code);
+      await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    }
+  }
 }

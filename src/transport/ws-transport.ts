@@ -14,12 +14,11 @@ import type { WebSocket } from 'ws';
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
 import { formatAddress, parseAddress, schemeOf, undialable } from './address.js';
 import { Heartbeat } from './heartbeat.js';
+import { type TransportLimits, withDefaults } from './limits.js';
+import type { TlsAccess } from './tls.js';
 import { dialWords, errorCodeOf, timeoutWords } from './words.js';
-import { WebSocketConnection } from './ws-connection.js';
+import { openWebSocket, WebSocketConnection } from './ws-connection.js';
 import { WebSocketListener } from './ws-listener.js';
-import type { TlsAccess } from './secure-door.js';
-import { type TransportLimits, withDefaults } from './transport-limits.js';
-import { openWebSocket } from './ws-options.js';
 
 /** Bounds that differ from those of src/base/limits.ts. @default none does */
 export type WebSocketTransportInit = Partial<TransportLimits>;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { watchingAuthorities } from '../../src/access/authority-watch.js';
+import { watchingAuthorities } from '../../src/access/credential-watch.js';
 import { MemoryWorld } from '../transport/memory-world.js';
 
 const pem = (name: string): string =>

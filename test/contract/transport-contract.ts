@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { FatalError, HearsayError } from '../../src/base/errors.js';
 import type { CloseReason, Connection, Listener, Transport } from '../../src/ports/transport.js';
-import type { TransportLimits } from '../../src/transport/transport-limits.js';
+import type { TransportLimits } from '../../src/transport/limits.js';
 
 /** Two processes that can reach each other, and the passing of time. */
 export interface TransportWorld {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { EtcdDiscovery } from '../../src/discovery/etcd.js';
+import { EtcdDiscovery } from '../../src/discovery/etcd/discovery.js';
 import { postJson } from '../../src/discovery/network.js';
 import { openDiscovery } from '../../src/discovery/open.js';
 import { RealScheduler, SystemRandom } from '../../src/runtime/system.js';

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { EtcdDiscovery } from '../../src/discovery/etcd.js';
+import { EtcdDiscovery } from '../../src/discovery/etcd/discovery.js';
 import type { Registration } from '../../src/ports/discovery.js';
 import { FakeEtcd } from './fake-etcd.js';
 import { Surroundings } from './support.js';

@@ -3,7 +3,7 @@
  * and watches. A test takes it away, wipes it, and lets it answer nonsense.
  */
 
-import type { PostJson } from '../../src/discovery/etcd-gateway.js';
+import type { PostJson } from '../../src/discovery/etcd/gateway.js';
 import type { Scheduler, TimerHandle } from '../../src/ports/scheduler.js';
 
 interface Key {

@@ -1,7 +1,7 @@
 /** What the tests of this folder share: virtual time that lets promises settle, and what was said. */
 
 import type { OpenComponents } from '../../src/discovery/open.js';
-import type { Say } from '../../src/discovery/trouble.js';
+import type { Say } from '../../src/discovery/polling.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import type { SessionId } from '../../src/base/ids.js';
 import { type Cluster, connect, startCluster } from '../../src/index.js';
-import { Conversation } from '../../src/server/shared/conversation.js';
+import { Conversation } from '../../src/server/shared/ask.js';
 import { RealScheduler } from '../../src/runtime/system.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';

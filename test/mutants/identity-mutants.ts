@@ -5,10 +5,9 @@
 
 import type { Origin } from '../../src/base/ids.js';
 import type * as dns from '../../src/discovery/dns-name.js';
-import { FirstLook } from '../../src/discovery/first-look.js';
+import { FirstLook } from '../../src/discovery/polling.js';
 import type * as membership from '../../src/log/membership.js';
-import type * as clusterChoice from '../../src/server/frontend/cluster-choice.js';
-import type * as lookout from '../../src/server/replica/life/lookout.js';
+import type * as whichCluster from '../../src/server/shared/which-cluster.js';
 import type * as clocks from '../../src/replica/gossip/clocks.js';
 import type * as collect from '../../src/replica/gossip/collect.js';
 import type * as horizon from '../../src/replica/gossip/horizon.js';
@@ -331,10 +330,10 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     about: 'a founder founds at once where it was told no address, though members miss it',
     seed: 39,
     wrappers: [
-      wrap<typeof lookout>('src/server/replica/life/lookout.ts', {
+      wrap<typeof whichCluster>('src/server/shared/which-cluster.ts', {
         Lookout: (Lookout) =>
           class extends Lookout {
-            constructor(init: lookout.LookoutInit) {
+            constructor(init: whichCluster.LookoutInit) {
               super({ ...init, listens: false });
             }
           },
@@ -373,7 +372,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     about:
       'a front end serves the cluster of the first replica that answers, whatever is at the other addresses',
     wrappers: [
-      wrap<typeof clusterChoice>('src/server/frontend/cluster-choice.ts', {
+      wrap<typeof whichCluster>('src/server/shared/which-cluster.ts', {
         ClusterChoice: (ClusterChoice) => override(ClusterChoice, { isOpen: false }),
       }),
     ],

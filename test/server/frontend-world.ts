@@ -3,7 +3,7 @@
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { SessionClient } from '../../src/client/client-driver.js';
-import { SeedList } from '../../src/discovery/seed-list.js';
+import { SeedList } from '../../src/discovery/open.js';
 import type { FrontendInit } from '../../src/server/frontend/frontend-components.js';
 import { FrontendDriver } from '../../src/server/frontend/frontend-driver.js';
 import { serviceByName } from '../../src/service/registry.js';

@@ -3,7 +3,7 @@
 import { FatalError, type HearsayError } from '../../src/base/errors.js';
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { Conversation } from '../../src/server/shared/conversation.js';
+import { Conversation } from '../../src/server/shared/ask.js';
 import { foundedCluster, UNKNOWN_CLUSTER } from '../../src/server/shared/handshake.js';
 import type { BeginningState, WantedCluster } from '../../src/server/replica/life/components.js';
 import { type LifeCluster, ReplicaLife } from '../../src/server/replica/life/life.js';

@@ -1,7 +1,7 @@
 /** A process that is gone is told apart from one that cannot be reached. */
 
 import { expect } from 'chai';
-import { isListening } from '../../src/server/replica/probe.js';
+import { isListening } from '../../src/server/replica/meetings.js';
 import type { CloseReason, Connection, Transport } from '../../src/ports/transport.js';
 import { MemoryWorld } from '../transport/memory-world.js';
 

@@ -105,7 +105,7 @@ describe('the life of a replica', function () {
     };
     await world.start(machine, { founds: true, seeds });
     expect(words).to.equal(
-      'word whether there is a cluster already (cannot look up replicas in etcd)',
+      'an answer whether there is a cluster already (cannot look up replicas in etcd)',
     );
   });
 

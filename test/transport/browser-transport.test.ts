@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { BrowserTransport } from '../../src/transport/browser-transport.js';
+import { BrowserTransport } from '../../src/transport/browser.js';
 
 describe('the transport of a browser', () => {
   for (const [address, always, byDefault, scheme] of [

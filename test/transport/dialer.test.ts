@@ -3,9 +3,10 @@ import fc from 'fast-check';
 import { SeededRandom } from '../../src/base/random.js';
 import type { Connection, Listener } from '../../src/ports/transport.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
-import { type Dialer, keepConnected, nextPauseMs } from '../../src/transport/dialer.js';
+import { type Dialer, keepConnected } from '../../src/transport/dialer.js';
 import { MemoryNetwork, type MemoryTransport } from '../../lab/network/memory-transport.js';
 import { bytes, turn } from './support.js';
+import { Backoff } from '../../src/runtime/retry.js';
 
 describe('keepConnected', () => {
   const ADDRESS = 'b:7200';
@@ -180,12 +181,18 @@ describe('keepConnected', () => {
   });
 });
 
-describe('nextPauseMs', () => {
-  it('lies between the bounds and at most three times the last pause', () => {
+describe('Backoff', () => {
+  it('draws pauses between the bounds, each at most three times the last pause', () => {
     fc.assert(
-      fc.property(fc.integer(), fc.integer({ min: 100, max: 2000 }), (seed, lastMs) => {
-        const pauseMs = nextPauseMs(new SeededRandom(seed), lastMs, 100, 2000);
-        expect(pauseMs).to.be.within(100, Math.min(2000, 3 * lastMs));
+      fc.property(fc.integer(), (seed) => {
+        const random = new SeededRandom(seed);
+        const backoff = new Backoff(100, 2000);
+        let lastMs = 100;
+        for (let attempt = 0; attempt < 20; attempt++) {
+          const pauseMs = backoff.nextRandom(random);
+          expect(pauseMs).to.be.within(100, Math.min(2000, 3 * lastMs));
+          lastMs = pauseMs;
+        }
       }),
     );
   });

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Connection } from '../../src/ports/transport.js';
-import { DisturbedTransport } from '../../src/transport/disturbed-transport.js';
+import { DisturbedTransport } from '../../src/transport/disturbed.js';
 import { SILENT_PEER_WORDS } from '../../src/transport/words.js';
 import { MemoryWorld } from './memory-world.js';
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { withNamePatience } from '../../src/transport/name-patience.js';
+import { withNamePatience } from '../../src/transport/ws-listener.js';
 
 const failure = (code: string): Error => Object.assign(new Error(code), { code });
 

@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Connection, HttpAnswer, Listener } from '../../src/ports/transport.js';
-import type { TransportLimits } from '../../src/transport/transport-limits.js';
+import type { TransportLimits } from '../../src/transport/limits.js';
 import { WebSocketTransport } from '../../src/transport/ws-transport.js';
 import {
   bytes,

@@ -11,7 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { FatalError } from '../../src/base/errors.js';
 import type { Connection, Listener, ListenInit, Transport } from '../../src/ports/transport.js';
-import type { TransportLimits } from '../../src/transport/transport-limits.js';
+import type { TransportLimits } from '../../src/transport/limits.js';
 import { WebSocketTransport } from '../../src/transport/ws-transport.js';
 import { transportContract } from '../contract/transport-contract.js';
 import { bytes, clientFrame, eventually, OPCODE, RawPeer } from './support.js';

@@ -5,6 +5,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
+import { pause } from '../../runtime/retry.js';
 import type { FindFreePorts } from '../ports.js';
 import type { Surroundings } from '../surroundings.js';
 import { type ClusterPlan, type Founding, replicaName } from './plan.js';
@@ -86,8 +87,7 @@ export class LocalCluster<R extends Runner = Runner> {
         await this.#runner.stop();
         if (!isWorthRetrying(error) || attempt === ATTEMPTS_MAX || this.#isStopped) throw error;
       }
-      const pauseMs = PAUSE_MIN_MS + random.below(PAUSE_JITTER_MS);
-      await new Promise<void>((resolve) => scheduler.after(pauseMs, resolve));
+      await pause(scheduler, PAUSE_MIN_MS + random.below(PAUSE_JITTER_MS));
       this.#runner = newRunner();
     }
   }

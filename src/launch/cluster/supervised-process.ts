@@ -4,6 +4,7 @@
  */
 
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import { Backoff } from '../../runtime/retry.js';
 import type { ControlAction } from '../../wire/messages.js';
 import {
   type CheckReadiness,
@@ -70,7 +71,7 @@ export class SupervisedProcess {
   readonly #components: SupervisorComponents;
   #process: Child | null = null;
   #startedMs = 0;
-  #nextPauseMs = FIRST_PAUSE_MS;
+  readonly #backoff = new Backoff(FIRST_PAUSE_MS, LONGEST_PAUSE_MS);
   /** The obstacle that the current child reported. */
   #obstacle: Obstacle | null = null;
   #isRemoved = false;
@@ -253,8 +254,8 @@ export class SupervisedProcess {
   #startLater(what: string): void {
     const { scheduler, say } = this.#components;
     const livedMs = scheduler.monotonicMs() - this.#startedMs;
-    const pauseMs = livedMs >= LONG_LIFE_MS ? FIRST_PAUSE_MS : this.#nextPauseMs;
-    this.#nextPauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS);
+    if (livedMs >= LONG_LIFE_MS) this.#backoff.reset();
+    const pauseMs = this.#backoff.nextDoubling();
     say(`${what}; starting it again in ${pauseMs / 1000} s`);
     this.#timer = scheduler.after(pauseMs, () => this.start());
   }

@@ -7,7 +7,8 @@
 
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
-import type { MemberId, Name } from '../../base/ids.js';
+import { compareNames, type MemberId, type Name } from '../../base/ids.js';
+import { LIMITS } from '../../base/limits.js';
 import type { FrontendEvent } from '../../frontend/events.js';
 import { type FrontendState, isMember } from '../../frontend/state.js';
 import type { Discovery } from '../../ports/discovery.js';
@@ -33,9 +34,8 @@ import {
   foundedCluster,
   UNKNOWN_CLUSTER,
 } from '../shared/handshake.js';
-import { ClusterChoice } from './cluster-choice.js';
+import { ClusterChoice, listsAmongOthers } from '../shared/which-cluster.js';
 import type { ClusterKnown } from './cluster-reports.js';
-import { KnownFrontends } from './known-frontends.js';
 import { ReplicaFinder } from './replica-finder.js';
 
 export interface FrontendClusterInit {
@@ -77,7 +77,7 @@ export class FrontendCluster {
   #isSeen = false;
   readonly #replicas = new Map<LinkId, { readonly name: Name; readonly memberId: MemberId }>();
   #identity: ClusterIdentity;
-  #toldFrontends = '';
+  #announced = '';
   /** Replicas were told that somebody here watches their events. */
   #isWatching = false;
   /** Why the last one to answer was turned away, where it was. */
@@ -113,9 +113,9 @@ export class FrontendCluster {
 
   #newChoice(discovery: Discovery): ClusterChoice {
     return new ClusterChoice({
-      asker: this.#init,
-      discovery,
-      say: (level, words) => this.#init.sink.say(level, words),
+      network: this.#init,
+      seeds: discovery,
+      sink: this.#init.sink,
       onChosen: (clusterId) => {
         if (clusterId !== null) this.#identity = { ...this.#identity, clusterId };
         // A replica that came, and does not answer when it is asked which cluster it is of, is taken as it is.
@@ -198,7 +198,7 @@ export class FrontendCluster {
 
   /** A replica said hello; answers why it is none of ours, or null. */
   onHello(link: LinkId, hello: ReplicaHello): HearsayError | null {
-    if (this.#isGoneFor(hello)) this.#beginAnew(hello);
+    if (this.#isSupersededBy(hello)) this.#leaveCluster(hello);
     if (this.#choice?.isOpen === true) {
       this.#isGreeted = true;
       void this.#choice.look();
@@ -228,7 +228,7 @@ export class FrontendCluster {
     for (const client of this.#unsure) this.#init.links.send(client, this.#init.hello());
     this.#unsure.clear();
     for (const each of [...members.map((member) => member.address), address]) {
-      this.#finder.remember(each);
+      this.#finder.book.remember(each);
     }
     this.#replicas.set(link, { name, memberId });
     this.#init.handle({ kind: 'replica-up', link, name, memberId, nowMs: this.#nowMs() });
@@ -252,18 +252,19 @@ export class FrontendCluster {
    * This cluster had one member, and is no more: that one is of another cluster now. Or it is missed in
    * another one, and has given its own up; but whoever has seen something of that must not be shown the other.
    */
-  #isGoneFor({ name, cluster, members }: ReplicaHello): boolean {
+  #isSupersededBy(hello: ReplicaHello): boolean {
+    const { name, cluster } = hello;
     const { discovery, clusterId, state, service } = this.#init;
     const own = this.#identity.clusterId;
     if (discovery === null || clusterId !== null || this.#replicas.size > 0) return false;
     if (own === UNKNOWN_CLUSTER || own === cluster.clusterId) return false;
     const [only, ...others] = state.known?.configuration.members ?? [];
     if (cluster.service !== service.name || others.length > 0) return false;
-    const isMissed = members.length > 1 && members.some((member) => member.name === only?.name);
-    return only === undefined || only.name === name || (isMissed && !this.#isSeen);
+    if (only === undefined || only.name === name) return true;
+    return listsAmongOthers(hello, only.name) && !this.#isSeen;
   }
 
-  #beginAnew({ name, cluster }: ReplicaHello): void {
+  #leaveCluster({ name, cluster }: ReplicaHello): void {
     const { discovery, handle, sink } = this.#init;
     if (discovery === null) return;
     const words = `cluster ${this.#identity.clusterId} is gone: ${name} is of ${cluster.clusterId}`;
@@ -288,11 +289,11 @@ export class FrontendCluster {
     const { epoch } = this.identity;
     this.#init.handle({ kind: 'configuration', configuration, cut, nowMs: this.#nowMs() });
     if (this.identity.epoch !== epoch) {
-      this.#promote();
+      this.#promoteStandbys();
       this.#finder.follow(configuration.members);
     }
     this.#frontends.tell(link, frontends);
-    this.#tellFrontends();
+    this.#announceFrontends();
   }
 
   /** A connection has ended; answers whether it was a replica's. */
@@ -301,9 +302,9 @@ export class FrontendCluster {
     if (!this.#replicas.delete(link)) return false;
     this.#finder.forget(link);
     this.#init.handle({ kind: 'replica-down', link, nowMs: this.#nowMs() });
-    this.#promote();
+    this.#promoteStandbys();
     this.#frontends.forget(link);
-    this.#tellFrontends();
+    this.#announceFrontends();
     return true;
   }
 
@@ -331,7 +332,7 @@ export class FrontendCluster {
   }
 
   /** Gives the core connections that stood by, where it has none of that replica, or none of a member. */
-  #promote(): void {
+  #promoteStandbys(): void {
     const { state, handle } = this.#init;
     for (const [link, { name, memberId }] of this.#replicas) {
       if (state.replicaByLink.has(link)) continue;
@@ -344,15 +345,56 @@ export class FrontendCluster {
     }
   }
 
-  #tellFrontends(): void {
+  #announceFrontends(): void {
     const frontends = this.#frontends.list();
     const told = JSON.stringify(frontends);
-    if (told === this.#toldFrontends) return;
-    this.#toldFrontends = told;
+    if (told === this.#announced) return;
+    this.#announced = told;
     this.#init.onFrontends(frontends);
   }
 
   #nowMs(): number {
     return this.#init.scheduler.monotonicMs();
+  }
+}
+
+/**
+ * The union of the front ends that the replicas report. The last replica's list is kept after it disconnects,
+ * because an old list is better than none.
+ */
+export class KnownFrontends {
+  readonly #self: () => MemberAddress;
+  readonly #byReplica = new Map<LinkId, readonly MemberAddress[]>();
+  /** The word of the last replica, while none that tells anything is connected. */
+  #leftOver: readonly MemberAddress[] = [];
+
+  constructor(self: () => MemberAddress) {
+    this.#self = self;
+  }
+
+  /** A replica told the front ends that it knows. */
+  tell(link: LinkId, frontends: readonly MemberAddress[]): void {
+    this.#byReplica.set(link, frontends);
+    this.#leftOver = [];
+  }
+
+  /** A replica went away. */
+  forget(link: LinkId): void {
+    const told = this.#byReplica.get(link);
+    this.#byReplica.delete(link);
+    if (told !== undefined && this.#byReplica.size === 0) this.#leftOver = told;
+  }
+
+  /** All of them by name, this one included. */
+  list(): MemberAddress[] {
+    const { name, address } = this.#self();
+    const byName = new Map<Name, MemberAddress>([[name, { name, address }]]);
+    for (const frontends of [...this.#byReplica.values(), this.#leftOver]) {
+      for (const frontend of frontends) {
+        if (byName.size === LIMITS.frontendsTold) break;
+        if (frontend.name !== name) byName.set(frontend.name, frontend);
+      }
+    }
+    return [...byName.values()].sort((one, other) => compareNames(one.name, other.name));
   }
 }

@@ -7,6 +7,7 @@
 import type { Name } from '../../base/ids.js';
 import type { Discovery } from '../../ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import { AddressBook } from '../../runtime/address-book.js';
 import type { LinkId } from '../../runtime/links.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import { Dialled, type DialledInit } from '../shared/dialled.js';
@@ -14,9 +15,6 @@ import { Dialled, type DialledInit } from '../shared/dialled.js';
 /** How long no member is reached before others are asked where they are; and how often that is looked at. */
 const PATIENCE_MS = 3000;
 const LOOK_AGAIN_MS = 1000;
-
-/** Addresses remembered at most; the oldest is forgotten first. */
-const REMEMBERED = 64;
 
 export interface ReplicaFinderInit extends Omit<DialledInit, 'endsUnwanted'> {
   readonly scheduler: Scheduler;
@@ -32,7 +30,8 @@ export class ReplicaFinder {
   readonly #up = new Map<LinkId, string>();
   /** Names of the members by address. */
   #members = new Map<string, Name>();
-  readonly #remembered = new Set<string>();
+  /** The addresses to try while no member is reachable. */
+  readonly book: AddressBook;
   /** Others than members are dialled as well. */
   #isSeeking: boolean;
   #timer: TimerHandle | null = null;
@@ -40,6 +39,7 @@ export class ReplicaFinder {
 
   constructor(init: ReplicaFinderInit) {
     this.#init = init;
+    this.book = new AddressBook(init.discovery);
     this.#dialled = new Dialled({ ...init, endsUnwanted: true });
     this.#isSeeking = init.discovery !== null;
   }
@@ -53,17 +53,9 @@ export class ReplicaFinder {
   /** Dials these members from now on, and no longer those that are none any more. */
   follow(members: readonly MemberAddress[]): void {
     this.#members = new Map(members.map(({ name, address }) => [address, name]));
-    for (const address of this.#members.keys()) this.remember(address);
+    for (const address of this.#members.keys()) this.book.remember(address);
     this.#dial();
     this.#lookAgain();
-  }
-
-  /** Remembers an address where a replica is, or was: one to ask when the members have gone. */
-  remember(address: string): void {
-    this.#remembered.delete(address);
-    this.#remembered.add(address);
-    const [oldest] = this.#remembered;
-    if (oldest !== undefined && this.#remembered.size > REMEMBERED) this.#remembered.delete(oldest);
   }
 
   /** The member that must be at the other end, where members are given by name; null for any other connection. */
@@ -83,7 +75,7 @@ export class ReplicaFinder {
     const address = this.#dialled.keyOf(link);
     if (address === null) return;
     this.#up.set(link, address);
-    this.remember(address);
+    this.book.remember(address);
     this.#lookAgain();
   }
 
@@ -130,8 +122,7 @@ export class ReplicaFinder {
 
   #dial(): void {
     if (this.#isStopped) return;
-    const { discovery } = this.#init;
-    const others = this.#isSeeking ? [...(discovery?.addresses() ?? []), ...this.#remembered] : [];
+    const others = this.#isSeeking ? this.book.addresses() : [];
     const wanted = [...this.#members.keys(), ...others];
     this.#dialled.dial(new Map(wanted.map((address) => [address, address])));
   }

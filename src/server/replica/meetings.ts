@@ -11,10 +11,11 @@ import type { KeepConnected, Transport } from '../../ports/transport.js';
 import type { Counterpart } from '../../replica/events.js';
 import { isMember } from '../../replica/gossip/label.js';
 import type { Peer } from '../../replica/gossip/state.js';
+import { AddressBook, type AddressSource } from '../../runtime/address-book.js';
 import type { LinkId, Links } from '../../runtime/links.js';
 import type { Service } from '../../service/define.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';
-import { askReplica, ASKS } from '../shared/ask-replica.js';
+import { anonymous, askAll } from '../shared/ask.js';
 import { Dialled } from '../shared/dialled.js';
 import {
   counterpartOf,
@@ -23,8 +24,6 @@ import {
   type ReplicaIntroduction,
   retirementOf,
 } from './handshake.js';
-import { isListening } from './probe.js';
-import type { Seeds } from './replica-components.js';
 
 /**
  * A member that is not connected for so long may have moved, or not know that it should dial, or that
@@ -43,7 +42,7 @@ export interface ReplicaMeetingsInit {
   readonly scheduler: Scheduler;
   readonly service: Service;
   /** Replicas that are asked where lost members are; null where the members are given. */
-  readonly seeds: Seeds | null;
+  readonly seeds: AddressSource | null;
   readonly onLinkUp: (link: LinkId, counterpart: Counterpart) => void;
   /** A replica of another cluster came, and was refused. */
   readonly onStranger?: ((hello: Hello) => void) | undefined;
@@ -58,10 +57,11 @@ export class ReplicaMeetings {
   /** Where seeds and their members are, by the names that they gave, and when they last did. */
   readonly #found = new Map<Name, { readonly address: string; readonly atMs: number }>();
   #isAsking = false;
-  #nextSeed = 0;
+  readonly #seeds: AddressBook;
 
   constructor(init: ReplicaMeetingsInit) {
     this.#init = init;
+    this.#seeds = new AddressBook(init.seeds);
     this.#dialled = new Dialled({
       keepConnected: init.keepConnected,
       links: init.links,
@@ -149,42 +149,28 @@ export class ReplicaMeetings {
 
   /** Asks the next seed who it is, and who the members are: what others said may be old. */
   async #askSeed(): Promise<void> {
-    const { seeds, transport, scheduler, service, introduction } = this.#init;
-    // Before one is chosen: a seed that is silent must not use up the turns of those after it.
+    const { scheduler, introduction } = this.#init;
+    // Check before rotating: a silent seed must not use up the turns of the seeds after it.
     if (this.#isAsking) return;
-    const { name } = introduction.state.self;
-    const addresses = seeds?.addresses() ?? [];
-    const seed = addresses[this.#nextSeed++ % addresses.length];
+    const seed = this.#seeds.next();
     if (seed === undefined) return;
-    seeds?.refresh();
+    this.#seeds.refresh();
     this.#isAsking = true;
-    try {
-      const { clusterId } = introduction.cluster;
-      const asker = { transport, scheduler, service, name: ASKS, clusterId };
-      const joiner = { ...asker, initialHash: null, replaces: true };
-      const { conversation, hello } = await askReplica(joiner, seed);
-      conversation.close('only asked who is there');
-      for (const member of [...hello.members, hello]) {
-        if (member.name === name) continue;
-        this.#found.set(member.name, {
-          address: member.address,
-          atMs: scheduler.monotonicMs(),
-        });
-      }
-    } catch {
-      // Nobody is there, or it cannot tell: the next one is asked in a while.
-    } finally {
-      this.#isAsking = false;
+    const { hellos } = await askAll(anonymous(this.#init, this.#clusterId), [seed]);
+    this.#isAsking = false;
+    const atMs = scheduler.monotonicMs();
+    for (const { name, address } of hellos.flatMap((hello) => [...hello.members, hello])) {
+      if (name !== introduction.state.self.name) this.#found.set(name, { address, atMs });
     }
   }
 
   /** Looks whether anybody is where a member should be; tells only where surely nobody is. */
-  async probe(name: Name, onNobody: () => void): Promise<void> {
+  async probe(name: Name, onDead: () => void): Promise<void> {
     const { transport, introduction } = this.#init;
     const { state, members } = introduction;
     const given = members?.find((member) => member.name === name)?.address;
     const address = given ?? state.peers.get(name)?.address ?? '';
-    if (address !== '' && !(await isListening(transport, address))) onNobody();
+    if (address !== '' && !(await isListening(transport, address))) onDead();
   }
 
   onHello(link: LinkId, hello: Hello): HearsayError | null {
@@ -226,5 +212,17 @@ export class ReplicaMeetings {
 
   stop(): void {
     this.#dialled.stop();
+  }
+}
+
+/** False only where the machine says that nobody listens; silence says nothing. */
+export async function isListening(transport: Transport, address: string): Promise<boolean> {
+  try {
+    const connection = await transport.dial(address);
+    connection.close({ kind: 'normal', message: 'only looked whether anybody is there' });
+    return true;
+  } catch (error) {
+    const cause: unknown = error instanceof Error ? error.cause : undefined;
+    return !(cause instanceof Error && 'code' in cause && cause.code === 'ECONNREFUSED');
   }
 }

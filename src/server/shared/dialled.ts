@@ -39,23 +39,19 @@ export class Dialled<Key extends string> {
       this.#kept.delete(key);
       dialer.stop();
     }
-    for (const [key, address] of wanted) if (!this.#kept.has(key)) this.#begin(key, address);
+    for (const [key, address] of wanted) if (!this.#kept.has(key)) this.#keep(key, address);
   }
 
-  #begin(key: Key, address: string): void {
+  #keep(key: Key, address: string): void {
     const { keepConnected, links, hello } = this.#init;
     const dialer = keepConnected(address, (connection) => {
-      const link = links.add(connection);
-      this.#keys.set(link, key);
       const kept = this.#kept.get(key);
-      if (kept !== undefined) kept.link = link;
-      // Links tell nobody of a connection that ends before its hello.
-      const { onClose } = connection;
-      connection.onClose = (error) => {
-        onClose(error);
+      const link = links.add(connection, () => {
         this.#keys.delete(link);
         if (kept?.link === link) kept.link = null;
-      };
+      });
+      this.#keys.set(link, key);
+      if (kept !== undefined) kept.link = link;
       links.send(link, hello());
     });
     this.#kept.set(key, { address, dialer, link: null });

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { watchingAuthorities } from '../../access/authority-watch.js';
+import { watchingAuthorities } from '../../access/credential-watch.js';
 import { openKeys, openTokenKeys, placeToListen, tokenKeyOf } from '../../access/key-files.js';
 import { KeyedTransport } from '../../access/keyed-transport.js';
 import { openTls } from '../../access/tls-files.js';
@@ -10,8 +10,7 @@ import { TokenGate } from '../../access/token-gate.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { isName, type Name, NAME_FORM } from '../../base/ids.js';
 import { printable } from '../../base/printable.js';
-import { type OpenComponents, openDiscovery } from '../../discovery/open.js';
-import { SeedList } from '../../discovery/seed-list.js';
+import { type OpenComponents, openDiscovery, SeedList } from '../../discovery/open.js';
 import { formatTraceJson } from '../../observe/json.js';
 import type { Discovery } from '../../ports/discovery.js';
 import type { EventSink } from '../../ports/event-sink.js';
@@ -21,7 +20,7 @@ import { TroubleLog } from '../../runtime/trouble-log.js';
 import { makeDirectory } from '../../storage/atomic-file.js';
 import { RotatingFile } from '../../storage/rotating-file.js';
 import { keepConnected } from '../../transport/dialer.js';
-import { DisturbedTransport } from '../../transport/disturbed-transport.js';
+import { DisturbedTransport } from '../../transport/disturbed.js';
 import { errorCodeOf, isTlsTrouble } from '../../transport/words.js';
 import { WebSocketTransport } from '../../transport/ws-transport.js';
 import type { MemberAddress } from '../../wire/messages.js';

@@ -4,8 +4,9 @@ import type { FatalError, HearsayError } from '../../../base/errors.js';
 import type { MemberId } from '../../../base/ids.js';
 import type { StateDatabase } from '../../../ports/database.js';
 import type { ReplicaPlace } from '../../../ports/replica-place.js';
+import type { AddressSource } from '../../../runtime/address-book.js';
 import type { MemberAddress } from '../../../wire/messages.js';
-import type { ReplicaComponents, ReplicaSettings, Seeds } from '../replica-components.js';
+import type { ReplicaComponents, ReplicaSettings } from '../replica-components.js';
 
 export interface LifeComponents extends Omit<ReplicaComponents, 'journal' | 'database'> {
   readonly place: ReplicaPlace;
@@ -19,7 +20,7 @@ export interface WantedCluster {
   /** Without data: found a cluster, unless a seed answers for one. */
   readonly founds: boolean;
   /** Where replicas to join may be; null: nowhere. */
-  readonly seeds: Seeds | null;
+  readonly seeds: AddressSource | null;
   /** Without data: take the place of a dead member of the same name. */
   readonly replaces: boolean;
   /** The cluster to found, or the only one to join; null: a new one, or any. */

@@ -1,19 +1,28 @@
 /**
- * How a process becomes a replica of a cluster that is there (rule C1): it asks all addresses it
- * knows, again and again, until one of them has given it a whole snapshot. It never gives up because
- * nobody is there; it does where it is told that it cannot belong.
+ * How a process joins an existing cluster (rule C1). This file has steps 1 to 3.
+ *
+ * 1. It surveys its seeds, and waits while they belong to different clusters (shared/which-cluster.ts).
+ * 2. It sends a `joiner` hello, because it has no identity yet. The member checks service, initial state and name
+ *    (`refusalOfJoiner` in ../handshake.ts).
+ * 3. It downloads that member's snapshot (../disk/snapshot-donor.ts serves it).
+ * 4. It stores the snapshot under a new identity (`makeJoinedIdentity` in identity.ts), and life.ts starts a driver.
+ * 5. The driver dials all members with a `replica` hello that has `joins` set (../meetings.ts). The replica is now a
+ *    learner, and catches up by gossip.
+ * 6. The primary orders the configuration that makes it a member (`joining` in src/replica/members/propose.ts).
+ *
+ * A joiner retries without limit while no member answers. It fails only if the cluster rejects it for good.
  */
 
 import { FatalError, HearsayError, thrownText } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
-import type { UpdateBody } from '../../../log/record.js';
+import type { AddressSource } from '../../../runtime/address-book.js';
+import { pause } from '../../../runtime/retry.js';
 import type { ReplicaHello } from '../../../wire/messages.js';
-import { type Asker, askReplica, type Introduced, Refusal } from '../../shared/ask-replica.js';
-import { surveyClusters } from '../../shared/survey.js';
+import { type Asker, askReplica, type Conversation, Refusal } from '../../shared/ask.js';
+import { type Survey, surveyClusters } from '../../shared/which-cluster.js';
 import { decodeSnapshot } from '../disk/snapshot.js';
 import { DUPLICATE_NAME } from '../handshake.js';
-import type { Seeds } from '../replica-components.js';
 import { SnapshotDownload } from './snapshot-download.js';
 
 /** Between two rounds of all addresses. */
@@ -21,31 +30,15 @@ const PAUSE_MS = 500;
 /** A member makes a snapshot and waits for its disk before the first piece. */
 const PIECE_MS = 30_000;
 /** Told to a replica that is being asked when this process ends. */
-const ENDS = 'this process ends';
+const STOPPING = 'this process ends';
 /** Of what others say, in words of this process's own. */
 const WHY_LENGTH = 200;
 /** A process that died silently is taken for connected so long; who has just started finds the others by then. */
 const DUPLICATE_PATIENCE_MS = LIMITS.deadPeerMs + 2000;
 
-/** The wish of a process to join: which cluster, as whom, and what it brings. */
-export interface JoinWish {
-  /** Of the data that it was given, or null. */
-  readonly initialHash: string | null;
-  /** The process takes the place of a dead member of its name. */
-  readonly replaces: boolean;
-  readonly seeds: Seeds;
-  /** The only cluster to join; null: any. */
-  readonly clusterId: string | null;
-  /** Updates that only an earlier identity of this process had. */
-  readonly takeOver?: readonly UpdateBody[];
-  /** See `JoinInit`. */
-  readonly isPatient?: boolean;
-  readonly donor?: Name | null;
-}
-
 export interface JoinInit extends Asker {
   /** Where replicas of the cluster may be. */
-  readonly seeds: Seeds;
+  readonly seeds: AddressSource;
   /** The process waits also while a dead member has its name: the operator may retire that one. */
   readonly isPatient: boolean;
   /** The only member whose snapshot will do (rule C6). @default any member */
@@ -62,7 +55,7 @@ export interface Joined {
 export class Joiner {
   readonly #init: JoinInit;
   readonly #download = new SnapshotDownload();
-  #present: Introduced['conversation'] | null = null;
+  #conversation: Conversation | null = null;
   #isStopped = false;
   #duplicateSinceMs: number | null = null;
 
@@ -71,7 +64,7 @@ export class Joiner {
 
   constructor(init: JoinInit) {
     this.#init = init;
-    this.waitsFor = placesOf(init);
+    this.waitsFor = describeTarget(init);
   }
 
   /**
@@ -81,64 +74,60 @@ export class Joiner {
   async join(): Promise<Joined | null> {
     while (!this.#isStopped) {
       const addresses = this.#init.seeds.addresses();
-      if (addresses.length === 0) this.waitsFor = placesOf(this.#init);
-      const clusterId = await this.#clusterAt(addresses);
-      for (const address of clusterId === undefined ? [] : addresses) {
-        const joined = await this.#try(address, clusterId ?? null);
+      if (addresses.length === 0) this.waitsFor = describeTarget(this.#init);
+      const { clusterId, conflict } = await this.#survey(addresses);
+      if (conflict !== null) this.waitsFor = `one cluster to join (${conflict})`;
+      for (const address of conflict === null ? addresses : []) {
+        const joined = await this.#tryAddress(address, clusterId);
         if (this.#isStopped) return null;
         if (joined !== null) return joined;
       }
       this.#init.seeds.refresh();
-      await this.#pause();
+      await pause(this.#init.scheduler, PAUSE_MS);
     }
     return null;
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#present?.close(ENDS);
+    this.#conversation?.close(STOPPING);
   }
 
-  /** The cluster to join; null: any. Undefined while there are two: which one is meant, nobody knows. */
-  async #clusterAt(addresses: readonly string[]): Promise<string | null | undefined> {
+  async #survey(addresses: readonly string[]): Promise<Survey> {
     const { clusterId } = this.#init;
-    if (clusterId !== null || addresses.length < 2) return clusterId;
-    const found = await surveyClusters(this.#init, addresses);
-    if (found.kind !== 'several') return found.kind === 'one' ? found.clusterId : null;
-    const remedy = 'name the right one with --cluster-id, or end the other';
-    this.waitsFor = `there to be one cluster, and there are two, ${found.words}: ${remedy}`;
-    return undefined;
+    const isAmbiguous = clusterId === null && addresses.length > 1;
+    return isAmbiguous ? surveyClusters(this.#init, addresses) : { clusterId, conflict: null };
   }
 
-  async #try(address: string, clusterId: string | null): Promise<Joined | null> {
+  async #tryAddress(address: string, clusterId: string | null): Promise<Joined | null> {
     try {
       const { conversation, hello } = await askReplica({ ...this.#init, clusterId }, address);
       if (this.#isStopped) {
-        conversation.close(ENDS);
+        conversation.close(STOPPING);
         return null;
       }
-      this.#present = conversation;
+      this.#conversation = conversation;
       try {
         if (hello.name !== (this.#init.donor ?? hello.name)) return null;
-        this.#expectNoLater(hello);
+        this.#expectKnownVersion(hello);
         this.#duplicateSinceMs = null;
-        return { hello, snapshot: await this.#takeSnapshot(hello, conversation) };
+        return { hello, snapshot: await this.#downloadSnapshot(hello, conversation) };
       } finally {
-        this.#present = null;
+        this.#conversation = null;
         conversation.close('the snapshot is here, or does not come');
       }
     } catch (error) {
       if (error instanceof FatalError) throw error;
-      if (error instanceof Refusal) this.#onRefusal(error);
+      if (error instanceof Refusal) this.#throwIfFinal(error);
       // A replica that waits as well says for whom, perhaps for this one: the rest is left out.
       const why = thrownText(error).slice(0, WHY_LENGTH);
-      this.waitsFor = `${placesOf(this.#init)} (${address}: ${why})`;
+      this.waitsFor = `${describeTarget(this.#init)} (${address}: ${why})`;
       return null;
     }
   }
 
   /** A later version's tables are not known here; another member may still have those that are. */
-  #expectNoLater({ name, cluster }: ReplicaHello): void {
+  #expectKnownVersion({ name, cluster }: ReplicaHello): void {
     const { service } = this.#init;
     const [, version] = cluster.serviceVersion;
     if (version <= service.version) return;
@@ -146,10 +135,7 @@ export class Joiner {
     throw new HearsayError('VERSION', `${name} runs version ${version}, and ${own}: upgrade it`);
   }
 
-  async #takeSnapshot(
-    { name }: ReplicaHello,
-    conversation: Introduced['conversation'],
-  ): Promise<Uint8Array> {
+  async #downloadSnapshot({ name }: ReplicaHello, conversation: Conversation): Promise<Uint8Array> {
     for (;;) {
       conversation.say(this.#download.request);
       const answer = await conversation.hear(PIECE_MS);
@@ -167,7 +153,7 @@ export class Joiner {
     }
   }
 
-  #onRefusal({ code, message }: Refusal): void {
+  #throwIfFinal({ code, message }: Refusal): void {
     const own = `${this.#init.name} cannot join: ${message}`;
     if (code === 'INVALID') throw new HearsayError('INVALID', own);
     if (code === 'VERSION') throw new FatalError(own);
@@ -178,44 +164,12 @@ export class Joiner {
     this.#duplicateSinceMs ??= nowMs;
     if (nowMs - this.#duplicateSinceMs >= DUPLICATE_PATIENCE_MS) throw new FatalError(own);
   }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#init.scheduler.after(PAUSE_MS, resolve);
-    });
-  }
 }
 
-/** Nowhere to look. */
-export const NO_SEEDS: Seeds = { addresses: () => [], refresh: () => {} };
-
-/** Addresses where somebody was, before those that are told now. */
-export function seedsBeside(addresses: readonly string[], seeds: Seeds): Seeds {
-  const known = addresses.filter((address) => address !== '');
-  return {
-    addresses: () => [...new Set([...known, ...seeds.addresses()])],
-    refresh: () => seeds.refresh(),
-  };
-}
-
-function placesOf({ seeds, donor = null }: JoinInit): string {
+function describeTarget({ seeds, donor = null }: JoinInit): string {
   if (donor !== null) return `${donor}, from which it is rebuilt`;
   const addresses = seeds.addresses();
   if (addresses.length > 0) return `a replica at ${addresses.join(', ')}`;
   const { trouble = null } = seeds;
   return trouble === null ? 'the address of a replica' : `the address of a replica (${trouble})`;
-}
-
-/** Whether a cluster is there already: anyone who answers says so, but one that waits for one as well. */
-export async function findsCluster(asker: Asker, addresses: readonly string[]): Promise<boolean> {
-  const answers = addresses.map(async (address) => {
-    try {
-      const { conversation } = await askReplica(asker, address);
-      conversation.close('only asked whether there is a cluster');
-      return true;
-    } catch (error) {
-      return error instanceof Refusal && error.code !== 'UNAVAILABLE';
-    }
-  });
-  return (await Promise.all(answers)).includes(true);
 }

@@ -1,41 +1,48 @@
 /**
- * The life of a replica's process: it opens its data, or founds a cluster, or joins one; and when its
- * identity is over it puts the data away, joins again as another member, and gives that one what only the
- * old one had (rules D7, E). It never gives up because nobody is there yet, and it founds no second
- * cluster beside one that misses it (C1).
+ * The life cycle of a replica process. One port (front-door.ts) and one data directory outlive its identities.
  *
- * For a simulator: a host has one `MemoryPlace` for all lives of its process, and each start of the
- * process is one `ReplicaLife.start` with the host's scheduler, random, network and sink. `start` resolves
- * when the replica serves, or waits for others to join; it rejects where a real process would end with a
- * status. `driver` is the replica that runs now, or null. A crash: end the disk's life (`place.disk`), and
- * call `kill`.
+ * - With data, the process serves them (`#resume`).
+ * - Without data, it founds a cluster or joins one (`#startEmpty`; join.ts lists the steps of a join).
+ * - When its identity ends, it archives the data and joins again. The new identity resubmits the updates that only
+ *   the old one had (`#renew`; rules D7, E).
+ * - If it has founded a second cluster by mistake, it gives that cluster up (`#onStranger`; rule C1).
  */
 
 import { fatal, type FatalError, HearsayError } from '../../../base/errors.js';
 import { memberIdOf, type Name, originOf } from '../../../base/ids.js';
 import type { UpdateBody } from '../../../log/record.js';
-import type { Beginning, Identity, Residence } from '../../../ports/replica-place.js';
+import type { Identity, Residence } from '../../../ports/replica-place.js';
+import { AddressBook } from '../../../runtime/address-book.js';
 import type { Hello } from '../../../wire/messages.js';
-import { damageWords } from '../disk/recovery.js';
-import type { IdentityEnd, ReplicaCluster, Seeds } from '../replica-components.js';
-import { ReplicaDriver } from '../replica-driver.js';
-import { nextBoot } from './boot.js';
-import type { LifeComponents, LifeInit, WantedCluster } from './components.js';
-import { expectSuitable, makeFirstIdentity, newNonce } from './first-identity.js';
-import { FrontDoor } from './front-door.js';
-import { Joiner, type JoinWish, NO_SEEDS, seedsBeside } from './join.js';
-import { isMissed, Lookout } from './lookout.js';
-import { readDonor } from './rebuild.js';
-import { encodeUpdates, readUpdates, RESUBMIT } from './resubmission.js';
+import type { Asker } from '../../shared/ask.js';
 import {
   clusterMissing,
-  decidedAgainst,
   type FirstCluster,
-  giveUpSecond,
-  missedWords,
-} from './second-cluster.js';
+  isMissed,
+  Lookout,
+} from '../../shared/which-cluster.js';
+import { damageWords } from '../disk/recovery.js';
+import type { IdentityEnd, ReplicaCluster } from '../replica-components.js';
+import { ReplicaDriver } from '../replica-driver.js';
+import type { LifeComponents, LifeInit, WantedCluster } from './components.js';
+import { FrontDoor } from './front-door.js';
+import { expectSuitable, makeFirstIdentity, makeJoinedIdentity, nextBoot } from './identity.js';
+import { Joiner, type JoinInit } from './join.js';
+import { readDonor } from './rebuild.js';
+import { readUpdates, RESUBMIT } from './resubmission.js';
+import { describeFirstCluster, giveUpSecond, resolveSecondCluster } from './second-cluster.js';
 
 export type { LifeCluster, LifeComponents, LifeInit } from './components.js';
+
+/** How one join differs from the settings of the process. */
+type JoinWish = Partial<
+  Pick<JoinInit, 'initialHash' | 'replaces' | 'clusterId' | 'isPatient' | 'donor'>
+> & {
+  /** Known addresses of members, tried before the seeds. */
+  readonly addresses?: readonly string[];
+  /** Updates that only the previous identity had. */
+  readonly takeOver?: readonly UpdateBody[];
+};
 
 export class ReplicaLife {
   readonly #components: LifeComponents;
@@ -50,7 +57,7 @@ export class ReplicaLife {
   /** The member that the present identity was rebuilt from; null if any member could give the snapshot. */
   #donor: Name | null = null;
   /** True while it asks whether another cluster really misses it: once at a time, however many come. */
-  #asksWhoMisses = false;
+  #isCheckingStranger = false;
   #isOver = false;
 
   /**
@@ -75,7 +82,7 @@ export class ReplicaLife {
       });
       life = new ReplicaLife(components, init, door);
       init.onOpen?.(life);
-      await life.#begin(residence);
+      await (residence === null ? life.#startEmpty() : life.#resume(residence));
       return life;
     } catch (error) {
       await life?.kill();
@@ -137,56 +144,46 @@ export class ReplicaLife {
     await this.#components.place.release();
   }
 
-  async #begin(residence: Residence | null): Promise<void> {
-    if (residence === null) return this.#settle();
+  async #resume(residence: Residence): Promise<void> {
     await expectSuitable(this.#init, residence.identity, this.#components.place.where);
-    const { cluster, name } = this.#init;
-    const replaces = cluster.kind === 'founded' && cluster.replaces;
-    const surroundings = { ...this.#components, name, replaces };
-    const givenUp = await decidedAgainst(residence, surroundings, ({ clusterId, addresses }) =>
-      isMissed(this.#asker(null, true, clusterId), addresses),
-    );
+    const givenUp = await resolveSecondCluster(residence, this.#asker);
     if (givenUp === null) return this.#serve(residence);
-    void this.#join({ ...this.#wayTo(givenUp.first), takeOver: givenUp.takeOver });
+    void this.#rejoin(givenUp.first, givenUp.takeOver);
   }
 
-  /** The first identity here: a member of fixed ones, a founder, or one that joins. */
-  async #settle(): Promise<void> {
+  async #startEmpty(): Promise<void> {
     const { cluster, name } = this.#init;
     if (cluster.kind === 'fixed') return this.#serve(await this.#makeFirst(null));
-    const { founds, seeds, replaces, clusterId } = cluster;
-    if (founds) return this.#foundOrJoin(cluster);
-    if (seeds === null) {
-      const words = `${name} has no data in ${this.#components.place.where}`;
-      const ways = '--init to found a cluster, or --join, --discover or --members';
-      throw new HearsayError('INVALID', `${words}: give ${ways}`);
+    if (cluster.founds) return this.#foundOrJoin(cluster);
+    if (cluster.seeds === null) {
+      const problem = `${name} has no data in ${this.#components.place.where}`;
+      const remedy = 'give --init to found a cluster, or --join, --discover or --members';
+      throw new HearsayError('INVALID', `${problem}: ${remedy}`);
     }
-    void this.#join({ initialHash: await this.#wantedHash(), replaces, seeds, clusterId });
+    void this.#join({ initialHash: await this.#wantedHash() });
   }
 
-  /** A founder must know first that there is no cluster, however long nobody can tell. */
-  async #foundOrJoin({ seeds, replaces, clusterId }: WantedCluster): Promise<void> {
+  /** Founds a cluster only if none exists. */
+  async #foundOrJoin({ seeds, clusterId }: WantedCluster): Promise<void> {
     const { sink } = this.#components;
-    const asker = this.#asker(null, replaces, clusterId);
-    const lookout = new Lookout({ asker, seeds, listens: clusterId === null });
+    const lookout = new Lookout({ asker: this.#asker, seeds, listens: clusterId === null });
     this.#lookout = lookout;
-    sink.say('info', `has no data: before it founds a cluster it looks ${lookout.how}`);
-    const isThere = await lookout.findsCluster();
+    const duration = lookout.listenMs === 0 ? '' : `, for ${lookout.listenMs / 1000} s`;
+    sink.say(
+      'info',
+      `has no data: before it founds a cluster it looks for an existing one${duration}`,
+    );
+    const clusterExists = await lookout.findsCluster();
     this.#lookout = null;
     if (this.#isOver) return;
-    const { first } = lookout;
-    if (first !== null) {
-      sink.say('warn', `founds no cluster: ${missedWords(this.#init.name, first)}`);
-      void this.#join(this.#wayTo(first));
-    } else if (isThere) {
-      const initialHash = await this.#wantedHash();
-      void this.#join({
-        initialHash,
-        replaces,
-        seeds: seeds ?? NO_SEEDS,
-        clusterId,
-        isPatient: true,
-      });
+    if (lookout.first !== null) {
+      sink.say(
+        'warn',
+        `founds no cluster: ${describeFirstCluster(this.#init.name, lookout.first)}`,
+      );
+      void this.#rejoin(lookout.first, []);
+    } else if (clusterExists) {
+      void this.#join({ initialHash: await this.#wantedHash(), isPatient: true });
     } else {
       const residence = await this.#makeFirst(clusterId ?? undefined);
       sink.say('info', `has founded cluster ${residence.identity.clusterId}`);
@@ -194,17 +191,14 @@ export class ReplicaLife {
     }
   }
 
-  /** Of the state that a cluster to join must have begun with; null: any. */
+  /** The hash of the initial state that the cluster must have begun with, or null for any. */
   async #wantedHash(): Promise<string | null> {
     return this.#init.expectsInitial ? (await this.#init.initial()).stateHash : null;
   }
 
-  /** How to join the cluster that misses this replica. */
-  #wayTo({ clusterId, addresses }: FirstCluster): JoinWish {
-    const { cluster } = this.#init;
-    const replaces = cluster.kind === 'founded' && cluster.replaces;
-    const way = { replaces, seeds: this.#seedsWith(addresses), clusterId };
-    return { ...way, initialHash: null, isPatient: true };
+  /** Joins the older cluster that still lists this replica as a member. */
+  #rejoin({ clusterId, addresses }: FirstCluster, takeOver: readonly UpdateBody[]): Promise<void> {
+    return this.#join({ clusterId, addresses, takeOver, isPatient: true });
   }
 
   /** A replica of another cluster came. If that one misses this replica, it was there first (rule C1). */
@@ -214,18 +208,16 @@ export class ReplicaLife {
     // The launcher that drew the id of this cluster knows that it is the right one.
     if (driver === null || cluster.kind === 'fixed' || cluster.clusterId !== null) return;
     const first = clusterMissing(name, this.#components.service.name, hello);
-    if (first === null || driver.written === null || this.#asksWhoMisses) return;
-    this.#asksWhoMisses = true;
-    const asker = this.#asker(null, true, first.clusterId);
-    const isStillMissed = await isMissed(asker, first.addresses, [hello]);
-    this.#asksWhoMisses = false;
+    if (first === null || driver.written === null || this.#isCheckingStranger) return;
+    this.#isCheckingStranger = true;
+    const isStillMissed = await isMissed(this.#components, name, first, [hello]);
+    this.#isCheckingStranger = false;
     const { written } = driver;
     if (!isStillMissed || written === null || this.#driver !== driver || this.#isOver) return;
     this.#driver = null;
     try {
-      const surroundings = { ...this.#components, ...cluster, name };
-      const takeOver = await giveUpSecond(driver, written, first, residence, surroundings);
-      if (!this.#isOver) await this.#join({ ...this.#wayTo(first), takeOver });
+      const takeOver = await giveUpSecond(driver, written, first, residence, this.#asker);
+      if (!this.#isOver) await this.#rejoin(first, takeOver);
     } catch (error) {
       this.#halt(fatal(error));
     }
@@ -299,7 +291,7 @@ export class ReplicaLife {
     if (cluster.kind === 'fixed' || clusterId === null) {
       return { kind: 'fixed', members: cluster.kind === 'fixed' ? cluster.members : [] };
     }
-    return { kind: 'founded', clusterId, generation, seeds: cluster.seeds ?? NO_SEEDS };
+    return { kind: 'founded', clusterId, generation, seeds: new AddressBook(cluster.seeds) };
   }
 
   async #onResubmitted({ journal }: Residence): Promise<void> {
@@ -346,46 +338,26 @@ export class ReplicaLife {
     await this.#join({
       initialHash: old.initialHash,
       replaces: true,
-      seeds: this.#seedsWith(others.map(({ address }) => address)),
+      addresses: others.map(({ address }) => address).filter((address) => address !== ''),
       clusterId: old.clusterId,
       takeOver: [...this.#takenOver, ...bodies],
       donor: this.#donor,
     });
   }
 
-  /** Where it was told to look, and where others are known to be. */
-  #seedsWith(addresses: readonly string[]): Seeds {
-    const { cluster } = this.#init;
-    return seedsBeside(addresses, (cluster.kind === 'founded' && cluster.seeds) || NO_SEEDS);
-  }
-
-  async #join(wish: JoinWish): Promise<void> {
-    const { initialHash, replaces, seeds, clusterId, takeOver = [], isPatient = false } = wish;
-    const { random, sink, place } = this.#components;
+  async #join({ addresses = [], takeOver = [], ...wish }: JoinWish): Promise<void> {
+    const { name, cluster } = this.#init;
+    const seeds = new AddressBook(cluster.kind === 'founded' ? cluster.seeds : null, addresses);
     try {
-      const asker = this.#asker(initialHash, replaces, clusterId);
-      this.#joiner = new Joiner({ ...asker, seeds, isPatient, donor: wish.donor ?? null });
+      this.#joiner = new Joiner({ ...this.#asker, seeds, isPatient: false, ...wish });
       const joined = await this.#joiner.join();
       if (joined === null || this.#isOver) return;
-      const { hello, snapshot } = joined;
-      const nonce = newNonce(random);
-      const memberId = memberIdOf(this.#init.name, nonce);
-      const beginning: Beginning = {
-        identity: {
-          nonce,
-          initialHash: hello.initialHash,
-          clusterId: hello.cluster.clusterId,
-          generation: hello.cluster.generation,
-        },
-        snapshot,
-        metadata: new Map(
-          takeOver.length === 0
-            ? []
-            : [[RESUBMIT, encodeUpdates(takeOver, originOf(memberId, 'before'))]],
-        ),
-      };
-      const residence = await place.begin(beginning);
-      sink.say('info', `begins as ${memberId} with the snapshot of ${hello.name}`);
+      const residence = await makeJoinedIdentity(this.#components, name, joined, takeOver);
+      const memberId = memberIdOf(name, residence.identity.nonce);
+      this.#components.sink.say(
+        'info',
+        `begins as ${memberId} with the snapshot of ${joined.hello.name}`,
+      );
       this.#joiner = null;
       await this.#serve(residence);
     } catch (error) {
@@ -393,10 +365,12 @@ export class ReplicaLife {
     }
   }
 
-  #asker(initialHash: string | null, replaces: boolean, clusterId: string | null) {
-    const { transport, scheduler, service } = this.#components;
-    const { name } = this.#init;
-    return { transport, scheduler, service, name, initialHash, replaces, clusterId };
+  /** The components, and how this process introduces itself before it has an identity. */
+  get #asker(): LifeComponents & Asker {
+    const { name, cluster } = this.#init;
+    const { replaces, clusterId } =
+      cluster.kind === 'founded' ? cluster : { replaces: false, clusterId: null };
+    return { ...this.#components, name, replaces, clusterId, initialHash: null };
   }
 
   #halt(error: FatalError | HearsayError): void {

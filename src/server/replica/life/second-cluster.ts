@@ -10,20 +10,11 @@ import type { UpdateBody } from '../../../log/record.js';
 import type { EventSink } from '../../../ports/event-sink.js';
 import type { Identity, ReplicaPlace, Residence } from '../../../ports/replica-place.js';
 import type { ReplicaState } from '../../../replica/state.js';
-import type { Hello } from '../../../wire/messages.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
-import { givenClusterId } from '../../shared/handshake.js';
+import type { Asker } from '../../shared/ask.js';
+import { type FirstCluster, isMissed } from '../../shared/which-cluster.js';
 import { unsharedUpdates } from './own-updates.js';
 import { encodeUpdates, readUpdates, RESUBMIT } from './resubmission.js';
-
-/** The first cluster, as one of its members told. */
-export interface FirstCluster {
-  readonly clusterId: string;
-  /** The member that told, with its address. */
-  readonly teller: string;
-  /** Where its members are, this replica left out. */
-  readonly addresses: readonly string[];
-}
 
 /** All that clients wrote to a cluster whose founder is its only member. */
 export interface Written {
@@ -31,22 +22,6 @@ export interface Written {
   readonly forced: readonly UpdateBody[];
   /** Nothing has left the logs: that is all of it. */
   readonly isWhole: boolean;
-}
-
-/** The cluster that counts a replica of this name among its members, by the word of another member. */
-export function clusterMissing(name: Name, service: string, hello: Hello): FirstCluster | null {
-  if (hello.role !== 'replica' || hello.cluster.service !== service) return null;
-  const { members, cluster, address } = hello;
-  if (hello.name === name || !members.some((member) => member.name === name)) return null;
-  // Where members are given once for all (`--members`), nobody can join.
-  const names = members.map((member) => member.name);
-  if (cluster.clusterId === givenClusterId(service, names)) return null;
-  const others = members.filter((member) => member.name !== name).map((each) => each.address);
-  return {
-    clusterId: cluster.clusterId,
-    teller: `${hello.name} (${address})`,
-    addresses: [...new Set([address, ...others])].filter((each) => each !== ''),
-  };
 }
 
 /** Null where others are, or were, members: they have it as well, and no founder gives that up alone. */
@@ -67,23 +42,17 @@ export function writtenToFounder(state: ReplicaState): Written | null {
   };
 }
 
-const isNothing = ({ causal, forced, isWhole }: Written): boolean =>
+const isEmpty = ({ causal, forced, isWhole }: Written): boolean =>
   isWhole && causal.length + forced.length === 0;
 
 /** The journal's metadata that say which cluster was there first, until that is decided. */
 const FIRST_CLUSTER = 'first-cluster';
 
 /** For log lines: why a founder founds nothing, or does not go on. */
-export const missedWords = (name: Name, { clusterId, teller }: FirstCluster): string =>
+export const describeFirstCluster = (name: Name, { clusterId, teller }: FirstCluster): string =>
   `cluster ${clusterId} is there already, and ${name} is missing in it, says ${teller}`;
 
-interface Surroundings {
-  readonly name: Name;
-  readonly place: ReplicaPlace;
-  readonly sink: EventSink;
-  /** An operator has said that it takes its old place. */
-  readonly replaces: boolean;
-}
+type Founder = Asker & { readonly place: ReplicaPlace; readonly sink: EventSink };
 
 /**
  * Ends the founder of a second cluster. Answers what its next identity takes along. Rejects with
@@ -94,11 +63,11 @@ export async function giveUpSecond(
   written: Written,
   first: FirstCluster,
   { identity, journal }: Residence,
-  { name, place, sink, replaces }: Surroundings,
+  { name, place, sink, replaces }: Founder,
 ): Promise<readonly UpdateBody[]> {
   const { causal, forced } = written;
   await driver.kill(async () => {
-    if (isNothing(written)) return;
+    if (isEmpty(written)) return;
     const origin = originOf(memberIdOf(name, identity.nonce), 'second');
     await journal.writeMeta(RESUBMIT, encodeUpdates(causal, origin));
     await journal.writeMeta(FIRST_CLUSTER, pack({ ...first }));
@@ -108,10 +77,10 @@ export async function giveUpSecond(
     const what = `cluster ${identity.clusterId} has answered forced updates (${forced.length})`;
     sink.say('error', `${what}, which cannot be ordered in another one: ${where} has them`);
   }
-  if (!isNothing(written) && !replaces) throw undecided(name, identity, place, first);
-  sink.say('warn', `gives up cluster ${identity.clusterId}: ${missedWords(name, first)}`);
+  if (!isEmpty(written) && !replaces) throw twoClustersError(name, identity, place, first);
+  sink.say('warn', `gives up cluster ${identity.clusterId}: ${describeFirstCluster(name, first)}`);
   // Else the next start would serve it again.
-  if (isNothing(written)) await place.putAway();
+  if (isEmpty(written)) await place.putAway();
   return causal;
 }
 
@@ -125,11 +94,11 @@ export interface GivenUp {
  * At a start: null where these data are to be served. Rejects with FatalError where they are of a second
  * cluster, and nobody has decided.
  */
-export async function decidedAgainst(
+export async function resolveSecondCluster(
   { identity, journal }: Residence,
-  { name, place, replaces }: Omit<Surroundings, 'sink'>,
-  isMissedIn: (first: FirstCluster) => Promise<boolean>,
+  founder: Founder,
 ): Promise<GivenUp | null> {
+  const { name, place, replaces } = founder;
   const bytes = await journal.readMeta(FIRST_CLUSTER);
   if (bytes === null) return null;
   const first = unpack(bytes) as FirstCluster;
@@ -138,12 +107,12 @@ export async function decidedAgainst(
     await journal.close();
     return { first, takeOver };
   }
-  if (await isMissedIn(first)) throw undecided(name, identity, place, first);
+  if (await isMissed(founder, name, first)) throw twoClustersError(name, identity, place, first);
   await journal.writeMeta(FIRST_CLUSTER, null);
   return null;
 }
 
-function undecided(
+function twoClustersError(
   name: Name,
   { clusterId: second }: Identity,
   { where }: ReplicaPlace,

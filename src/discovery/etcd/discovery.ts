@@ -4,18 +4,14 @@
  * nothing else: while it is away, everything goes on with what is known.
  */
 
-import type { Random } from '../base/random.js';
-import type { Discovery, Registration } from '../ports/discovery.js';
-import type { Scheduler } from '../ports/scheduler.js';
-import { parseAddress } from '../transport/address.js';
-import type { EtcdEntry } from './etcd-answers.js';
-import { EtcdGateway, type PostJson } from './etcd-gateway.js';
-import { EtcdRegistration } from './etcd-registration.js';
-import { EtcdView } from './etcd-view.js';
-import { FirstLook } from './first-look.js';
-import { Pause } from './pause.js';
-import { shuffled } from './shuffled.js';
-import { type Say, Trouble } from './trouble.js';
+import type { Random } from '../../base/random.js';
+import type { Discovery, Registration } from '../../ports/discovery.js';
+import type { Scheduler } from '../../ports/scheduler.js';
+import { parseAddress } from '../../transport/address.js';
+import { FirstLook, Pause, type Say, shuffled, Trouble } from '../polling.js';
+import type { EtcdChange, EtcdEntry } from './answers.js';
+import { EtcdGateway, type PostJson } from './gateway.js';
+import { EtcdRegistration } from './registration.js';
 
 /** A process that died without a word is listed for so long. Restarts of etcd take less. */
 const LEASE_SECONDS = 10;
@@ -130,5 +126,97 @@ export class EtcdDiscovery implements Discovery {
     const isSame = addresses.length === known.size && addresses.every((each) => known.has(each));
     if (addresses.length === 0 || isSame) return;
     this.#addresses = shuffled(addresses, this.#components.random);
+  }
+}
+
+/** A watch on a connection that is dead and does not know it is found out after this long. */
+const WATCH_MS = 30_000;
+
+/** Between the end of a watch and the next look, so that a server that ends each at once is not stormed. */
+const REST_MS = 200;
+
+interface EtcdViewInit {
+  readonly gateway: EtcdGateway;
+  readonly prefix: string;
+  readonly pause: Pause;
+  readonly trouble: Trouble;
+  /** Told of all entries, whenever they may have changed. */
+  readonly onEntries: (entries: Iterable<EtcdEntry>) => void;
+}
+
+/**
+ * Mirrors the keys under a prefix: reads all keys, watches for changes, and reads again whenever the watch ends.
+ * Keeps the known keys while etcd is unreachable.
+ */
+class EtcdView {
+  readonly #init: EtcdViewInit;
+  readonly #entries = new Map<string, EtcdEntry>();
+  readonly #ended: Promise<void>;
+  #isClosed = false;
+
+  /** Begins to look at once. */
+  constructor(init: EtcdViewInit) {
+    this.#init = init;
+    this.#ended = this.#run();
+  }
+
+  /** Ends the loop; what it has under way the gateway must give up. Resolves once it has ended. */
+  close(): Promise<void> {
+    this.#isClosed = true;
+    this.#init.pause.end();
+    return this.#ended;
+  }
+
+  async #run(): Promise<void> {
+    const { pause, trouble } = this.#init;
+    while (!this.#isClosed) {
+      const revision = await this.#readAll().catch((error: unknown) => {
+        if (!this.#isClosed) trouble.began(error, 'going on with what is known, trying on');
+        return null;
+      });
+      const endedCleanly = revision !== null && !this.#isClosed && (await this.#watch(revision));
+      if (this.#isClosed) return;
+      if (endedCleanly) {
+        pause.reset();
+        await pause.usual(REST_MS);
+      } else {
+        await pause.afterFailure();
+      }
+    }
+  }
+
+  /** Answers the revision that was read. */
+  async #readAll(): Promise<string> {
+    const { gateway, prefix, trouble } = this.#init;
+    const { entries, revision } = await gateway.entriesUnder(prefix);
+    trouble.ended();
+    this.#entries.clear();
+    for (const entry of entries) this.#entries.set(entry.key, entry);
+    this.#publish();
+    return revision;
+  }
+
+  /** False when it broke. That is nobody's worry: where etcd is away, the next reading will tell. */
+  async #watch(revision: string): Promise<boolean> {
+    const { gateway, prefix } = this.#init;
+    const fromRevision = String(BigInt(revision) + 1n);
+    const onChanges = (changes: readonly EtcdChange[]): void => this.#apply(changes);
+    return gateway.watch({ prefix, fromRevision, durationMs: WATCH_MS, onChanges }).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  #apply(changes: readonly EtcdChange[]): void {
+    if (this.#isClosed) return;
+    for (const change of changes) {
+      if (change.kind === 'gone') this.#entries.delete(change.key);
+      else this.#entries.set(change.entry.key, change.entry);
+    }
+    this.#publish();
+  }
+
+  #publish(): void {
+    if (!this.#isClosed) this.#init.onEntries(this.#entries.values());
   }
 }

@@ -6,7 +6,7 @@
 import type { Server as HttpServer } from 'node:http';
 import type { Server, Socket } from 'node:net';
 import { createServer, type SecureContextOptions, type TLSSocket } from 'node:tls';
-import type { TransportLimits } from './transport-limits.js';
+import type { TransportLimits } from './limits.js';
 
 export interface TlsAccess {
   /** Certificate, key and authorities, the same object until one of them changes. */

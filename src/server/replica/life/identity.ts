@@ -1,21 +1,25 @@
-/** The identity with which a cluster begins, and whether data that are there are those that are wanted. */
+/** The identity in a data directory: created by founding or joining, then checked and counted at each start. */
 
 import { FatalError, HearsayError } from '../../../base/errors.js';
-import { clusterIdAfter, memberIdOf } from '../../../base/ids.js';
+import { clusterIdAfter, memberIdOf, type Name, originOf } from '../../../base/ids.js';
 import type { Random } from '../../../base/random.js';
 import { NO_FORCED } from '../../../log/forced-log.js';
 import { founded, type Member } from '../../../log/membership.js';
+import type { UpdateBody } from '../../../log/record.js';
+import type { Journal } from '../../../ports/journal.js';
 import type { Identity, ReplicaPlace, Residence } from '../../../ports/replica-place.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../replica/state.js';
 import { ZERO_BALLOT } from '../../../timestamp/ballot.js';
+import type { Boot } from '../../../wire/membership-messages.js';
+import { pack, unpack } from '../../../wire/msgpack.js';
 import { withPast } from '../disk/restored-past.js';
 import { encodeSnapshot } from '../disk/snapshot.js';
-import type { LifeInit } from './components.js';
+import type { LifeComponents, LifeInit } from './components.js';
+import type { Joined } from './join.js';
+import { encodeUpdates, RESUBMIT } from './resubmission.js';
 
 /** Characters of an identity's nonce: 36^8, so that no two are ever the same by chance. */
 const MEMBER_NONCE = 8;
-
-export const newNonce = (random: Random): string => random.nonce(MEMBER_NONCE);
 
 /** Characters of the id of a cluster. */
 const CLUSTER_NONCE = 16;
@@ -36,7 +40,7 @@ export async function makeFirstIdentity(
   const { stateHash, database, restored } = await initial();
   if (wanted === null && restored !== undefined) throw new FatalError(NOT_FIXED);
   const clusterId = wanted === undefined ? newClusterId(random, restored?.clusterId) : wanted;
-  const nonce = newNonce(random);
+  const nonce = random.nonce(MEMBER_NONCE);
   const founder = { name, id: memberIdOf(name, nonce), address };
   const begun = clusterId === null ? EMPTY_SNAPSHOT : foundedState(founder, versions[1]);
   const state = restored === undefined ? begun : withPast(begun, restored.past);
@@ -45,6 +49,23 @@ export async function makeFirstIdentity(
     snapshot: encodeSnapshot(state, database),
     metadata: new Map(),
   });
+}
+
+/** Stores a downloaded snapshot under a new identity, with the updates that only the previous identity had. */
+export function makeJoinedIdentity(
+  { place, random }: LifeComponents,
+  name: Name,
+  { hello, snapshot }: Joined,
+  takeOver: readonly UpdateBody[],
+): Promise<Residence> {
+  const nonce = random.nonce(MEMBER_NONCE);
+  const { clusterId, generation } = hello.cluster;
+  const metadata = new Map<string, Uint8Array>();
+  if (takeOver.length > 0) {
+    metadata.set(RESUBMIT, encodeUpdates(takeOver, originOf(memberIdOf(name, nonce), 'before')));
+  }
+  const identity = { nonce, initialHash: hello.initialHash, clusterId, generation };
+  return place.begin({ identity, snapshot, metadata });
 }
 
 /** Clients know by its beginning a cluster that goes on with a backup of theirs. */
@@ -82,4 +103,24 @@ export async function expectSuitable(
     `${where} began with another initial state (${initialHash}) than the one wanted now ` +
     `(${stateHash}): choose another --data, or leave --import out to go on with what is there`;
   throw new HearsayError('INVALID', message);
+}
+
+const BOOT = 'boot';
+
+/** Characters that tell two starts with the same number apart, and that make its origin (rule A1). */
+const START_NONCE = 6;
+
+/**
+ * Counts this start durably, before the replica contacts any peer. The count exposes a data directory that was
+ * restored from a copy or started twice (rules E).
+ */
+export async function nextBoot(journal: Journal, random: Random): Promise<Boot> {
+  const bytes = await journal.readMeta(BOOT);
+  const last = bytes === null ? 0 : unpack(bytes);
+  if (typeof last !== 'number' || !Number.isSafeInteger(last)) {
+    throw new FatalError('the data directory has lost count of its starts; move it away');
+  }
+  const number = last + 1;
+  await journal.writeMeta(BOOT, pack(number));
+  return { number, nonce: random.nonce(START_NONCE) };
 }

@@ -7,9 +7,8 @@
  * decides. Only what an earlier start of this very process left, at the same address, is taken over.
  */
 
-import type { EtcdGateway } from './etcd-gateway.js';
-import type { Pause } from './pause.js';
-import type { Trouble } from './trouble.js';
+import type { Pause, Trouble } from '../polling.js';
+import type { EtcdGateway } from './gateway.js';
 
 export interface EtcdRegistrationInit {
   readonly gateway: EtcdGateway;

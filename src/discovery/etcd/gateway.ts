@@ -3,9 +3,9 @@
  * Error in words, and the next one goes to the next host. No state but whose turn it is.
  */
 
-import { thrownText } from '../base/errors.js';
-import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import { timeoutWords } from '../transport/words.js';
+import { thrownText } from '../../base/errors.js';
+import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import { timeoutWords } from '../../transport/words.js';
 import {
   type EtcdChange,
   type EtcdEntry,
@@ -17,8 +17,7 @@ import {
   readSucceeded,
   readTimeToLive,
   readWatched,
-} from './etcd-answers.js';
-import { bounded, textOf } from './pieces.js';
+} from './answers.js';
 
 /** An etcd that has not answered by then is passed by. Healthy ones take milliseconds. */
 const CALL_MS = 3000;
@@ -255,4 +254,44 @@ function statusWords(status: number, text: string): string {
     );
   }
   return `it answered ${status}: ${readErrorText(text)}`;
+}
+
+/** Its token is over, or the members have lost it. */
+const UNAUTHENTICATED = 401;
+
+/** Adds a token to each call, and logs in with the password whenever etcd needs a new token. */
+export function postAs(user: string, password: () => string, post: PostJson): PostJson {
+  let token: string | null = null;
+  const logIn = async (url: string, signal: AbortSignal): Promise<string> => {
+    const account = JSON.stringify({ name: user, password: password() });
+    const answer = await post(new URL('/v3/auth/authenticate', url).href, account, signal);
+    const text = await textOf(answer.body);
+    if (answer.status !== 200) {
+      throw new Error(`etcd does not let ${user} in: ${readErrorText(text)}`);
+    }
+    return String(readJson(text)['token']);
+  };
+  return async (url, body, signal) => {
+    const known = token;
+    token ??= await logIn(url, signal);
+    const answer = await post(url, body, signal, { authorization: token });
+    if (answer.status !== UNAUTHENTICATED || known === null) return answer;
+    token = await logIn(url, signal);
+    return post(url, body, signal, { authorization: token });
+  };
+}
+
+/** Longest answer, and longest message of a watch: ten thousand registrations. */
+const ANSWER_LENGTH = 4 * 1024 * 1024;
+
+async function textOf(body: AsyncIterable<Uint8Array>): Promise<string> {
+  const decoder = new TextDecoder();
+  let text = '';
+  for await (const piece of body) text = bounded(text + decoder.decode(piece, { stream: true }));
+  return text + decoder.decode();
+}
+
+function bounded(text: string): string {
+  if (text.length <= ANSWER_LENGTH) return text;
+  throw new Error(`the answer is longer than ${ANSWER_LENGTH} characters`);
 }

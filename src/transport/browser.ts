@@ -6,7 +6,7 @@
 import { HearsayError } from '../base/errors.js';
 import type { CloseReason, Connection, Listener, Transport } from '../ports/transport.js';
 import { formatAddress, parseAddress, schemeOf, undialable } from './address.js';
-import { expectFits, type TransportLimits, withDefaults } from './transport-limits.js';
+import { expectFits, type TransportLimits, withDefaults } from './limits.js';
 import { CLOSE_CODES, closeMessage, ownCloseWords, peerCloseWords, timeoutWords } from './words.js';
 
 /** The part of a browser's WebSocket that is used here; the `ws` package has the same. */

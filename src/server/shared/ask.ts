@@ -1,0 +1,183 @@
+/** Asks one replica or many over short-lived connections. A replica's hello names its cluster and the members. */
+
+import { HearsayError } from '../../base/errors.js';
+import type { Name } from '../../base/ids.js';
+import type { Scheduler } from '../../ports/scheduler.js';
+import type { Connection, Transport } from '../../ports/transport.js';
+import type { Service } from '../../service/define.js';
+import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../wire/codec.js';
+import type { Message, ReplicaHello } from '../../wire/messages.js';
+import { serviceIdentity } from './handshake.js';
+
+/** How long a replica may take to answer a hello. */
+const HELLO_MS = 3000;
+
+/** The name for mere questions. With the caller's real name, a replica would report a duplicate. */
+const ANONYMOUS = 'who-is-there' as Name;
+
+export interface Network {
+  readonly transport: Transport;
+  readonly scheduler: Scheduler;
+  readonly service: Service;
+}
+
+/** How the caller introduces itself. */
+export interface Asker extends Network {
+  readonly name: Name;
+  /** The initial state that the cluster must have begun with, or null for any. */
+  readonly initialHash: string | null;
+  /** True if the caller replaces a dead member with the same name. */
+  readonly replaces: boolean;
+  /** The wanted cluster, or null for any. Replicas of other clusters answer UNAVAILABLE. */
+  readonly clusterId: string | null;
+}
+
+export function anonymous(
+  { transport, scheduler, service }: Network,
+  clusterId: string | null,
+): Asker {
+  return {
+    transport,
+    scheduler,
+    service,
+    clusterId,
+    name: ANONYMOUS,
+    initialHash: null,
+    replaces: true,
+  };
+}
+
+/** The peer answered, but rejected the caller. */
+export class Refusal extends HearsayError {}
+
+/**
+ * Exchanges hellos and leaves the conversation open. Rejects with a Refusal, or with another Error
+ * if the address does not answer.
+ */
+export async function askReplica(
+  { transport, scheduler, service, name, initialHash, replaces, clusterId }: Asker,
+  address: string,
+): Promise<{ readonly conversation: Conversation; readonly hello: ReplicaHello }> {
+  const conversation = await Conversation.begin(transport, scheduler, address);
+  try {
+    conversation.say({
+      kind: 'hello',
+      role: 'joiner',
+      protocol: PROTOCOL_VERSIONS,
+      name,
+      initialHash,
+      replaces,
+      clusterId,
+      ...serviceIdentity(service),
+    });
+    const answer = await conversation.hear(HELLO_MS);
+    if (answer.kind === 'hello' && answer.role === 'replica')
+      return { conversation, hello: answer };
+    if (answer.kind === 'rejected') throw new Refusal(answer.code, answer.message);
+    throw new Refusal('INVALID', 'the peer is not a replica');
+  } catch (error) {
+    conversation.close('the handshake failed');
+    throw error;
+  }
+}
+
+/**
+ * Asks all addresses at once, and returns the answers in the order of their arrival. Silent addresses are left out.
+ * With `patienceMs`, waits at most that long after the first hello.
+ */
+export async function askAll(
+  asker: Asker,
+  addresses: readonly string[],
+  patienceMs?: number,
+): Promise<{ readonly hellos: readonly ReplicaHello[]; readonly refusals: readonly Refusal[] }> {
+  const hellos: ReplicaHello[] = [];
+  const refusals: Refusal[] = [];
+  await new Promise<void>((resolve) => {
+    const questions = addresses.map(async (address) => {
+      try {
+        const { conversation, hello } = await askReplica(asker, address);
+        conversation.close('only the hello was needed');
+        hellos.push(hello);
+        if (hellos.length === 1 && patienceMs !== undefined)
+          asker.scheduler.after(patienceMs, resolve);
+      } catch (error) {
+        if (error instanceof Refusal) refusals.push(error);
+      }
+    });
+    void Promise.all(questions).then(() => resolve());
+  });
+  return { hellos: [...hellos], refusals: [...refusals] };
+}
+
+const CLOSED = new HearsayError('UNAVAILABLE', 'the peer closed the connection');
+
+/** A connection on which the caller sends a request and awaits its answer, one at a time. */
+export class Conversation {
+  readonly #connection: Connection;
+  readonly #scheduler: Scheduler;
+  readonly #arrived: Message[] = [];
+  #end: HearsayError | null = null;
+  /** Wakes the one that waits for a message, or for the end. */
+  #onArrival: () => void = () => {};
+
+  /** Rejects where nobody answers at the address. */
+  static async begin(
+    transport: Transport,
+    scheduler: Scheduler,
+    address: string,
+  ): Promise<Conversation> {
+    return new Conversation(await transport.dial(address), scheduler);
+  }
+
+  private constructor(connection: Connection, scheduler: Scheduler) {
+    this.#connection = connection;
+    this.#scheduler = scheduler;
+    connection.onFrame = (frame) => this.#onFrame(frame);
+    connection.onClose = (error) => {
+      this.#end ??= error === null ? CLOSED : new HearsayError('UNAVAILABLE', error);
+      this.#onArrival();
+    };
+  }
+
+  say(message: Message): void {
+    for (const frame of encodeFrames([message])) this.#connection.send(frame);
+  }
+
+  /** The next message. Rejects with HearsayError: TIMEOUT, or what ended the connection. */
+  async hear(withinMs: number): Promise<Message> {
+    let isLate = false;
+    const timer = this.#scheduler.after(withinMs, () => {
+      isLate = true;
+      this.#onArrival();
+    });
+    try {
+      for (;;) {
+        const message = this.#arrived.shift();
+        if (message !== undefined) return message;
+        if (this.#end !== null) throw this.#end;
+        if (isLate) throw new HearsayError('TIMEOUT', `no answer within ${withinMs / 1000} s`);
+        await new Promise<void>((resolve) => {
+          this.#onArrival = resolve;
+        });
+      }
+    } finally {
+      timer.cancel();
+    }
+  }
+
+  close(message: string): void {
+    this.#end ??= CLOSED;
+    this.#connection.close({ kind: 'normal', message });
+    this.#onArrival();
+  }
+
+  #onFrame(frame: Uint8Array): void {
+    try {
+      this.#arrived.push(...decodeFrame(frame));
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      this.#end ??= error;
+    }
+    this.#onArrival();
+  }
+}
