@@ -63,7 +63,7 @@ const TABLE = {
       ...['node:events', 'node:timers/promises', 'node:worker_threads'],
     ],
   },
-  'storage/memory': { may: ['ports', 'base', 'timestamp', 'log'] },
+  'storage/memory': { may: ['ports', 'base', 'timestamp', 'log', 'storage/journal/writes'] },
   transport: {
     may: [
       ...['ports', 'base', 'ws', 'node:events', 'node:http', 'node:net', 'node:stream'],

@@ -9,7 +9,7 @@ import type { Cluster, ClusterOptions } from './launch/cluster/api.js';
 export type { Random } from './base/random.js';
 export { checkConvergence } from './testing/check-convergence.js';
 export type { ConvergenceOptions } from './testing/check-convergence.js';
-export type { ConvergenceSummary, RandomUpdate } from './service/convergence.js';
+export type { ConvergenceSummary, RandomUpdate } from './service/convergence/kit.js';
 export { HearsayError } from './base/errors.js';
 export type { ErrorCode } from './base/errors.js';
 export type { Cluster, ClusterOptions } from './launch/cluster/api.js';
@@ -53,7 +53,7 @@ export type {
 export { defineService } from './service/define.js';
 export type { CallsOf, Decision, Service, TypedService } from './service/define.js';
 export type { OrderLine, Shortage } from './service/hungry/cart.js';
-export type { Delivery } from './service/hungry/deliveries.js';
+export type { Delivery } from './service/hungry/cart.js';
 export { hungry } from './service/hungry/hungry.js';
 export { kv } from './service/kv/kv.js';
 export { movies } from './service/movies/movies.js';

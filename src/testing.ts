@@ -11,7 +11,7 @@ import type { Workload } from './testing/workload.js';
 export { checkConvergence } from './testing/check-convergence.js';
 export type { ConvergenceOptions } from './testing/check-convergence.js';
 export type { Random } from './base/random.js';
-export type { ConvergenceSummary, RandomUpdate } from './service/convergence.js';
+export type { ConvergenceSummary, RandomUpdate } from './service/convergence/kit.js';
 export type { AskOf, PromisesOf, UpdateOf, Workload } from './testing/workload.js';
 
 export interface SimulationOptions {

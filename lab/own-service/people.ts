@@ -5,7 +5,7 @@
 
 import { HearsayError } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
-import type { RandomUpdate } from '../../src/service/convergence.js';
+import type { RandomUpdate } from '../../src/service/convergence/kit.js';
 import type { Service } from '../../src/service/define.js';
 import type { ClientHost } from '../sim/client-host.js';
 import type { Movable } from '../sim/faults/fault.js';

@@ -5,9 +5,9 @@
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Source } from '../../src/ports/source.js';
-import type { RandomUpdate } from '../../src/service/convergence.js';
+import type { RandomUpdate } from '../../src/service/convergence/kit.js';
 import type { Service } from '../../src/service/define.js';
-import type { Promises } from '../../src/service/promises.js';
+import type { Promises } from '../../src/service/convergence/trial.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import { clockFaults } from '../sim/faults/clocks.js';
 import type { FaultKind } from '../sim/faults/fault.js';

@@ -4,16 +4,15 @@
  */
 
 import type { Source } from '../../src/ports/source.js';
-import type { History, HistoryUpdate, Order } from '../../src/service/convergence-history.js';
+import type { History, HistoryUpdate, Order } from '../../src/service/convergence/history.js';
 import {
   linesMissing,
   mistakeWords,
   nameOf,
   namesOf,
-} from '../../src/service/convergence-report.js';
-import { Trial, withoutOne } from '../../src/service/convergence-trial.js';
+} from '../../src/service/convergence/report.js';
+import { type Promises, Trial, withoutOne } from '../../src/service/convergence/trial.js';
 import type { Service } from '../../src/service/define.js';
-import type { Promises } from '../../src/service/promises.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import type { Finding, Sight } from './witness.js';
 

@@ -7,10 +7,14 @@
 import { HearsayError } from '../../src/base/errors.js';
 import type { Database, StateDatabase } from '../../src/ports/database.js';
 import type { Arguments, Ordering, UpdateContext } from '../../src/service/contract.js';
-import type { HistoryUpdate } from '../../src/service/convergence-history.js';
-import { rowsChanged, rowsOf } from '../../src/service/convergence-trial.js';
+import type { HistoryUpdate } from '../../src/service/convergence/history.js';
+import {
+  brokenPromise,
+  type Promises,
+  rowsChanged,
+  rowsOf,
+} from '../../src/service/convergence/trial.js';
 import type { Service } from '../../src/service/define.js';
-import { brokenPromise, type Promises } from '../../src/service/promises.js';
 
 /** What one replica had executed at one moment, in its order, and what was to be seen there then. */
 export interface Sight {

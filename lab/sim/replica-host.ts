@@ -14,7 +14,7 @@ import type { StateDatabase } from '../../src/ports/database.js';
 import type { Scheduler } from '../../src/ports/scheduler.js';
 import type { Beginning, Residence } from '../../src/ports/replica-place.js';
 import { DEFAULT_TUNING, type ReplicaTuning } from '../../src/replica/state.js';
-import { MemoryDisk } from '../../src/storage/memory-disk.js';
+import { MemoryDisk } from '../../src/storage/memory-journal.js';
 import { MemoryPlace, type MemoryResidence } from '../../src/storage/memory-place.js';
 import type { LogAudit } from './audit/log-audit.js';
 import { Host, type Surroundings } from './host.js';

@@ -7,6 +7,9 @@ const OBJECT_BYTES = 64;
 /** One such character makes V8 store the whole text with two bytes a character. */
 const BEYOND_LATIN_1 = /[\u0100-\uffff]/;
 
+/** UTF-8 needs at most this many bytes for one UTF-16 unit. */
+export const UTF8_BYTES_MAX = 3;
+
 /** Shorter texts are not worth the search. */
 const LONG_TEXT = 128;
 

@@ -19,7 +19,7 @@ import {
   decodeBackup,
   readBackup,
 } from '../storage/backup-file.js';
-import { reasonOf } from '../storage/level-database.js';
+import { reasonOf } from '../storage/remedies.js';
 import { openSqlDatabase } from '../storage/sql-database.js';
 import { isStdin, readStdin } from './streams.js';
 import type { Surroundings } from './surroundings.js';

@@ -9,7 +9,8 @@ import { cp, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { FatalError } from '../base/errors.js';
 import { hasCode, makeDirectory } from '../storage/atomic-file.js';
-import { lockFolder, reasonOf } from '../storage/level-database.js';
+import { lockFolder } from '../storage/journal/level-database.js';
+import { reasonOf } from '../storage/remedies.js';
 import { PACKAGE } from './package.js';
 import { PRIVATE, userData } from './user-folder.js';
 

@@ -1,6 +1,8 @@
 /** Chooses events of the gossip log: by what they are about, by process, by update, by time. */
 
 import type { TraceEvent } from '../wire/messages.js';
+import { formatJson } from './json.js';
+import { RECENT_EVENTS } from './trace.js';
 
 export const EVENT_KINDS = [
   'update',
@@ -65,3 +67,28 @@ const KINDS: Readonly<Record<string, EventKind>> = {
 /** Events that are not named above are about the forced log and who leads it. */
 export const kindOf = ({ event }: TraceEvent): EventKind =>
   KINDS[event.split(' ')[0] ?? ''] ?? 'order';
+
+/**
+ * Leaves out what was told before. A process tells its recent events whenever somebody begins to watch it,
+ * and so does one whose connection was lost for a while, or that is watched through another front end now.
+ */
+
+/** More than a process tells again: what it tells is cut off at the older end. */
+const REMEMBERED = 2 * RECENT_EVENTS;
+
+export class Unrepeated {
+  /** Of each host its newest lines, the oldest first. */
+  readonly #linesByHost = new Map<string, Set<string>>();
+
+  /** False for an event of which an equal one came before: of one host, at one time, with all its details. */
+  isNew(event: TraceEvent): boolean {
+    const lines = this.#linesByHost.get(event.host) ?? new Set();
+    this.#linesByHost.set(event.host, lines);
+    const line = formatJson(event);
+    if (lines.has(line)) return false;
+    lines.add(line);
+    const [oldest] = lines;
+    if (lines.size > REMEMBERED && oldest !== undefined) lines.delete(oldest);
+    return true;
+  }
+}

@@ -8,6 +8,7 @@
  * those that turn the direction of writing: a terminal may obey them.
  */
 
+import { printableJson } from '../base/printable.js';
 import type { Trace, TraceEvent } from '../wire/messages.js';
 
 /** One line, without its end. */
@@ -57,16 +58,7 @@ function timestampText(entries: Entries): string {
 /** Nothing in it needs an escape. */
 const PLAIN = /^[ !#-[\]-~]*$/;
 
-/** Characters that JSON leaves as they are: controls, ends of lines, changes of direction. */
-const UNESCAPED_CONTROLS = /[\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069]/g;
-
-function quoted(text: string): string {
-  if (PLAIN.test(text)) return `"${text}"`;
-  return JSON.stringify(text).replace(
-    UNESCAPED_CONTROLS,
-    (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
-}
+const quoted = (text: string): string => (PLAIN.test(text) ? `"${text}"` : printableJson(text));
 
 /** The second written last, up to its point: under load there are thousands of events in one. */
 let lastSecond = { at: Number.NaN, text: '' };

@@ -4,8 +4,8 @@
  * and then, so a trace is kept as it is (it is immutable) and turned into an event only when one asks.
  */
 
+import { assert } from '../base/assert.js';
 import type { Trace, TraceEvent } from '../wire/messages.js';
-import { Newest } from './newest.js';
 
 /** The first event of a process: ShiViz draws what follows as a process of its own. */
 export const STARTED = 'started';
@@ -42,5 +42,30 @@ export class RecentEvents {
   /** Oldest first. */
   list(): TraceEvent[] {
     return this.#newest.list().map(({ trace, atMs }) => toTraceEvent(trace, this.#host, atMs));
+  }
+}
+
+/** A bounded memory: it holds the newest items of an endless stream, and forgets the oldest first. */
+
+/** A ring of at most `capacity` items. */
+export class Newest<Item> {
+  readonly #capacity: number;
+  readonly #items: Item[] = [];
+  /** Where the next item goes; once the ring is full, that is where the oldest one is. */
+  #next = 0;
+
+  constructor(capacity: number) {
+    assert(Number.isSafeInteger(capacity) && capacity > 0, `a ring of ${capacity} items`);
+    this.#capacity = capacity;
+  }
+
+  add(item: Item): void {
+    this.#items[this.#next] = item;
+    this.#next = (this.#next + 1) % this.#capacity;
+  }
+
+  /** All items held, oldest first. */
+  list(): Item[] {
+    return [...this.#items.slice(this.#next), ...this.#items.slice(0, this.#next)];
   }
 }

@@ -4,7 +4,7 @@
  * points backwards.
  */
 
-import { type Messages, messagesOf } from '../observe/shiviz-messages.js';
+import { type Messages, messagesOf } from '../observe/shiviz.js';
 import type { TraceEvent } from '../wire/messages.js';
 
 /** The diagram keeps this many of the newest events, about 10 MB. */

@@ -6,15 +6,15 @@
 
 import type { z } from 'zod';
 import { assert } from '../base/assert.js';
+import { digestOf } from '../base/digest.js';
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
+import type { OperationDescription } from '../base/operation-description.js';
 import type { Database, StateDatabase } from '../ports/database.js';
 import type { Source } from '../ports/source.js';
-import { isJson } from './answer-check.js';
-import { applyContextOf } from './apply-context.js';
 import { UserCheck } from './argument-check.js';
-import type { OperationDescription } from '../base/operation-description.js';
 import {
+  type ApplyContext,
   type Arguments,
   isRefusal,
   type Json,
@@ -30,10 +30,9 @@ import {
   type UpdateContext,
 } from './contract.js';
 import { failureText } from './failure-text.js';
-import { ForeignKeys } from './foreign-keys.js';
-import { checkHeader } from './header-check.js';
-import { completeArguments } from './lookup.js';
+import { show } from './messages.js';
 import {
+  completeArguments,
   known,
   type Operation,
   type OperationKind,
@@ -41,12 +40,12 @@ import {
   operationsOf,
   unknownOperation,
 } from './operations.js';
-import { Migrations } from './migrations.js';
-import { tablesOf } from './schema.js';
-import { schemaHashOf } from './schema-hash.js';
-import { hashingOfState, hashOfState } from './state-hash.js';
-import { StatementGuard } from './statement-guard.js';
-import { expectFinished, expectSynchronous } from './synchronous.js';
+import { expectFinished, expectSynchronous, isJson } from './returned-values.js';
+import { ForeignKeys } from './sql/foreign-keys.js';
+import { Migrations } from './sql/migrations.js';
+import { schemaHashOf, tablesOf } from './sql/schema.js';
+import { hashingOfState, hashOfState } from './sql/state-hash.js';
+import { StatementGuard } from './sql/statement-guard.js';
 
 /** What a forced update came to; a refusal changed nothing. */
 export type Decision =
@@ -305,4 +304,62 @@ export function defineService<
     },
   };
   return Object.freeze(service);
+}
+
+/** Checks what a definition says of the service itself, apart from its operations and tables. */
+
+const SERVICE_NAME = /^[a-z][a-z0-9-]{0,31}$/;
+const SETTING_NAME = /^[a-z][A-Za-z0-9-]{0,31}$/;
+
+/** Throws InvariantError for a name, a version, a statement or a setting of a form that is not allowed. */
+function checkHeader({
+  name,
+  version,
+  visibleState,
+  settings = {},
+}: ServiceDefinition<Schemas, Schemas>): void {
+  assert(
+    SERVICE_NAME.test(name),
+    `a service's name is a lower-case letter, then up to 31 letters, digits or "-", not ${show(name)}`,
+  );
+  assert(
+    Number.isSafeInteger(version) && version >= 1,
+    `the version of ${name} is a whole number from 1, not ${version}`,
+  );
+  for (const statement of visibleState) {
+    assert(
+      /\bORDER BY\b/i.test(statement),
+      `a statement of ${name}'s visible state needs an ORDER BY: ${statement}`,
+    );
+  }
+  for (const setting of Object.keys(settings)) {
+    assert(
+      SETTING_NAME.test(setting),
+      `the name of a setting of ${name} is a lower-case letter, then up to 31 letters, digits or "-", not ${show(setting)}`,
+    );
+  }
+}
+
+/** The time and the random numbers that `apply` may use. Both follow from the update, so all replicas agree. */
+
+/** A stamp's text begins with its milliseconds, in base 36. */
+const TIME_DIGITS = 9;
+/** 52 bits: a double holds them exactly. */
+const RANDOM_DIGITS = 13;
+
+const encoder = new TextEncoder();
+
+/** Logs are replayed by later releases, so the way in which these values are derived must never change. */
+function applyContextOf({ user, stamp, id }: UpdateContext): ApplyContext {
+  let draws = 0;
+  return {
+    user,
+    stamp,
+    id,
+    timeMs: Number.parseInt(stamp.slice(0, TIME_DIGITS), 36) || 0,
+    random() {
+      const digest = digestOf(encoder.encode(`${id} ${stamp} ${draws++}`));
+      return Number.parseInt(digest.slice(0, RANDOM_DIGITS), 16) / 16 ** RANDOM_DIGITS;
+    },
+  };
 }

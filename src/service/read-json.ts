@@ -4,11 +4,9 @@
  * a mistake no more than that there is one.
  */
 
-import { visit } from 'jsonc-parser';
+import { type ParseErrorCode, printParseErrorCode, visit } from 'jsonc-parser';
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import { lossOf } from './exact-numbers.js';
-import { type JsonMistake, mistakeAt } from './json-mistakes.js';
 
 export type Reading =
   | { readonly kind: 'value'; readonly value: unknown }
@@ -104,4 +102,125 @@ function look(text: string): {
     { disallowComments: true },
   );
   return { error, loss };
+}
+
+/**
+ * Mistakes that people make in JSON, told by what stands where the parser stopped. Text in brackets,
+ * as `[draft]` or `{name}`, is no mistake: it is ordinary text.
+ */
+
+export interface JsonMistake {
+  /** In words that follow the name of what was given. */
+  readonly problem: string;
+  /** Index of the character. */
+  readonly at: number;
+}
+
+/** What comes after a text or a word of JSON that is complete. */
+const END = String.raw`\s*(?:[:,}\]]|$)`;
+
+/** Each is a mistake whatever stands around it. */
+const WELL_KNOWN: readonly (readonly [RegExp, (found: string) => string])[] = [
+  [new RegExp(`^'[^']*'(?=${END})`), (text) => `needs double quotes around ${text}`],
+  [
+    new RegExp(`^(?:[“”„‟«»][^“”„‟«»]*[“”„‟«»]|[‘’‚‛][^‘’‚‛]*[‘’‚‛])(?=${END})`),
+    (text) => `needs straight double quotes around ${text}`,
+  ],
+  [/^\/[/*]/, () => 'has a comment, which JSON does not know'],
+  [
+    new RegExp(`^(?:NaN|[+-]?Infinity|undefined|None|True|False)(?=${END})`),
+    (word) => `has ${word}, which JSON does not know`,
+  ],
+];
+
+const NAME = /^[\p{L}_$][\p{L}\p{N}_$-]*(?=\s*:(?!\/\/))/u;
+
+/** Text that goes on like this after its first brackets is meant as JSON. */
+const BEGINS_JSON = /^[\s[{]*[[{]\s*"/;
+
+/** By the parser's names of errors. */
+const OTHERS: Readonly<Record<string, string>> = {
+  PropertyNameExpected: 'lacks a name in double quotes',
+  ValueExpected: 'lacks a value',
+  ColonExpected: 'lacks a colon',
+  CommaExpected: 'lacks a comma',
+  CloseBraceExpected: 'lacks its closing }',
+  CloseBracketExpected: 'lacks its closing ]',
+  EndOfFileExpected: 'goes on after its end',
+  UnexpectedEndOfString: 'has a text without its closing "',
+  UnexpectedEndOfNumber: 'has a number that is cut short',
+  InvalidUnicode: 'has a \\u without four hexadecimal digits',
+  InvalidEscapeCharacter: 'has a \\ that JSON does not know; one in a text is written \\\\',
+  InvalidCharacter: 'has a control character, which JSON writes as an escape like \\n',
+};
+
+/** What is wrong where the parser stopped; undefined where the whole may be ordinary text. */
+function mistakeAt(text: string, code: ParseErrorCode, at: number): JsonMistake | undefined {
+  if (!/^\s*[[{]/.test(text)) return undefined;
+  const rest = text.slice(at);
+  const previous = text.slice(0, at).trimEnd().at(-1) ?? '';
+  if (previous === ',' && /^[}\]]/.test(rest)) {
+    return { problem: `has a comma too many before ${rest.charAt(0)}`, at };
+  }
+  for (const [form, tell] of WELL_KNOWN) {
+    const [found] = form.exec(rest) ?? [];
+    if (found !== undefined) return { problem: tell(found), at };
+  }
+  const [name] = NAME.exec(rest) ?? [];
+  if (name !== undefined && (previous === '{' || previous === ',')) {
+    return { problem: `needs double quotes around the name ${name}`, at };
+  }
+  if (!BEGINS_JSON.test(text)) return undefined;
+  const known = OTHERS[printParseErrorCode(code)];
+  if (known !== undefined) return { problem: known, at };
+  const [word = ''] = /^[^\s,:\]}]*/.exec(rest) ?? [];
+  const isComplete = !'{[,:'.includes(previous);
+  return { problem: isComplete ? 'lacks a comma' : `has ${word}, which JSON does not know`, at };
+}
+
+/** Whether a number that was written in decimal comes out with the digits that went in. */
+
+/** Of so many digits every number is known again; other programs write them all: 0.10000000000000001. */
+const DIGITS_WRITTEN = 17;
+
+/** Decimals of up to so many digits come out of a number as they went in, however great they are. */
+const DIGITS_KEPT = 15;
+
+/** Where JavaScript writes a number with an exponent, nobody takes it for an id or a count. */
+const EXPONENT_FROM = 1e21;
+
+/**
+ * Whether a number is most likely another one than was written: whole, beyond what is exact, and full of
+ * digits, as 1234567890123456789 is, which reads as 1234567890123456800. 1e18 and 6.02e23 are not.
+ */
+function mayBeRounded(value: number): boolean {
+  if (!Number.isInteger(value) || Number.isSafeInteger(value)) return false;
+  if (Math.abs(value) >= EXPONENT_FROM) return false;
+  return String(Math.abs(value)).replace(/0+$/, '').length > DIGITS_KEPT;
+}
+
+/** Why a JSON number could not be kept as it is, in words that follow `but`; undefined: it can. */
+function lossOf(source: string): string | undefined {
+  const value = Number(source);
+  if (!Number.isFinite(value)) return 'the greatest number is 1.8e308';
+  if (mayBeRounded(value)) {
+    return `whole numbers are exact only up to ${Number.MAX_SAFE_INTEGER}`;
+  }
+  const written = digitsOf(source);
+  const isKept =
+    written === digitsOf(String(value)) || written === digitsOf(value.toPrecision(DIGITS_WRITTEN));
+  return isKept ? undefined : `it would become ${value}`;
+}
+
+/** The one form of all ways to write a number: `15e-1` for 1.5, 1.50 and 0.15e1. */
+function digitsOf(number: string): string {
+  const [, whole = '', fraction = '', exponent = '0'] =
+    /^-?(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i.exec(number) ?? [];
+  const digits = whole + fraction;
+  let first = 0;
+  while (digits[first] === '0') first++;
+  let end = digits.length;
+  while (end > first && digits[end - 1] === '0') end--;
+  if (first === end) return '0';
+  return `${digits.slice(first, end)}e${Number(exponent) - fraction.length + digits.length - end}`;
 }

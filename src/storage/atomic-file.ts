@@ -18,7 +18,6 @@ import {
 } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { crc32 } from 'node:zlib';
-import { readWholeFile } from './whole-file.js';
 
 /** Ends the name under which a file is written; what still has it is left over from a crash. */
 const UNFINISHED_SUFFIX = '.unfinished';
@@ -188,4 +187,29 @@ async function checksum(label: string, parts: readonly Uint8Array[]): Promise<nu
     }
   }
   return sum;
+}
+
+/** Reads files of any size that this program writes. Node's `readFile` refuses more than 2 GiB. */
+
+const READ_BYTES = 64 * 1024 * 1024;
+
+/** Reads a file or a pipe to its end. */
+export async function readWholeFile(path: string): Promise<Buffer> {
+  const file = await open(path, 'r');
+  try {
+    const stats = await file.stat();
+    // `readFile` checks the size of regular files only.
+    if (!stats.isFile()) return await file.readFile();
+    const content = Buffer.allocUnsafeSlow(stats.size);
+    let done = 0;
+    while (done < content.length) {
+      const length = Math.min(READ_BYTES, content.length - done);
+      const { bytesRead } = await file.read(content, done, length);
+      if (bytesRead === 0) break;
+      done += bytesRead;
+    }
+    return content.subarray(0, done);
+  } finally {
+    await file.close();
+  }
 }

@@ -6,8 +6,7 @@
 import { open } from 'node:fs/promises';
 import { RunningHash } from '../base/digest.js';
 import { FatalError, HearsayError, thrownText } from '../base/errors.js';
-import { hasCode, statIfExists, writeFileAtomically } from './atomic-file.js';
-import { readWholeFile } from './whole-file.js';
+import { hasCode, readWholeFile, statIfExists, writeFileAtomically } from './atomic-file.js';
 
 const MAGIC = 'hearsay backup';
 const FORMAT = 1;

@@ -8,8 +8,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError } from '../base/errors.js';
 import { makeDirectory, readCheckedFile, writeCheckedFile } from './atomic-file.js';
-import type { Reading } from './import-files.js';
-import { reasonOf } from './level-database.js';
+import type { Reading } from './import/files.js';
+import { reasonOf } from './remedies.js';
 
 const FILE_NAME = 'initial-state';
 const LABEL = 'initial state';

@@ -21,3 +21,11 @@ export function withRemedy(reason: string): string {
   const remedy = REMEDIES.find(([error]) => error.test(reason))?.[1];
   return remedy === undefined ? reason : `${reason} (${remedy})`;
 }
+
+/** The reason that the system or LevelDB gives, and a remedy; the errors of classic-level wrap it. */
+export const reasonOf = (error: unknown): string => withRemedy(bareReasonOf(error));
+
+export function bareReasonOf(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return error.cause === undefined ? error.message : bareReasonOf(error.cause);
+}

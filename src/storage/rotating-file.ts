@@ -6,9 +6,10 @@
  * failed write, and those that come faster than the disk takes them.
  */
 
-import { thrownText } from '../base/errors.js';
 import { type FileHandle, mkdir, open, rename } from 'node:fs/promises';
-import { dirname, parse, join } from 'node:path';
+import { dirname, join, parse } from 'node:path';
+import { UTF8_BYTES_MAX } from '../base/bytes.js';
+import { thrownText } from '../base/errors.js';
 
 export interface RotatingFileInit {
   /** Path of the present file; missing folders are made. The full one has `.1` before the extension. */
@@ -29,9 +30,6 @@ const PIECE_BYTES = 256 * 1024;
 
 /** So much may wait for the disk; lines beyond are dropped. */
 const WAITING_BYTES_MAX = 4 * 1024 * 1024;
-
-/** UTF-8 takes at most this many bytes for a character (a UTF-16 code unit). */
-const BYTES_PER_CHARACTER_MAX = 3;
 
 const END_OF_LINE = 0x0a;
 
@@ -74,7 +72,7 @@ export class RotatingFile {
     if (this.#waitingBytes >= WAITING_BYTES_MAX) {
       return this.#tellLoss(`the disk does not keep up: lines are left out of ${this.#path}`);
     }
-    const needed = line.length * BYTES_PER_CHARACTER_MAX + 1;
+    const needed = line.length * UTF8_BYTES_MAX + 1;
     if (needed > this.#pieceBytes) return this.#appendLong(line);
     if (needed > this.#piece.length - this.#to) {
       this.#flush();

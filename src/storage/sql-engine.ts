@@ -1,5 +1,7 @@
 /** What `SqlDatabase` needs of a build of SQLite, in the terms of sql.js. */
 
+import initSqlJs, { type Statement } from 'sql.js';
+import { isMachineFailure, thrownText } from '../base/errors.js';
 import type { SqlValue } from '../ports/database.js';
 
 export interface SqlStatement {
@@ -30,4 +32,101 @@ export interface SqlConnection {
 export interface SqlEngine {
   /** An empty database, or the one in `bytes`. Throws when they are none. */
   open(bytes: Uint8Array | null): SqlConnection;
+}
+
+/** sql.js as an `SqlEngine` that returns text exactly as it is stored. */
+
+type ColumnBytes = (statement: number, column: number) => number;
+
+/** Methods of sql.js that its type declarations lack. */
+type FullStatement = Statement & {
+  get(params: null, config: { useBigInt: true }): (SqlValue | bigint)[];
+  getBlob(column: number): Uint8Array;
+};
+
+const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
+
+/** Loads the WebAssembly module on the first call of the process. */
+export async function loadSqlJs(): Promise<SqlEngine> {
+  const sqlJs = await initSqlJs();
+  const columnBytes = Reflect.get(sqlJs, '_sqlite3_column_bytes') as ColumnBytes;
+  return {
+    open(bytes): SqlConnection {
+      const database = new sqlJs.Database(bytes);
+      return {
+        prepare: (sql) => exactStatement(database.prepare(sql) as FullStatement, columnBytes),
+        exec: (sql) => database.exec(sql),
+        create_function: (name, call) => database.create_function(name, call),
+        getRowsModified: () => database.getRowsModified(),
+        export: () => database.export(),
+        close: () => database.close(),
+      };
+    },
+  };
+}
+
+function exactStatement(statement: FullStatement, columnBytes: ColumnBytes): SqlStatement {
+  // SQLite's handle is the first field, under a minified name. The version of sql.js is pinned.
+  const [handle] = Object.values(statement) as [number];
+  return {
+    get() {
+      const values = statement.get();
+      for (let column = 0; column < values.length; column++) {
+        const value = values[column];
+        if (typeof value !== 'string') continue;
+        // sql.js drops a leading U+FEFF. `getBlob` is slow, so it reads only text that lacks bytes.
+        const stored = columnBytes(handle, column);
+        if (stored === value.length) continue;
+        if (stored === Buffer.byteLength(value) && !value.includes('\ufffd')) continue;
+        values[column] = DECODER.decode(statement.getBlob(column));
+      }
+      return values;
+    },
+    integerAt(column) {
+      const value = statement.get(null, { useBigInt: true })[column];
+      return typeof value === 'bigint' ? value : null;
+    },
+    bind: (values) => statement.bind(values as SqlValue[]),
+    step: () => statement.step(),
+    reset: () => statement.reset(),
+    free: () => statement.free(),
+    getColumnNames: () => statement.getColumnNames(),
+    getSQL: () => statement.getSQL(),
+  };
+}
+
+/** Failures of SQLite itself, as opposed to mistakes in a statement. */
+
+/** SQLite's texts for NOMEM, IOERR, FULL, CORRUPT, NOTADB and CANTOPEN. sql.js gives no result codes. */
+const ENGINE_MESSAGES: ReadonlySet<string> = new Set([
+  'out of memory',
+  'disk I/O error',
+  'database or disk is full',
+  'database disk image is malformed',
+  'file is not a database',
+  'unable to open database file',
+]);
+
+/** A trap, a failed allocation or a stack overflow stopped the WebAssembly module halfway. */
+const ENGINE_ERRORS: ReadonlySet<string> = new Set([
+  'RuntimeError',
+  'WasmAllocError',
+  'RangeError',
+]);
+
+/** SQLite's own message, without the prefix that only one of our two builds adds. */
+export const sqliteMessage = (thrown: unknown): string =>
+  thrownText(thrown).replace(/^SQLITE_\w+: sqlite3 result code \d+: /, '');
+
+export const isEngineFailure = (thrown: unknown): boolean =>
+  isMachineFailure(thrown) ||
+  ENGINE_MESSAGES.has(sqliteMessage(thrown)) ||
+  (thrown instanceof Error && ENGINE_ERRORS.has(thrown.name));
+
+/** As arguments these take 128 KiB of the stack. */
+const STACK_FILLER: readonly number[] = Array.from({ length: 16_384 }, () => 0);
+
+/** Throws RangeError if the stack is nearly full, so that a service's endless recursion ends outside SQLite. */
+export function expectStackRoom(): void {
+  Reflect.apply(() => {}, undefined, STACK_FILLER);
 }

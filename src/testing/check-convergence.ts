@@ -1,6 +1,6 @@
 /** The convergence kit for a service's own tests, with all that it needs. */
 
-import type { ConvergenceInit, ConvergenceSummary } from '../service/convergence.js';
+import type { ConvergenceInit, ConvergenceSummary } from '../service/convergence/kit.js';
 import type { Service } from '../service/define.js';
 import type { PromisesOf } from './workload.js';
 
@@ -21,7 +21,7 @@ export async function checkConvergence<Known extends Service>(
   service: Known,
   { seed = 1, ...init }: ConvergenceOptions<Known>,
 ): Promise<ConvergenceSummary> {
-  const { convergenceProperty } = await import('../service/convergence.js');
+  const { convergenceProperty } = await import('../service/convergence/kit.js');
   const { openSqlDatabase } = await import('../storage/sql-database.js');
   const { SeededRandom } = await import('../base/random.js');
   const database = await openSqlDatabase();

@@ -2,7 +2,7 @@
 
 import type { Random } from '../base/random.js';
 import type { Source } from '../ports/source.js';
-import type { RandomUpdate } from '../service/convergence.js';
+import type { RandomUpdate } from '../service/convergence/kit.js';
 import type { Service, TypedService } from '../service/define.js';
 
 /** What an operation takes and gives, by its name. */

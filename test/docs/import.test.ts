@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { lossIn, numbersIn } from '../../src/service/number-text.js';
+import { lossIn, numbersIn } from '../../src/service/csv/numbers.js';
 import { tableRows } from './pages.js';
 
 const codesIn = (cell = ''): string[] =>

@@ -1,8 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Origin } from '../../src/base/ids.js';
-import { Newest } from '../../src/observe/newest.js';
-import { RecentEvents, toTraceEvent } from '../../src/observe/trace.js';
+import { Newest, RecentEvents, toTraceEvent } from '../../src/observe/trace.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 
 const origin = 'rm-1.x7k2m9qp~3fa8b1c0' as Origin;

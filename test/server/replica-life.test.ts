@@ -5,7 +5,7 @@ import { FatalError, HearsayError } from '../../src/base/errors.js';
 import { RESUBMIT } from '../../src/server/replica/life/resubmission.js';
 import { STARTED } from '../../src/observe/trace.js';
 import type { Residence } from '../../src/ports/replica-place.js';
-import { MemoryDisk } from '../../src/storage/memory-disk.js';
+import { MemoryDisk } from '../../src/storage/memory-journal.js';
 import type { MemoryResidence } from '../../src/storage/memory-place.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import { LifeWorld, type Machine } from './life-world.js';

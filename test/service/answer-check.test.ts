@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { isJson } from '../../src/service/answer-check.js';
+import { isJson } from '../../src/service/returned-values.js';
 
 describe('isJson', () => {
   it('holds for all that JSON can say', () => {

@@ -2,12 +2,12 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import { type Json, type Refusal, refuse, type UpdateContext } from '../../src/service/contract.js';
-import { randomHistory, randomOrder } from '../../src/service/convergence-history.js';
+import { randomHistory, randomOrder } from '../../src/service/convergence/history.js';
 import {
   ConvergenceError,
   convergenceProperty,
   type RandomUpdate,
-} from '../../src/service/convergence.js';
+} from '../../src/service/convergence/kit.js';
 import { defineService, type Service } from '../../src/service/define.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 

@@ -6,7 +6,7 @@ import {
   ConvergenceError,
   convergenceProperty,
   type ConvergenceSummary,
-} from '../../src/service/convergence.js';
+} from '../../src/service/convergence/kit.js';
 import { defineService, type Service } from '../../src/service/define.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { movies } from '../../src/service/movies/movies.js';

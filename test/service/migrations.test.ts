@@ -6,20 +6,19 @@ import { InvariantError } from '../../src/base/assert.js';
 import { FatalError } from '../../src/base/errors.js';
 import { SeededRandom } from '../../src/base/random.js';
 import type { Schema } from '../../src/service/contract.js';
-import { ConvergenceError, convergenceProperty } from '../../src/service/convergence.js';
+import { ConvergenceError, convergenceProperty } from '../../src/service/convergence/kit.js';
 import { defineService, type Service } from '../../src/service/define.js';
+import { hungry } from '../../src/service/hungry/hungry.js';
 import {
   CAUSAL_SCHEMA as HUNGRY_CAUSAL,
   FORCED_SCHEMA as HUNGRY_FORCED,
 } from '../../src/service/hungry/schema.js';
-import { hungry } from '../../src/service/hungry/hungry.js';
 import { CAUSAL_SCHEMA } from '../../src/service/kv/causal.js';
 import { FORCED_SCHEMA } from '../../src/service/kv/forced.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { movies } from '../../src/service/movies/movies.js';
 import { SCHEMA } from '../../src/service/movies/schema.js';
-import { schemaHashOf } from '../../src/service/schema-hash.js';
-import { meaningOf, statementsIn } from '../../src/service/schema-text.js';
+import { meaningOf, schemaHashOf, statementsIn } from '../../src/service/sql/schema.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import { guestsOne, guestsTwo, versionTwo } from './guest-versions.js';
 import { openService } from './support.js';

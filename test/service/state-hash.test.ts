@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Database, SqlRow, SqlValue } from '../../src/ports/database.js';
-import { hashOfState } from '../../src/service/state-hash.js';
+import { hashOfState } from '../../src/service/sql/state-hash.js';
 
 /** A database that answers each query with the rows it was made of. */
 function answering(tables: readonly (readonly SqlRow[])[]): Required<Database> {

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { InvariantError } from '../../src/base/assert.js';
 import type { StateDatabase } from '../../src/ports/database.js';
-import { tablesOf } from '../../src/service/schema.js';
-import { type Access, StatementGuard } from '../../src/service/statement-guard.js';
+import { tablesOf } from '../../src/service/sql/schema.js';
+import { type Access, StatementGuard } from '../../src/service/sql/statement-guard.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 
 const SCHEMA = `

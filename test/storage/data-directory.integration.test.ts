@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { expect } from 'chai';
-import { type DataDirectory, openDataDirectory } from '../../src/storage/data-directory.js';
+import { type DataDirectory, openDataDirectory } from '../../src/storage/replica-directory.js';
 import { bytesOf, fatalMessage, snapshotsOf } from '../contract/journal-contract.js';
 
 const IDENTITY = { nonce: 'x7k2m9qp', initialHash: 'a1b2', clusterId: 'c1', generation: 0 };

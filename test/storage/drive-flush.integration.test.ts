@@ -5,7 +5,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { openLevelJournal } from '../../src/storage/level-journal.js';
+import { openLevelJournal } from '../../src/storage/journal/level-journal.js';
 
 describe('a group that is acknowledged', () => {
   const { fsync } = fs;

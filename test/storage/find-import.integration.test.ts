@@ -7,8 +7,8 @@ import { gzipSync } from 'node:zlib';
 import { expect } from 'chai';
 import { strToU8, zipSync } from 'fflate';
 import { HearsayError } from '../../src/base/errors.js';
-import { findImportFiles } from '../../src/storage/find-import.js';
-import { FoundFiles } from '../../src/storage/import-files.js';
+import { findImportFiles } from '../../src/storage/import/find.js';
+import { FoundFiles } from '../../src/storage/import/files.js';
 
 const RATINGS = 'userId,movieId,rating,timestamp\n1,1,4.0,964982703\n';
 

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { openFolderSource } from '../../src/storage/folder-source.js';
+import { openFolderSource } from '../../src/storage/import/source.js';
 
 describe('a folder as source', () => {
   let folder: string;

@@ -6,7 +6,7 @@ import {
   groupKey,
   groupNumber,
   groupRange,
-} from '../../src/storage/group-format.js';
+} from '../../src/storage/journal/group-log.js';
 
 const numbers = fc.integer({ min: 1, max: Number.MAX_SAFE_INTEGER });
 

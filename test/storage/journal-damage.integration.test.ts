@@ -15,7 +15,7 @@ import { cp, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { expect } from 'chai';
-import { type LevelJournal, openLevelJournal } from '../../src/storage/level-journal.js';
+import { type LevelJournal, openLevelJournal } from '../../src/storage/journal/level-journal.js';
 import { bytesOf, fatalMessage, groupsOf, snapshotsOf } from '../contract/journal-contract.js';
 
 const WRITTEN = Array.from({ length: 12 }, (_, index) => `group ${index + 1}`);

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { openLevelJournal } from '../../src/storage/level-journal.js';
+import { openLevelJournal } from '../../src/storage/journal/level-journal.js';
 import { fatalMessage } from '../contract/journal-contract.js';
 
 const PROGRAM = fileURLToPath(new URL('journal-process.js', import.meta.url));

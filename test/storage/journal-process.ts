@@ -4,7 +4,7 @@
  * and stays until its input ends.
  */
 
-import { type LevelJournal, openLevelJournal } from '../../src/storage/level-journal.js';
+import { type LevelJournal, openLevelJournal } from '../../src/storage/journal/level-journal.js';
 
 const GROUP_BYTES = 1000;
 

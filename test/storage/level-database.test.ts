@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { lockFailure } from '../../src/storage/level-database.js';
+import { lockFailure } from '../../src/storage/journal/level-database.js';
 import { withRemedy } from '../../src/storage/remedies.js';
 
 describe('a lock that cannot be had', () => {

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
-import { groupKey } from '../../src/storage/group-format.js';
-import { openLevelJournal } from '../../src/storage/level-journal.js';
+import { groupKey } from '../../src/storage/journal/group-log.js';
+import { openLevelJournal } from '../../src/storage/journal/level-journal.js';
 import { journalContract } from '../contract/journal-contract.js';
 
 journalContract('LevelJournal', async () => {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { findTableDamage } from '../../src/storage/table-check.js';
+import { findTableDamage } from '../../src/storage/journal/table-check.js';
 
 describe('the check of LevelDB tables', () => {
   it('says what is wrong with anything that is no table', () => {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.js';
 import type { IsHeader } from '../../src/ports/source.js';
-import { tableRows } from '../../src/storage/table-rows.js';
+import { tableRows } from '../../src/storage/import/table-rows.js';
 
 describe('rows of a table', () => {
   /** Each row with its line; the file comes in chunks of `size` bytes, in one buffer that is used again. */

@@ -15,7 +15,7 @@ import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Message } from '../../src/wire/messages.js';
 import { decodeGroup } from '../../src/wire/journal-group.js';
 import { Crowd, expectRest } from './crowd.js';
-import type { MemoryDisk } from '../../src/storage/memory-disk.js';
+import type { MemoryDisk } from '../../src/storage/memory-journal.js';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import { World } from './world.js';
 

@@ -1,6 +1,6 @@
 /** Disks that are put back as they were, or copied: an identity that is there a second time. */
 
-import type { MemoryDisk } from '../../../src/storage/memory-disk.js';
+import type { MemoryDisk } from '../../../src/storage/memory-journal.js';
 import type { ReplicaHost } from '../replica-host.js';
 import { becomes, drawMs, type FaultKind, type Scene, someReplica } from './fault.js';
 

@@ -12,8 +12,9 @@ import type { Random } from '../../base/random.js';
 import { prepareInitialState } from '../../server/replica/disk/initial-state.js';
 import type { Service } from '../../service/define.js';
 import { hasCode, makeDirectory, writeFileAtomically } from '../../storage/atomic-file.js';
-import { readIdentity } from '../../storage/data-directory.js';
-import { lockFolder, reasonOf } from '../../storage/level-database.js';
+import { readIdentity } from '../../storage/replica-directory.js';
+import { lockFolder } from '../../storage/journal/level-database.js';
+import { reasonOf } from '../../storage/remedies.js';
 
 /** More processes on one machine add no protection. */
 export const FRONTENDS_MAX = 16;

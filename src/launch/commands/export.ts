@@ -6,8 +6,8 @@ import { argument, flag, type Values } from '../../flags/options.js';
 import { oneOf } from '../../flags/values.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import type { StateDatabase } from '../../ports/database.js';
-import { csvLine } from '../../service/csv-text.js';
-import { exportsOf } from '../../service/exports.js';
+import { csvLine } from '../../service/csv/text.js';
+import { exportsOf } from '../../service/csv/exports.js';
 import { makeDirectory, writeFileAtomically } from '../../storage/atomic-file.js';
 import {
   BACKUP_OPTIONS,

@@ -1,10 +1,9 @@
-import type { Client } from '../../client/api.js';
 import { printable } from '../../base/printable.js';
+import type { Client } from '../../client/api.js';
 import { flag } from '../../flags/options.js';
 import { duration, listOf, oneOf, onOrOff, processName } from '../../flags/values.js';
-import { EVENT_KINDS, isChosen } from '../../observe/event-filter.js';
+import { EVENT_KINDS, isChosen, Unrepeated } from '../../observe/event-filter.js';
 import { createFormatter, EVENT_FORMATS } from '../../observe/formatter.js';
-import { Unrepeated } from '../../observe/unrepeated.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
 import type { TraceEvent } from '../../wire/messages.js';
 import { command } from '../command.js';

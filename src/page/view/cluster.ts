@@ -15,7 +15,7 @@ import {
 } from '../../browser.js';
 import type { ControlAction, TraceEvent } from '../../wire/messages.js';
 import { Diagram } from '../diagram.js';
-import { Unrepeated } from '../../observe/unrepeated.js';
+import { Unrepeated } from '../../observe/event-filter.js';
 import { Ways } from '../../observe/ways.js';
 
 /** Events wait this long, because their causes may arrive later from other processes. */

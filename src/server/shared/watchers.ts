@@ -5,12 +5,11 @@
  * lines once a tenth of a second at most: a few bytes must not ask for megabytes.
  */
 
-import { Newest } from '../../observe/newest.js';
-import { RecentEvents, toTraceEvent } from '../../observe/trace.js';
+import { Newest, RecentEvents, toTraceEvent } from '../../observe/trace.js';
 import type { EventSink } from '../../ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
-import type { Events, Trace, TraceEvent } from '../../wire/messages.js';
 import type { LinkId } from '../../runtime/links.js';
+import type { Events, Trace, TraceEvent } from '../../wire/messages.js';
 
 const PERIOD_MS = 100;
 const LINES_A_PERIOD = 200;

@@ -4,12 +4,10 @@
  */
 
 import { defineService } from '../define.js';
-import * as causal from './causal-updates.js';
-import * as forced from './forced-updates.js';
 import { USER } from './forms.js';
 import * as queries from './queries.js';
-import { CAUSAL_SCHEMA, FORCED_SCHEMA, VISIBLE_STATE } from './schema.js';
-import { seedHungry } from './seed.js';
+import { CAUSAL_SCHEMA, FORCED_SCHEMA, seedHungry, VISIBLE_STATE } from './schema.js';
+import * as updates from './updates.js';
 
 export const hungry = defineService({
   name: 'hungry',
@@ -38,10 +36,10 @@ export const hungry = defineService({
     details: queries.details,
   },
   updates: {
-    register: causal.register,
-    order: forced.order,
-    cancel: forced.cancel,
-    setMotd: causal.setMotd,
-    setItem: forced.setItem,
+    register: updates.register,
+    order: updates.order,
+    cancel: updates.cancel,
+    setMotd: updates.setMotd,
+    setItem: updates.setItem,
   },
 });

@@ -3,8 +3,13 @@
 import { z } from 'zod';
 import type { Database } from '../../ports/database.js';
 import { defineQuery, isRefusal } from '../contract.js';
-import { type OrderLine, priceCart } from './cart.js';
-import { DELIVERY_NAMES, type DeliveryName, deliveryNamed } from './deliveries.js';
+import {
+  DELIVERY_NAMES,
+  type DeliveryName,
+  deliveryNamed,
+  type OrderLine,
+  priceCart,
+} from './cart.js';
 import { DELIVERY, ITEMS, ORDER_ID, TIP } from './forms.js';
 
 /** Orders and their lines in one answer: some 100 bytes each, well below what one message holds. */

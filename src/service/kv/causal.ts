@@ -12,8 +12,7 @@
 import { z } from 'zod';
 import type { Database } from '../../ports/database.js';
 import { defineQuery, defineUpdate, refuse } from '../contract.js';
-import { CHANGE, KEY, PREFIX, VALUE } from './forms.js';
-import { jsonOf, parseJson } from './values.js';
+import { CHANGE, jsonOf, KEY, parseJson, PREFIX, VALUE } from './forms.js';
 
 export const CAUSAL_SCHEMA = `
   CREATE TABLE entries (

@@ -10,8 +10,7 @@
 import { z } from 'zod';
 import type { Database } from '../../ports/database.js';
 import { defineQuery, defineUpdate, type Json } from '../contract.js';
-import { AMOUNT, EXPECTED, KEY, VALUE } from './forms.js';
-import { jsonOf, parseJson } from './values.js';
+import { AMOUNT, EXPECTED, jsonOf, KEY, parseJson, VALUE } from './forms.js';
 
 export const FORCED_SCHEMA = `
   CREATE TABLE forced_entries (

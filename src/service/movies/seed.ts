@@ -6,20 +6,21 @@
 
 import type { Database } from '../../ports/database.js';
 import type { Source, SourceRow } from '../../ports/source.js';
-import { CsvTable } from '../csv-table.js';
+import { lossIn } from '../csv/numbers.js';
+import { CsvTable } from '../csv/table.js';
 import { show } from '../messages.js';
-import { lossIn } from '../number-text.js';
 import { isPrintable, isTag, isUserId, USER_FORM } from './forms.js';
 import {
+  COLUMNS,
   genresOf,
   imdbIdOf,
   isHalfStars,
   isNothing,
   isTime,
+  releaseIn,
   titleOf,
   withoutPrefix,
-} from './import-values.js';
-import { COLUMNS, releaseIn } from './releases.js';
+} from './releases.js';
 import { foldTitle } from './schema.js';
 
 /** Rows between two reports of progress: some hundred reports for 100,000 rows. */

@@ -5,10 +5,9 @@
 
 import type { Sqlite3Static } from '@sqlite.org/sqlite-wasm';
 import type { KeptState, StateDatabase } from '../../ports/database.js';
-import type { PageStore } from '../../ports/page-store.js';
 import { SqlDatabase } from '../sql-database.js';
 import type { SqlEngine } from '../sql-engine.js';
-import { PAGE_BYTES, PageFile } from './page-file.js';
+import { PAGE_BYTES, PageFile, type PageStore } from './page-file.js';
 import { PagedConnection } from './sqlite-connection.js';
 import { SqliteFiles } from './sqlite-files.js';
 

@@ -1,10 +1,125 @@
 /** A service's state in PostgreSQL. */
 
+import { once } from 'node:events';
+import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
+import { FatalError } from '../../base/errors.js';
 import type { StateDatabase } from '../../ports/database.js';
+import { PAGE_BYTES, type PageChanges, type PageStore } from './page-file.js';
 import { openPagedDatabase } from './paged-database.js';
-import type { PostgresPlace } from './postgres-messages.js';
-import { openPostgresStore } from './postgres-store.js';
+import {
+  type PostgresPlace,
+  type ReadAnswer,
+  type ReadRequest,
+  READS,
+  SAVES,
+  type ThreadAnswer,
+  type ThreadData,
+} from './postgres-messages.js';
 
 /** Rejects with FatalError where PostgreSQL does not have it, or somebody else has it open. */
 export const openPostgresDatabase = async (place: PostgresPlace): Promise<StateDatabase> =>
   openPagedDatabase(await openPostgresStore(place));
+
+/**
+ * Pages in PostgreSQL. SQLite wants a page at once, and everything that talks to PostgreSQL answers later; so a
+ * thread does, and this one sleeps until it has answered.
+ */
+
+const ENDED: ThreadAnswer = { kind: 'failed', message: 'the thread that talks to it has ended' };
+
+/** Opens what is there, or makes it. Rejects with FatalError, which says why. */
+export async function openPostgresStore(place: PostgresPlace): Promise<PageStore> {
+  const { port1: reads, port2 } = new MessageChannel();
+  const answered = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
+  const workerData: ThreadData = { ...place, reads: port2, answered };
+  const thread = new Worker(new URL('./postgres-main.js', import.meta.url), {
+    workerData,
+    transferList: [port2],
+  });
+  const store = new PostgresStore(thread, reads, answered, whereOf(place));
+  try {
+    await store.open();
+    return store;
+  } catch (error) {
+    store.close();
+    throw error;
+  }
+}
+
+class PostgresStore implements PageStore {
+  readonly #thread: Worker;
+  readonly #reads: MessageChannel['port1'];
+  readonly #answered: Int32Array;
+  readonly where: string;
+  /** Begun since the start. */
+  #saves = 0;
+  head: Uint8Array | null = null;
+  pageCount = 0;
+
+  constructor(thread: Worker, reads: MessageChannel['port1'], answered: Int32Array, where: string) {
+    this.#thread = thread;
+    this.#reads = reads;
+    this.#answered = answered;
+    this.where = where;
+  }
+
+  async open(): Promise<void> {
+    const answer = await this.#answer();
+    if (answer.kind !== 'opened') throw this.#failure('open', answer);
+    this.head = answer.head;
+    this.pageCount = answer.pageCount;
+  }
+
+  read(first: number, count: number): readonly Uint8Array[] {
+    const before = Atomics.load(this.#answered, READS);
+    this.#reads.postMessage({ first, count } satisfies ReadRequest);
+    Atomics.wait(this.#answered, READS, before);
+    const { message } = receiveMessageOnPort(this.#reads) as { readonly message: ReadAnswer };
+    if (message.kind === 'failed') throw this.#failure('read', message);
+    const { bytes } = message;
+    return Array.from({ length: bytes.length / PAGE_BYTES }, (_, index) =>
+      bytes.slice(index * PAGE_BYTES, (index + 1) * PAGE_BYTES),
+    );
+  }
+
+  async save(changes: PageChanges): Promise<void> {
+    this.#saves += 1;
+    this.#thread.postMessage(changes);
+    const answer = await this.#answer();
+    if (answer.kind !== 'saved') throw this.#failure('save', answer);
+  }
+
+  wait(): void {
+    // One at a time: all but the last have ended.
+    Atomics.wait(this.#answered, SAVES, this.#saves - 1);
+  }
+
+  close(): void {
+    this.#thread.postMessage(null);
+    this.#reads.close();
+  }
+
+  async #answer(): Promise<ThreadAnswer> {
+    const over = new AbortController();
+    const { signal } = over;
+    const ended = once(this.#thread, 'exit', { signal }).then(() => ENDED);
+    ended.catch(() => {});
+    try {
+      const answers = once(this.#thread, 'message', { signal }) as Promise<[ThreadAnswer]>;
+      return await Promise.race([answers.then(([answer]) => answer), ended]);
+    } finally {
+      over.abort();
+    }
+  }
+
+  #failure(what: string, answer: ThreadAnswer | ReadAnswer): FatalError {
+    const why = answer.kind === 'failed' ? answer.message : answer.kind;
+    return new FatalError(`cannot ${what} the state in ${this.where}: ${why}`);
+  }
+}
+
+/** Without the password. */
+function whereOf({ url, schema }: PostgresPlace): string {
+  const { host, pathname } = new URL(url);
+  return `PostgreSQL at ${host}${pathname}, schema ${schema}`;
+}

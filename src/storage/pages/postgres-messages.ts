@@ -1,7 +1,7 @@
 /** What the thread that talks to PostgreSQL is told, and answers. */
 
 import type { MessagePort } from 'node:worker_threads';
-import type { PageChanges } from '../../ports/page-store.js';
+import type { PageChanges } from './page-file.js';
 
 export interface PostgresPlace {
   /** `postgres://USER:PASSWORD@HOST:PORT/DATABASE`, as PostgreSQL's own programs take it. */

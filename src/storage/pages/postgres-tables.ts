@@ -5,8 +5,7 @@
 
 import { setTimeout as pause } from 'node:timers/promises';
 import pg from 'pg';
-import type { PageChanges } from '../../ports/page-store.js';
-import { PAGE_BYTES } from './page-file.js';
+import { PAGE_BYTES, type PageChanges } from './page-file.js';
 import type { PostgresPlace } from './postgres-messages.js';
 
 /** Pages a statement: 4 MB. */

@@ -5,6 +5,7 @@
  */
 
 import type { Sqlite3Static } from '@sqlite.org/sqlite-wasm';
+import { UTF8_BYTES_MAX } from '../../base/bytes.js';
 import type { SqlValue } from '../../ports/database.js';
 import type { SqlConnection, SqlStatement } from '../sql-engine.js';
 import type { PageFile } from './page-file.js';
@@ -46,8 +47,6 @@ const [ROW, DONE] = [100, 101];
 const [INTEGER, FLOAT, TEXT, BLOB] = [1, 2, 3, 4];
 /** SQLite takes its own copy of a value. */
 const COPIED = -1;
-/** UTF-8 takes at most so many bytes a UTF-16 unit. */
-const UTF8_BYTES_MAX = 3;
 const SCRATCH_BYTES = 64 * 1024;
 
 type Connection = InstanceType<Sqlite3Static['oo1']['DB']>;
@@ -268,7 +267,7 @@ class Heap {
   writeText(text: string): number {
     const target = this.#room(text.length * UTF8_BYTES_MAX);
     const { written } = this.#encoder.encodeInto(text, target);
-    return hasHalves(text) ? writeWithHalves(text, target) : written;
+    return text.isWellFormed() ? written : writeWithHalves(text, target);
   }
 
   read(at: number, length: number): Uint8Array {
@@ -293,17 +292,13 @@ class Heap {
   }
 }
 
-const HALF_CHARACTER = /\p{Surrogate}/u;
-
-const hasHalves = (text: string): boolean => HALF_CHARACTER.test(text);
-
 /** Halves of characters have no UTF-8: sql.js writes them as if they were characters. */
 function writeWithHalves(text: string, target: Uint8Array): number {
   const encoder = new TextEncoder();
   let length = 0;
   for (const character of text) {
     const point = character.codePointAt(0) ?? 0;
-    const bytes = HALF_CHARACTER.test(character)
+    const bytes = !character.isWellFormed()
       ? [0xe0 | (point >> 12), 0x80 | ((point >> 6) & 63), 0x80 | (point & 63)]
       : encoder.encode(character);
     target.set(bytes, length);

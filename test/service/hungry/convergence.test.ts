@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { SeededRandom } from '../../../src/base/random.js';
-import { convergenceProperty } from '../../../src/service/convergence.js';
+import { convergenceProperty } from '../../../src/service/convergence/kit.js';
 import { hungry } from '../../../src/service/hungry/hungry.js';
 import { openSqlDatabase } from '../../../src/storage/sql-database.js';
 import { randomHungryUpdate } from './random-hungry-update.js';

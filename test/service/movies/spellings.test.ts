@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
 import { movies } from '../../../src/service/movies/movies.js';
-import { tableRows } from '../../../src/storage/table-rows.js';
+import { tableRows } from '../../../src/storage/import/table-rows.js';
 import { openService } from '../support.js';
 
 type File = 'movies.csv' | 'links.csv' | 'ratings.csv' | 'tags.csv';

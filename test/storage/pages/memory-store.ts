@@ -1,7 +1,7 @@
 /** A page store in memory that behaves as one on another machine does: it has copies, and saves later. */
 
 import { assert } from '../../../src/base/assert.js';
-import type { PageChanges, PageStore } from '../../../src/ports/page-store.js';
+import type { PageChanges, PageStore } from '../../../src/storage/pages/page-file.js';
 
 /** What stays when the process ends that has it open. */
 interface Content {

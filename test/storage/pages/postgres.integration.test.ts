@@ -16,7 +16,7 @@ import { runReplica } from '../../../src/server/replica/run-replica.js';
 import type { Running } from '../../../src/server/shared/options.js';
 import { kv } from '../../../src/service/kv/kv.js';
 import { openPagedDatabase } from '../../../src/storage/pages/paged-database.js';
-import { openPostgresStore } from '../../../src/storage/pages/postgres-store.js';
+import { openPostgresStore } from '../../../src/storage/pages/postgres-database.js';
 import { databaseContract } from '../../contract/database-contract.js';
 
 describe('a state in PostgreSQL (left out where that is not installed)', () => {

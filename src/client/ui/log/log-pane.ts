@@ -1,8 +1,7 @@
 /** Draws the event log with the launcher's notices, and the details of the selected item. */
 
 import { describeEvent, formatText, headWidth } from '../../../observe/text.js';
-import { wayLines } from '../../../observe/way-text.js';
-import { Ways } from '../../../observe/ways.js';
+import { wayLines, Ways } from '../../../observe/ways.js';
 import type { TraceEvent } from '../../../wire/messages.js';
 import { dropCells, type Line, pad, plainText, type Role, span, wrap } from '../line.js';
 import type { LogLine, LogState, Size, State } from '../state.js';

@@ -10,9 +10,9 @@ import { fileURLToPath } from 'node:url';
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import type { Source } from '../../../ports/source.js';
 import type { Service } from '../../../service/define.js';
-import { filesOfFolder, findImportFiles } from '../../../storage/find-import.js';
-import { sourceOf } from '../../../storage/folder-source.js';
-import type { FoundFiles } from '../../../storage/import-files.js';
+import { filesOfFolder, findImportFiles } from '../../../storage/import/find.js';
+import { sourceOf } from '../../../storage/import/source.js';
+import type { FoundFiles } from '../../../storage/import/files.js';
 import {
   hasInitialState,
   type InitialState,

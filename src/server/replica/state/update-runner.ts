@@ -4,18 +4,17 @@
  */
 
 import { bytesOf } from '../../../base/bytes.js';
-import { FatalError } from '../../../base/errors.js';
-import { isMachineFailure } from '../../../base/machine-failure.js';
+import { FatalError, isMachineFailure } from '../../../base/errors.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../../ports/database.js';
+import type { TroubleLog } from '../../../runtime/trouble-log.js';
 import type { UpdateContext } from '../../../service/contract.js';
 import type { Service } from '../../../service/define.js';
 import { failureText } from '../../../service/failure-text.js';
 import { stampText } from '../../../timestamp/stamp.js';
 import { DISCARD, RETRY } from '../../../wire/failed-updates.js';
 import { FailedUpdates } from './failed-updates.js';
-import type { TroubleLog } from '../../../runtime/trouble-log.js';
 
 const NO_GROWTH: Growth = { rows: 0, bytes: 0 };
 

@@ -1,0 +1,166 @@
+/**
+ * A table of initial data by the names of its columns, whatever their order and capitals, and whatever else
+ * it has. Values lose what spelling adds; what is wrong with one is told by file and line.
+ */
+
+import { HearsayError } from '../../base/errors.js';
+import type { Source, SourceRow } from '../../ports/source.js';
+import { show } from '../messages.js';
+import { doubtAbout, lossIn, numbersIn } from './numbers.js';
+import { textOfFormula, tidied, withoutMisreading, writtenText } from './text.js';
+
+/** Up to 15 digits: more are no safe integer. Before two decimals at most, a point has one meaning. */
+const PLAIN_NUMBER = /^[0-9]{1,15}(?:\.[0-9]{1,2})?$/;
+const DIGITS = /^[0-9]{1,15}$/;
+
+/** One file. Throws HearsayError INVALID for what is wrong with it. */
+export class CsvTable {
+  /** The rows after the header, read while they are walked through: fields in the order of the columns. */
+  readonly rows: Iterable<SourceRow>;
+  /** How many there are; null where the source itself knows how far it is read. */
+  readonly rowCount: number | null;
+  readonly #label: string;
+  readonly #file: string;
+  readonly #columns: readonly string[];
+  readonly #notice: Source['notice'];
+  #hasMisreading = false;
+
+  /** Those of the `columns` that are `optional` may be missing: they are empty then. */
+  constructor(
+    source: Source,
+    file: string,
+    columns: readonly string[],
+    optional: readonly string[] = [],
+  ) {
+    this.#label = source.label;
+    this.#file = file;
+    this.#columns = columns;
+    this.#notice = source.notice;
+    const required = columns.filter((column) => !optional.includes(column));
+    // Any text may have the name of a single column in it: that one stands alone.
+    const isHeader = (names: readonly string[]): boolean =>
+      missing(required, names).length === 0 &&
+      (required.length > 1 || names.filter((name) => !isBlank(name)).length === 1);
+    const isLong = source.shareRead !== undefined;
+    const read = (): Iterable<SourceRow> => source.rows(file, isHeader);
+    const rows = isLong ? read() : [...read()];
+    const [header] = rows;
+    if (!isHeader(header?.fields ?? [])) throw this.#wrongHeader(header, required);
+    const places = this.#placesIn(header);
+    this.rows = { [Symbol.iterator]: () => valuesOf(isLong ? read() : rows, places) };
+    this.rowCount = Array.isArray(rows) ? rows.length - 1 : null;
+  }
+
+  /** A text that, once `tidy`, satisfies `isRight`; `allowed` completes "COLUMN must be …". */
+  field(
+    row: SourceRow,
+    column: number,
+    isRight: (text: string) => boolean,
+    allowed: string,
+    tidy = trimmed,
+  ): string {
+    const field = row.fields[column];
+    const text = field === undefined ? undefined : tidy(this.#textOf(field));
+    if (text !== undefined && isRight(text)) return text;
+    throw this.wrongValue(row, column, allowed, lossIn(text ?? ''));
+  }
+
+  /** A number that satisfies `isRight`, however it is written. */
+  number(
+    row: SourceRow,
+    column: number,
+    isRight: (number: number) => boolean,
+    allowed: string,
+    tidy = trimmed,
+  ): number {
+    const field = row.fields[column] ?? '';
+    if (PLAIN_NUMBER.test(field) && isRight(Number(field))) return Number(field);
+    const text = tidy(this.#textOf(field));
+    const [number, another] = numbersIn(text).filter(isRight);
+    if (number !== undefined && another === undefined) return number;
+    throw this.wrongValue(row, column, allowed, doubtAbout(text, isRight));
+  }
+
+  /** A whole number from `least`. */
+  wholeNumber(row: SourceRow, column: number, least: number): number {
+    const field = row.fields[column] ?? '';
+    if (DIGITS.test(field) && Number(field) >= least) return Number(field);
+    const isRight = (number: number): boolean => Number.isSafeInteger(number) && number >= least;
+    return this.number(row, column, isRight, `a whole number from ${least}`);
+  }
+
+  /** An error that names a value and its place; `doubt` goes on after the value. */
+  wrongValue(row: SourceRow, column: number, allowed: string, doubt = ''): HearsayError {
+    const value = show(row.fields[column]);
+    return this.wrong(row, `${this.#columns[column]} must be ${allowed}, not ${value}${doubt}`);
+  }
+
+  /** An error that names the row's place. */
+  wrong(row: SourceRow | undefined, what: string): HearsayError {
+    const where = `${this.#file} in ${this.#label}, line ${row?.line ?? 1}`;
+    return new HearsayError('INVALID', `${where}: ${what}`);
+  }
+
+  #textOf(field: string): string {
+    const kept = textOfFormula(field);
+    if (kept !== null) return kept;
+    const text = writtenText(field);
+    const original = withoutMisreading(text);
+    if (original !== text && !this.#hasMisreading) {
+      this.#hasMisreading = true;
+      const example = `${show(text)} is read as ${show(original)}`;
+      this.#notice?.(
+        `${this.#file} in ${this.#label} was once saved in a wrong encoding: ${example}`,
+      );
+    }
+    return tidied(original);
+  }
+
+  #wrongHeader(header: SourceRow | undefined, required: readonly string[]): HearsayError {
+    const names = header?.fields ?? [];
+    const lacking = missing(required, names);
+    const lack = lacking.length === 0 ? '' : `, which lacks ${lacking.join()}`;
+    const found = `${show(names.join())}${lack}`;
+    return this.wrong(header, `the header must be ${this.#columns.join()}, not ${found}`);
+  }
+
+  /** Where the header has each column; -1 = nowhere. */
+  #placesIn(header: SourceRow | undefined): readonly number[] {
+    const names = header?.fields ?? [];
+    const keys = names.map(keyOf);
+    return this.#columns.map((column) => {
+      const place = keys.indexOf(keyOf(column));
+      if (keys.indexOf(keyOf(column), place + 1) < 0) return place;
+      throw this.wrong(header, `the header has two columns ${column}: leave one of them out`);
+    });
+  }
+}
+
+/** `Movie ID` and `movie_id` name the same column as `movieId`. */
+const keyOf = (name: string): string =>
+  name
+    .normalize('NFKC')
+    .toLowerCase()
+    .replace(/[^\p{L}\p{N}]/gu, '');
+
+function missing(columns: readonly string[], names: readonly string[]): readonly string[] {
+  const keys = new Set(names.map(keyOf));
+  return columns.filter((column) => !keys.has(keyOf(column)));
+}
+
+const trimmed = (text: string): string => text.trim();
+
+const isBlank = (field = ''): boolean => field === '' || field.trim() === '';
+
+/** The rows below the header that have a value in one of the columns. */
+function* valuesOf(rows: Iterable<SourceRow>, places: readonly number[]): Generator<SourceRow> {
+  const isAsWanted = places.every((place, column) => place === column);
+  let isHeader = true;
+  for (const row of rows) {
+    const { line, fields } = row;
+    const values = isAsWanted ? row : { line, fields: places.map((place) => fields[place] ?? '') };
+    const hasValue = places.some((_, column) => !isBlank(values.fields[column]));
+    if (hasValue && !isHeader) yield values;
+    isHeader = false;
+  }
+}

@@ -1,0 +1,157 @@
+/**
+ * Brings the tables of an earlier version of a service forward. A database says by itself which version wrote
+ * it (SQLite's `user_version`), so snapshots and initial states of any age are taken as they are, and changed
+ * where they are loaded. No two replicas do so after the same updates: what a step may do follows from that
+ * (docs/library.md), and the convergence kit tries it.
+ */
+
+import { assert } from '../../base/assert.js';
+import { FatalError, thrownText } from '../../base/errors.js';
+import type { StateDatabase } from '../../ports/database.js';
+import type { Schemas, ServiceDefinition } from '../contract.js';
+import type { ForeignKeys } from './foreign-keys.js';
+import {
+  meaningOf,
+  type ServiceTables,
+  statementsIn,
+  tablesIn,
+  type TablesMade,
+  tablesMadeBy,
+} from './schema.js';
+import { differingIn } from './statement-guard.js';
+
+const VERBS = /^(?:create|alter|drop|insert|replace|update|delete|with) /;
+
+type Versions = Pick<
+  ServiceDefinition<Schemas, Schemas>,
+  'name' | 'version' | 'schema' | 'migrations'
+>;
+
+export class Migrations {
+  readonly #service: string;
+  readonly #version: number;
+  readonly #steps: ReadonlyMap<number, readonly string[]>;
+  readonly #wanted: TablesMade;
+  readonly #tables: ServiceTables;
+  readonly #foreignKeys: ForeignKeys;
+
+  /** The earliest version whose tables can be brought forward. */
+  readonly oldest: number;
+
+  /** Throws InvariantError where a version has no step, or a step does what it may not. */
+  constructor(
+    { name, version, schema, migrations = {} }: Versions,
+    tables: ServiceTables,
+    foreignKeys: ForeignKeys,
+  ) {
+    this.#foreignKeys = foreignKeys;
+    this.#service = name;
+    this.#version = version;
+    this.#tables = tables;
+    this.#wanted = tablesMadeBy(`${schema.causal ?? ''};${schema.forced ?? ''}`);
+    this.#steps = new Map(
+      Object.entries(migrations).map(([to, sql]) => [Number(to), statementsIn(sql)]),
+    );
+    this.oldest = version - this.#steps.size;
+    for (let to = this.oldest + 1; to <= version; to++) {
+      assert(
+        to > 1 && this.#steps.has(to),
+        `the migrations of ${name} lead to ${[...this.#steps.keys()].join(', ')}: they have to lead to each ` +
+          `version from one on up to ${version}, with an empty text where the tables stay as they are`,
+      );
+    }
+    for (const statement of [...this.#steps.values()].flat()) {
+      assert(
+        VERBS.test(`${meaningOf(statement)} `),
+        `a migration of ${name} may change tables and rows, not: ${statement}`,
+      );
+    }
+  }
+
+  /** Notes which version the tables are of. */
+  note(db: StateDatabase): void {
+    db.exec(`PRAGMA user_version = ${this.#version}`);
+  }
+
+  /** Throws FatalError where the tables are not those of this version afterwards. */
+  bringForward(db: StateDatabase): void {
+    const noted = notedIn(db);
+    // Data of before versions were noted are of the one with which the steps begin.
+    const written = noted === 0 ? this.oldest : noted;
+    if (written > this.#version) {
+      throw new FatalError(
+        `these data are of version ${written} of the service ${this.#service}, and this is version ` +
+          `${this.#version}: go on with version ${written} or a later one`,
+      );
+    }
+    if (written < this.oldest) {
+      const wanted = Array.from({ length: this.oldest - written }, (_, at) => written + 1 + at);
+      throw new FatalError(
+        `these data are of version ${written} of the service ${this.#service}, and no step leads on from there: ` +
+          `give the service \`migrations\` to ${wanted.join(', ')}, or go on with version ${written}`,
+      );
+    }
+    this.#foreignKeys.expectUnchanged(db);
+    // Otherwise a step that rebuilds a parent table would delete the child rows.
+    db.commit();
+    db.exec('PRAGMA foreign_keys = OFF');
+    db.begin();
+    for (let to = written + 1; to <= this.#version; to++) this.#step(db, to);
+    this.#expectTables(db, written);
+    if (written < this.#version) this.#foreignKeys.expectSatisfied(db);
+    this.#renewIndexes(db);
+    if (noted !== this.#version) this.note(db);
+    db.commit();
+    this.#foreignKeys.enable(db);
+  }
+
+  #step(db: StateDatabase, to: number): void {
+    for (const statement of this.#steps.get(to) ?? []) {
+      try {
+        const difference = differingIn(db, statement, this.#tables);
+        assert(difference === undefined, `it ${difference}, in SQL: ${statement}`);
+        db.exec(statement);
+      } catch (cause) {
+        throw new FatalError(
+          `the migration of ${this.#service} to version ${to} failed: ${thrownText(cause)}; the data are as ` +
+            'they were: mend the step, then start again',
+          { cause },
+        );
+      }
+    }
+  }
+
+  #expectTables(db: StateDatabase, written: number): void {
+    const there = tablesIn(db).tables;
+    const { tables: wanted } = this.#wanted;
+    const surplus = there.filter((table) => !wanted.includes(table));
+    const missing = wanted.filter((table) => !there.includes(table));
+    if (surplus.length + missing.length === 0) return;
+    const differences = [
+      ...surplus.map((table) => `  there:  ${table}`),
+      ...missing.map((table) => `  wanted: ${table}`),
+    ].join('\n');
+    const version = this.#version;
+    throw new FatalError(
+      written === version
+        ? `these data have other tables than version ${version} of the service ${this.#service}: a change of ` +
+            `tables takes \`version: ${version + 1}\` and \`migrations: { ${version + 1}: 'ALTER TABLE …' }\`\n${differences}`
+        : `the migrations of ${this.#service} from version ${written} to ${version} do not end in the tables of ` +
+            `its schema; the data are as they were: mend the steps, then start again\n${differences}`,
+    );
+  }
+
+  /** Indexes come and go without a version of their own. */
+  #renewIndexes(db: StateDatabase): void {
+    const there = tablesIn(db).indexes;
+    const wanted = this.#wanted.indexes;
+    for (const meaning of there.keys()) {
+      const [, , name] = meaning.split(' ');
+      if (!wanted.has(meaning)) db.exec(`DROP INDEX ${name}`);
+    }
+    for (const [meaning, statement] of wanted) if (!there.has(meaning)) db.exec(statement);
+  }
+}
+
+const notedIn = (db: StateDatabase): number =>
+  db.get<{ user_version: number }>('PRAGMA user_version')?.user_version ?? 0;

@@ -1,0 +1,163 @@
+/**
+ * Reads a service's schema: which tables it makes, and whether causal or forced updates own each. Only
+ * plain CREATE TABLE and CREATE INDEX are taken, so that a replica's tables are what the text says and
+ * nothing runs behind an update's back.
+ */
+
+import { assert } from '../../base/assert.js';
+import { digestOf } from '../../base/digest.js';
+import type { Database } from '../../ports/database.js';
+import type { Ordering, Schema } from '../contract.js';
+
+/** The tables of a service, each with the kind of updates that it belongs to. */
+export type ServiceTables = ReadonlyMap<string, Ordering>;
+
+/** Quoted text and names, and comments: whatever may hide a semicolon. */
+const QUOTED_OR_COMMENT =
+  /'(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[\s\S]*?\*\//g;
+
+const CREATE_TABLE = /^CREATE TABLE (?:IF NOT EXISTS )?([A-Za-z]\w*) ?\((.*)$/i;
+const CREATE_INDEX = /^CREATE (?:UNIQUE )?INDEX (?:IF NOT EXISTS )?[A-Za-z]\w* ON [A-Za-z]\w* ?\(/i;
+
+/** Tables of SQLite, and of whoever runs the service, in the same database, begin so. */
+const RESERVED_PREFIX = /^(?:sqlite|hearsay)_/i;
+
+/**
+ * The tables that a schema makes. Throws InvariantError when it makes none, one twice, or does anything
+ * else.
+ */
+export function tablesOf(service: string, schema: Schema): ServiceTables {
+  const tables = new Map<string, Ordering>();
+  // SQLite does not tell names in capitals from others.
+  const taken = new Set<string>();
+  for (const owner of ['causal', 'forced'] as const) {
+    for (const table of tableNamesIn(service, schema[owner] ?? '')) {
+      assert(
+        !taken.has(table.toLowerCase()),
+        `the schema of ${service} makes the table ${table} twice: a table is causal or forced, with a name of its own`,
+      );
+      taken.add(table.toLowerCase());
+      tables.set(table, owner);
+    }
+  }
+  assert(
+    tables.size > 0,
+    `the schema of ${service} makes no table: give it \`causal\` or \`forced\` or both`,
+  );
+  return tables;
+}
+
+function tableNamesIn(service: string, sql: string): string[] {
+  const tables: string[] = [];
+  for (const statement of statementsOf(sql)) {
+    const table = CREATE_TABLE.exec(statement)?.[1];
+    assert(
+      table !== undefined || CREATE_INDEX.test(statement),
+      `the schema of ${service} may only CREATE TABLE name (…) and CREATE INDEX name ON …, not: ${statement}`,
+    );
+    if (table === undefined) continue;
+    assert(
+      !RESERVED_PREFIX.test(table),
+      `the table name ${table} of ${service} is reserved: choose one without that prefix`,
+    );
+    tables.push(table);
+  }
+  return tables;
+}
+
+/** The statements in `sql`, on one line each, with comments and quoted parts taken out. */
+function statementsOf(sql: string): string[] {
+  return sql
+    .replace(QUOTED_OR_COMMENT, ' ')
+    .split(';')
+    .map((statement) => statement.replace(/\s+/g, ' ').trim())
+    .filter((statement) => statement !== '');
+}
+
+/**
+ * SQL text that makes tables, read for what it means: spaces, comments, capitals and the quotes around names
+ * may change without any table being another one. SQLite keeps the text of each table, so that those of a
+ * database are compared with those of a service in the same way.
+ */
+
+const TOKENS =
+  /--[^\n]*|\/\*[\s\S]*?\*\/|'(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+|\S/g;
+const COMMENT = /^(?:--|\/\*)/;
+const QUOTED_NAME = /^["`[]/;
+const PLAIN_NAME = /^[a-z_]\w*$/;
+
+const INDEX = /^create index /;
+const UNLESS_THERE = /^(create (?:table|(?:unique )?index)) if not exists /;
+
+/** What a schema makes: texts that are the same for all that means the same. */
+export interface TablesMade {
+  /** Tables and unique indexes: what may stand in them. */
+  readonly tables: readonly string[];
+  /** Other indexes change how fast a query is, and nothing else: as written, by what they mean. */
+  readonly indexes: ReadonlyMap<string, string>;
+}
+
+/** The statements in `sql`, each as it is written, without those that say nothing. */
+export function statementsIn(sql: string): string[] {
+  const ends = [...sql.matchAll(TOKENS)].flatMap(({ 0: token, index }) =>
+    token === ';' ? [index] : [],
+  );
+  return [...ends, sql.length]
+    .map((end, number) => sql.slice(number === 0 ? 0 : (ends[number - 1] ?? 0) + 1, end).trim())
+    .filter((statement) => meaningOf(statement) !== '');
+}
+
+/** One text for all ways to write a statement. */
+export function meaningOf(statement: string): string {
+  const words = (statement.match(TOKENS) ?? []).filter((token) => !COMMENT.test(token));
+  return words.map(wordOf).join(' ').replace(UNLESS_THERE, '$1 ');
+}
+
+function wordOf(token: string): string {
+  if (token.startsWith("'")) return token;
+  if (!QUOTED_NAME.test(token)) return token.toLowerCase();
+  const name = token.slice(1, -1).toLowerCase();
+  return PLAIN_NAME.test(name) ? name : `"${name}"`;
+}
+
+export function tablesMadeBy(sql: string): TablesMade {
+  const statements = new Map(statementsIn(sql).map((text) => [meaningOf(text), text]));
+  return {
+    tables: [...statements.keys()].filter((meaning) => !INDEX.test(meaning)).sort(),
+    indexes: new Map([...statements].filter(([meaning]) => INDEX.test(meaning))),
+  };
+}
+
+/** The same of the service's tables that are there. */
+export function tablesIn(db: Database): TablesMade {
+  // An index that belongs to a key has no text: the table's says it.
+  const made = db.all<{ owner: string; sql: string }>(
+    'SELECT tbl_name AS owner, sql FROM sqlite_schema WHERE sql IS NOT NULL',
+  );
+  const own = made.filter(({ owner }) => !RESERVED_PREFIX.test(owner));
+  return tablesMadeBy(own.map(({ sql }) => sql).join(';\n'));
+}
+
+/** The digest by which replicas of one version of a service know that they have the same tables. */
+
+/**
+ * The first release took the digest of the text as it was written. Its replicas, and the data that they wrote,
+ * know the tables that came with it by that one: kv, movies and hungry.
+ */
+const OF_FIRST_RELEASE: ReadonlyMap<string, string> = new Map([
+  ['4bc68c0c984b2e608be2a0f362971a90', '53dc7dd3b981d8969b244226b1e1041a'],
+  ['1d7ac0a78aedd0884912e29b586aaffe', 'c728bb55114d82953e74c58af6eacd36'],
+  ['a3f0c96fa38a0d2f4ebb7994e318c9a8', '04158155638f47231023c0a92847a9e5'],
+]);
+
+export function schemaHashOf(
+  name: string,
+  version: number,
+  { causal, forced }: Schema,
+  foreignKeys = false,
+): string {
+  const made = [causal, forced].map((sql = '') => tablesMadeBy(sql).tables);
+  if (foreignKeys) made.push(['foreign keys']);
+  const hash = digestOf(new TextEncoder().encode(JSON.stringify([name, version, ...made])));
+  return OF_FIRST_RELEASE.get(hash) ?? hash;
+}

@@ -1,0 +1,145 @@
+/** The groups of a journal in LevelDB, once opened and verified: one synced key a group commit. */
+
+import { crc32 } from 'node:zlib';
+import { FatalError } from '../../base/errors.js';
+import type { JournalDamage, JournalGroup } from '../../ports/journal.js';
+import { entriesOf, type Level } from './level-database.js';
+
+/** So many go at once: appends beside it have to wait for no more. */
+const GROUPS_A_BATCH = 1000;
+
+export interface OpenedGroups {
+  readonly level: Level;
+  /** Groups up to this one were let go of. */
+  readonly trimmed: number;
+  /** Number of the newest group; 0 = none. */
+  readonly lastGroup: number;
+  readonly damage: JournalDamage | null;
+}
+
+export class GroupLog {
+  readonly #level: Level;
+  readonly damage: JournalDamage | null;
+  /** Number of the newest group; 0 = none. */
+  lastGroup: number;
+  /** Groups up to this one are not there any more. */
+  #trimmed: number;
+  /** The note of the damage is still in the database. */
+  #noteIsStored: boolean;
+
+  constructor({ level, trimmed, lastGroup, damage }: OpenedGroups) {
+    this.#level = level;
+    this.#trimmed = trimmed;
+    this.lastGroup = lastGroup;
+    this.damage = damage;
+    this.#noteIsStored = damage !== null;
+  }
+
+  async *groups(): AsyncGenerator<JournalGroup> {
+    let number = this.#trimmed;
+    const range = groupRange('group', number + 1);
+    for await (const [, value] of entriesOf(this.#level, range)) {
+      number += 1;
+      const bytes = decodeGroup(number, value);
+      if (bytes === null) throw new FatalError(`group ${number} was damaged since the start`);
+      yield { number, bytes };
+    }
+  }
+
+  /** Writes the next group and waits for the disk. The first one after damage ends its note. */
+  async append(bytes: Uint8Array): Promise<void> {
+    const number = this.lastGroup + 1;
+    const key = groupKey('group', number);
+    const value = encodeGroup(number, bytes);
+    if (this.#noteIsStored) await this.#appendAndForgetDamage(key, value);
+    else await this.#level.put(key, value, { sync: true });
+    this.lastGroup = number;
+  }
+
+  /** A batch has its groups go as its note says; if it is lost in a crash, the groups are there again. */
+  async trim(throughGroup: number): Promise<void> {
+    const first = this.#trimmed + 1;
+    for (let number = first; number <= throughGroup; ) {
+      const batch = this.#level.batch();
+      const end = Math.min(throughGroup, number + GROUPS_A_BATCH - 1);
+      for (; number <= end; number++) batch.del(groupKey('group', number));
+      await batch.put(TRIMMED_KEY, encodeTrimmed(end)).write();
+      this.#trimmed = end;
+    }
+    if (throughGroup < first) return;
+    // Without this they would take up their place for a long while yet.
+    await this.#level.compactRange(groupKey('group', first), groupKey('group', throughGroup));
+  }
+
+  async close(): Promise<void> {
+    await this.#level.close();
+  }
+
+  async #appendAndForgetDamage(key: Buffer, value: Buffer): Promise<void> {
+    const batch = this.#level.batch().put(key, value).del(DAMAGE_KEY);
+    for await (const later of this.#level.keys(groupRange('later'))) batch.del(later);
+    await batch.write({ sync: true });
+    this.#noteIsStored = false;
+  }
+}
+
+/**
+ * How a group of records lies in LevelDB: the key is its number, the value a checksum, the number of
+ * the group before, and the bytes. The checksum covers the key as well: no value passes for another.
+ */
+
+const CHECKSUM_BYTES = 4;
+const HEADER_BYTES = CHECKSUM_BYTES + 8;
+const KEY_BYTES = 9;
+
+/** Keys of one kind begin with the same byte: `group` = the log, `later` = groups after damage. */
+const PREFIXES = { group: 'g', later: 'l' } as const;
+export type KeyKind = keyof typeof PREFIXES;
+
+/** Sorts by number within its kind. */
+export function groupKey(kind: KeyKind, number: number): Buffer {
+  const key = Buffer.alloc(KEY_BYTES);
+  key.write(PREFIXES[kind]);
+  key.writeBigUInt64BE(BigInt(number), 1);
+  return key;
+}
+
+/** Bounds of all keys of one kind, from `firstNumber` on. */
+export function groupRange(kind: KeyKind, firstNumber = 0): { gte: Buffer; lt: Buffer } {
+  const end = Buffer.from(PREFIXES[kind]);
+  end[0] = (end[0] ?? 0) + 1;
+  return { gte: groupKey(kind, firstNumber), lt: end };
+}
+
+/** The number in a key; 0, which no group has, when the key is damaged. */
+export function groupNumber(key: Buffer): number {
+  return key.length === KEY_BYTES ? Number(key.readBigUInt64BE(1)) : 0;
+}
+
+export function encodeGroup(number: number, bytes: Uint8Array): Buffer {
+  const value = Buffer.allocUnsafe(HEADER_BYTES + bytes.length);
+  value.writeBigUInt64BE(BigInt(number - 1), CHECKSUM_BYTES);
+  value.set(bytes, HEADER_BYTES);
+  value.writeUInt32BE(checksum(number, value), 0);
+  return value;
+}
+
+/** The bytes of group `number`, or null when the value is not what was written for it. */
+export function decodeGroup(number: number, value: Buffer): Uint8Array | null {
+  if (value.length < HEADER_BYTES) return null;
+  if (value.readUInt32BE(0) !== checksum(number, value)) return null;
+  if (value.readBigUInt64BE(CHECKSUM_BYTES) !== BigInt(number - 1)) return null;
+  return value.subarray(HEADER_BYTES);
+}
+
+function checksum(number: number, value: Buffer): number {
+  return crc32(value.subarray(CHECKSUM_BYTES), crc32(groupKey('group', number)));
+}
+
+/** Holds the note of damage; sorts outside the ranges of groups. */
+export const DAMAGE_KEY = Buffer.from('damage');
+
+/** Holds the number of the last group that was let go of; absent = none was. */
+export const TRIMMED_KEY = Buffer.from('trimmed');
+
+export const encodeTrimmed = (number: number) => encodeGroup(1, Buffer.from(String(number)));

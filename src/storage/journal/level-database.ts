@@ -1,0 +1,105 @@
+/**
+ * Opens LevelDB, and says in words why not. LevelDB mends what it can without a word: a damaged block
+ * of its log is dropped, damaged tables give wrong values. So nothing read from it is believed
+ * without our own checksum, and nothing is taken for complete because LevelDB opened.
+ */
+
+import { readFileSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { ClassicLevel } from 'classic-level';
+import { FatalError } from '../../base/errors.js';
+import { bareReasonOf, reasonOf } from '../remedies.js';
+
+export type Level = ClassicLevel<Buffer, Buffer>;
+
+const OPTIONS = {
+  keyEncoding: 'buffer',
+  valueEncoding: 'buffer',
+  // Records are small and already packed; Snappy would cost the CPU that the replica needs.
+  compression: false,
+} as const;
+
+/** Bytes an iterator reads ahead: enough for many groups in one call. */
+const READ_AHEAD_BYTES = 1024 * 1024;
+
+/**
+ * Opens the database in `folder`; `create` makes it when there is none.
+ * Throws FatalError when another process has it open, or when it cannot be opened.
+ */
+export async function openLevel(folder: string, create: boolean): Promise<Level> {
+  const level: Level = new ClassicLevel(folder, { ...OPTIONS, createIfMissing: create });
+  try {
+    await level.open();
+    return level;
+  } catch (error) {
+    if (codeOf(error) === 'LEVEL_LOCKED') throw lockFailure(dirname(folder), folder, error);
+    throw new FatalError(`cannot open ${folder}: ${reasonOf(error)}`, { cause: error });
+  }
+}
+
+/** How systems say that somebody else has a lock; `held` is LevelDB's own word for this process. */
+const TAKEN = /temporarily unavailable|Permission denied|already held|LockFile/;
+
+/** Any lock that fails has the code LEVEL_LOCKED, also where the file system has no locks. */
+export function lockFailure(directory: string, folder: string, cause: unknown): FatalError {
+  const reason = bareReasonOf(cause);
+  if (TAKEN.test(reason)) {
+    const owner = lockOwner(join(folder, 'LOCK'));
+    const who = owner === null ? 'another process' : `another process, pid ${owner}`;
+    // Windows has one word for all that may be wrong, in the language of its user.
+    const why = reason.includes('LockFile') ? ` (${reason})` : '';
+    const what = `${directory} is in use by ${who}${why}: stop it, or use another directory`;
+    return new FatalError(what, { cause });
+  }
+  // Without its code: nobody lets go of it, so nobody is to wait.
+  return new FatalError(
+    `${directory} cannot be locked (${reason}), as on a file system without locks: use a directory on a local disk`,
+    { cause: new Error(reason) },
+  );
+}
+
+/** The process that has a lock on `file`, as Linux tells it; null where that is not to be known. */
+function lockOwner(file: string): number | null {
+  try {
+    const { ino } = statSync(file);
+    const lines = readFileSync('/proc/locks', 'utf8').split('\n');
+    const pid = lines
+      .find((line) => line.includes('POSIX') && line.includes(`:${ino} `))
+      ?.match(/ WRITE +([0-9]+) /)?.[1];
+    return pid === undefined || pid === '0' ? null : Number(pid);
+  } catch {
+    return null;
+  }
+}
+
+/** {@link openLevel} failed because of what is in the files, not because they could not be read. */
+export function isDamaged(error: unknown): boolean {
+  const reason = reasonOf(error);
+  return /^Corruption|No such file|does not exist \(create_if_missing is false\)/.test(reason);
+}
+
+/**
+ * Keeps other processes out of `folder` until the answer is called, or this process ends in any way.
+ * Node has no file locks, but LevelDB has: an empty database in `folder/lock` does nothing but lock.
+ * Throws FatalError when another process has the lock.
+ */
+export async function lockFolder(folder: string): Promise<() => Promise<void>> {
+  const path = join(folder, 'lock');
+  const level = await openLevel(path, true).catch(async (error: unknown) => {
+    if (!isDamaged(error)) throw error;
+    // There is nothing in it to lose, and nobody holds it: LevelDB locks before it reads.
+    await ClassicLevel.destroy(path);
+    return openLevel(path, true);
+  });
+  return () => level.close();
+}
+
+/** Entries in a range of keys, in order. */
+export function entriesOf(level: Level, range: { gte: Buffer; lt: Buffer }) {
+  return level.iterator({ ...range, highWaterMarkBytes: READ_AHEAD_BYTES });
+}
+
+function codeOf(error: unknown): unknown {
+  const cause = error instanceof Error ? error.cause : undefined;
+  return cause instanceof Error && 'code' in cause ? cause.code : undefined;
+}
