@@ -1,7 +1,7 @@
 /**
- * The one error class that users meet, and the one table of its codes (docs/errors.md repeats it and is
- * checked against it). A code is *definite* when the operation certainly had no effect; everything else
- * means "unknown: retry with the same update id" (rule A7). Doubt means indefinite.
+ * The error classes and the table of error codes, against which docs/errors.md is tested. After a *definite* error
+ * the operation certainly had no effect. After any other error the outcome is unknown: retry with the same update
+ * id (rule A7).
  */
 
 interface ErrorRule {
@@ -27,7 +27,7 @@ export const ERROR_CODES = {
 
 export type ErrorCode = keyof typeof ERROR_CODES;
 
-/** An error that says what was wrong and what to do; `code` is stable, the message is for people. */
+/** An error that names its cause and remedy. Programs should test `code`, which is stable; the message may change. */
 export class HearsayError extends Error {
   override readonly name = 'HearsayError';
   readonly code: ErrorCode;
@@ -35,7 +35,7 @@ export class HearsayError extends Error {
   readonly definite: boolean;
   /** The same request may succeed when it is sent again. */
   readonly retriable: boolean;
-  /** The place of a refusal in the order of forced updates, counts by origin; null for all others. */
+  /** For a refused forced update, the timestamp of its position in the total order. Otherwise null. */
   readonly timestamp: Readonly<Record<string, number>> | null;
 
   constructor(
@@ -54,14 +54,17 @@ export class HearsayError extends Error {
     this.timestamp = options.timestamp ?? null;
   }
 
-  /** A service of somebody's own may come with another copy of this package, which throws errors of its own. */
+  /** Also matches errors from another copy of this package, which a user's service may import. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     const isAny = this === HearsayError && value instanceof Error && value.name === 'HearsayError';
     return isAny || Function.prototype[Symbol.hasInstance].call(this, value);
   }
 }
 
-/** A process cannot start or go on (exit status 4): port, lock, foreign or damaged data, failed write. */
+/**
+ * The process cannot start or continue (exit status 4): a busy port or lock, foreign or damaged data, a failed
+ * write.
+ */
 export class FatalError extends Error {
   override readonly name = 'FatalError';
   readonly exitStatus = 4;
@@ -70,23 +73,21 @@ export class FatalError extends Error {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
   }
 
-  /** As for HearsayError: the tables of a service are looked at by its own copy. */
+  /** Also matches errors from another copy of this package. */
   static override [Symbol.hasInstance](value: unknown): boolean {
     return value instanceof Error && value.name === 'FatalError';
   }
 }
 
-/** Whatever was thrown, in words. */
+/** Returns the message of any thrown value. */
 export const thrownText = (thrown: unknown): string =>
   thrown instanceof Error ? thrown.message : String(thrown);
 
-/** Passes on an error that may end the process; any other kind is a fault of the program, and is thrown as such. */
+/** Returns an expected error, which may end the process. Rethrows any other error, since that is a bug. */
 export function fatal(error: unknown): FatalError | HearsayError {
   if (error instanceof FatalError || error instanceof HearsayError) return error;
   throw error;
 }
-
-/** Tells a failure of the machine from a failure of an update: only the latter is the same at every replica. */
 
 /** V8's messages for memory that it could not get. An exhausted heap ends the process by itself. */
 const NO_MEMORY = /allocation failed|could not allocate memory|unable to grow instance memory/i;

@@ -1,8 +1,7 @@
 /**
- * Notes of the cores for the gossip log, and which requests it follows. Nobody reads ten thousand lines a second,
- * and writing them would slow the cluster down: above a bound a process notes the events of every second request
- * only, of every fourth, and so on. Requests are chosen by their numbers, which all processes see, so an update
- * that is followed is followed whole, from the front end to the last replica.
+ * Samples the requests that the gossip log follows, since logging every event would slow a busy cluster. Above a
+ * limit, a process logs only every second request, then every fourth, and so on. All processes choose by the
+ * request's number, so a sampled update appears from the front end to the last replica.
  */
 
 const PERIOD_MS = 1000;
@@ -28,7 +27,7 @@ interface TracedTurn<Trace> {
   readonly effects: { push(effect: { kind: 'trace'; trace: Trace | LeftOut }): unknown };
 }
 
-/** Notes an event for the gossip log; `make` runs only where somebody reads it. */
+/** Logs an event. `make` runs only if tracing is on. */
 export function trace<Trace>(turn: TracedTurn<Trace>, make: () => Trace): void {
   const { state, effects, nowMs } = turn;
   if (!state.tuning.trace) return;
@@ -37,7 +36,7 @@ export function trace<Trace>(turn: TracedTurn<Trace>, make: () => Trace): void {
   effects.push({ kind: 'trace', trace: make() });
 }
 
-/** The same for what `request` does: under load the log follows a part of the requests. */
+/** Like `trace`, but only if `request` is in the sample. */
 export function traceRequest<Trace>(
   turn: TracedTurn<Trace>,
   request: RequestNumber,
@@ -48,7 +47,7 @@ export function traceRequest<Trace>(
 }
 
 export class FollowedRequests {
-  /** Followed are those in whose number these bits are zero. */
+  /** A request is sampled if these bits of its number are zero. */
   #mask = 0;
   #endMs = Number.NEGATIVE_INFINITY;
   #events = 0;
@@ -70,7 +69,7 @@ export class FollowedRequests {
     return true;
   }
 
-  /** The words on events left out in periods that are over, once; null: there were none. */
+  /** Returns a notice of the events skipped since the last notice, or null. */
   takeLeftOut(nowMs: number): LeftOut | null {
     this.#beginPeriod(nowMs);
     if (this.#untold === 0) return null;
@@ -90,7 +89,7 @@ export class FollowedRequests {
   }
 }
 
-/** Where each session sends one update only, their numbers are all the same: the sessions' last letters differ. */
+/** Mixes in the session, because sessions that send one update each all use the same number. */
 function drawn(request: RequestNumber): number {
   if (typeof request === 'number') return request;
   const { session, n } = request;

@@ -1,13 +1,13 @@
-/** What can be asked of a service, as plain data: services make it, messages carry it, clients draw forms of it. */
+/** Describes a service's operations as plain data, from which clients build help texts and forms. */
 
 export interface ArgumentDescription {
   readonly name: string;
-  /** `string` takes text as it is, `text-or-json` JSON if it parses, `json` nothing but JSON. */
+  /** How typed text is parsed: `string` keeps it, `json` requires JSON, and `text-or-json` tries JSON first. */
   readonly reads: 'string' | 'json' | 'text-or-json';
   /** The values that are allowed, in words that complete "must be …": `0.5 to 5 in steps of 0.5`. */
   readonly type: string;
   readonly required: boolean;
-  /** The value that is taken when the argument is left out, where there is one. */
+  /** The value used if the argument is omitted. */
   readonly default?: unknown;
   /** The purpose of the argument in a few words; may be empty. */
   readonly about: string;
@@ -19,9 +19,9 @@ export interface OperationDescription {
   readonly about: string;
   /** The arguments that the client gives, in the order in which the service names them. */
   readonly arguments: readonly ArgumentDescription[];
-  /** No user needs to be given. */
+  /** The operation needs no user. */
   readonly anonymous: boolean;
-  /** An update with a precondition, which the front end asks first (rule A9). */
+  /** The update has a precondition, which the front end checks first (rule A9). */
   readonly hasCheck: boolean;
   /** How updates are ordered; null: a query. */
   readonly ordering: 'causal' | 'forced' | null;
@@ -31,7 +31,7 @@ export interface OperationDescription {
   readonly administrator: boolean;
 }
 
-/** A query that every service has: its answer is nil, and its timestamp says what the state reflects at that moment. */
+/** A query that every service has. It returns null, with the timestamp of the current state. */
 export const NOW: OperationDescription = {
   name: '!now',
   kind: 'query',

@@ -4,7 +4,7 @@
  * others. Probabilities are ratios of integers: no floating point decides anything.
  */
 
-/** Where chance comes from: the operating system in a real process, a seed in a simulation. */
+/** A source of random numbers: the operating system in a real process, a seed in a simulation. */
 export interface Random {
   /** A whole number from 0 up to, not including, `bound` (1 to 2^32). */
   below(bound: number): number;

@@ -1,20 +1,17 @@
-/**
- * What is to be looked at when: numbered things wait in slots of time, so that finding those that are due costs
- * nothing for the others, however many there are.
- */
+/** A timer wheel for numbered items. Finding the due items does not visit the others. */
 
 export class TimeSlots {
   readonly slots = new Map<number, Set<number>>();
   readonly slotOf = new Map<number, number>();
 
-  /** What is due is found so much later at most, ms. */
+  /** The longest delay after an item's due time. */
   readonly #slotMs: number;
 
   constructor(slotMs: number) {
     this.#slotMs = slotMs;
   }
 
-  /** Answers when it will be found, unless it is put elsewhere before. */
+  /** Schedules or reschedules an item, and returns the time of its slot. */
   put(id: number, atMs: number): number {
     const slot = Math.ceil(atMs / this.#slotMs);
     if (this.slotOf.get(id) !== slot) {
@@ -36,7 +33,7 @@ export class TimeSlots {
     if (others?.size === 0) this.slots.delete(slot);
   }
 
-  /** Takes out what is due, by number. */
+  /** Removes and returns the due ids, in ascending order. */
   takeDue(nowMs: number): number[] {
     const due: number[] = [];
     for (const [slot, ids] of this.slots) {

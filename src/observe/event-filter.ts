@@ -1,4 +1,4 @@
-/** Chooses events of the gossip log: by what they are about, by process, by update, by time. */
+/** Selects the events to show: by kind, process, update and time, and without duplicates. */
 
 import type { TraceEvent } from '../wire/messages.js';
 import { formatJson } from './json.js';
@@ -16,12 +16,12 @@ export const EVENT_KINDS = [
 export type EventKind = (typeof EVENT_KINDS)[number];
 
 export interface EventFilter {
-  /** Of these processes only; none: of all. */
+  /** Process names. An empty list selects all processes. */
   readonly hosts: readonly string[];
   readonly kinds: readonly EventKind[];
-  /** Of one update or message: its id in full, or as the text form shows it. */
+  /** The id of one update or message, in full or as the text format abbreviates it. */
   readonly id: string | null;
-  /** No older ones, ms since 1970; by the clock of the process that noted it. */
+  /** The earliest time, in ms since 1970, by the clock of the process that logged the event. */
   readonly sinceMs: number | null;
 }
 
@@ -36,7 +36,7 @@ export function isChosen(event: TraceEvent, { hosts, kinds, id, sinceMs }: Event
   );
 }
 
-/** Whether an update's id, `SESSION:N`, is meant by a text that may have the beginning of its session only. */
+/** Whether `text` names the update id `SESSION:N`. The session may be abbreviated. */
 export function isCalled(id: string, text: string): boolean {
   const colon = text.lastIndexOf(':');
   if (colon < 0) return id === text.replace(/^#/, '');
@@ -64,23 +64,18 @@ const KINDS: Readonly<Record<string, EventKind>> = {
   disconnected: 'process',
 };
 
-/** Events that are not named above are about the forced log and who leads it. */
+/** Events missing from `KINDS` concern the forced log or elections. */
 export const kindOf = ({ event }: TraceEvent): EventKind =>
   KINDS[event.split(' ')[0] ?? ''] ?? 'order';
 
-/**
- * Leaves out what was told before. A process tells its recent events whenever somebody begins to watch it,
- * and so does one whose connection was lost for a while, or that is watched through another front end now.
- */
-
-/** More than a process tells again: what it tells is cut off at the older end. */
+/** More events than a process ever replays. */
 const REMEMBERED = 2 * RECENT_EVENTS;
 
 export class Unrepeated {
-  /** Of each host its newest lines, the oldest first. */
+  /** The most recent lines of each host, oldest first. */
   readonly #linesByHost = new Map<string, Set<string>>();
 
-  /** False for an event of which an equal one came before: of one host, at one time, with all its details. */
+  /** False if an identical event came earlier. A process replays its recent events whenever a watcher connects. */
   isNew(event: TraceEvent): boolean {
     const lines = this.#linesByHost.get(event.host) ?? new Set();
     this.#linesByHost.set(event.host, lines);

@@ -8,7 +8,7 @@ import { formatText } from './text.js';
 export const EVENT_FORMATS = ['text', 'json', 'shiviz'] as const;
 export type EventFormat = (typeof EVENT_FORMATS)[number];
 
-/** Turns events into output. What it answers is to be printed at once, with an end of line after it. */
+/** Formats events. Print each returned text at once, followed by a newline. */
 export interface EventFormatter {
   add(event: TraceEvent): string | null;
   /** Call it once, after the last event: what was held back. */

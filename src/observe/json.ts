@@ -1,11 +1,9 @@
 /**
- * The JSON form of events: one object a line with, in this order, `at` (ISO 8601, UTC, milliseconds),
- * `host, event, id?, from?, to?, before?, after?, detail?`. `hearsay log --format json` prints it, and
- * the gossip log of each process holds it.
+ * The JSON format of `hearsay log` and of the gossip log files. Each line is an object with these fields in order:
+ * `at` (ISO 8601, UTC), `host, event, id?, from?, to?, before?, after?, detail?`.
  *
- * The objects are written by hand, because every update takes several lines of the gossip log. The
- * result is what JSON.stringify gives, save that control characters above U+007E are escaped as well, and
- * those that turn the direction of writing: a terminal may obey them.
+ * Lines are built by hand for speed. They equal the output of JSON.stringify, except that all control and
+ * bidirectional characters are escaped, since a terminal might obey them.
  */
 
 import { printableJson } from '../base/printable.js';
@@ -23,7 +21,7 @@ export function formatJson(event: TraceEvent): string {
   );
 }
 
-/** The line of the event that a trace of `host` makes at `atMs`: the same, without the detour. */
+/** Like `formatJson`, without creating the TraceEvent. */
 export function formatTraceJson(trace: Trace, host: string, atMs: number): string {
   const { before, after } = trace;
   return lineOf(trace, host, atMs, before?.entries() ?? null, after?.entries() ?? null);

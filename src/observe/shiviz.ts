@@ -1,14 +1,12 @@
 /**
- * Events of all processes as a log for ShiViz (Beschastnikh et al., *Debugging Distributed Systems*,
- * CACM 59(8), 2016; https://bestchai.bitbucket.io/shiviz), which draws who knew what from whom. It needs
- * a clock of events, which timestamps of updates are not: an entry a process that counts its events,
- * merged at each receive. The events carry none; it follows from their order at each process and from
- * the messages between them (`shiviz-messages.ts`).
+ * Formats events for ShiViz (Beschastnikh et al., *Debugging Distributed Systems*, CACM 59(8), 2016;
+ * https://bestchai.bitbucket.io/shiviz). ShiViz needs vector clocks that count events, while our timestamps count
+ * updates. The clocks are derived from each process's event order and from the messages between processes.
  *
- * Whatever events come in, what goes out keeps ShiViz' rules:
- * - A process' own entry is 1 at its first event and rises by exactly 1 with each.
- * - An entry never names an event that is not in the log, or that comes further down.
- * - A process that started again is another process: `rm-1`, then `rm-1~2`.
+ * For any input, the output follows the rules of ShiViz:
+ * - A process's own entry starts at 1 and rises by exactly 1 with each event.
+ * - An entry refers only to events earlier in the log.
+ * - A restarted process gets a new name: `rm-1`, then `rm-1~2`.
  */
 
 import type { TraceEvent } from '../wire/messages.js';
@@ -24,7 +22,7 @@ const EVENTS_MAX = 20_000;
 /** An event on its way into the log. */
 interface Step {
   readonly event: TraceEvent;
-  /** Its process: the host, and which start of it. */
+  /** The host, with the number of its start. */
   readonly process: string;
   /** Events of other processes that it comes after. */
   readonly causes: Step[];
@@ -35,7 +33,7 @@ interface Step {
 /** How many events of each process an event comes after; its own is the last of its process. */
 type Clock = ReadonlyMap<string, number>;
 
-/** Gathers events, of many processes in any order between them, and prints the newest 20,000. */
+/** Collects events from many processes, and prints the newest 20,000. */
 export class ShivizLog {
   readonly #events = new Newest<TraceEvent>(EVENTS_MAX);
 
@@ -69,7 +67,7 @@ function stepsByHost(events: readonly TraceEvent[]): Step[][] {
     const step: Step = { event, process, causes: [], clock: null };
     lane.push(step);
     const { sends, receives } = messagesOf(event, host);
-    // Of a message that is sent again, nobody can say which copy came: the first is surely before.
+    // Any copy of a resent message may have arrived. Only the first send certainly precedes the receipt.
     for (const key of sends) if (!senders.has(key)) senders.set(key, step);
     if (receives.length > 0) receivers.push({ step, keys: receives });
   }
@@ -83,9 +81,8 @@ function stepsByHost(events: readonly TraceEvent[]): Step[][] {
 }
 
 /**
- * One line of all lanes in which causes come first, and else by time. Clocks of machines differ, so
- * time alone would not do. Where events claim to cause each other (an id was used twice), the earliest
- * goes first without its cause: the log then shows less than happened, but nothing impossible.
+ * Merges the lanes, causes first and otherwise by time. Time alone fails because clocks differ. If a reused id
+ * creates a cycle, the earliest event loses its cause, so the log omits an arrow but stays valid.
  */
 function inCausalOrder(lanes: readonly (readonly Step[])[]): Step[] {
   const ordered: Step[] = [];
@@ -106,7 +103,7 @@ function inCausalOrder(lanes: readonly (readonly Step[])[]): Step[] {
 
 const earlier = (a: Step, b: Step): Step => (b.event.at < a.event.at ? b : a);
 
-/** The clock of a step: that of its process before, one further, merged with those of its causes. */
+/** Increments the process's clock and merges in the clocks of the step's causes. */
 function tick(step: Step, before: Clock): Clock {
   const own = (before.get(step.process) ?? 0) + 1;
   // The own entry comes first, where a reader looks for it.
@@ -119,7 +116,7 @@ function tick(step: Step, before: Clock): Clock {
   return clock;
 }
 
-/** A name that ShiViz can read: what else a host may be called would end it. */
+/** Replaces the characters that ShiViz does not accept in a host name. */
 const hostText = (host: string): string => host.replace(/[^A-Za-z0-9.-]/g, '-') || '-';
 
 /** One line without braces, so that it cannot be taken for a line of process and clock. */
@@ -128,12 +125,8 @@ const labelOf = (event: TraceEvent): string =>
 
 const clockText = (step: Step): string => JSON.stringify(Object.fromEntries(step.clock ?? []));
 
-/**
- * Which events send a message and which receive one: what ShiViz draws as an arrow. Sender and receiver
- * note the same id; both make the same key from it, and the arrow runs from the event that sends a key
- * to the event that receives it. Events without id, and those not named here, are local ones. An id must
- * not be used for another message later, not even after a restart: the arrow would run to the wrong end.
- */
+// Sender and receiver derive the same key from a message's id, and ShiViz draws an arrow between their events. An
+// id must never be reused, even after a restart, or the arrow would end at the wrong event.
 
 export interface Messages {
   readonly sends: readonly string[];
@@ -214,7 +207,7 @@ export function messagesOf(event: TraceEvent, host: string): Messages {
 
 const NONE: Messages = { sends: [], receives: [] };
 
-/** Any front end: a retry of an update may be acknowledged to another one than the first sending. */
+/** Matches any front end, since a retry may be acknowledged to a different front end. */
 const ANY = '*';
 
 const keyOf = (kind: string, from: string, to: string, id: string): string =>

@@ -1,7 +1,6 @@
 /**
- * From what a core notes to events that travel: a trace gets its host and its time, and its timestamps
- * become plain objects. A process notes tens of thousands of traces a second and is asked for them now
- * and then, so a trace is kept as it is (it is immutable) and turned into an event only when one asks.
+ * Converts the cores' traces to events, and keeps the most recent ones. A process logs tens of thousands of traces
+ * a second and is rarely watched, so traces are converted only on request.
  */
 
 import { assert } from '../base/assert.js';
@@ -10,7 +9,7 @@ import type { Trace, TraceEvent } from '../wire/messages.js';
 /** The first event of a process: ShiViz draws what follows as a process of its own. */
 export const STARTED = 'started';
 
-/** Events kept for those who begin to watch: some screens full, about 1 MB of memory. */
+/** Events kept for new watchers: a few screens, about 1 MB. */
 export const RECENT_EVENTS = 1000;
 
 /** The event of a trace that `host` noted at `atMs`, milliseconds since 1970 by its wall clock. */
@@ -25,7 +24,7 @@ export function toTraceEvent(trace: Trace, host: string, atMs: number): TraceEve
   };
 }
 
-/** The newest events of one process: what `hearsay log` shows before it goes on with live ones. */
+/** A process's most recent events, which `hearsay log` prints before the live ones. */
 export class RecentEvents {
   readonly #host: string;
   readonly #newest: Newest<{ readonly trace: Trace; readonly atMs: number }>;
@@ -45,9 +44,7 @@ export class RecentEvents {
   }
 }
 
-/** A bounded memory: it holds the newest items of an endless stream, and forgets the oldest first. */
-
-/** A ring of at most `capacity` items. */
+/** A ring buffer that keeps the newest `capacity` items. */
 export class Newest<Item> {
   readonly #capacity: number;
   readonly #items: Item[] = [];

@@ -1,7 +1,6 @@
 /**
- * The way of each update through the cluster, from the events of all processes: where it was taken, who
- * had it when, and which updates were in its past. An update is in another one's past when that one's
- * `prev` covers one of its records (docs/rules.md, A4); two of which neither is are concurrent.
+ * Reconstructs each update's way through the cluster from the events of all processes. Update B depends on update
+ * A if B's `prev` covers a record of A (rule A4). Updates without a dependency either way are concurrent.
  */
 
 import type { TraceEvent } from '../wire/messages.js';
@@ -19,19 +18,19 @@ export interface Step {
 
 export interface Way {
   readonly id: string;
-  /** Counts up: updates that follow each other get different colours by it. */
+  /** A serial number, which gives consecutive updates different colours. */
   readonly number: number;
   readonly operation: string;
-  /** When a front end sent it to replicas, or the first that is known of it. */
+  /** Time of the update's first known event. */
   readonly beganMs: number;
-  /** Replicas that made a record of it, or gave it its place in the order. */
+  /** Replicas that accepted or ordered the update. */
   readonly taken: Step[];
   readonly executed: Step[];
   /** When the client was answered; null = not yet, or it is not known. */
   doneMs: number | null;
   /** Its records, as entries of timestamps. */
   readonly records: Map<string, number>;
-  /** The past that it depends on, in each form that was told. */
+  /** Every dependency timestamp reported for the update. */
   readonly pasts: PlainTimestamp[];
 }
 
@@ -43,7 +42,7 @@ export class Ways {
     return this.#ways.size;
   }
 
-  /** All that are known, the oldest first. */
+  /** Returns all ways, oldest first. */
   all(): IterableIterator<Way> {
     return this.#ways.values();
   }
@@ -52,7 +51,7 @@ export class Ways {
     return this.#ways.get(id) ?? null;
   }
 
-  /** Takes the next event; those of one process come in their order. */
+  /** Each process's events must arrive in order. */
   add({ event, id, host, at: atMs, before = {}, after = {} }: TraceEvent): void {
     if (id === undefined || !id.includes(':')) return;
     const [subject = '', operation = ''] = event.split(' ');
@@ -74,7 +73,7 @@ export class Ways {
     }
   }
 
-  /** Ids of all that was in the past of an update, as far as their ways are known. */
+  /** Returns the ids of the update's known dependencies. */
   pastOf(id: string): ReadonlySet<string> {
     const found = new Set<string>();
     const way = this.#ways.get(id);
@@ -101,12 +100,12 @@ export class Ways {
   }
 }
 
-/** A replica that does the same again, after a restart, adds nothing to the way. */
+/** Ignores a step that a replica repeats after a restart. */
 function note(steps: Step[], step: Step): void {
   if (!steps.some(({ host }) => host === step.host)) steps.push(step);
 }
 
-/** The entry by which one record moved a timestamp; null where several moved, or none. */
+/** Returns the one entry that advanced, or null if none or several did. */
 function movedEntry(before: PlainTimestamp, after: PlainTimestamp): [string, number] | null {
   const moved = Object.entries(after).filter(([origin, count]) => count > (before[origin] ?? 0));
   return moved.length === 1 ? (moved[0] ?? null) : null;
@@ -115,12 +114,10 @@ function movedEntry(before: PlainTimestamp, after: PlainTimestamp): [string, num
 const covers = (pasts: readonly PlainTimestamp[], records: ReadonlyMap<string, number>): boolean =>
   pasts.some((past) => [...records].some(([origin, seq]) => (past[origin] ?? 0) >= seq));
 
-/** One update's way in words: who had it when, what it knew of, and every event of it. */
-
-/** Names of updates that are listed; of more their number says enough. */
+/** Dependencies listed by name. The rest are only counted. */
 const PAST_SHOWN = 5;
 
-/** `past`: the updates that it knew of; `events`: its own, in order. */
+/** Formats a Way for the terminal. `past` holds the update's dependencies, and `events` its own events in order. */
 export function wayLines(
   way: Way,
   past: readonly Way[],

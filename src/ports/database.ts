@@ -1,6 +1,6 @@
 /**
- * The state of a service as the protocol sees it: an SQL database, derived from the log.
- * Statements are prepared once and kept; text goes in as text, so no value is ever pasted into SQL.
+ * A service's state: an SQL database derived from the log. Statements are prepared once; values are bound as
+ * parameters.
  */
 
 export type SqlValue = string | number | null | Uint8Array;
@@ -8,32 +8,32 @@ export type SqlRow = Record<string, SqlValue>;
 
 /** The database as a service's functions see it: reads and writes of its own tables. */
 export interface Database {
-  /** All rows of a query. */
+  /** Returns all rows of a query. */
   all<Row = SqlRow>(sql: string, params?: readonly SqlValue[]): Row[];
-  /** The first row, or undefined when there is none. */
+  /** Returns the first row, or undefined if there is none. */
   get<Row = SqlRow>(sql: string, params?: readonly SqlValue[]): Row | undefined;
-  /** Runs one statement that writes; answers the number of rows it changed. */
+  /** Runs one writing statement, and returns the number of changed rows. */
   run(sql: string, params?: readonly SqlValue[]): number;
   /**
-   * The rows of a query as their values, read while they are walked through: for more than a list should
-   * hold. Nothing may be written, or exported, meanwhile. @default `all` is used
+   * Streams the rows of a large query as arrays of values. Do not write or export while iterating.
+   * @default `all` is used
    */
   readonly walk?: (sql: string) => Iterable<readonly SqlValue[]>;
 }
 
-/** A state that is kept elsewhere, so that a start need not load it. */
+/** A state in external storage, which a starting replica need not load. */
 export interface KeptState {
-  /** In words. */
+  /** Names the storage in messages. */
   readonly where: string;
-  /** What was saved with the state that is there; null: nothing has been saved yet. */
+  /** The metadata of the last save; null before the first save. */
   readonly head: Uint8Array | null;
   /** The size of the state. */
   readonly bytes: number;
-  /** What is in memory alone is as much as should be there. */
+  /** Unsaved changes have grown large enough to save. */
   readonly isDue: boolean;
   /**
-   * The state as it is now. The function it answers saves that with its head, both or neither, however much is
-   * written meanwhile; the functions are to be called in their order, each once the one before has resolved.
+   * Captures the current state, and returns a function that saves it atomically with its head. Call the returned
+   * functions in order, each after the previous one has resolved.
    */
   freeze(): (head: Uint8Array) => Promise<void>;
 }
@@ -44,9 +44,9 @@ export interface Growth {
   readonly bytes: number;
 }
 
-/** The same database as the node's driver sees it: with transactions and snapshots. */
+/** The database as the replica's driver uses it, with transactions and snapshots. */
 export interface StateDatabase extends Database {
-  /** While it is set, whoever reads rows for longer gets HearsayError TOO_LARGE. @default null */
+  /** Reading rows for longer than this throws HearsayError TOO_LARGE. @default null */
   timeLimitMs?: number | null;
   /** Called for each INTEGER that `all` or `get` returns rounded, because no JavaScript number equals it. */
   onRounded?: (exact: bigint, column: string) => void;

@@ -1,7 +1,6 @@
 /**
- * Addresses to begin with: those of replicas, for replicas and front ends, or those of front ends, for clients.
- * Discovery only finds somebody to ask; who is a member, and which of two processes of one name is the right one, the
- * cluster decides.
+ * Finds initial addresses: replicas for servers, front ends for clients. The cluster, not discovery, decides
+ * membership.
  */
 
 /** A process as it makes itself known. */
@@ -14,22 +13,21 @@ export interface Registration {
 
 export interface Discovery {
   /**
-   * `HOST:PORT` of those known now, without this process itself where that can be told. Read it again
-   * before each attempt: it changes. Once it named somebody it is never empty again, since an address
-   * that was right is a better guess than none.
+   * Returns the known `HOST:PORT` addresses, without this process's own if it is recognisable. Call it before each
+   * attempt. Once filled, the list never becomes empty again, since an old address is a better guess than none.
    */
   addresses(): readonly string[];
   /**
-   * Resolves once it has looked with success, or was closed: until then, that nobody is named means
-   * nothing. Never rejects.
+   * Resolves after the first successful lookup, or on `close`. Until then an empty list means nothing. Never
+   * rejects.
    */
   firstLook(): Promise<void>;
-  /** Why nothing newer is known, in words for people; null when nothing is wrong. */
+  /** Why the last lookup failed; null if it succeeded. */
   readonly trouble: string | null;
-  /** None of the addresses could be reached: looks again soon instead of at its usual time. */
+  /** Requests an early lookup, because no address was reachable. */
   refresh(): void;
   /** Makes this process known, and keeps it known until `close`. Nothing to do for some kinds. */
   register(self: Registration): void;
-  /** Stops looking, and takes back what was registered if that can be done within a second. */
+  /** Stops lookups, and spends up to a second removing the registration. */
   close(): Promise<void>;
 }

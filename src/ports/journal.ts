@@ -41,13 +41,13 @@ export interface Journal {
   /** All groups that were not trimmed, oldest first. */
   groups(): AsyncIterable<JournalGroup>;
   /**
-   * Writes the next group; once the promise resolves, the group survives a crash of the machine.
-   * Calls must not overlap. A rejection is final: nothing more may be told or written (rule A2).
+   * Writes the next group, which is durable once the promise resolves. Calls must not overlap. After a rejection
+   * the replica must neither send nor write anything (rule A2).
    */
   append(bytes: Uint8Array): Promise<void>;
   /**
-   * Lets go of the groups up to this one, and of the initial snapshot, which says nothing without them.
-   * After a crash some of that may still be there. Beside appends, in turn with other files.
+   * Deletes the groups up to `throughGroup`, and the initial snapshot, which is useless without them. A crash may
+   * leave some behind. Runs concurrently with appends, and in sequence with other file writes.
    */
   trim(throughGroup: number): Promise<void>;
   /** Whole snapshots, newest first, the initial one last. Damaged ones are left out. */

@@ -1,6 +1,6 @@
 /**
- * Where the identities of one replica live, one after the other: each has a journal of its own, and one
- * that is over is put away, never deleted. A directory of files in a real process, memory in a simulation.
+ * Stores a replica's successive identities, each with its own journal. An ended identity is archived, never
+ * deleted.
  */
 
 import type { UpdateBody } from '../log/record.js';
@@ -33,26 +33,23 @@ export interface Beginning {
   readonly metadata: ReadonlyMap<string, Uint8Array>;
 }
 
-/**
- * Own updates that are too old to be taken over (rule D7); or forced ones that were answered in a
- * generation that another one has taken the place of (F6).
- */
+/** Updates set aside for the operator: too old to resubmit (rule D7), or forced in a replaced generation (rule F6). */
 export type KeptForPeople = 'unsettled' | 'lost-forced';
 
 export interface ReplicaPlace {
   /** The name of this place in messages. */
   readonly where: string;
-  /** Opens what is there; null = nothing yet. Rejects with FatalError where it cannot be used. */
+  /** Opens the current identity, or returns null if there is none. Rejects with FatalError if it is unusable. */
   open(): Promise<Residence | null>;
   /**
-   * Makes an identity and opens it. The one that was there before, whose journal is closed, is put away
-   * in the same step: whenever the process dies, one of the two is there as a whole.
+   * Creates and opens an identity, and archives the previous one, whose journal must be closed. After a crash, one
+   * of the two is complete.
    */
   begin(beginning: Beginning): Promise<Residence>;
-  /** Puts away what is there, closed; nothing takes its place. Answers where it is now. */
+  /** Closes and archives the current identity, and returns its new location. */
   putAway(): Promise<string>;
-  /** Lets go of what is open, if anything is: another process may open it. */
+  /** Closes the current identity, so that another process may open it. */
   release(): Promise<void>;
-  /** Keeps updates that nobody will execute, for people; durable once it resolves. Answers where. */
+  /** Durably saves updates that no replica will execute, and returns their location. */
   keep(which: KeptForPeople, updates: readonly UpdateBody[]): Promise<string>;
 }

@@ -6,27 +6,26 @@ export interface SourceRow {
   readonly fields: readonly string[];
 }
 
-/** Knows the header of a table by the names in it. */
+/** Recognises a table's header by its column names. */
 export type IsHeader = (fields: readonly string[]) => boolean;
 
 export interface Source {
   /** The name of this source in messages: a folder's path, or "the shipped data". */
   readonly label: string;
   /**
-   * The rows of one file, header first. Throws HearsayError INVALID, naming file and line, when it
-   * is missing or is no CSV. With `isHeader`, a source may leave out what stands above the header, and
-   * learn from the header how fields are separated.
+   * Returns the rows of one file, header first. With `isHeader`, a source may skip lines above the header and
+   * detect the separator. Throws HearsayError INVALID, with file and line, if the file is missing or is not CSV.
    */
   rows(file: string, isHeader?: IsHeader): Iterable<SourceRow>;
-  /** Tells a person, in one sentence, what was assumed or left out. @default nobody is told */
+  /** Reports an assumption or an omission to the user. @default nothing is reported */
   readonly notice?: (sentence: string) => void;
-  /** Whether there is a file of that name, whatever its capitals. @default nobody knows before it is read */
+  /** Whether a file of this name exists, ignoring case. @default unknown until the file is read */
   readonly has?: (file: string) => boolean;
   /**
    * The rows of a text file without header and quotes, as older data sets are: UTF-8 or Latin-1, with
    * `separator` between the fields. @default there are no such files
    */
   readonly plainRows?: (file: string, separator: string) => Iterable<SourceRow>;
-  /** How much of the files that were asked for is read, 0 to 1. @default nobody knows */
+  /** The fraction of the opened files that has been read, 0 to 1. @default unknown */
   readonly shareRead?: () => number;
 }

@@ -53,9 +53,9 @@ export interface HttpRequest {
   readonly query: string;
   /** By their names in small letters; what came several times is joined by `, `. */
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-  /** Why whoever asks may not, by what is known of the connection: a page of another host, no certificate; or null. */
+  /** Why the connection may not send requests, such as a foreign origin or a missing certificate. Otherwise null. */
   readonly objection: string | null;
-  /** Who asks, where that has to be shown; null or left out: nobody wants to know. */
+  /** The authenticated client. Null or absent if authentication is off. */
   readonly visitor?: Visitor | null;
   /** Aborted when the client has gone, or with a HearsayError as the reason when the client's token has ended. */
   readonly signal: AbortSignal;
@@ -84,7 +84,7 @@ export interface ListenInit {
   ) => Promise<HttpAnswer | null>;
   /** Answers what comes under its own path. */
   readonly httpService?: HttpService;
-  /** Told in words of what came that was wrong: text frames, too large ones, silence. */
+  /** Reports a peer's misbehaviour: text frames, oversized frames, silence. */
   readonly onNuisance?: (what: string) => void;
 }
 

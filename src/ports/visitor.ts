@@ -1,8 +1,8 @@
-/** Somebody who has shown who he is. */
+/** An authenticated client. */
 
 export interface Visitor {
-  /** In whose name everything is done that he asks for. */
+  /** All of the client's requests run as this user. */
   readonly user: string;
-  /** The cluster is his to run, too. */
+  /** The client may also operate the cluster. */
   readonly isAdministrator: boolean;
 }

@@ -1,7 +1,6 @@
 /**
- * Checks an operation's arguments and user before anything else sees them. Every update passes here at
- * each replica that takes it, so the good case does nothing but run the compiled schema; words are
- * found only for what is wrong.
+ * Validates and describes an operation's arguments and user with their zod schemas. Every update passes through
+ * here, so valid input costs only the compiled schema. Messages are built only on failure.
  */
 
 import { z } from 'zod';
@@ -15,7 +14,7 @@ import { show } from './messages.js';
 /** The part of a zod issue that messages are made from. */
 type Issue = z.core.$ZodIssue;
 
-/** zod's message of a `refine` that was given none. */
+/** zod's default message for a `refine`. */
 const NO_MESSAGE = 'Invalid input';
 
 export class ArgumentCheck {
@@ -28,24 +27,24 @@ export class ArgumentCheck {
     this.#schema = schema.strict();
   }
 
-  /** The arguments as JSON Schema, before defaults are filled in: made for the first who asks, since few do. */
+  /** The arguments as JSON Schema, before defaults apply. Built on first use, since it is rarely needed. */
   get shape(): Shape {
     this.#shape ??= shapeOf(this.#schema);
     return this.#shape;
   }
 
-  /** The same for others, who may know more of JSON Schema. */
+  /** `shape`, typed as general JSON Schema. */
   get jsonSchema(): Readonly<Record<string, unknown>> {
     return { ...this.shape };
   }
 
-  /** The arguments with defaults filled in. Throws HearsayError INVALID naming each one that is wrong. */
+  /** Returns the arguments with defaults applied. Throws HearsayError INVALID, naming each invalid argument. */
   parse(raw: unknown): Arguments {
     const result = safeParse(this.#schema, raw, this.#operation);
     if (result.success) return result.data;
     const problems = new Map<PropertyKey | undefined, string>();
     for (const issue of result.error.issues) {
-      // What else is wrong with an argument seldom helps once one thing is said of it.
+      // Report only the first problem of each argument.
       if (!problems.has(issue.path[0])) problems.set(issue.path[0], this.#problem(issue, raw));
     }
     throw new HearsayError('INVALID', failureText([...problems.values()].join('; ')));
@@ -69,7 +68,7 @@ export class ArgumentCheck {
   }
 }
 
-/** Checks who asks; the empty text stands for nobody. */
+/** Validates the user of a request. The empty string means no user. */
 export class UserCheck {
   readonly #schema: z.ZodType<string> | undefined;
 
@@ -77,7 +76,7 @@ export class UserCheck {
     this.#schema = schema;
   }
 
-  /** Throws HearsayError INVALID when the operation needs a user and `user` is none or no proper one. */
+  /** Throws HearsayError INVALID if `user` is missing or invalid. */
   check(operation: string, user: string): void {
     if (
       user !== '' &&
@@ -130,8 +129,6 @@ function placeOf(path: readonly PropertyKey[]): string {
   return place;
 }
 
-/** Derives the descriptions of operations, and the words of "must be …", from their zod schemas. */
-
 /** The part of JSON Schema that is looked at here. */
 export interface Shape {
   readonly type?: string;
@@ -149,7 +146,7 @@ export interface Shape {
   readonly required?: readonly string[];
 }
 
-/** The shape of what comes in, before defaults are filled in. */
+/** Returns the shape of a schema's input, before defaults apply. */
 function shapeOf(schema: z.ZodType): Shape {
   return z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }) as Shape;
 }
@@ -175,7 +172,7 @@ function shapeAt(shape: Shape, path: readonly PropertyKey[]): Shape | undefined 
   return found;
 }
 
-/** What a shape allows, in words that complete "must be …": its description where it has one. */
+/** Returns text that completes "must be …", preferring the shape's own description. */
 function allowedBy(shape: Shape): string {
   if (shape.description !== undefined) return shape.description;
   if (shape.enum !== undefined)

@@ -1,8 +1,4 @@
-/**
- * What can be asked of a service, as plain data: it travels to clients in the handshake, draws help
- * and forms, and reads `key=value` words. Nothing here knows the service itself:
- * a client has only the descriptions.
- */
+/** Parses `key=value` arguments. It needs only the operation descriptions that clients receive in the handshake. */
 
 import { HearsayError } from '../base/errors.js';
 import type { ArgumentDescription, OperationDescription } from '../base/operation-description.js';
@@ -17,13 +13,12 @@ export type ReadableOperation = Pick<OperationDescription, 'name'> & {
   readonly arguments: readonly Pick<ArgumentDescription, 'name' | 'reads' | 'type'>[];
 };
 
-/** How somebody writes a text so that it arrives as that text. */
+/** Quotes a text as the user would have to type it. */
 export type Writing = (text: string) => string;
 
 /**
- * Turns `key=value` words into raw arguments, for the service's own check to look at. Throws HearsayError
- * INVALID for an argument that is unknown, given twice, or not JSON where it must be, and for JSON with a
- * mistake or with numbers that could not be kept. `write` is for the message that tells how it can be.
+ * Turns `key=value` pairs into raw arguments, which the service then validates. Throws HearsayError INVALID for an
+ * unknown or repeated argument, malformed JSON, or a number that would be rounded. `write` quotes the remedy.
  */
 export function readArguments(
   operation: ReadableOperation,
@@ -44,7 +39,7 @@ export function readArguments(
   return Object.fromEntries(read);
 }
 
-/** The one of that name, or the only one of that name in other letter case. */
+/** Finds an item by its exact name, or else by a unique case-insensitive match. */
 export function named<Named extends { readonly name: string }>(
   name: string,
   all: readonly Named[],
@@ -82,7 +77,7 @@ function readText(
   throw new HearsayError('INVALID', `${name} must be ${type}, not ${show(text)}`);
 }
 
-/** How a part of a text, or all of it, can be kept as text; long ones explain themselves. */
+/** Returns a hint on passing a short value as text. */
 function asText(part: string, whole: string, write: Writing): string {
   if (part.length > QUOTED_LENGTH) return '';
   const quoted = JSON.stringify(part);

@@ -1,12 +1,12 @@
 /**
- * A service is data and functions, written once and run at every replica.
+ * The contract of a service: its tables, and the functions that every replica runs on them.
  *
- * `apply` of an update must be synchronous and deterministic: no I/O, and time and random numbers only from
- * its context. If it throws, its writes are rolled back (rule A19).
- * *Causal* updates arrive in different orders at different replicas, so any causal
- * order of the same updates must end in the same state; each operation says why in its comment.
- * *Forced* updates are executed in one sequence everywhere, but with different causal updates around
- * them; so the two never touch each other's tables. The convergence kit tests both.
+ * An update's `apply` must be synchronous and deterministic. It does no I/O, and takes time and random numbers
+ * only from its context. If it throws, its writes are rolled back (rule A19).
+ *
+ * *Causal* updates reach replicas in different orders, so every causal order must produce the same state. *Forced*
+ * updates are totally ordered, but each replica interleaves them differently with causal updates. The two kinds
+ * therefore never touch each other's tables. `checkConvergence` tests both rules.
  */
 
 import type { z } from 'zod';
@@ -14,8 +14,8 @@ import type { Database } from '../ports/database.js';
 import type { Source } from '../ports/source.js';
 
 /**
- * A refusal: the operation is well formed, but the state does not allow it. A class, because a query's
- * result may be any JSON object, one with a member `refused` included.
+ * The operation is well formed, but the state does not allow it. This is a class so that it cannot be confused
+ * with a JSON result that has a `refused` field.
  */
 export class Refusal {
   readonly refused: string;
@@ -25,23 +25,24 @@ export class Refusal {
   }
 }
 
-/** Says no, for a reason that a person understands: the client gets REFUSED with this message. */
+/** Return this to refuse an operation. The client gets the error REFUSED with `message`. */
 export const refuse = (message: string): Refusal => new Refusal(message);
 
 export const isRefusal = (value: unknown): value is Refusal => value instanceof Refusal;
 
 export interface QueryContext {
-  /** The user as the client named itself; already checked by the service's `user` schema, unless the
-   * operation is `anonymous`: then any text, empty when none was given. */
+  /**
+   * The client's user, validated by the service's `user` schema. An `anonymous` operation gets the name unchecked,
+   * or the empty string if the client gave none.
+   */
   readonly user: string;
 }
 
 export interface UpdateContext extends QueryContext {
   /**
-   * The update's place among concurrent ones, as text: comparing two of them with `<`, in JavaScript
-   * or in SQL, orders any two updates the same way everywhere. It holds the hybrid logical clock
-   * stamp, then the session, then the body's digest, so no two different updates have the same one.
-   * Initial data counts as written with the empty stamp, before everything.
+   * The update's write time, as sortable text. Comparing stamps with `<`, in JavaScript or SQL, orders any two
+   * updates the same way at every replica. A stamp is unique: it joins a hybrid logical clock, the session and the
+   * update's digest. Initial data has the empty stamp, which sorts first.
    */
   readonly stamp: string;
   /** The update id, `session:n`. */
@@ -59,10 +60,10 @@ export interface ApplyContext extends UpdateContext {
   readonly random: () => number;
 }
 
-/** Values that travel as results: JSON. */
+/** A value that an operation may return. */
 export type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
 
-/** Checked arguments: a plain object with what was left out filled in. */
+/** Validated arguments, with defaults applied. */
 export type Arguments = Readonly<Record<string, unknown>>;
 
 /** The argument schemas of several operations, by the operation's name. */
@@ -72,14 +73,15 @@ interface OperationBase<Args extends z.ZodObject> {
   /** One line of help. */
   readonly about: string;
   /**
-   * Checks the arguments, types the handler and draws the client's form. Unknown arguments are always
-   * refused; objects inside arguments should be `z.strictObject`. Give each argument a `.describe(…)`
-   * that completes "ARGUMENT must be …": it stands in the help and in messages. The message of a
-   * `refine` replaces it there, as in "ARGUMENT MESSAGE".
-   * `.meta({ title })` says in a few words what the argument is for.
+   * The schema that validates the arguments, types the handler and generates the client's form. Unknown arguments
+   * are rejected; use `z.strictObject` for nested objects too.
+   *
+   * Give each argument a `.describe(…)` that completes "ARGUMENT must be …", for help and error messages. The
+   * message of a `refine` is shown as "ARGUMENT MESSAGE" instead. `.meta({ title })` states the argument's
+   * purpose.
    */
   readonly args: Args;
-  /** The operation does not look at the user: none needs to be given. @default false */
+  /** The operation needs no user. @default false */
   readonly anonymous?: boolean;
 }
 
@@ -88,27 +90,24 @@ export interface Query<Args extends z.ZodObject = z.ZodObject, Value extends Jso
   run(db: Database, args: z.output<Args>, context: QueryContext): Value | Refusal;
 }
 
-/** The world outside the cluster, as a lookup reaches it from one front end. */
+/** A lookup's access to the world outside the cluster. */
 export interface Outside {
-  /**
-   * Asks a web address. Rejects with an Error in words when there is no answer in time or the body is
-   * larger than 64 KiB; an answer of any status is an answer.
-   */
+  /** Sends an HTTP GET, and resolves for any status. Rejects on timeout, or if the body exceeds 64 KiB. */
   get(url: string, timeoutMs: number): Promise<{ readonly status: number; readonly body: string }>;
-  /** The service's settings, each as it was set or as its default is. */
+  /** The service's settings, with defaults applied. */
   readonly settings: Readonly<Record<string, string>>;
 }
 
 /**
- * Looks up what an update needs from outside, which no replica may ask for. The front end does so once,
- * before the update gets its number; it then travels as arguments, the same in every retry.
+ * Fetches outside data for an update, since replicas may not do I/O. The front end runs the lookup once, before
+ * the update gets its number. The result becomes part of the arguments, so every retry carries the same values.
  */
 export interface Lookup<Args extends z.ZodObject, Found extends z.ZodObject> {
-  /** Checks what was found: arguments beside those that the client gives, by other names. */
+  /** The schema of the additional arguments. Their names must differ from those in `args`. */
   readonly found: Found;
   /**
-   * Finds it. Throws HearsayError INVALID for a value that is wrong, UNAVAILABLE when nobody can be
-   * asked now; any other error becomes UNAVAILABLE too.
+   * Returns the additional arguments. Throw HearsayError INVALID for a wrong value, or UNAVAILABLE if the outside
+   * service is unreachable. Any other error becomes UNAVAILABLE.
    */
   look(args: z.output<Args>, outside: Outside): Promise<z.input<Found>>;
 }
@@ -120,11 +119,11 @@ type Complete<Args extends z.ZodObject, Found extends z.ZodObject> = z.ZodObject
 
 interface UpdateBase<Args extends z.ZodObject, Found extends z.ZodObject>
   extends OperationBase<Args> {
-  /** Finds arguments outside the cluster. An update that has it is to be made with `defineUpdate`. */
+  /** Fetches additional arguments from outside the cluster. Wrap such an update in `defineUpdate`. */
   readonly lookup?: Lookup<Args, Found>;
   /** A precondition, as a query that the front end runs first (rule A9); it may only read. */
   check?(db: Database, args: Complete<Args, Found>, context: QueryContext): Refusal | undefined;
-  /** Only the administrator may do it (`--admin`): the front end tells others UNAUTHORIZED. @default false */
+  /** Only the administrator (`--admin`) may send the update. Other users get UNAUTHORIZED. @default false */
   readonly administrator?: boolean;
 }
 
@@ -141,9 +140,9 @@ export interface CausalUpdate<
 }
 
 /**
- * Executed in one sequence with all other forced updates; gives a result, which is the same everywhere, and small
- * (LIMITS.resultLength). Touches forced tables only. It refuses with `return refuse(…)` before it has written
- * anything: a refusal is a result at its place in the sequence.
+ * A totally ordered update, which touches only forced tables. Its result is the same at every replica, and is
+ * limited to `LIMITS.resultLength`. To refuse, `return refuse(…)` before any write. A refusal also has a position
+ * in the order.
  */
 export interface ForcedUpdate<
   Args extends z.ZodObject = z.ZodObject,
@@ -163,12 +162,12 @@ export type Update<
 /** How an update is ordered among others. */
 export type Ordering = Update['ordering'];
 
-/** Types a query that is written apart from its service. */
+/** Infers the types of a query that is defined outside `defineService`. */
 export const defineQuery = <Args extends z.ZodObject, Value extends Json = Json>(
   query: Query<Args, Value>,
 ): Query<Args, Value> => query;
 
-/** Types an update that is written apart from its service, or that has a lookup. */
+/** Infers the types of an update that is defined outside `defineService`, or that has a lookup. */
 export const defineUpdate = <
   Args extends z.ZodObject,
   Found extends z.ZodObject = z.ZodObject,
@@ -177,7 +176,7 @@ export const defineUpdate = <
   update: Update<Args, Found, Result>,
 ): Update<Args, Found, Result> => update;
 
-/** SQL text that makes the tables: causal updates touch only causal ones, forced only forced ones. */
+/** The SQL that creates the tables. Causal updates may touch only causal tables, forced updates only forced tables. */
 export type Schema = { readonly [Owner in Ordering]?: string };
 
 /** A setting of a service's lookups, given to front ends when they start. */
@@ -193,13 +192,15 @@ export interface ServiceDefinition<Queries extends Schemas, Updates extends Sche
   /** A whole number from 1, raised when tables change; replicas compare it in the handshake. */
   readonly version: number;
   /**
-   * SQL that brings the tables of the version before to the one that it is listed under:
-   * `{ 2: 'ALTER TABLE guests ADD COLUMN seats INTEGER' }`. Replicas of two versions between which steps lead run side by
-   * side. Each replica runs a step after other updates: updating and then migrating has to come to the same as migrating
-   * and then updating, which the convergence kit tries with `earlier`. @default none: data of earlier versions are refused
+   * For each version, the SQL that upgrades the previous version's tables: `{ 2: 'ALTER TABLE guests ADD COLUMN
+   * seats INTEGER' }`. Versions connected by migrations can run side by side.
+   *
+   * Replicas migrate at different moments, so updating and then migrating must equal migrating and then updating.
+   * `checkConvergence` tests this if you pass `earlier`.
+   * @default none: data of earlier versions are rejected
    */
   readonly migrations?: Readonly<Record<number, string>>;
-  /** The tables, at least of one kind; no two may have the same name. */
+  /** At least one table. Names must be unique across both kinds. */
   readonly schema: Schema;
   /**
    * Whether `REFERENCES` clauses are enforced, which is possible between forced tables only. The setting cannot change
@@ -207,26 +208,26 @@ export interface ServiceDefinition<Queries extends Schemas, Updates extends Sche
    */
   readonly foreignKeys?: boolean;
   /**
-   * SELECT statements, each with a total order, whose rows together are the visible state: replicas
-   * that have executed the same updates give the same rows. Tombstones are left out (rule A8).
+   * SELECT statements, each with a total ORDER BY, whose rows form the visible state. Replicas that executed the
+   * same updates must return the same rows. Exclude tombstones (rule A8).
    */
   readonly visibleState: readonly string[];
-  /** Checks the user's name; leave it out to take any text. Describe it as arguments are described. */
+  /** Validates the user's name. Give it a `.describe(…)`, as for an argument. @default any name */
   readonly user?: z.ZodType<string>;
-  /** Settings that the service's lookups take from outside, by name. @default none */
+  /** Settings for the service's lookups, by name. @default none */
   readonly settings?: Readonly<Record<string, Setting>>;
-  /** Fills the tables before the first update. `progress` is told how much is done, 0 to 1. */
+  /** Fills the tables before the first update. Call `progress` with the completed fraction, 0 to 1. */
   seed?(db: Database, source: Source, progress: (done: number) => void): void;
   /**
-   * Deletes tombstones whose stamp, as text, is less than `before`: no update with an older stamp will
-   * come any more. The visible state stays as it is. Leave it out where nothing is ever deleted.
+   * Deletes tombstones whose stamp is less than `before`, since no older update can still arrive. It must not
+   * change the visible state. Omit it if the service keeps no tombstones.
    */
   forget?(db: Database, before: string): void;
   readonly queries: { readonly [Name in keyof Queries]: Query<Queries[Name]> };
   readonly updates: { readonly [Name in keyof Updates]: Update<Updates[Name]> };
 }
 
-/** What infers the answers of queries, and how updates are ordered and what they give, by their names. */
+/** Lets TypeScript infer each query's answer, and each update's ordering and result. */
 export interface Outcomes<Values, Orderings, Results> {
   readonly queries: {
     readonly [Name in keyof Values]: { run(db: never, args: never, context: never): Values[Name] };

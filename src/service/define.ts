@@ -1,7 +1,6 @@
 /**
- * Makes a service of its definition: checks the definition once, then checks arguments, users and SQL
- * statements at each use, so that what reaches a service's functions is sound and what they do to the
- * state is allowed. Everything here is synchronous and without I/O but for the database handed in.
+ * Builds a Service from its definition. The definition is checked once. Arguments, users, SQL statements and
+ * results are checked on every call.
  */
 
 import type { z } from 'zod';
@@ -47,7 +46,7 @@ import { schemaHashOf, tablesOf } from './sql/schema.js';
 import { hashingOfState, hashOfState } from './sql/state-hash.js';
 import { StatementGuard } from './sql/statement-guard.js';
 
-/** What a forced update came to; a refusal changed nothing. */
+/** The outcome of a forced update. A refusal changed nothing. */
 export type Decision =
   | { readonly kind: 'value'; readonly value: Json }
   | { readonly kind: 'refused'; readonly message: string };
@@ -56,69 +55,66 @@ export type Decision =
 export interface Service {
   readonly name: string;
   readonly version: number;
-  /** The earliest version whose data it takes, and beside whose replicas it runs. */
+  /** The oldest version that this one can migrate from and run beside. */
   readonly oldestVersion: number;
   /** Digest of name, version and tables: replicas of one version compare it in the handshake. */
   readonly schemaHash: string;
   /** The statements of `visibleState`. Absent if an older copy of the package defined the service. */
   readonly visibleStatements?: readonly string[];
-  /** What can be asked, as plain data: queries first, each kind in the order of the definition. */
+  /** Queries first, then updates, each in the order of the definition. */
   readonly operations: readonly OperationDescription[];
   /** Parts of the definition that have no effect, for its author. */
   readonly warnings?: readonly string[];
   /** The settings of its lookups, by name. */
   readonly settings: Readonly<Record<string, Setting>>;
-  /** What a client may give an operation, as JSON Schema. Services of older copies of this package cannot tell. */
+  /** Returns an operation's arguments as JSON Schema. Absent if an older copy of the package defined the service. */
   schemaOf?(operation: string): Readonly<Record<string, unknown>> | undefined;
-  /** How the updates of an operation are ordered; undefined: there is no update of that name. */
+  /** Returns undefined if there is no update of this name. */
   orderingOf(operation: string): Ordering | undefined;
   /**
-   * The complete arguments of an update: what the client gave, with defaults filled in, and what the
-   * operation's lookup finds. For the front end, before the update gets its number. Rejects with
-   * HearsayError INVALID for an unknown operation and for wrong arguments or user, and with what the
-   * lookup throws; every error is definite.
+   * Validates an update's arguments and adds the results of its lookup. Rejects with HearsayError INVALID for an
+   * unknown operation, invalid arguments or an invalid user, or with the lookup's error. Every error is definite.
    */
   lookUp(operation: string, rawArgs: unknown, user: string, outside: Outside): Promise<Arguments>;
   /**
-   * The complete arguments with defaults filled in; parsing them again gives the same. `user` is empty
-   * when none was given. Throws HearsayError INVALID for an unknown operation and for wrong arguments
-   * or user.
+   * Validates complete arguments and applies defaults; parsing is idempotent. `user` is empty if the client gave
+   * none. Throws HearsayError INVALID for an unknown operation, invalid arguments or an invalid user.
    */
   parse(kind: OperationKind, operation: string, rawArgs: unknown, user: string): Arguments;
-  /** Asks an update's precondition; undefined = nothing is against it. `args` as `parse` gave them. */
+  /** Runs an update's precondition on parsed arguments. Returns undefined if it holds. */
   check(db: Database, operation: string, args: Arguments, user: string): Refusal | undefined;
-  /** Answers a query. Throws HearsayError REFUSED where the service refuses. */
+  /** Runs a query. Throws HearsayError REFUSED if the service refuses. */
   query(db: Database, operation: string, args: Arguments, user: string): Json;
   /** Executes a causal update, once, in the caller's transaction. Throws HearsayError REFUSED if it refuses. */
   apply(db: Database, operation: string, args: Arguments, context: UpdateContext): void;
-  /** Executes a forced update, once, in the transaction that the caller keeps, in the order of all. */
+  /** Executes a forced update, once, in the caller's transaction. */
   applyForced(db: Database, operation: string, args: Arguments, context: UpdateContext): Decision;
-  /** Deletes tombstones with a stamp less than `before`, in the transaction that the caller keeps (rule A8). */
+  /** Deletes tombstones with a stamp less than `before`, in the caller's transaction (rule A8). */
   forget(db: Database, before: string): void;
   /** Makes the tables in an empty database. */
   createTables(db: StateDatabase): void;
-  /** Makes the tables of this version of those that an earlier one wrote. Throws FatalError where it cannot. */
+  /** Migrates an earlier version's tables to this version. Throws FatalError on failure. */
   bringForward(db: StateDatabase): void;
   /**
-   * Fills the tables, before the first update, in one transaction. `progress` is told how much is
-   * done, 0 to 1. When it throws (HearsayError INVALID: wrong data) the database is to be thrown away.
+   * Fills the tables in one transaction, and reports the completed fraction to `progress`. Throws HearsayError
+   * INVALID for invalid data; discard the database in that case.
    */
   seed(db: StateDatabase, source: Source, progress: (done: number) => void): void;
   /** Digest of the visible state. Reads all of it: about 100 ms for 100,000 rows. */
   stateHash(db: Database): string;
-  /** The same in steps, between which others may read the state and nobody may change it. */
+  /** Computes `stateHash` in steps. Between steps the state may be read, but not changed. */
   hashing(db: Database): Generator<undefined, string>;
   /** The rows of the visible state, table by table, for tests and for comparing two replicas. */
   visibleState(db: Database): readonly (readonly unknown[])[];
 }
 
 /**
- * A service that remembers for the compiler what its clients give and get: see `ClientOf`. Nothing in it has
- * that type, so that any service may stand where another one did.
+ * A Service that carries its operations' types for `ClientOf`. No field uses the type, so services stay
+ * interchangeable.
  */
 export interface TypedService<_Calls> extends Service {}
 
-/** What clients give and get, by the operation's name. */
+/** The argument and result types of each operation. */
 export interface CallsOf<
   Queries extends Schemas,
   Updates extends Schemas,
@@ -149,9 +145,8 @@ type Answer<Name, Answers> = Name extends keyof Answers
   : Json;
 
 /**
- * Checks a definition and makes the service. Throws InvariantError when the definition is wrong: a name
- * that is reserved, taken twice or of another form, a schema that makes no table, one twice, or does
- * more than make tables.
+ * Builds a service. Throws InvariantError if a name is reserved, repeated or malformed. The schema must create at
+ * least one table, and may create only tables and indexes.
  */
 export function defineService<
   Queries extends Schemas,
@@ -176,7 +171,7 @@ export function defineService<
   const users = new UserCheck(definition.user);
   const guard = new StatementGuard(name, tables);
 
-  /** The operation that somebody asks for, who is checked too. */
+  /** Finds the requested operation and validates the user. */
   function asked<Definition extends Query | Update>(
     kind: OperationKind,
     operations: Operations<Definition>,
@@ -282,7 +277,7 @@ export function defineService<
       if (forced !== undefined) db.exec(forced);
       migrations.note(db);
       foreignKeys.enable(db);
-      // Runs each statement once on no rows: a mistake in one shows now.
+      // Run each statement on the empty tables, so that a mistake shows at once.
       hashOfState(guard.open(db, 'read', 'visibleState'), visibleState);
     },
 
@@ -306,12 +301,10 @@ export function defineService<
   return Object.freeze(service);
 }
 
-/** Checks what a definition says of the service itself, apart from its operations and tables. */
-
 const SERVICE_NAME = /^[a-z][a-z0-9-]{0,31}$/;
 const SETTING_NAME = /^[a-z][A-Za-z0-9-]{0,31}$/;
 
-/** Throws InvariantError for a name, a version, a statement or a setting of a form that is not allowed. */
+/** Throws InvariantError for a malformed name, version, visible-state statement or setting. */
 function checkHeader({
   name,
   version,
@@ -340,8 +333,6 @@ function checkHeader({
   }
 }
 
-/** The time and the random numbers that `apply` may use. Both follow from the update, so all replicas agree. */
-
 /** A stamp's text begins with its milliseconds, in base 36. */
 const TIME_DIGITS = 9;
 /** 52 bits: a double holds them exactly. */
@@ -349,7 +340,10 @@ const RANDOM_DIGITS = 13;
 
 const encoder = new TextEncoder();
 
-/** Logs are replayed by later releases, so the way in which these values are derived must never change. */
+/**
+ * Derives the time and random numbers of `apply` from the update, so that all replicas agree. Later releases
+ * replay old logs, so this derivation must never change.
+ */
 function applyContextOf({ user, stamp, id }: UpdateContext): ApplyContext {
   let draws = 0;
   return {

@@ -1,4 +1,4 @@
-/** Words for messages to people: a value that came, and the names that were perhaps meant. */
+/** Helpers for error messages: quoting a value, and suggesting names. */
 
 import { withoutSecrets } from '../base/secrets.js';
 

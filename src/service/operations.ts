@@ -11,7 +11,7 @@ import { alternatives, show } from './messages.js';
 
 export type OperationKind = OperationDescription['kind'];
 
-/** Words of the command line, which no operation can have. */
+/** Commands of the terminal client. */
 const RESERVED_NAMES: readonly string[] = ['help', 'quit', 'status', 'log'];
 
 const OPERATION_NAME = /^[a-z][A-Za-z0-9]{0,31}$/;
@@ -30,10 +30,7 @@ export type Operations<Definition extends Query | Update> = ReadonlyMap<
   Operation<Definition>
 >;
 
-/**
- * Throws InvariantError for a name that is reserved or of another form, and for an argument that is
- * both given and found.
- */
+/** Throws InvariantError for a reserved or malformed name, or if a lookup repeats an argument's name. */
 export function operationsOf<Definition extends Query | Update>(
   definitions: Readonly<Record<string, Definition>>,
 ): Operations<Definition> {
@@ -55,7 +52,7 @@ export function operationsOf<Definition extends Query | Update>(
       name,
       kind: update === undefined ? 'query' : 'update',
       about: definition.about,
-      // Every process has all services, and shows what few of them take.
+      // Lazy, since every process loads all services but describes few.
       get arguments() {
         described ??= describeArguments(given.shape);
         return described;
@@ -84,7 +81,7 @@ function withFound(operation: string, given: z.ZodObject, found: z.ZodObject): z
   return given.safeExtend(found.shape);
 }
 
-/** The caller parsed the arguments, so it asked for this operation before. */
+/** Returns an operation that must exist, because the caller has parsed its arguments. */
 export function known<Definition extends Query | Update>(
   operations: Operations<Definition>,
   name: string,
@@ -106,22 +103,15 @@ export function unknownOperation(
     const [is, not] = kind === 'query' ? ['an update', 'a query'] : ['a query', 'an update'];
     return new HearsayError('INVALID', `${operation} is ${is}, not ${not}`);
   }
-  // The other kind's names help too: whoever mistypes one may have the wrong kind in mind as well.
+  // Suggest names of both kinds, since the user may have the kind wrong too.
   const names = [...queries.keys(), ...updates.keys()];
   const there = names.length === 0 ? 'it has no operations' : alternatives(operation, names);
   return new HearsayError('INVALID', `${service} has no ${kind} ${show(operation)}; ${there}`);
 }
 
 /**
- * Completes an update's arguments at the front end: what the client gave, and what the operation's
- * lookup finds outside. It happens before the update gets its number, so whatever fails here had no
- * effect: every error is definite.
- */
-
-/**
- * The complete arguments. Throws HearsayError INVALID when the client gave wrong ones or the lookup
- * found what the operation does not take, what the lookup throws, and UNAVAILABLE when that is no
- * HearsayError.
+ * Validates the client's arguments and adds the lookup's results. The update has no number yet, so every error is
+ * definite. A lookup error that is not a HearsayError becomes UNAVAILABLE.
  */
 export async function completeArguments(
   { definition, description, given, complete }: Operation<Update>,

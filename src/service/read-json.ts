@@ -1,7 +1,6 @@
 /**
- * The one place where text that somebody typed becomes a JSON value: for lines, command lines and forms.
- * JSON.parse alone rounds numbers and drops all but the last of equal names without a word, and says of
- * a mistake no more than that there is one.
+ * Parses typed text as JSON, for the terminal, the command line and forms. `JSON.parse` alone silently rounds
+ * numbers and drops duplicate keys, and its errors suggest no remedy.
  */
 
 import { type ParseErrorCode, printParseErrorCode, visit } from 'jsonc-parser';
@@ -11,8 +10,8 @@ import { LIMITS } from '../base/limits.js';
 export type Reading =
   | { readonly kind: 'value'; readonly value: unknown }
   /**
-   * JSON was meant: `problem` says what is wrong and where, in words that follow a name. `quotable` is the
-   * part of the text that double quotes would make right, as text.
+   * Malformed JSON. `problem` follows the argument's name in a message. `quotable` would be valid in double
+   * quotes.
    */
   | { readonly kind: 'mistake'; readonly problem: string; readonly quotable?: string }
   /** Nothing that looks like JSON. */
@@ -23,7 +22,7 @@ const TEXT: Reading = { kind: 'text' };
 /** Characters before a mistake that a message repeats. */
 const SHOWN_LENGTH = 24;
 
-/** Throws HearsayError TOO_LARGE for what is nested deeper than arguments may be. */
+/** Throws HearsayError TOO_LARGE if the nesting exceeds `LIMITS.nesting`. */
 export function readJson(text: string): Reading {
   // Most texts are plain words.
   if (!/^\s*(?:["{[\d-]|true|false|null)/.test(text)) return TEXT;
@@ -50,7 +49,7 @@ function mistaken(text: string, { problem, at, ...rest }: Loss): Reading {
   return { kind: 'mistake', problem: problem + where, ...rest };
 }
 
-/** What is wrong first with JSON as JSON, and what of it could not be kept. */
+/** Finds the first syntax error, and the first value that parsing would lose. */
 function look(text: string): {
   readonly error: JsonMistake | undefined;
   readonly loss: Loss | undefined;
@@ -68,7 +67,7 @@ function look(text: string): {
   };
   const leave = (at: number): void => {
     open.pop();
-    // The parser tells the end also where it is missing.
+    // The parser reports the end even if the bracket is missing.
     isOver = open.length === 0 && at < text.length;
   };
   visit(
@@ -92,7 +91,7 @@ function look(text: string): {
         loss ??= { problem: `holds ${quotable}, but ${reason}`, at, quotable };
       },
       onError(code, at) {
-        // What follows a first mistake often comes of it.
+        // Later errors often follow from the first.
         if (hasError) return;
         hasError = true;
         // "[1] see below" is text, "{…}}" is not.
@@ -104,22 +103,20 @@ function look(text: string): {
   return { error, loss };
 }
 
-/**
- * Mistakes that people make in JSON, told by what stands where the parser stopped. Text in brackets,
- * as `[draft]` or `{name}`, is no mistake: it is ordinary text.
- */
+// Common syntax errors, recognised by the text at which the parser stopped. `[draft]` and `{name}` count as plain
+// text.
 
 export interface JsonMistake {
-  /** In words that follow the name of what was given. */
+  /** Completes a sentence that begins with the argument's name. */
   readonly problem: string;
   /** Index of the character. */
   readonly at: number;
 }
 
-/** What comes after a text or a word of JSON that is complete. */
+/** Matches what may follow a complete JSON string or literal. */
 const END = String.raw`\s*(?:[:,}\]]|$)`;
 
-/** Each is a mistake whatever stands around it. */
+/** Mistakes in any context. */
 const WELL_KNOWN: readonly (readonly [RegExp, (found: string) => string])[] = [
   [new RegExp(`^'[^']*'(?=${END})`), (text) => `needs double quotes around ${text}`],
   [
@@ -135,7 +132,7 @@ const WELL_KNOWN: readonly (readonly [RegExp, (found: string) => string])[] = [
 
 const NAME = /^[\p{L}_$][\p{L}\p{N}_$-]*(?=\s*:(?!\/\/))/u;
 
-/** Text that goes on like this after its first brackets is meant as JSON. */
+/** Brackets followed by a double quote show that JSON was intended. */
 const BEGINS_JSON = /^[\s[{]*[[{]\s*"/;
 
 /** By the parser's names of errors. */
@@ -154,7 +151,7 @@ const OTHERS: Readonly<Record<string, string>> = {
   InvalidCharacter: 'has a control character, which JSON writes as an escape like \\n',
 };
 
-/** What is wrong where the parser stopped; undefined where the whole may be ordinary text. */
+/** Describes the syntax error at `at`, or returns undefined if the input may be plain text. */
 function mistakeAt(text: string, code: ParseErrorCode, at: number): JsonMistake | undefined {
   if (!/^\s*[[{]/.test(text)) return undefined;
   const rest = text.slice(at);
@@ -178,20 +175,20 @@ function mistakeAt(text: string, code: ParseErrorCode, at: number): JsonMistake 
   return { problem: isComplete ? 'lacks a comma' : `has ${word}, which JSON does not know`, at };
 }
 
-/** Whether a number that was written in decimal comes out with the digits that went in. */
+// Numbers that parsing would round.
 
-/** Of so many digits every number is known again; other programs write them all: 0.10000000000000001. */
+/** 17 digits identify any double, and some programs print them all: 0.10000000000000001. */
 const DIGITS_WRITTEN = 17;
 
-/** Decimals of up to so many digits come out of a number as they went in, however great they are. */
+/** A double preserves any decimal of up to 15 digits. */
 const DIGITS_KEPT = 15;
 
-/** Where JavaScript writes a number with an exponent, nobody takes it for an id or a count. */
+/** From here on JavaScript prints an exponent, so the number cannot be mistaken for an id or a count. */
 const EXPONENT_FROM = 1e21;
 
 /**
- * Whether a number is most likely another one than was written: whole, beyond what is exact, and full of
- * digits, as 1234567890123456789 is, which reads as 1234567890123456800. 1e18 and 6.02e23 are not.
+ * True for an unsafe integer with many significant digits, such as 1234567890123456789. False for 1e18 and
+ * 6.02e23.
  */
 function mayBeRounded(value: number): boolean {
   if (!Number.isInteger(value) || Number.isSafeInteger(value)) return false;
@@ -199,7 +196,7 @@ function mayBeRounded(value: number): boolean {
   return String(Math.abs(value)).replace(/0+$/, '').length > DIGITS_KEPT;
 }
 
-/** Why a JSON number could not be kept as it is, in words that follow `but`; undefined: it can. */
+/** Explains why a double cannot hold a JSON number, or returns undefined if it can. */
 function lossOf(source: string): string | undefined {
   const value = Number(source);
   if (!Number.isFinite(value)) return 'the greatest number is 1.8e308';
@@ -212,7 +209,7 @@ function lossOf(source: string): string | undefined {
   return isKept ? undefined : `it would become ${value}`;
 }
 
-/** The one form of all ways to write a number: `15e-1` for 1.5, 1.50 and 0.15e1. */
+/** Returns a number's canonical form: `15e-1` for 1.5, 1.50 and 0.15e1. */
 function digitsOf(number: string): string {
   const [, whole = '', fraction = '', exponent = '0'] =
     /^-?(\d+)(?:\.(\d+))?(?:e([+-]?\d+))?$/i.exec(number) ?? [];

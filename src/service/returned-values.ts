@@ -1,4 +1,4 @@
-/** Whether a query's answer can travel: JSON, nothing else. What is not would break a connection. */
+/** Checks what a service's functions return. Results must be JSON, and a replica cannot wait for a promise. */
 
 import { inspect } from 'node:util';
 import { InvariantError } from '../base/assert.js';
@@ -29,8 +29,6 @@ function isJsonWithin(value: unknown, levels: number): boolean {
   if (prototype !== Object.prototype && prototype !== null) return false;
   return !Object.hasOwn(value, '__proto__') && Object.values(value).every(isJsonItem);
 }
-
-/** Catches service functions that were written with `async`. A replica cannot wait for them. */
 
 /** `inspect` is the only way to read a promise's state without waiting. */
 const UNFULFILLED = /^Promise \{\s+<(?:pending|rejected)>/;

@@ -1,13 +1,12 @@
-/** The settings of a service's lookups, as somebody who starts a front end gives them. */
+/** Validates the lookup settings that a front end is started with. */
 
 import { HearsayError } from '../base/errors.js';
 import type { Service } from './define.js';
 import { show } from './messages.js';
 
 /**
- * All settings: those given, checked, and the defaults of the others. `wordFor` says how messages name
- * a setting. Throws HearsayError INVALID for one that the service does not have, and for text in place
- * of a web address.
+ * Returns all settings, with defaults applied. `wordFor` names a setting in messages. Throws HearsayError INVALID
+ * for an unknown setting or an invalid URL.
  */
 export function settingsOf(
   { name: service, settings }: Pick<Service, 'name' | 'settings'>,
@@ -28,6 +27,6 @@ export function settingsOf(
   return { ...(Object.fromEntries(defaults) as Record<string, string>), ...given };
 }
 
-/** A setting whose default is one must be one. */
+/** A setting whose default is a URL must be a URL. */
 export const isWebAddress = (text: string): boolean =>
   /^https?:\/\//i.test(text) && URL.canParse(text);

@@ -1,7 +1,6 @@
 /**
- * Files that are there as a whole or not at all: written under another name, flushed, then renamed.
- * Checked files carry a checksum over their content and over what they are supposed to be, so that
- * neither a flipped bit nor a file under a wrong name passes.
+ * Reads and atomically writes whole files: a file is written under a temporary name, flushed, then renamed. A
+ * checked file has a checksum of its content and label, which detects both a flipped bit and a wrong name.
  */
 
 import type { Stats } from 'node:fs';
@@ -19,7 +18,7 @@ import {
 import { dirname, join, resolve } from 'node:path';
 import { crc32 } from 'node:zlib';
 
-/** Ends the name under which a file is written; what still has it is left over from a crash. */
+/** The suffix of a temporary name. */
 const UNFINISHED_SUFFIX = '.unfinished';
 
 const MAGIC = Buffer.from('hearsay1');
@@ -115,9 +114,8 @@ export async function readCheckedFile(path: string, label: string): Promise<Chec
 }
 
 /**
- * Makes the directory `path` and what is missing above it; durable once it resolves. Rejects with an
- * Error that says in words what stands in the way. Goes down step by step: where the system has
- * places in which nothing can be made (below /proc), Node's recursive mkdir tries for ever.
+ * Durably creates a directory and its missing parents. Node's recursive mkdir is avoided because it loops forever
+ * below /proc.
  */
 export async function makeDirectory(path: string, mode = 0o777): Promise<void> {
   const missing: string[] = [];
@@ -134,19 +132,19 @@ export async function makeDirectory(path: string, mode = 0o777): Promise<void> {
   }
 }
 
-/** False = there is nothing; anything but a directory is an error. */
+/** Returns false if the path does not exist. Throws if it is not a directory. */
 async function isDirectory(path: string): Promise<boolean> {
   try {
     if ((await stat(path)).isDirectory()) return true;
   } catch (error) {
-    // ENOTDIR: something further up is no directory, and will be named.
+    // ENOTDIR: a parent is not a directory, and a later call will name it.
     if (hasCode(error, 'ENOENT', 'ENOTDIR')) return false;
     throw error;
   }
   throw new Error(`${path} is no directory`);
 }
 
-/** Makes `path` when missing, and clears away what a crash left half written in it. */
+/** Creates `path` if it is missing, and deletes temporary files left by a crash. */
 export async function openDirectoryOfFiles(path: string): Promise<void> {
   await makeDirectory(path);
   for (const name of await readdir(path)) {
@@ -154,12 +152,11 @@ export async function openDirectoryOfFiles(path: string): Promise<void> {
   }
 }
 
-/** The name of a file that a crash left half written. */
 export const isUnfinished = (name: string): boolean => name.endsWith(UNFINISHED_SUFFIX);
 
 /** Makes names that were added, renamed or removed in a directory durable. */
 export async function syncDirectory(path: string): Promise<void> {
-  // Windows cannot open a directory, and keeps its names without being asked.
+  // Windows cannot open a directory, and persists names without a sync.
   if (process.platform === 'win32') return;
   const directory = await open(path, 'r');
   try {
@@ -169,12 +166,12 @@ export async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/** The error is one of the system's, with one of these codes (`ENOENT`). */
+/** Whether `error` is a system error with one of these codes, such as `ENOENT`. */
 export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code));
 }
 
-/** Summed up without a pause: a few milliseconds. */
+/** One slice takes a few milliseconds to checksum. */
 const SLICE_BYTES = 4 * 1024 * 1024;
 
 /** Sums large parts in slices, so that the event loop runs meanwhile. */
@@ -189,11 +186,9 @@ async function checksum(label: string, parts: readonly Uint8Array[]): Promise<nu
   return sum;
 }
 
-/** Reads files of any size that this program writes. Node's `readFile` refuses more than 2 GiB. */
-
 const READ_BYTES = 64 * 1024 * 1024;
 
-/** Reads a file or a pipe to its end. */
+/** Reads a file or a pipe to its end. Node's `readFile` rejects files above 2 GiB. */
 export async function readWholeFile(path: string): Promise<Buffer> {
   const file = await open(path, 'r');
   try {

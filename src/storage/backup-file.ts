@@ -39,8 +39,8 @@ export interface Backup {
 }
 
 /**
- * Writes it as a whole or not at all, and answers its hash. Replaces an earlier backup, and nothing else: throws HearsayError
- * INVALID where another file stands there.
+ * Writes a backup atomically, and returns its hash. Throws HearsayError INVALID rather than replace a file that is
+ * not a backup.
  */
 export async function writeBackup(
   path: string,

@@ -14,7 +14,7 @@ import { reasonOf } from './remedies.js';
 const FILE_NAME = 'initial-state';
 const LABEL = 'initial state';
 const FORMAT = 1;
-/** With what a backup knew besides: programs that would leave that out must not take it. */
+/** Marks a state restored from a backup. Older releases must reject it, since they would drop `restored`. */
 const RESTORED_FORMAT = 2;
 const LINE_FEED = 0x0a;
 

@@ -1,7 +1,6 @@
 /**
- * A journal in memory, for simulations and for replicas without a directory. What survives a crash is
- * in a MemoryDisk; a MemoryJournal is one process's use of it. Like the one on disk it writes files one
- * after the other, beside the groups, and takes nothing more once a write has failed.
+ * A journal in memory, for simulations and replicas without a directory. The MemoryDisk survives a crash; each
+ * process opens its own MemoryJournal on it.
  */
 
 import { assert } from '../base/assert.js';
@@ -89,7 +88,7 @@ export class MemoryJournal implements Journal {
     await this.#writeFile({ kind: 'metadata', take, tear: nothing }, kept?.length ?? 0);
   }
 
-  /** Waits for files under way, unless the process is dead: those never end. */
+  /** Waits for pending file writes, unless the process has crashed: its writes never settle. */
   async close(): Promise<void> {
     const filesWritten = this.#writes.end('the journal is closed');
     if (this.#life === this.#disk.life) await filesWritten;
@@ -105,29 +104,22 @@ export class MemoryJournal implements Journal {
   }
 }
 
-/**
- * The contents of a disk in memory, and its faults: it takes its time, is full, cannot be read, loses
- * or tears what is under way at a crash, and damages groups. What the real files (level-journal.ts,
- * group-recovery.ts) would find wrong when they are opened is decided here when the fault strikes:
- * nobody looks in between.
- */
+// The simulated disk can be slow, full or unreadable, damage groups, and lose or tear writes in a crash. Each
+// fault immediately leaves the state that the real journal would find at its next opening.
 
 /** Kept besides the initial one, as on disk. */
 const SNAPSHOTS_KEPT = 2;
 
-/** The part of the disk that a write under way at a crash was to change. */
 export type WriteKind = 'group' | 'snapshot' | 'metadata' | 'trim';
 
 /**
- * The fate of such a write. A torn group is an unfinished record at the end of LevelDB's log, and dropped
- * without a word like a lost one: nobody was told of it. A torn snapshot is a file half written under
- * its own name, as a disk leaves it that renames before it has flushed; it is left out when snapshots
- * are read. Torn metadata are the value before: they are written under another name. What was to be let
- * go of is there as a whole, or not at all.
+ * What a crash does to a write in progress. A torn group is dropped silently, since it was never acknowledged. A
+ * torn snapshot keeps its name but is skipped on reading. Torn metadata keep their old value, and a trim is
+ * atomic.
  */
 export type WriteFate = 'kept' | 'lost' | 'torn';
 
-/** The fate of all writes under way, or what is asked for each. */
+/** One fate for all writes in progress, or a function that chooses each. */
 export type CrashFate = 'kept' | 'lost' | ((kind: WriteKind) => WriteFate);
 
 /** A write as the disk sees it. */
@@ -143,7 +135,7 @@ export class MemoryDisk {
   readonly groups: Uint8Array[] = [];
   /** How many were trimmed. */
   trimmed = 0;
-  /** Whole ones, by the last group that they may hold. */
+  /** Intact snapshots, by `throughGroup`. */
   readonly snapshots = new Map<number, Uint8Array>();
   readonly metadata = new Map<string, Uint8Array>();
   damage: JournalDamage | null = null;
@@ -151,7 +143,7 @@ export class MemoryDisk {
   readFault: string | null = null;
   /** Awaited by every write before it takes effect; a rejection makes the write fail (disk full). */
   beforeWrite: () => Promise<void> = () => Promise.resolve();
-  /** Told of each group that has reached the disk. */
+  /** Called for each group that reaches the disk. */
   onGroup: (bytes: Uint8Array) => void = () => {};
   /** Counts crashes: a journal opened before the last one is dead. */
   life = 0;
@@ -159,10 +151,8 @@ export class MemoryDisk {
   readonly #tornSnapshots = new Set<number>();
 
   /**
-   * The process is gone, and nobody hears how its writes end. Of those under way, each meets a fate of
-   * its own: a group may be lost and a snapshot kept that was begun later, as on a disk that writes in
-   * any order. In which order those that are kept arrive makes no difference: there is at most one group
-   * and one file.
+   * Simulates a crash. Each pending write gets its own fate, as on a disk that reorders writes. Their order does
+   * not matter, since at most one group and one file are pending.
    */
   crash(fate: CrashFate = 'lost'): void {
     this.life += 1;
@@ -176,7 +166,7 @@ export class MemoryDisk {
 
   /** Does a write once the disk has taken its time; `life` is the one of the process that writes. */
   async write(life: number, write: DiskWrite): Promise<void> {
-    // A dead process writes nothing, and hears nothing any more, neither success nor failure.
+    // A crashed process neither writes nor receives a result.
     if (life !== this.life) return neverSettled();
     this.#pending.add(write);
     const failure = await this.beforeWrite().then(
@@ -189,7 +179,7 @@ export class MemoryDisk {
     write.take();
   }
 
-  /** Gives another disk, which is empty, the same contents; what is under way is not among them. */
+  /** Copies the contents to an empty disk, without pending writes. */
   copyTo(other: MemoryDisk): void {
     other.groups.push(...this.groups);
     other.trimmed = this.trimmed;
@@ -213,7 +203,7 @@ export class MemoryDisk {
   saveSnapshot(throughGroup: number, bytes: Uint8Array): void {
     this.snapshots.set(throughGroup, bytes);
     this.#tornSnapshots.delete(throughGroup);
-    // By their names: one that is damaged takes up a place, as on disk.
+    // Torn snapshots count too, as on a real disk.
     const later = [...this.snapshots.keys(), ...this.#tornSnapshots].filter((number) => number > 0);
     for (const old of later.sort((a, b) => b - a).slice(SNAPSHOTS_KEPT)) {
       this.snapshots.delete(old);
@@ -225,10 +215,7 @@ export class MemoryDisk {
     if (!this.snapshots.has(throughGroup)) this.#tornSnapshots.add(throughGroup);
   }
 
-  /**
-   * The group becomes unreadable, while no process uses the disk: the next journal finds it so, sets
-   * aside what follows, and tells so until something is appended. It may happen again before that.
-   */
+  /** Corrupts a group while no process uses the disk. Journals report the damage until the next append. */
   damageGroup(number: number): void {
     assert(number > this.trimmed && number <= this.lastGroup, `no group ${number}`);
     assert(this.#pending.size === 0, 'a process writes to this disk');

@@ -1,11 +1,8 @@
 /**
- * The places of one replica's identities in memory, for simulations and for replicas that keep nothing.
- * Whatever a process has begun and not finished when it dies is not there for the next one.
+ * A ReplicaPlace in memory, for simulations and replicas without a directory. A crash discards unfinished work.
  *
- * For a simulator: make one place a host, give it disks with the host's faults by `newDisk`, and start a
- * `ReplicaLife` (src/server/replica/life/life.ts) on it for each life of the process. `disk` is the present one:
- * faults and crashes strike there. A disk that is lost: `lose()`. One that is put back as it was: set
- * `present` to a copy made earlier of both its disk and its identity. A clone: another place with that.
+ * A simulator creates one place per host and injects faults into `disk`. It simulates a lost disk with `lose()`,
+ * and a restored or cloned disk by setting `present` to an earlier copy.
  */
 
 import { assert } from '../base/assert.js';

@@ -1,4 +1,4 @@
-/** Remedies for errors of the system, as Node's codes and LevelDB's words name them. */
+/** Explains errors of the operating system and LevelDB, and suggests remedies. */
 
 const REMEDIES: readonly (readonly [error: RegExp, remedy: string])[] = [
   [
@@ -16,13 +16,13 @@ const REMEDIES: readonly (readonly [error: RegExp, remedy: string])[] = [
   [/\bEIO\b|Input\/output error/i, 'the disk may be failing: look into the log of the system'],
 ];
 
-/** The reason, with what to do where that is known. */
+/** Appends a remedy, if one is known. */
 export function withRemedy(reason: string): string {
   const remedy = REMEDIES.find(([error]) => error.test(reason))?.[1];
   return remedy === undefined ? reason : `${reason} (${remedy})`;
 }
 
-/** The reason that the system or LevelDB gives, and a remedy; the errors of classic-level wrap it. */
+/** Returns the message of an error's innermost cause, with a remedy. */
 export const reasonOf = (error: unknown): string => withRemedy(bareReasonOf(error));
 
 export function bareReasonOf(error: unknown): string {

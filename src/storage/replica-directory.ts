@@ -1,7 +1,7 @@
 /**
- * The places of one replica's identities on a disk: `<data>/<name>` is the present one, and beside it
- * `<name>.retired-DATE` are those that are over. The next one is made in `<name>.next` and takes its
- * place by renaming. A crash between the two renamings leaves `<name>.next` alone: it is finished then.
+ * A replica's directories on disk. `<data>/<name>` holds the current identity, and `<name>.retired-DATE` an
+ * earlier one. A new identity is built in `<name>.next`, then renamed. `open` completes a renaming that a crash
+ * interrupted.
  */
 
 import { existsSync } from 'node:fs';
@@ -63,7 +63,7 @@ export class ReplicaDirectory implements ReplicaPlace {
 
   async #replace(present: DataDirectory, beginning: Beginning): Promise<void> {
     const { path } = this.#init;
-    // Nobody was ever told of anything that an earlier attempt left there.
+    // No peer has heard of an identity that an earlier attempt left there.
     await this.#attempt('clear', this.#next, () =>
       rm(this.#next, { recursive: true, force: true }),
     );
@@ -128,7 +128,7 @@ async function renameDurably(from: string, to: string): Promise<void> {
   await syncDirectory(dirname(to));
 }
 
-/** `rm-1.retired-2026-11-21T11-50-07`, or that with a number: never one that exists. */
+/** Returns an unused name such as `rm-1.retired-2026-11-21T11-50-07`. */
 function freshName(path: string): string {
   const date = new Date().toISOString().replaceAll(':', '-').replace(/\..*/, '');
   const name = join(dirname(path), `${basename(path)}.retired-${date}`);
@@ -138,12 +138,9 @@ function freshName(path: string): string {
   }
 }
 
-/**
- * A replica's data directory, `<data>/<name>/`: `hearsay.json` says whose it is, `journal` holds the
- * rest. It counts as made once `hearsay.json` is there, which is written last, when the journal holds
- * the initial state: a crash before that leaves something that the next start makes anew, since
- * nothing in it was ever told to anyone. Nothing of anybody else's is changed or used.
- */
+// In a data directory, `hearsay.json` names the owner and `journal` holds the data. `hearsay.json` is written
+// last. After an earlier crash the next start recreates the directory, which is safe because no peer has heard of
+// it.
 
 const IDENTITY_FILE = 'hearsay.json';
 const JOURNAL_FOLDER = 'journal';
@@ -156,7 +153,7 @@ export interface DataDirectoryInit {
   readonly name: string;
 }
 
-/** Directories of releases with fixed members only name no cluster. */
+/** Releases that had only static membership wrote no cluster id. */
 interface IdentityFile
   extends Pick<Identity, 'nonce' | 'initialHash'>,
     Partial<Pick<Identity, 'clusterId' | 'generation'>> {
@@ -167,8 +164,8 @@ interface IdentityFile
 }
 
 /**
- * Opens the directory, or begins to make it: then `identity` is null until {@link DataDirectory.create}.
- * Throws FatalError when it cannot be made, belongs to something else, is in use or is damaged.
+ * Opens or prepares the directory. A new directory has no `identity` until {@link DataDirectory.create}. Throws
+ * FatalError if the directory is inaccessible, foreign, in use or damaged.
  */
 export async function openDataDirectory(init: DataDirectoryInit): Promise<DataDirectory> {
   try {
@@ -183,7 +180,7 @@ export async function openDataDirectory(init: DataDirectoryInit): Promise<DataDi
   const folder = join(init.path, JOURNAL_FOLDER);
   const journal = await openLevelJournal({ folder, create: !isMade });
   try {
-    // Only now, with the journal locked, can no other process be making the directory.
+    // Read again under the journal's lock, since another process may have been creating the directory.
     const identity = await readIdentity(init);
     if (identity === null && journal.lastGroup > 0) {
       throw new FatalError(`${init.path} holds an update log, but its ${IDENTITY_FILE} is missing`);
@@ -227,7 +224,7 @@ export class DataDirectory {
   }
 }
 
-/** Refuses a directory that holds what is not ours: with hearsay.json it is, whatever else is there. */
+/** Rejects a directory that has foreign files and no hearsay.json. */
 async function checkContents(path: string): Promise<void> {
   const names = await readdir(path);
   if (names.includes(IDENTITY_FILE)) return;
@@ -240,7 +237,7 @@ async function checkContents(path: string): Promise<void> {
   );
 }
 
-/** Null = there is none yet. Throws FatalError when it is damaged, or that of something else. */
+/** Returns null if there is no identity yet. Throws FatalError if the file is damaged or foreign. */
 export async function readIdentity({
   path,
   service,
@@ -283,12 +280,12 @@ function parseIdentity(file: string, text: string): IdentityFile {
     // A format that does not exist yet may compute its checksum in another way.
     if (identity.format !== FORMAT || checksum === checksumOf(identity)) return identity;
   } catch {
-    // Said below: no JSON is as damaged as JSON with a wrong checksum.
+    // Invalid JSON is reported below, like a wrong checksum.
   }
   throw new FatalError(`${file} is damaged: put it back from a copy, or ${MOVE_AWAY}`);
 }
 
-/** A flipped bit in the nonce would make another member of this one: the file must be as written. */
+/** Without a checksum, a flipped bit in the nonce would turn this replica into another member. */
 function checksumOf(identity: object): string {
   return crc32(JSON.stringify(identity)).toString(16).padStart(8, '0');
 }

@@ -1,8 +1,7 @@
 /**
- * A service's state on SQLite: on sql.js, in memory, unless told. It is derived from the log, which alone is
- * durable, so all that SQLite does for durability is switched off. Statements are prepared once and kept until
- * the tables change. A mistake in a statement or its parameters throws and names the SQL text; what
- * sql.js would let pass in silence (a second statement, a missing parameter) does so too.
+ * A service's state in SQLite, by default in memory on sql.js. The log provides durability, so SQLite's own is
+ * off. Prepared statements are cached until the tables change. Errors include the SQL text. A second statement or
+ * a missing parameter also throws, although sql.js would ignore it.
  */
 
 import { FatalError, HearsayError } from '../base/errors.js';
@@ -24,7 +23,7 @@ const STATEMENTS_MAX = 256;
 /** SQLite's page cache: with 64 MiB, reads of a 30 MB database were 15 % faster than with its own 2. */
 const CACHE_KIBIBYTES = 65_536;
 
-/** `run` answers changed rows, which SQLite counts for these only. */
+/** `run` returns the changed rows, which SQLite counts only for these statements. */
 const CHANGES_ROWS = /^\s*(?:INSERT|UPDATE|DELETE|REPLACE|WITH)\b/i;
 
 /** Also true of `INSERT … RETURNING` behind a comment or a `WITH`. A read that matches does no harm. */
@@ -140,7 +139,7 @@ export class SqlDatabase implements StateDatabase {
     valuesOf: (statement: SqlStatement) => Value[],
   ): Generator<readonly (Value | null)[]> {
     const { statement, columns } = naming(sql, () => prepare(this.#open(), sql));
-    // The values of the row that `all` gives: of two columns of one name it has the last one.
+    // Match the rows of `all`: of two columns with the same name, the last wins.
     const places = Object.values(Object.fromEntries(columns.map((name, place) => [name, place])));
     const isPlain = places.length === columns.length && places.every((at, place) => at === place);
     try {
@@ -231,7 +230,7 @@ export class SqlDatabase implements StateDatabase {
     return this.#connection.export();
   }
 
-  /** Throws, and keeps what it had, when `bytes` are no database. */
+  /** Throws, and keeps the current state, if `bytes` are not a database. */
   load(bytes: Uint8Array): void {
     const connection = openConnection(this.#engine, bytes);
     this.#letGo();
@@ -440,11 +439,9 @@ function named(sql: string, cause: unknown): Error {
   return new Error(`${sqliteMessage(cause)}, in SQL: ${sql}`, { cause });
 }
 
-/**
- * The write statements of the open transaction. Many updates share one transaction, so undoing one update means
- * rolling all of them back and running the others' statements again. A savepoint for each update would copy every
- * page that the update touches, and `ON CONFLICT ROLLBACK` would discard the savepoint with the transaction.
- */
+// The redo list holds the writes of the open transaction, which many updates share. Undoing one update rolls back
+// all of them, and repeats the other updates' statements. A savepoint for each update would copy every touched
+// page, and `ON CONFLICT ROLLBACK` would discard the savepoint too.
 
 /** Above this size the transaction is committed, which empties the list. */
 const BYTES_MAX = 4 * 1024 * 1024;

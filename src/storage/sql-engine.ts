@@ -1,4 +1,4 @@
-/** What `SqlDatabase` needs of a build of SQLite, in the terms of sql.js. */
+/** The interface between `SqlDatabase` and a build of SQLite, and its implementation on sql.js. */
 
 import initSqlJs, { type Statement } from 'sql.js';
 import { isMachineFailure, thrownText } from '../base/errors.js';
@@ -30,11 +30,9 @@ export interface SqlConnection {
 }
 
 export interface SqlEngine {
-  /** An empty database, or the one in `bytes`. Throws when they are none. */
+  /** Opens the database in `bytes`, or an empty one. Throws if the bytes are not a database. */
   open(bytes: Uint8Array | null): SqlConnection;
 }
-
-/** sql.js as an `SqlEngine` that returns text exactly as it is stored. */
 
 type ColumnBytes = (statement: number, column: number) => number;
 
@@ -46,7 +44,7 @@ type FullStatement = Statement & {
 
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Loads the WebAssembly module on the first call of the process. */
+/** Wraps sql.js so that it returns text exactly as stored. The first call loads the WebAssembly module. */
 export async function loadSqlJs(): Promise<SqlEngine> {
   const sqlJs = await initSqlJs();
   const columnBytes = Reflect.get(sqlJs, '_sqlite3_column_bytes') as ColumnBytes;
@@ -95,7 +93,7 @@ function exactStatement(statement: FullStatement, columnBytes: ColumnBytes): Sql
   };
 }
 
-/** Failures of SQLite itself, as opposed to mistakes in a statement. */
+// Failures of SQLite itself, as opposed to mistakes in a statement.
 
 /** SQLite's texts for NOMEM, IOERR, FULL, CORRUPT, NOTADB and CANTOPEN. sql.js gives no result codes. */
 const ENGINE_MESSAGES: ReadonlySet<string> = new Set([

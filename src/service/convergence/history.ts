@@ -1,10 +1,7 @@
 /**
- * Random histories for the convergence kit: what a few sessions at a few replicas might do, and the
- * orders in which a replica may execute it. As in the real system a session's stamp is later than all
- * it was shown, so an update's stamp is later than those of the updates it depends on; clocks differ
- * and stand still, so concurrent stamps meet in physical and logical time. Forced updates follow each
- * other in the order in which they were made, whatever their stamps; causal ones lie around them in any
- * causal order.
+ * Generates random histories of updates, and the orders in which a replica may execute them. As in a real cluster,
+ * an update's stamp is later than those of its dependencies. Clocks differ and stall, so concurrent stamps often
+ * tie. Forced updates keep their creation order, whatever their stamps.
  */
 
 import type { Random } from '../../base/random.js';
@@ -18,17 +15,14 @@ export interface HistoryUpdate {
   readonly user: string;
   readonly id: string;
   readonly stamp: string;
-  /**
-   * All updates that every replica executes before it, by their place in the history: those that its
-   * session had seen and, before a forced one, all forced ones; and what those come after.
-   */
+  /** Indexes of the update's transitive dependencies. A forced update also depends on all earlier forced updates. */
   readonly after: ReadonlySet<number>;
 }
 
 /** Updates by number, in the order in which they were made. */
 export type History = readonly HistoryUpdate[];
 
-/** Numbers of updates, each after all that it depends on. */
+/** Indexes into a History, with every update after its dependencies. */
 export type Order = readonly number[];
 
 /** Two orders of the same updates, perhaps not of all in the history. */
@@ -36,20 +30,20 @@ export interface OrderPair {
   readonly history: History;
   readonly first: Order;
   readonly second: Order;
-  /** The second time tombstones are forgotten as soon as no older update can come. @default false */
+  /** The second order deletes tombstones as early as possible. @default false */
   readonly forgets?: boolean;
 }
 
 const SESSIONS = 4;
 
-/** Updates, closed under what they come after, and the greatest stamp among them. */
+/** A set of updates with all their dependencies, and their greatest stamp. */
 interface Seen {
   readonly updates: Set<number>;
   physicalMs: number;
   logical: number;
 }
 
-/** A session and the replica it talks to, as one: what it has seen is what it will be after. */
+/** Models a session together with its replica. Its next update depends on all that it has seen. */
 interface Session extends Seen {
   readonly name: string;
   clockMs: number;
@@ -63,12 +57,12 @@ export function randomHistory(
   make: () => Pick<HistoryUpdate, 'operation' | 'ordering' | 'args' | 'user'>,
 ): History {
   const sessions = Array.from({ length: SESSIONS }, (_, number) => newSession(random, number));
-  /** The forced updates so far: whoever has seen one has seen all before it. */
+  /** The forced updates so far. Seeing one implies seeing all earlier ones. */
   const sequence: Seen = { updates: new Set(), physicalMs: 0, logical: 0 };
   const history: HistoryUpdate[] = [];
   while (history.length < length) {
     const session = random.pick(sessions);
-    // One step in three is news from another replica: without it all would be concurrent.
+    // One step in three is gossip. Without it, all sessions would be concurrent.
     if (random.chance(1, 3)) {
       showAll(session, random.pick(sessions));
       continue;

@@ -1,12 +1,9 @@
 /**
- * The convergence kit: shows that a service ends in the same state, and its forced updates give the same
- * results, whatever order its replicas execute concurrent updates in; or finds a counterexample and
- * tells it in words. Any author of a service runs it in a test:
+ * A property test for convergence. It executes random histories in several causal orders, and checks that the
+ * states and the results of forced updates agree. Forced updates keep their order, while causal updates move
+ * around them.
  *
  *     convergenceProperty(service, { database, random: new SeededRandom(seed), makeUpdate })
- *
- * It makes random histories and executes each in several causal orders on the same initial state.
- * Forced updates keep one order among them, with other causal updates around them each time.
  */
 
 import { assert } from '../../base/assert.js';
@@ -17,49 +14,49 @@ import type { Service } from '../define.js';
 import { type HistoryUpdate, type Order, randomHistory, randomOrder } from './history.js';
 import { type Promises, Trial } from './trial.js';
 
-/** What an update does; the history adds where, when and after what. */
+/** An update to test. The test chooses its session, stamp and dependencies. */
 export interface RandomUpdate {
   readonly operation: string;
-  /** The complete arguments: with what a lookup would find. */
+  /** The complete arguments, including those that a lookup would add. */
   readonly args: Readonly<Record<string, unknown>>;
-  /** @default nobody: '' */
+  /** @default no user */
   readonly user?: string;
 }
 
 export interface ConvergenceInit {
-  /** An empty database; what it holds afterwards means nothing. */
+  /** An empty database, used as scratch space. */
   readonly database: StateDatabase;
-  /** All chance comes from here: the same seed tries the same histories. */
+  /** The same seed produces the same histories. */
   readonly random: Random;
-  /** One update with well-formed arguments. Let it choose among few keys, so that updates meet. */
+  /** Returns an update with valid arguments. Choose among few keys, so that updates conflict. */
   readonly makeUpdate: (random: Random) => RandomUpdate;
-  /** What holds in every state, whatever came before it. @default nothing is promised */
+  /** Invariants that must hold after every update. @default none */
   readonly promises?: Promises;
   /** Initial data for the service's `seed`. @default none: the tables are empty at first */
   readonly source?: Source;
   /**
-   * The version before, whose data this one migrates: the updates are ones of that version, executed by it before the
-   * migration and by this one after it, which has to come to the same. @default none is tried
+   * The previous version, to test the migration. `makeUpdate` must then return updates of that version. Executing
+   * them before the migration must equal executing them after it. @default no migration is tested
    */
   readonly earlier?: Service;
   /** @default 50 */
   readonly histories?: number;
   /** Updates in one history. @default 24 */
   readonly updates?: number;
-  /** Orders in which each history is executed, beside the one in which it was made. @default 4 */
+  /** Random orders for each history, in addition to its original order. @default 4 */
   readonly orders?: number;
 }
 
-/** What was tried, for a test to see that it was something. */
+/** How much was tested. */
 export interface ConvergenceSummary {
   readonly updates: number;
-  /** How many of these were forced. */
+  /** How many of the updates were forced. */
   readonly forced: number;
-  /** Orders that differed from the one in which their history was made. */
+  /** Orders that differed from their history's original order. */
   readonly reorderings: number;
 }
 
-/** The service does not converge; the message is a counterexample in words. */
+/** The service does not converge. The message describes a counterexample. */
 export class ConvergenceError extends Error {
   override readonly name = 'ConvergenceError';
 }
@@ -77,12 +74,12 @@ export function convergenceProperty(service: Service, init: ConvergenceInit): Co
     });
     forced += history.filter(({ ordering }) => ordering === 'forced').length;
     const asMade: Order = [...history.keys()];
-    // The same order a second time shows an `apply` that depends on more than the state.
+    // Repeating the original order exposes a nondeterministic `apply`.
     const others = [asMade, ...Array.from({ length: orders }, () => randomOrder(draws, history))];
     for (const [place, other] of others.entries()) {
       if (other.join() !== asMade.join()) reorderings += 1;
       const plain = { history, first: asMade, second: other };
-      // The last one forgets what it may: a mistake that needs it is one of `forget`.
+      // Only the last order calls `forget`, so a failure can be attributed to it.
       const forgets = place === others.length - 1 && init.earlier === undefined;
       const pair = { ...plain, forgets };
       if (!trial.fails(pair)) continue;
@@ -93,7 +90,7 @@ export function convergenceProperty(service: Service, init: ConvergenceInit): Co
   return { updates: histories * updates, forced, reorderings };
 }
 
-/** An update with its arguments complete. While an upgrade goes on both versions have to read it alike. */
+/** Parses an update. Both versions must parse it alike, since they run side by side during an upgrade. */
 function checked(
   earlier: Service,
   service: Service,

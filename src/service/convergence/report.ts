@@ -1,17 +1,17 @@
-/** Tells a counterexample of the convergence kit so that a person can follow it by hand. */
+/** Formats a counterexample so that a reader can follow it by hand. */
 
 import type { Decision } from '../define.js';
 import type { History, Order, OrderPair } from './history.js';
 
-/** An update that is wrong whatever the other order comes to. */
+/** A failure that shows in a single order. */
 export type Mistake =
   | { readonly kind: 'threw'; readonly number: number; readonly error: unknown }
-  /** It refused after it had written. */
+  /** The update wrote, and then refused. */
   | { readonly kind: 'wrote'; readonly number: number; readonly refusal: string }
-  /** What the author promises of every state does not hold after it. */
+  /** The update broke one of the author's invariants. */
   | { readonly kind: 'broke'; readonly number: number; readonly promise: string };
 
-/** What executing one order came to. */
+/** The result of executing one order. */
 export type Execution =
   | {
       readonly kind: 'done';
@@ -22,16 +22,16 @@ export type Execution =
     }
   | Mistake;
 
-/** Lines of one execution that the other has not; a counterexample that was made small has few. */
+/** Differing lines to show. A shrunk counterexample has few. */
 const LINES_SHOWN = 10;
 
-/** The service that was tried, and the version whose tables it took over; null: none. */
+/** The service under test, and the version that it migrated from, if any. */
 interface Tried {
   readonly service: string;
   readonly earlier: number | null;
 }
 
-/** Says in lines of text which updates, in which two orders, a service does not take. */
+/** Lists the updates, both orders and the difference between their results. */
 export function describeFailure(
   { service, earlier }: Tried,
   { history, first, second, forgets = false }: OrderPair,
@@ -114,7 +114,7 @@ function describeUpdate(history: History, number: number, order: Order): string 
   return `  ${nameOf(number)} ${what} by user ${JSON.stringify(update.user)}, stamp ${update.stamp}${after}`;
 }
 
-/** The lines that the others lack, indented; not too many. */
+/** Returns the first few lines that `others` lacks, indented. */
 export function linesMissing(lines: readonly string[], others: readonly string[]): string[] {
   const known = new Set(others);
   const only = lines.filter((line) => !known.has(line));

@@ -1,6 +1,6 @@
 /**
- * Executes orders of updates for the convergence kit and compares what they come to. A failure is made
- * small by leaving out updates and by bringing the two orders together as long as it still fails.
+ * Executes updates in two orders and compares the results. Shrinks a failure by dropping updates and aligning the
+ * orders.
  */
 
 import { HearsayError } from '../../base/errors.js';
@@ -13,11 +13,10 @@ import { describeFailure, describeResult, type Execution, type Mistake } from '.
 interface Done {
   readonly kind: 'done';
   readonly hash: string;
-  /** What each forced update gave, in words, in their order. */
+  /** One line for the result of each forced update, in order. */
   readonly results: readonly string[];
 }
 
-/** What executing one order came to. */
 type Outcome = Done | Mistake;
 
 interface TrialInit {
@@ -28,8 +27,8 @@ interface TrialInit {
 }
 
 /**
- * Each order is executed on the same initial state. Where a service takes over the tables of an earlier version,
- * that one executes the first order before the migration, and this one the second after it.
+ * Executes each order on the same initial state. With `earlier`, the old version executes the first order before
+ * the migration, and the new version executes the second order after it.
  */
 export class Trial {
   readonly #service: Service;
@@ -57,7 +56,7 @@ export class Trial {
     return one.hash !== other.hash || one.results.join('\n') !== other.results.join('\n');
   }
 
-  /** A smaller pair that fails as well: no update can be left out, no two neighbours swapped back. */
+  /** Simplifies a failing pair until every simpler pair passes. */
   shrink(pair: OrderPair, simplerThan = withoutOneOrCloser): OrderPair {
     let smallest = pair;
     for (let smaller: OrderPair | undefined = pair; smaller !== undefined; ) {
@@ -75,7 +74,7 @@ export class Trial {
     });
   }
 
-  /** What executing one order comes to, with the rows that are seen then. */
+  /** Executes one order, and returns its results and visible rows. */
   execution(
     history: History,
     order: Order,
@@ -88,7 +87,7 @@ export class Trial {
     return { kind: 'done', rows: rowsOf(this.#service, this.#database), results };
   }
 
-  /** `earlier` executes it where it is given, and its tables are brought forward afterwards. */
+  /** If `earlier` is given, it executes the order, and its tables are migrated afterwards. */
   #execute(
     history: History,
     order: Order,
@@ -142,7 +141,7 @@ export class Trial {
   }
 }
 
-/** After each update, the least stamp that is still to come; after the last one a greater one than all. */
+/** Returns, for each position, the least stamp of the later updates. The last floor exceeds every stamp. */
 function floorsOf(history: History, order: Order): string[] {
   const floors: string[] = [];
   let floor = '~';
@@ -154,7 +153,7 @@ function floorsOf(history: History, order: Order): string[] {
   return floors.reverse();
 }
 
-/** Since the state was loaded, those included that were changed back. */
+/** Counts all row changes since the state was loaded, even those that cancel out. */
 export const rowsChanged = (database: Database): number =>
   database.get<{ rows: number }>('SELECT total_changes() AS rows')?.rows ?? 0;
 
@@ -165,7 +164,7 @@ export const rowsOf = (service: Service, database: Database): string[] =>
     .flat()
     .map((row) => JSON.stringify(row));
 
-/** The pair without one of its updates: what is left of each order is as it was. */
+/** Returns each pair that results from dropping one update. */
 export const withoutOne = (pair: OrderPair): OrderPair[] =>
   pair.first.map((number) => ({
     ...pair,
@@ -173,7 +172,7 @@ export const withoutOne = (pair: OrderPair): OrderPair[] =>
     second: pair.second.filter((other) => other !== number),
   }));
 
-/** The same, or with two neighbours of the second order as in the first. */
+/** Like `withoutOne`, plus each swap of neighbours that brings the second order closer to the first. */
 function withoutOneOrCloser(pair: OrderPair): OrderPair[] {
   const { first, second } = pair;
   const closer = second.flatMap((number, place) => {
@@ -185,15 +184,10 @@ function withoutOneOrCloser(pair: OrderPair): OrderPair[] {
   return [...withoutOne(pair), ...closer];
 }
 
-/**
- * What the author of a service promises of every state that updates lead to, as questions to the service
- * itself: tests ask them after each update, wherever it is executed.
- */
-
-/** Each promise in words, and whether it holds; `ask` answers a query from the state as it is. */
+/** Invariants that tests check after every update, keyed by description. `ask` runs a query on the current state. */
 export type Promises = Readonly<Record<string, (ask: never) => boolean>>;
 
-/** The first promise that does not hold, in its words; null when all do. */
+/** Returns the description of the first broken invariant, or null. */
 export function brokenPromise(service: Service, db: Database, promises: Promises): string | null {
   const ask = (operation: string, args: unknown = {}, user = ''): unknown => {
     const parsed = service.parse('query', operation, args, user);

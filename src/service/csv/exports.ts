@@ -1,6 +1,6 @@
 /**
- * The tables of a service as files for people and other programs. Those that an import of the service reads have its names and
- * columns. Of a service that is not here, each table is a file.
+ * The CSV files that `hearsay export` writes. Built-in services match their import format; others get one file per
+ * table.
  */
 
 const MOVIES = {

@@ -1,6 +1,6 @@
 /**
- * Numbers as people and programs write them: `862`, `862.0`, `4,5`, `1 234`, `1e+05`. Some texts may mean
- * two numbers, as `1,234` does: which of them can be is for the column to say.
+ * Parses numbers in many notations: `862.0`, `4,5`, `1 234`, `1e+05`. The column's range resolves ambiguous text
+ * such as `1,234`.
  */
 
 const PLAIN = /^([0-9]*)(?:[.,]([0-9]*))?$/;
@@ -11,7 +11,7 @@ const SCIENTIFIC = /^([0-9]+)(?:[.,]([0-9]*))?([eE])(\+?)(-?[0-9]{1,3})$/;
 const MONTH =
   '(?:jan|f[eé][bv]|m[aä]r|mrz|a[pvb]r|ma[iyjg]|ju[nil]|giu|lug|aug|ao[uû]|ago|se[pt]|o[kcut]t|nov|d[eéií]c|dez|ene|gen)';
 
-/** Marks of spreadsheets on values that were something else. */
+/** Signs that a spreadsheet has altered a value. */
 const LOSSES: readonly (readonly [RegExp, string])[] = [
   [SCIENTIFIC, 'has lost digits'],
   // As in 14-Nov, Nov-95, 4. Mai, 04/05/2024 and 2024-05-04 00:00:00.
@@ -25,7 +25,7 @@ const LOSSES: readonly (readonly [RegExp, string])[] = [
 /** R writes 100000 as `1e+05`. From `1e+06` on, other programs write so too, and round. */
 const R_EXPONENT = 5;
 
-/** All numbers that a text may mean: none for other texts, and none where digits were lost. */
+/** Returns every number that the text may mean, or none if digits were lost. */
 export function numbersIn(text: string): readonly number[] {
   const found = new Set<number>();
   // Full-width digits become digits, and all kinds of blanks one. An apostrophe in front says "text".
@@ -41,7 +41,7 @@ export function numbersIn(text: string): readonly number[] {
   return [...found];
 }
 
-/** Why a text that looks like a number was not taken for one, and what to do; empty when it does not. */
+/** Explains why a numeric text was rejected, or returns the empty string. */
 export function doubtAbout(text: string, isRight: (number: number) => boolean): string {
   const numbers = numbersIn(text).filter(isRight);
   if (numbers.length > 1) {
@@ -50,7 +50,7 @@ export function doubtAbout(text: string, isRight: (number: number) => boolean): 
   return lossIn(text);
 }
 
-/** What a spreadsheet did to a value; empty when it shows no trace of that. */
+/** Explains how a spreadsheet altered a value, or returns the empty string. */
 export function lossIn(text: string): string {
   const loss = LOSSES.find(([form]) => form.test(text.trim()))?.[1];
   if (loss === undefined || numbersIn(text).length > 0) return '';

@@ -1,6 +1,6 @@
 /**
- * A table of initial data by the names of its columns, whatever their order and capitals, and whatever else
- * it has. Values lose what spelling adds; what is wrong with one is told by file and line.
+ * Reads a table of initial data by column name, in any order and case. Normalises values, and reports errors by
+ * file and line.
  */
 
 import { HearsayError } from '../../base/errors.js';
@@ -9,15 +9,15 @@ import { show } from '../messages.js';
 import { doubtAbout, lossIn, numbersIn } from './numbers.js';
 import { textOfFormula, tidied, withoutMisreading, writtenText } from './text.js';
 
-/** Up to 15 digits: more are no safe integer. Before two decimals at most, a point has one meaning. */
+/** Up to 15 digits always fit a safe integer. With at most two decimals, the point cannot separate thousands. */
 const PLAIN_NUMBER = /^[0-9]{1,15}(?:\.[0-9]{1,2})?$/;
 const DIGITS = /^[0-9]{1,15}$/;
 
-/** One file. Throws HearsayError INVALID for what is wrong with it. */
+/** One file. Its methods throw HearsayError INVALID for invalid content. */
 export class CsvTable {
-  /** The rows after the header, read while they are walked through: fields in the order of the columns. */
+  /** Streams the rows after the header, with fields in the order of `columns`. */
   readonly rows: Iterable<SourceRow>;
-  /** How many there are; null where the source itself knows how far it is read. */
+  /** Null if the source reports its own progress. */
   readonly rowCount: number | null;
   readonly #label: string;
   readonly #file: string;
@@ -25,7 +25,7 @@ export class CsvTable {
   readonly #notice: Source['notice'];
   #hasMisreading = false;
 
-  /** Those of the `columns` that are `optional` may be missing: they are empty then. */
+  /** A missing `optional` column reads as empty. */
   constructor(
     source: Source,
     file: string,
@@ -37,7 +37,7 @@ export class CsvTable {
     this.#columns = columns;
     this.#notice = source.notice;
     const required = columns.filter((column) => !optional.includes(column));
-    // Any text may have the name of a single column in it: that one stands alone.
+    // A single column name could occur in any line, so it must be the line's only field.
     const isHeader = (names: readonly string[]): boolean =>
       missing(required, names).length === 0 &&
       (required.length > 1 || names.filter((name) => !isBlank(name)).length === 1);
@@ -89,7 +89,7 @@ export class CsvTable {
     return this.number(row, column, isRight, `a whole number from ${least}`);
   }
 
-  /** An error that names a value and its place; `doubt` goes on after the value. */
+  /** Returns an error that names a value and its line. `doubt` is appended to the message. */
   wrongValue(row: SourceRow, column: number, allowed: string, doubt = ''): HearsayError {
     const value = show(row.fields[column]);
     return this.wrong(row, `${this.#columns[column]} must be ${allowed}, not ${value}${doubt}`);
@@ -124,7 +124,7 @@ export class CsvTable {
     return this.wrong(header, `the header must be ${this.#columns.join()}, not ${found}`);
   }
 
-  /** Where the header has each column; -1 = nowhere. */
+  /** Returns each column's index in the header, or -1. */
   #placesIn(header: SourceRow | undefined): readonly number[] {
     const names = header?.fields ?? [];
     const keys = names.map(keyOf);

@@ -1,7 +1,7 @@
 /**
- * Text in cells of CSV files. A spreadsheet takes what begins with `=`, `+`, `-` or `@` for a formula, and runs it: such text is
- * written as a formula that gives the text, `="+44 20"`. An import takes that for the text, exactly as it is; of
- * other cells it mends what programs did to them. So what is written here is read as it was.
+ * Writes and reads the text of CSV cells, so that an export imports unchanged. Spreadsheets run a cell that begins
+ * with `=`, `+`, `-` or `@`, so such text is written as a string formula: `="+44 20"`. The import reads string
+ * formulas verbatim, and repairs common damage in other cells.
  */
 
 import type { SqlValue } from '../../ports/database.js';
@@ -17,7 +17,7 @@ const PART_LENGTH = 255;
 
 const PART = '"(?:[^"]|"")*"';
 const FORMULA = new RegExp(`^\\s*=(${PART}(?:&${PART})*)\\s*$`);
-/** How people write it who do not double the quotes in it. */
+/** A hand-written string formula, whose inner quotes are not doubled. */
 const LOOSE_FORMULA = /^\s*="(.*)"\s*$/s;
 
 /** A line of a table, with its end. */
@@ -43,7 +43,7 @@ function formulaOf(text: string): string {
   return `=${parts.map((part) => `"${part.replaceAll('"', '""')}"`).join('&')}`;
 }
 
-/** The text that a formula of this kind gives; null where a cell is no such formula. */
+/** Returns the value of a string formula, or null for any other cell. */
 export function textOfFormula(cell: string): string | null {
   if (!cell.includes('="')) return null;
   const [, parts] = FORMULA.exec(cell) ?? [];
@@ -52,29 +52,24 @@ export function textOfFormula(cell: string): string | null {
   return texts.join('').replaceAll('""', '"');
 }
 
-/** What stands in any other cell. */
+/** Returns the text of a cell that is not a well-formed string formula. */
 export const writtenText = (cell: string): string => LOOSE_FORMULA.exec(cell)?.[1] ?? cell;
 
-/** One spelling for each character: accents may be characters of their own, and blanks of another kind. */
+/** Normalises combining accents and no-break spaces. */
 export const tidied = (text: string): string => text.normalize('NFC').replaceAll('\u00a0', ' ');
 
-/**
- * Text in UTF-8 that a program took for windows-1252 and saved so: `CitÃ©` for `Cité`. Excel does that to a
- * file without a byte order mark. Nothing is lost by it.
- */
-
-/** What windows-1252 has from 0x80 on; the rest is that of Unicode. */
+/** The characters 0x80 to 0x9f of windows-1252. All others match Unicode. */
 const SIGNS = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ';
 const FIRST_SIGN = 0x80;
 
-/** The first byte of an accented letter of Latin, Greek or Cyrillic, of a sign, or of a letter of the East. */
+/** UTF-8 lead bytes of common scripts and symbols, read as windows-1252. */
 const MARK = /[ÂÃÄÅÎÏÐÑà-ïð]/;
-/** What comes of a capital before a sign, as in CAFÉ… and IRÃ…, more often than of UTF-8. */
+/** These more likely come from a capital before punctuation, as in CAFÉ… and IRÃ…, than from UTF-8. */
 const UNLIKELY = /[\u0180-\u02ff]|\p{Lu}Å(?!\p{L})/u;
 
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
-/** The text as it was, or the same text where it was not misread. */
+/** Repairs UTF-8 that was read as windows-1252 (`CitÃ©` for `Cité`), as Excel does without a byte order mark. */
 export function withoutMisreading(text: string): string {
   if (!MARK.test(text)) return text;
   const bytes = Array.from(text, (character) => {

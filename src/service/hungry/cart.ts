@@ -1,4 +1,4 @@
-/** What a list of dishes costs and whether there are enough: `cost` shows it, `order` acts on it. */
+/** Prices a cart with its delivery, and checks the stock. Both `cost` and `order` use it. */
 
 import type { Database } from '../../ports/database.js';
 import { type Refusal, refuse } from '../contract.js';
@@ -12,7 +12,7 @@ export interface Cart {
   readonly tip: number;
 }
 
-/** One dish of an order; `price` is of one, `total` of all of them, in pence. */
+/** One dish of an order, with unit price and line total in pence. */
 export type OrderLine = {
   readonly item: string;
   readonly name: string;
@@ -62,7 +62,7 @@ export function priceCart(db: Database, { items, delivery, tip }: Cart): PricedC
   return { lines, short, deliveryPrice, total: dishes + deliveryPrice + tip };
 }
 
-/** The same dish on several lines adds up, in the place where it stands first. */
+/** Sums the quantities of repeated dishes, in order of first appearance. */
 function quantitiesOf(items: Cart['items']): ReadonlyMap<string, number> {
   const quantities = new Map<string, number>();
   for (const { item, quantity } of items) {
@@ -70,8 +70,6 @@ function quantitiesOf(items: Cart['items']): ReadonlyMap<string, number> {
   }
   return quantities;
 }
-
-/** How an order gets to the customer. The same for all clusters: prices and times are part of the service. */
 
 export const DELIVERY_NAMES = ['standard', 'express', 'collect'] as const;
 

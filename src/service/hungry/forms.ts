@@ -1,14 +1,11 @@
-/**
- * The forms of users and arguments of hungry, also asked of imported data. Texts lose the blanks around
- * them, so that one name is one text.
- */
+/** Validates hungry's users, arguments and imported values. Text is trimmed, so that each name has one spelling. */
 
 import { fix, isValid, toNormalised, validOutcode } from 'postcode';
 import { z } from 'zod';
 import { show } from '../messages.js';
 import { DELIVERY_NAMES } from './cart.js';
 
-/** Control characters, and halves of characters that UTF-8 cannot write. */
+/** Control characters and lone surrogates. */
 const UNPRINTABLE = /[\p{Control}\p{Surrogate}]/u;
 
 const isPrintable = (text: string): boolean => !UNPRINTABLE.test(text);
@@ -19,10 +16,10 @@ const ABOUT_LENGTH = 200;
 const ADDRESS_LENGTH = 200;
 const MOTD_LENGTH = 280;
 
-/** £10,000 a dish: with 50 lines of 99 an order's total is far from what numbers hold exactly. */
+/** £10,000 a dish, so that the total of 50 lines of 99 is a safe integer. */
 const PRICE_MAX = 1_000_000;
 const STOCK_MAX = 1_000_000;
-/** £1,000: more is a slip of the finger. */
+/** £1,000. A larger tip is probably a typo. */
 const TIP_MAX = 100_000;
 
 const ITEM_TEXT = /^[a-z0-9]+(?:-[a-z0-9]+)*$/;
@@ -57,7 +54,7 @@ export const isPrice = isAmount(PRICE_MAX);
 export const STOCK_FORM = amountForm(STOCK_MAX);
 export const isStock = isAmount(STOCK_MAX);
 
-/** As the client named itself, blanks and all: the front end takes it as it is. */
+/** Not trimmed, because the front end uses the name as given. */
 export const USER = z
   .string()
   .min(1)
@@ -65,7 +62,7 @@ export const USER = z
   .refine(isPrintable)
   .describe(textForm(USER_LENGTH));
 
-/** Lines of a text as one; blanks for tabs. A text without them stays as it is. */
+/** Joins lines, and replaces tabs with spaces. */
 const inOneLine =
   (between: string) =>
   (lines: string): string =>
@@ -85,7 +82,7 @@ export const ADDRESS = text(ADDRESS_LENGTH, 'house, street and town', ', ');
 export const MOTD = text(MOTD_LENGTH, 'what everybody reads first');
 export const DISH_NAME = text(NAME_LENGTH, 'what the dish is called');
 
-/** An item as somebody orders it: whether it is on the menu says the menu, not its form. */
+/** Deliberately loose: the menu decides whether the dish exists. */
 const ORDERED_ITEM = z
   .string()
   .min(1)
@@ -139,33 +136,30 @@ export const ORDER_ID = z
   .min(1)
   .meta({ description: 'a whole number from 1', title: 'the number of an order of yours' });
 
-/**
- * Phone numbers and postcodes as people write them, and the one form in which each is stored. What has
- * that form already stays as it is. What front ends of any version store must have the form that replicas
- * of every version take: digits with single hyphens, and a postcode like SW1A 2AA.
- */
+// Phone numbers and postcodes are normalised, and normalising twice changes nothing. Replicas of every version
+// must accept the result: digits with single hyphens, and a postcode like SW1A 2AA.
 
 /** Groups of digits with single hyphens between them; no number of the world has more than 15 digits. */
 const PHONE_TEXT = /^[0-9]+(?:-[0-9]+)*$/;
 const PHONE_DIGITS = { least: 5, most: 15 };
 const PHONE_FORM = `${PHONE_DIGITS.least} to ${PHONE_DIGITS.most} digits, like 0131 496 0123`;
 
-/** What people put between groups of digits, after wide and narrow forms became one. */
+/** Separators between groups of digits, after NFKC normalisation. */
 const PHONE_SEPARATORS = /[\s().\p{Dash}]+/gu;
 
-/** The 0 before an area, which is left out after the country: +44 (0)131. */
+/** The trunk prefix, which is dropped after a country code: +44 (0)131. */
 const INNER_ZERO = /^(00[1-9][0-9]*)-0(?=-)/;
-/** This country's numbers are stored as they are dialled here. */
+/** UK numbers are stored in national format. */
 const FROM_ABROAD = /^00-?44-?0?-?/;
 
-/** Wide forms as narrow ones, without the invisible marks that address books put around numbers. */
+/** Narrows full-width characters, and removes the invisible marks that address books add. */
 const plain = (text: string): string =>
   text
     .normalize('NFKC')
     .replace(/\p{Format}/gu, '')
     .trim();
 
-/** The number with hyphens between its groups; as it came where it is none. */
+/** Joins the groups of digits with hyphens. Returns invalid input unchanged. */
 function storedPhone(text: string): string {
   if (PHONE_TEXT.test(text)) return text;
   const groups = plain(text)
@@ -202,7 +196,7 @@ const POSTCODE_FORM = 'a postcode of the United Kingdom, like SW1A 2AA';
 /** The one postcode without a digit before the blank, which the package does not know. */
 const GIROBANK = 'GIR 0AA';
 
-/** In capitals with one blank, letters and digits that look alike put right; as it came where it is none. */
+/** Normalises case and spacing, and corrects look-alike letters and digits. Returns invalid input unchanged. */
 function storedPostcode(text: string): string {
   const known = toNormalised(text);
   if (known !== null) return known;
@@ -213,7 +207,7 @@ function storedPostcode(text: string): string {
   return toNormalised(fix(characters)) ?? text;
 }
 
-/** The form only; whether there is such a postcode is looked up. */
+/** Checks only the format. The lookup checks that the postcode exists. */
 export const POSTCODE = z
   .string()
   .trim()

@@ -1,9 +1,9 @@
 /**
- * The tables of hungry. Causal: what customers say of themselves and the message of the day, each with
- * the stamp of its last write. Forced: the menu with its stock, and the orders.
- * Invariants: stock is never negative; stock and the quantities of placed orders change together, so
- * while no `setItem` comes their sum stays the same; orders are numbered 1, 2, 3 … without gaps and are
- * never deleted, nor are dishes.
+ * The tables of hungry and their initial data. Customer details and the message of the day are causal. Menu, stock
+ * and orders are forced.
+ *
+ * Stock is never negative. Stock plus the quantities in placed orders changes only through `setItem`. Order
+ * numbers have no gaps, and neither orders nor dishes are deleted.
  */
 
 import type { Database } from '../../ports/database.js';
@@ -84,13 +84,7 @@ export const VISIBLE_STATE = [
   `SELECT order_id, line, item, name, price, quantity FROM order_lines ORDER BY order_id, line`,
 ];
 
-/**
- * Reads the initial data (menu.csv, motd.csv; db/hungry/README.md describes them) into the tables.
- * Nothing doubtful is let in: HearsayError INVALID names file and line and says what is wrong. Initial
- * data counts as written before everything, with the empty stamp.
- */
-
-/** Fills `items` and `motd`; nobody is registered and nothing is ordered at first. */
+/** Reads menu.csv and motd.csv (see db/hungry/README.md). Throws HearsayError INVALID with file and line. */
 export function seedHungry(db: Database, source: Source): void {
   const menu = ['item', 'course', 'name', 'about', 'price', 'stock'];
   seedMenu(db, new CsvTable(source, 'menu.csv', menu));

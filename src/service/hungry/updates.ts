@@ -1,7 +1,6 @@
 /**
- * The causal updates of hungry. Each writes one row, a user's details or the message of the day, which
- * keeps the stamp of its last write: a write takes effect only over a smaller stamp, so whatever the
- * order, the greatest stamp stays.
+ * The updates of hungry. The causal updates come first. Each writes one row, and only over a smaller stamp, so the
+ * greatest stamp wins in any order.
  */
 
 import { z } from 'zod';
@@ -62,15 +61,10 @@ export const setMotd = defineUpdate({
   },
 });
 
-/**
- * The forced updates of hungry: what changes stock happens everywhere in one sequence, so all replicas
- * find the same stock at each place in it and give the same answer. Each decides before it writes and
- * writes all or nothing; what it needs to know stands in forced tables or in its arguments, so it does
- * not matter which causal updates a replica has executed by then. That is also why an order does not ask
- * whether the customer is registered.
- */
+// Updates that change stock are forced, so all replicas return the same result. Each decides before it writes, and
+// reads only forced tables. For that reason an order cannot check whether the customer is registered.
 
-/** The course of dishes that came after the initial data. */
+/** The course for dishes that `setItem` adds. */
 const NEW_COURSE = 'Specials';
 
 export const order = defineUpdate({
@@ -110,13 +104,13 @@ export const cancel = defineUpdate({
   about: 'Cancel an order of yours; gives the refund in pence',
   ordering: 'forced',
   args: z.object({ orderId: ORDER_ID }),
-  /** Gives back exactly what the order took, once: the status says whether it was done. */
+  /** Returns the order's dishes to stock. The status prevents a second refund. */
   apply(db, { orderId }, { user }) {
     const found = db.get<{ status: string; total: number }>(
       'SELECT status, total FROM orders WHERE order_id = ? AND user = ?',
       [orderId, user],
     );
-    // The same words for an order of somebody else: nobody learns of it.
+    // Another user's order gets the same message, which hides its existence.
     if (found === undefined) return refuse(`you have no order ${orderId}; orders lists yours`);
     if (found.status === 'cancelled') return refuse(`order ${orderId} was cancelled already`);
     db.run("UPDATE orders SET status = 'cancelled' WHERE order_id = ?", [orderId]);

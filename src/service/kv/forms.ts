@@ -1,6 +1,6 @@
 /**
- * The values of kv: JSON, up to 64 KiB as text. They are kept as text with sorted keys, so that two
- * copies of a value that name their keys in different orders leave replicas with equal states.
+ * Validates kv's keys, values and amounts. Values are stored as JSON with sorted keys, so equal values give equal
+ * states.
  */
 
 import { z } from 'zod';
@@ -12,17 +12,17 @@ const VALUE_BYTES = 64 * 1024;
 /** Far above what people nest, far below what a recursive function can take. */
 const DEPTH_MAX = 64;
 
-/** JSON takes at most so many bytes a UTF-16 unit, as in `\u0000`, and two quotes. */
+/** The longest JSON escape of a UTF-16 unit, as in `\u0000`. */
 const JSON_BYTES_MAX = 6;
 
 const encoder = new TextEncoder();
 
-/** Whether a text takes at most `bytes` bytes in UTF-8; short ones are not counted out. */
+/** Whether `text` fits into `bytes` bytes of UTF-8. Short text is not encoded. */
 function fitsUtf8(text: string, bytes: number): boolean {
   return text.length * UTF8_BYTES_MAX <= bytes || encoder.encode(text).length <= bytes;
 }
 
-/** What is wrong with a value, in words that follow its name; undefined when nothing is. */
+/** Describes why a value is invalid, or returns undefined. */
 function problemOf(value: unknown): string | undefined {
   const problem = problemAt(value, 0);
   if (problem !== undefined) return problem;
@@ -34,12 +34,11 @@ function problemOf(value: unknown): string | undefined {
     : `must be at most ${VALUE_BYTES} bytes as JSON`;
 }
 
-/** The value's one text: keys sorted, no spaces. It must have no problem. */
+/** Returns canonical JSON: sorted keys, no spaces. The value must be valid. */
 export function jsonOf(value: Json): string {
   return JSON.stringify(withSortedKeys(value));
 }
 
-/** The value that `jsonOf` gave this text. */
 export const parseJson = (text: string): Json => JSON.parse(text) as Json;
 
 function problemAt(value: unknown, depth: number): string | undefined {
@@ -65,7 +64,7 @@ function problemInside(value: object, depth: number): string | undefined {
       return 'must be plain JSON: arrays and objects, and nothing else inside';
     }
     for (const key of Object.keys(value)) {
-      // Whoever copies such an object key by key changes the copy's prototype.
+      // Copying such an object key by key would change the copy's prototype.
       if (key === '__proto__')
         return 'holds an object with the key "__proto__", which is not allowed';
       if (!key.isWellFormed()) return 'holds half a character (a lone surrogate)';
@@ -88,8 +87,6 @@ function withSortedKeys(value: Json): Json {
   }
   return sorted;
 }
-
-/** The arguments of kv's operations: keys, values and amounts. */
 
 const KEY_BYTES = 512;
 

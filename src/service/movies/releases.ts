@@ -1,7 +1,6 @@
 /**
- * The releases of MovieLens in one form, that of the newest ones (ml-latest, ml-20m and later): four
- * tables with headers. ml-1m and ml-10m have `movies.dat`, ml-100k has `u.item`: without headers, and with
- * fewer tables. Their READMEs say what the fields are.
+ * Converts every MovieLens release to the newest format (ml-latest, ml-20m): four tables with headers. ml-1m and
+ * ml-10m (`movies.dat`) and ml-100k (`u.item`) have no headers and fewer tables. Their READMEs list the fields.
  */
 
 import type { Source, SourceRow } from '../../ports/source.js';
@@ -33,7 +32,7 @@ interface OldFile {
   readonly fieldsOf: (fields: readonly string[]) => readonly string[];
 }
 
-/** A tag, or a title, may have the separator in it: it is what stands between the other fields. */
+/** Rejoins a tag or title that contains the separator. */
 const withText = (before: number) => (fields: readonly string[]) => {
   if (fields.length <= before + 2) return fields;
   const text = fields.slice(before, -1).join('::');
@@ -73,7 +72,7 @@ const OLD_RELEASES: readonly Readonly<Record<Table, string>>[] = [
   { ...NEWEST, movies: 'u.item', ratings: 'u.data' },
 ];
 
-/** The release that a source holds; where it holds none, the newest form says what is missing. */
+/** Detects the release. Falls back to the newest format, so that errors name its missing files. */
 export function releaseIn(source: Source): Release {
   const { has, plainRows } = source;
   const newest = { ...NEWEST, source };
@@ -89,7 +88,7 @@ export function releaseIn(source: Source): Release {
         const table = tables.find((each) => names[each] === file) ?? 'movies';
         yield { line: 0, fields: COLUMNS[table] };
         const old = OLD_FILES[file];
-        // No release has fewer tables than movies and ratings.
+        // Every release has movies and ratings.
         const isOptional = table === 'links' || table === 'tags';
         if (old === undefined || (isOptional && !has(file))) return;
         for (const { line, fields } of plainRows(file, old.separator)) {
@@ -100,17 +99,14 @@ export function releaseIn(source: Source): Release {
   };
 }
 
-/**
- * Values of MovieLens files as other programs write them again: each function gives the one spelling that
- * the service keeps, or says whether a value will do.
- */
+// Values that other programs have reformatted.
 
-/** Ids are joined with other data by text: all have seven digits at least. */
+/** IMDb ids are compared as text, and are padded to seven digits. */
 const IMDB_DIGITS = 7;
 
 const NOTHING = /^(?:|-|n\/?a|#n\/a|nan|none|null|\\n)$/i;
 
-/** What MovieLens says of a film without genres. */
+/** MovieLens's marker for a film without genres. */
 export const NO_GENRES = '(no genres listed)';
 
 const TIMES = [
@@ -124,7 +120,7 @@ const TIMES = [
   /^#+$/,
 ];
 
-/** Times are not kept: a missing one does no harm, but a value that is none shows a wrong column. */
+/** Times are not stored, so they may be missing. Any other value indicates a wrong column. */
 export function isTime(text: string): boolean {
   const time = text.trim();
   return NOTHING.test(time) || TIMES.some((form) => form.test(time));
@@ -132,10 +128,7 @@ export function isTime(text: string): boolean {
 
 export const isNothing = (text: string): boolean => NOTHING.test(text.trim());
 
-/**
- * MovieLens has titles that end with a blank, and states name them as they are. A blank in front was added by
- * somebody, and the one behind then too.
- */
+/** Some MovieLens titles end with a space, which existing states include. A leading space indicates added padding. */
 export const titleOf = (text: string): string => (text.startsWith(' ') ? text.trim() : text);
 
 /** Names of genres with | between them. */

@@ -1,7 +1,6 @@
 /**
- * Finds films by title as people type it: "The American President" is "American President, The (1995)" in
- * MovieLens, and signs, accents and blanks do not matter. What films are found by is made once, from the
- * titles alone: the tables hold nothing of it, so replicas of all versions have equal ones.
+ * Finds films by title as people type it, ignoring punctuation, accents and spaces. "The American President" finds
+ * "American President, The (1995)". The index lives in memory, so the tables stay equal across versions.
  */
 
 import type { Database } from '../../ports/database.js';
@@ -24,10 +23,10 @@ interface Catalogue {
   readonly names: TextLines;
 }
 
-/** What was made for a database. Titles never change after the seed: it is right for as many films. */
+/** Cached catalogues. Titles never change after the seed, so the table's size validates an entry. */
 const known = new WeakMap<Database, { readonly size: string; readonly catalogue: Catalogue }>();
 
-/** Letters that are more than a letter with a mark; others are taken apart by Unicode. */
+/** Letters that Unicode normalisation does not decompose. */
 const LETTERS: Readonly<Record<string, string>> = {
   ...{ ß: 'ss', æ: 'ae', œ: 'oe', þ: 'th' },
   ...{ ø: 'o', ł: 'l', đ: 'd', ð: 'd', ı: 'i' },
@@ -42,10 +41,7 @@ const ALSO_KNOWN_AS = /^a\.?k\.?a\.? /i;
 /** By movie number. */
 export const allFilms = (db: Database): readonly MovieRow[] => catalogueOf(db).films;
 
-/**
- * First the films that a text names whole, then those whose title contains it as it stands, then those that
- * contain its words; each by movie number. Whoever has enough asks for no more.
- */
+/** Lazily yields exact matches, then substring matches, then word matches, each by movie number. */
 export function* findFilms(db: Database, text: string): Generator<MovieRow> {
   const { films, folded, names } = catalogueOf(db);
   const words = wordsOf(text);
@@ -105,7 +101,7 @@ function namesOf(title: string): string {
   return `| ${ways.join(' | ')} |`;
 }
 
-/** `The Kid 1921` of `Kid, The (1921)`: not all data have their titles in the way of MovieLens. */
+/** Turns `Kid, The (1921)` into `The Kid 1921`, for data that do not follow the MovieLens convention. */
 function inReadingOrder(text: string): string {
   const [, year = ''] = YEAR.exec(text) ?? [];
   return `${withArticle(text.replace(YEAR, '').trim())} ${year}`;
@@ -130,13 +126,11 @@ function wordsOf(text: string): string {
     .trim();
 }
 
-/** Finds words, and whole words also where they are written in one or apart: `spiderman`, `spider man`. */
+/** Matches the words with or without spaces between them: `spiderman`, `spider man`. */
 function looselyWritten(words: string): RegExp {
   const inOneOrApart = Array.from(words.replaceAll(' ', '')).join(' ?');
   return new RegExp(`${words}| ${inOneOrApart} `, 'gu');
 }
-
-/** Many short lines, searched as one text: four times as fast as one by one. */
 
 const LINE_END = '\n';
 
@@ -145,7 +139,7 @@ export class TextLines {
   /** Where each line begins. */
   readonly #starts: readonly number[];
 
-  /** No line may hold a line break. */
+  /** Joins the lines, because one search is four times as fast as one per line. No line may contain a line break. */
   constructor(lines: readonly string[]) {
     this.#text = lines.join(LINE_END);
     let start = 0;
@@ -161,7 +155,7 @@ export class TextLines {
     return text.includes(LINE_END) ? [] : this.#find((from) => this.#text.indexOf(text, from));
   }
 
-  /** The same for a global expression that matches no line break. */
+  /** Like `containing`, for a global expression that matches no line break. */
   matching(expression: RegExp): number[] {
     return this.#find((from) => {
       expression.lastIndex = from;

@@ -1,8 +1,7 @@
 /**
- * Brings the tables of an earlier version of a service forward. A database says by itself which version wrote
- * it (SQLite's `user_version`), so snapshots and initial states of any age are taken as they are, and changed
- * where they are loaded. No two replicas do so after the same updates: what a step may do follows from that
- * (docs/library.md), and the convergence kit tries it.
+ * Migrates the tables of an earlier service version. SQLite's `user_version` records the version, so snapshots and
+ * initial states are migrated when they are loaded. Replicas migrate at different points in the log, which limits
+ * what a migration may do (docs/library.md).
  */
 
 import { assert } from '../../base/assert.js';
@@ -35,10 +34,10 @@ export class Migrations {
   readonly #tables: ServiceTables;
   readonly #foreignKeys: ForeignKeys;
 
-  /** The earliest version whose tables can be brought forward. */
+  /** The oldest version that can be migrated. */
   readonly oldest: number;
 
-  /** Throws InvariantError where a version has no step, or a step does what it may not. */
+  /** Throws InvariantError if a version has no migration, or a migration has a forbidden statement. */
   constructor(
     { name, version, schema, migrations = {} }: Versions,
     tables: ServiceTables,
@@ -68,15 +67,15 @@ export class Migrations {
     }
   }
 
-  /** Notes which version the tables are of. */
+  /** Records this version in the database. */
   note(db: StateDatabase): void {
     db.exec(`PRAGMA user_version = ${this.#version}`);
   }
 
-  /** Throws FatalError where the tables are not those of this version afterwards. */
+  /** Throws FatalError unless the migrated tables match this version's schema. */
   bringForward(db: StateDatabase): void {
     const noted = notedIn(db);
-    // Data of before versions were noted are of the one with which the steps begin.
+    // Data without a recorded version belong to the oldest version.
     const written = noted === 0 ? this.oldest : noted;
     if (written > this.#version) {
       throw new FatalError(
@@ -141,7 +140,7 @@ export class Migrations {
     );
   }
 
-  /** Indexes come and go without a version of their own. */
+  /** Creates and drops indexes to match the schema. A changed index needs no new service version. */
   #renewIndexes(db: StateDatabase): void {
     const there = tablesIn(db).indexes;
     const wanted = this.#wanted.indexes;

@@ -1,7 +1,6 @@
 /**
- * Reads a service's schema: which tables it makes, and whether causal or forced updates own each. Only
- * plain CREATE TABLE and CREATE INDEX are taken, so that a replica's tables are what the text says and
- * nothing runs behind an update's back.
+ * Parses, compares and hashes a service's schema. Only CREATE TABLE and CREATE INDEX are allowed, so no trigger
+ * can run behind an update.
  */
 
 import { assert } from '../../base/assert.js';
@@ -74,11 +73,8 @@ function statementsOf(sql: string): string[] {
     .filter((statement) => statement !== '');
 }
 
-/**
- * SQL text that makes tables, read for what it means: spaces, comments, capitals and the quotes around names
- * may change without any table being another one. SQLite keeps the text of each table, so that those of a
- * database are compared with those of a service in the same way.
- */
+// Schemas are compared in a canonical form that ignores spacing, comments, case and quoted names. SQLite stores
+// each table's SQL, so a database can be compared with a service in the same way.
 
 const TOKENS =
   /--[^\n]*|\/\*[\s\S]*?\*\/|'(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+|\S/g;
@@ -89,15 +85,15 @@ const PLAIN_NAME = /^[a-z_]\w*$/;
 const INDEX = /^create index /;
 const UNLESS_THERE = /^(create (?:table|(?:unique )?index)) if not exists /;
 
-/** What a schema makes: texts that are the same for all that means the same. */
+/** A schema's statements in canonical form. */
 export interface TablesMade {
-  /** Tables and unique indexes: what may stand in them. */
+  /** Tables and unique indexes, which constrain the data. */
   readonly tables: readonly string[];
-  /** Other indexes change how fast a query is, and nothing else: as written, by what they mean. */
+  /** Other indexes, which affect only speed. Maps the canonical form to the original text. */
   readonly indexes: ReadonlyMap<string, string>;
 }
 
-/** The statements in `sql`, each as it is written, without those that say nothing. */
+/** Splits `sql` into its non-empty statements. */
 export function statementsIn(sql: string): string[] {
   const ends = [...sql.matchAll(TOKENS)].flatMap(({ 0: token, index }) =>
     token === ';' ? [index] : [],
@@ -107,7 +103,7 @@ export function statementsIn(sql: string): string[] {
     .filter((statement) => meaningOf(statement) !== '');
 }
 
-/** One text for all ways to write a statement. */
+/** Returns a statement's canonical form. */
 export function meaningOf(statement: string): string {
   const words = (statement.match(TOKENS) ?? []).filter((token) => !COMMENT.test(token));
   return words.map(wordOf).join(' ').replace(UNLESS_THERE, '$1 ');
@@ -128,9 +124,9 @@ export function tablesMadeBy(sql: string): TablesMade {
   };
 }
 
-/** The same of the service's tables that are there. */
+/** Like `tablesMadeBy`, for the service's tables in a database. */
 export function tablesIn(db: Database): TablesMade {
-  // An index that belongs to a key has no text: the table's says it.
+  // The automatic index of a key has no SQL of its own.
   const made = db.all<{ owner: string; sql: string }>(
     'SELECT tbl_name AS owner, sql FROM sqlite_schema WHERE sql IS NOT NULL',
   );
@@ -138,11 +134,9 @@ export function tablesIn(db: Database): TablesMade {
   return tablesMadeBy(own.map(({ sql }) => sql).join(';\n'));
 }
 
-/** The digest by which replicas of one version of a service know that they have the same tables. */
-
 /**
- * The first release took the digest of the text as it was written. Its replicas, and the data that they wrote,
- * know the tables that came with it by that one: kv, movies and hungry.
+ * The first release hashed the raw schema text. Its replicas and data still use those hashes for kv, movies and
+ * hungry.
  */
 const OF_FIRST_RELEASE: ReadonlyMap<string, string> = new Map([
   ['4bc68c0c984b2e608be2a0f362971a90', '53dc7dd3b981d8969b244226b1e1041a'],

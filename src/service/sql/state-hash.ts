@@ -17,7 +17,7 @@ const ROWS_A_STEP = 500;
 /** Large rows end a step sooner. */
 const BYTES_A_STEP = 256 * 1024;
 
-/** The digest of what `statements` answer, in their order. */
+/** Returns the digest of the rows of `statements`. */
 export function hashOfState(db: Required<Database>, statements: readonly string[]): string {
   const steps = hashingOfState(db, statements, countAtOnce);
   for (;;) {
@@ -26,7 +26,7 @@ export function hashOfState(db: Required<Database>, statements: readonly string[
   }
 }
 
-/** The same in steps, for states of millions of rows. The state must not change between them. */
+/** Like `hashOfState`, in steps. The state must not change between steps. */
 export function* hashingOfState(
   db: Required<Database>,
   statements: readonly string[],
@@ -57,7 +57,7 @@ const countAtOnce: Count = function* (db, statement) {
   return db.get<{ count: number }>(sql)?.count ?? 0;
 };
 
-/** SQLite would need seconds for millions of rows, in which nobody is served. */
+/** `count(*)` would block the replica for seconds on millions of rows. */
 const countInSteps: Count = function* (db, statement) {
   let count = 0;
   for (const _ of db.walk(`SELECT 1 FROM (${statement})`)) {

@@ -1,13 +1,13 @@
 /**
- * Stands between a service's functions and the database, so that a mistake in a service shows when it
- * is first tried and not as replicas that differ a month later. SQLite's own EXPLAIN
- * says what a statement would do: which b-trees it opens, by root page, and which functions it calls.
- * - Queries and checks read all tables, and `seed` writes all. `apply` of a causal update sees nothing
- *   but causal tables, that of a forced one nothing but forced tables: replicas execute a forced update
- *   with different causal ones applied.
- * - No statement sees a table that is not the service's: the driver keeps its own in the same database.
- * - No statement calls time, chance or the connection's counters, or makes a hidden row id in `apply`.
- * Each text is looked at once for each kind of access; after that it costs one look into a set.
+ * Rejects SQL that could make replicas diverge. EXPLAIN shows which tables a statement opens and which functions
+ * it calls.
+ * - Queries and checks may read all of the service's tables, and `seed` may write them.
+ * - `apply` may touch only tables of its own kind, since replicas interleave causal and forced updates
+ * differently.
+ * - No statement may touch the driver's tables, which share the database.
+ * - No statement may use time, randomness or connection counters, and `apply` may not create hidden row ids.
+ *
+ * Each statement is analysed once per kind of access. After that it costs one set lookup.
  */
 
 import { assert, InvariantError } from '../../base/assert.js';
@@ -40,7 +40,7 @@ const WAYS_OUT: Readonly<Record<Ordering, string>> = {
     'replicas execute forced updates with different causal ones applied: pass what it needs as an argument, or keep it in a forced table',
 };
 
-/** Different statement texts of one operation: more are made by pasting values into SQL. */
+/** An operation with more distinct statements than this must be pasting values into SQL. */
 const STATEMENTS_MAX = 1000;
 
 const READING_VERBS = ['SELECT', 'WITH', 'VALUES'];
@@ -237,10 +237,7 @@ class GuardedDatabase implements Database {
   }
 }
 
-/**
- * What in a statement of a migration would bring replicas apart, in words that go on a sentence; undefined:
- * nothing. Each replica runs it after other causal updates among the forced ones.
- */
+/** Explains why a migration statement could make replicas diverge, or returns undefined. */
 export function differingIn(db: Database, sql: string, tables: ServiceTables): string | undefined {
   const owners = ownersOf(db);
   const kinds = new Set<Ordering>();
@@ -256,7 +253,7 @@ export function differingIn(db: Database, sql: string, tables: ServiceTables): s
   return kinds.size < 2 ? undefined : 'uses causal and forced tables in one statement';
 }
 
-/** The tables, by the first page of all that belongs to each. */
+/** Maps the root page of each table and index to its table. */
 const ownersOf = (db: Database): ReadonlyMap<number, string> =>
   new Map(
     db

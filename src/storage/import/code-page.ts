@@ -1,6 +1,6 @@
 /**
- * Text in a code page, as programs saved it before UTF-8. No file says which one it has. So the text is
- * read in each that people use; windows-1252 is believed where no other page gives words that differ.
+ * Guesses the code page of text that is not UTF-8. Accepts windows-1252 only if no other common page yields
+ * different words.
  */
 
 /** Excel in Western Europe and America saves "CSV" in this code page. */

@@ -1,7 +1,6 @@
 /**
- * The files of an import, whether they lie in a folder or in an archive. Names are found whatever their
- * capitals, and with `.gz` at the end. What was asked for, and what was found, is noted: the same
- * questions with the same answers give the same state, so nobody has to build it again to know.
+ * Reads an import's files, plain or compressed. Names match in any case, and with `.gz` appended. Each file's
+ * digest is recorded, so a later start can recognise the same import without rebuilding the state.
  */
 
 import { createHash } from 'node:crypto';
@@ -16,7 +15,7 @@ const IMPORT_FILE_BYTES_MAX = 1024 * 1024 * 1024;
 /** Names that a message lists. */
 const NAMES_SHOWN = 8;
 
-/** A file that was asked for by name; digest and size are null where there was none. */
+/** A requested file. Size and digest are null if it was missing. */
 export interface Reading {
   readonly name: string;
   readonly bytes: number | null;
@@ -69,7 +68,7 @@ export class FoundFiles {
     return all === 0 ? 0 : read / all;
   }
 
-  /** All that was asked for so far, and what was found. */
+  /** Returns a Reading for each file requested so far. */
   readings(): readonly Reading[] {
     for (const [name, file] of this.#opened) {
       if (!this.#readings.has(name)) readToTheEnd(this.#noted(name, file));
@@ -77,7 +76,7 @@ export class FoundFiles {
     return [...this.#readings.values()];
   }
 
-  /** Whether the same questions would be answered the same. */
+  /** Whether these files match the readings of an earlier import. */
   answersLike(readings: readonly Reading[]): boolean {
     return readings.every(({ name, bytes, digest }) => {
       const file = this.#find(name);
@@ -88,7 +87,7 @@ export class FoundFiles {
     });
   }
 
-  /** The stored bytes; their digest is noted at their end. */
+  /** Yields the stored bytes, then records their digest. */
   *#noted(name: string, file: StoredFile): Generator<Uint8Array> {
     const hash = createHash('sha256');
     this.#opened.set(name, file);
@@ -144,21 +143,18 @@ export function listed(names: readonly string[]): string {
 
 const inMebibytes = (bytes: number): string => `${Math.ceil(bytes / (1024 * 1024))} MiB`;
 
-/** Files as they are stored, on the disk or in an archive, and how their content is got out of them. */
-
 const PIECE_BYTES = 256 * 1024;
 /** CRC-32 and size of the content, little endian, end a gzip file. */
 const GZIP_TRAILER_BYTES = 8;
 
 export interface StoredFile {
-  /** As it is written there. */
   readonly name: string;
   readonly storedBytes: number;
   /** Size of the content; for a gzip file the least that it can be. */
   readonly bytes: number;
   /** The stored bytes, in pieces that the caller may keep. */
   stored(): Iterable<Uint8Array>;
-  /** The content, made of all stored pieces. Throws HearsayError INVALID where they are damaged. */
+  /** Decompresses the stored pieces. Throws HearsayError INVALID if they are damaged. */
   content(stored: Iterable<Uint8Array>): Iterable<Uint8Array>;
 }
 
@@ -178,10 +174,10 @@ export function* piecesOf(path: string, from: number, length: number): Generator
   }
 }
 
-/** Makes the error, with the reason, for bytes that are not what they were. */
+/** Creates the error for damaged bytes. */
 export type Damaged = (reason: string) => Error;
 
-/** Deflated bytes as a zip has them, with what the zip says of their content. */
+/** Inflates a zip entry, and verifies its CRC and size. */
 export function* inflated(
   stored: Iterable<Uint8Array>,
   wanted: { readonly crc: number; readonly bytes: number },
@@ -194,7 +190,7 @@ export function* inflated(
   );
 }
 
-/** The content of a gzip file; one of several members, which few programs make, has no checksum of it all. */
+/** Decompresses a gzip file. The rare file with several members has no overall checksum to verify. */
 export function* gunzipped(stored: Iterable<Uint8Array>, damaged: Damaged): Generator<Uint8Array> {
   let end = Buffer.alloc(0);
   let members = 0; // after the first
@@ -216,7 +212,7 @@ export function* gunzipped(stored: Iterable<Uint8Array>, damaged: Damaged): Gene
   yield* checked(streamed(remembered(), make, damaged), trailer, damaged);
 }
 
-/** fflate and not Node's zlib, which inflates piece by piece only where one can wait. */
+/** Uses fflate because Node's zlib streams only asynchronously. */
 function* streamed(
   stored: Iterable<Uint8Array>,
   make: (take: (chunk: Uint8Array) => void) => { push(chunk: Uint8Array, final?: boolean): void },
@@ -244,7 +240,7 @@ function* checked(
   let crc = 0;
   let bytes = 0;
   for (const chunk of content) {
-    // For an array of no bytes Node's crc32 may answer 0, whatever came before.
+    // Node's crc32 may return 0 for an empty array, whatever the previous value.
     if (chunk.length === 0) continue;
     crc = crc32(chunk, crc);
     bytes += chunk.length;

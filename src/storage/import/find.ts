@@ -1,7 +1,6 @@
 /**
- * Finds the files of an import where people have them: in the folder that is named, in one further down
- * (archives unpack into a folder of their own), or in a zip. Where there are several it is left to whoever
- * asks. What macOS and Windows put beside files is not seen.
+ * Finds an import's tables in a folder, its subfolders or a zip file. If there are several sets, the user must
+ * choose.
  */
 
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
@@ -10,9 +9,9 @@ import { type Entry, openPromise } from 'yauzl';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { FoundFiles, gunzipped, inflated, listed, piecesOf, type StoredFile } from './files.js';
 
-/** Folders within each other that are looked through: unpacked archives need one or two. */
+/** Search depth. Unpacked archives need one or two levels. */
 const DEPTH_MAX = 3;
-/** Names looked at before it is clear that this is no folder of an import. */
+/** The search gives up after this many names. */
 const NAMES_MAX = 10_000;
 
 const TABLE = /\.(?:csv|dat|data|item)(?:\.gz)?$/i;
@@ -20,10 +19,7 @@ const GZIP = /\.gz$/i;
 const ZIP = /\.zip$/i;
 const ZIP_MAGIC = 'PK';
 
-/**
- * The files at `path`, a folder or a zip. Throws HearsayError INVALID when there is neither, and when no
- * folder or several in it hold tables.
- */
+/** Throws HearsayError INVALID unless `path` is a folder or zip file with exactly one set of tables. */
 export async function findImportFiles(path: string): Promise<FoundFiles> {
   if (path === '-' || attempt(path, () => statSync(path).isFIFO())) {
     throw invalid(`${path} is a stream, and an import needs a folder or a zip file: save it first`);
@@ -44,7 +40,7 @@ export async function findImportFiles(path: string): Promise<FoundFiles> {
   throw invalid(`${path} holds no tables to import, such as movies.csv; it holds ${listed(names)}`);
 }
 
-/** The files of one folder, and of none in it. Throws HearsayError INVALID when there is no such folder. */
+/** Returns a folder's files, without subfolders. Throws HearsayError INVALID if the folder does not exist. */
 export function filesOfFolder(path: string, label: string): FoundFiles {
   if (!isFolder(path, label)) {
     throw invalid(`${label} is no folder: name the folder that holds the files`);
@@ -78,7 +74,7 @@ function folderAt(path: string, label: string, names: { left: number }): ImportF
     files.push(fileAt(join(path, name), name, label, found.size));
     if (ZIP.test(name)) zips.push(name);
   }
-  // An archive that lies beside the folder it was unpacked into is no other set of tables.
+  // Skip an archive that lies beside its unpacked folder.
   const packed = zips.filter((name) => !folders.includes(name.replace(ZIP, '')));
   return {
     label,
@@ -161,8 +157,6 @@ function reasonOf(cause: unknown): string {
 
 const invalid = (message: string): HearsayError => new HearsayError('INVALID', message);
 
-/** A folder in which the files of an import may be, on the disk or in an archive. */
-
 export interface ImportFolder {
   readonly label: string;
   readonly files: readonly StoredFile[];
@@ -171,14 +165,10 @@ export interface ImportFolder {
 
 const NOT_OF_THE_DATA = /^(?:\..*|__MACOSX|Thumbs\.db|desktop\.ini)$/i;
 
-/** False for what an operating system has put beside the data by itself. */
+/** False for files that the operating system adds. */
 const isOfTheData = (name: string): boolean => !NOT_OF_THE_DATA.test(name);
 
-/**
- * The files in a zip as if it were a folder. Its directory is read once, by yauzl; what a file holds is
- * read and inflated only when it is asked for, so that a zip of gigabytes takes no more memory than a
- * small one.
- */
+// A zip file is treated as a folder. Entries are inflated on demand, so memory does not grow with the archive.
 
 const STORED = 0;
 const DEFLATED = 8;
@@ -188,7 +178,7 @@ interface Folder {
   readonly folders: Map<string, Folder>;
 }
 
-/** Throws HearsayError INVALID when the file is no whole zip. */
+/** Throws HearsayError INVALID if the file is not an intact zip file. */
 async function readZip(path: string, label: string): Promise<ImportFolder> {
   const top: Folder = { files: [], folders: new Map() };
   try {

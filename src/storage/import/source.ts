@@ -1,7 +1,4 @@
-/**
- * The files of an import as the source of initial data: `table-rows.ts` says which tables it reads, and
- * `plain-rows.ts` how the older data sets are.
- */
+/** Presents an import's files as a Source of initial data. */
 
 import { isUtf8 } from 'node:buffer';
 import type { Source, SourceRow } from '../../ports/source.js';
@@ -19,7 +16,7 @@ export function openFolderSource(path: string, label: string = path): Source {
   return sourceOf(filesOfFolder(path, label));
 }
 
-/** `notice` is told what was assumed of the files, perhaps more than once. */
+/** `notice` receives assumptions about the files, possibly more than once. */
 export function sourceOf(files: FoundFiles, notice?: (sentence: string) => void): Source {
   const { label } = files;
   return {
@@ -32,10 +29,7 @@ export function sourceOf(files: FoundFiles, notice?: (sentence: string) => void)
   };
 }
 
-/**
- * Rows of text files that have neither header nor quotes, as the older releases of MovieLens do. Some of
- * them are Latin-1: what is no UTF-8 is taken for that, line by line.
- */
+// Older MovieLens files have neither header nor quotes. A line that is not UTF-8 is read as Latin-1.
 
 const LINE_END = /\r?\n/;
 
@@ -59,7 +53,7 @@ function* plainRows(
   }
 }
 
-/** Among lines that are no UTF-8 there may be some that are. */
+/** Decodes a UTF-8 line among Latin-1 lines. */
 function repaired(text: string): string {
   const bytes = Buffer.from(text, 'latin1');
   return isUtf8(bytes) ? bytes.toString('utf8') : text;

@@ -1,7 +1,6 @@
 /**
- * Rows of a table as programs save them: CSV by RFC 4180, and what differs from it without doubt.
- * Errors name the file and the line where the row begins. Memory does not
- * grow with the file.
+ * Streams the rows of a CSV table: RFC 4180 and its unambiguous variants. Errors name the file and the row's first
+ * line.
  */
 
 import { CsvError, parse } from 'csv-parse/sync';
@@ -12,9 +11,8 @@ import { lineCountOf, splitLines, type TableName, TablePlace, tableText } from '
 const ROW_LENGTH_MAX = 1024 * 1024;
 
 /**
- * The rows, header first; with `isHeader`, what stands above the header is left out. Every row has as
- * many fields as the header. A chunk may be overwritten once the next one is asked for.
- * Throws HearsayError INVALID.
+ * Yields the header, then rows of the same width. With `isHeader`, lines above the header are skipped. The caller
+ * may reuse a chunk once the next is requested. Throws HearsayError INVALID.
  */
 export function* tableRows(
   chunks: Iterable<Uint8Array>,
@@ -70,7 +68,7 @@ function parseRows(text: string, separator: string, place: TablePlace): string[]
   return lines.map((line) => line.split(separator));
 }
 
-/** R writes names of rows in front of them, and none for their column. */
+/** R writes a column of row names without a header for it. */
 function withColumnOfNames(rows: string[][]): string[][] {
   const [header = [], ...others] = rows;
   const filled = others.filter((fields) => !fields.every(isBlank));
@@ -82,7 +80,7 @@ function withColumnOfNames(rows: string[][]): string[][] {
   return [['', ...header], ...others];
 }
 
-/** A row with as many fields as the header, where only empty ones differ; undefined = all are empty. */
+/** Adds or drops empty fields to match the header's width. Returns undefined for an empty row. */
 function fitted(
   fields: readonly string[],
   header: readonly string[],
@@ -107,15 +105,15 @@ const CODE_FENCE = '```';
 
 const isBlank = (field: string): boolean => field.trim() === '';
 
-/** How a table is laid out: which sign separates its fields, and where its header begins. */
+// Detection of the separator and the header line.
 
 const CSV_SEPARATORS = [',', ';', '\t', '|'];
-/** R separates by blanks unless it is told otherwise. */
+/** R separates with spaces by default. */
 const SEPARATORS = [...CSV_SEPARATORS, ' '];
-/** Nobody puts more above a table. */
+/** Lines to search for the header. */
 const LINES_ABOVE_MAX = 100;
 
-/** The line with which Excel is told the separator. */
+/** Excel's `sep=` line. */
 const TOLD_SEPARATOR = /^"?sep=([,;|\t])/i;
 const QUOTED = /"[^"]*"/g;
 const LINE = /([^\r\n]*)(?:\r\n?|\n|$)/y;
@@ -127,7 +125,7 @@ export interface Layout {
   readonly linesAbove: number;
 }
 
-/** Judges by the beginning of the text. Without `isHeader`, or where it finds none, the first line is the header. */
+/** Uses the first line as the header unless `isHeader` recognises another. */
 function findLayout(text: string, isHeader: IsHeader = () => false): Layout {
   const lines = firstLines(text);
   for (const [linesAbove, { start, line }] of lines.entries()) {
@@ -159,10 +157,7 @@ function firstLines(text: string): { readonly start: number; readonly line: stri
 
 const withoutQuotes = (field: string): string => field.trim().replace(/^"(.*)"$/, '$1');
 
-/**
- * Text with quotes in it. Outside them, line ends, separators and blanks mean something; inside, they
- * are part of a value. Split at its quotes, every other part of a text is outside.
- */
+// Quoted fields. If a text is split at its quotes, the parts with even indexes lie outside the quotes.
 
 const QUOTE = '"';
 
@@ -199,7 +194,7 @@ function endOfLastRow(text: string): number {
   return 0;
 }
 
-/** The rows of a text, which begins at `place`. Throws HearsayError INVALID where a quote is misplaced. */
+/** Parses rows that begin at `place`. Throws HearsayError INVALID for a misplaced quote. */
 function parseQuoted(text: string, separator: string, place: TablePlace): string[][] {
   const tidy = withoutBlanksAroundQuotes(text, separator);
   const options = {
@@ -218,7 +213,7 @@ function parseQuoted(text: string, separator: string, place: TablePlace): string
   }
 }
 
-/** Some put a blank after each separator: a quote behind it opens a value all the same. */
+/** Some programs write a space between a separator and a quote. */
 function withoutBlanksAroundQuotes(text: string, separator: string): string {
   if (separator === ' ' || !/[ \t]"|"[ \t]/.test(text)) return text;
   const blanks = separator === '\t' ? ' +' : '[ \t]+';

@@ -1,6 +1,6 @@
 /**
- * The text of a table in pieces, whatever encoding it was saved with: UTF-8 and UTF-16, marked or not, and
- * windows-1252 where the words leave no doubt of it.
+ * Decodes a table in pieces: UTF-8 or UTF-16 with or without a byte order mark, or windows-1252 if that is
+ * unambiguous.
  */
 
 import { isAscii, isUtf8 } from 'node:buffer';
@@ -16,12 +16,12 @@ import {
 
 const BYTE_ORDER_MARK = '\ufeff';
 
-/** As much of a text is looked at before its code page is believed: more than any list of films has. */
+/** Bytes examined to guess the code page. This exceeds any list of films. */
 const EVIDENCE_BYTES = 4 * 1024 * 1024;
 
 const REMEDY = 'save the file as UTF-8 (in Excel: "CSV UTF-8")';
 
-/** Files of other kinds that people give the name of a table, by their first bytes. */
+/** Magic numbers of files that are often mistaken for CSV. */
 const OTHER_KINDS: Readonly<Record<string, string>> = {
   '504b0304': 'an Excel workbook or a ZIP archive',
   d0cf11e0: 'an Excel workbook',
@@ -76,7 +76,7 @@ function refuseOthers(start: Buffer, place: TablePlace): void {
   if (kind !== undefined) throw place.wrong(`is the beginning of ${kind}; ${REMEDY}`);
 }
 
-/** Without a byte order mark, the zero beside the first letter of a name tells UTF-16. */
+/** Without a byte order mark, a zero byte beside the first letter indicates UTF-16. */
 function utf16Decoder([first, second]: Buffer) {
   if (first === 0xff && second === 0xfe) return new TextDecoder('utf-16le');
   if (first === 0xfe && second === 0xff) return new TextDecoder('utf-16be');
@@ -84,7 +84,7 @@ function utf16Decoder([first, second]: Buffer) {
   return second === 0 && first !== 0 ? new TextDecoder('utf-16le') : undefined;
 }
 
-/** The rest of a file that is no UTF-8, from its first line with an accent. */
+/** Decodes the rest of a file that is not UTF-8. */
 function* westernText(start: Buffer, pieces: Pieces, place: TablePlace): Generator<string> {
   const evidence = [start];
   for (let size = start.length; size < EVIDENCE_BYTES; ) {
@@ -96,7 +96,7 @@ function* westernText(start: Buffer, pieces: Pieces, place: TablePlace): Generat
   const all = Buffer.concat(evidence);
   const telling = byteLinesOf(all).filter((line) => !isAscii(line));
   if (!isWestern(Buffer.concat(telling.flatMap((line) => [line, NEW_LINE])))) {
-    // No code page has words that look like UTF-8: where there are some, the others are wrong.
+    // Text in a code page does not look like UTF-8. If some lines are UTF-8, report the other lines.
     throw notUtf8(all, telling.some((line) => isUtf8(line)) ? isUtf8 : isWestern, place);
   }
   const example = accentedWords(readWestern(telling[0] ?? all))[0] ?? '';
@@ -125,11 +125,11 @@ function notUtf8(
 const byteLinesOf = (bytes: Buffer): Buffer[] =>
   splitLines(bytes.toString('latin1')).map((line) => Buffer.from(line, 'latin1'));
 
-/** Bytes of a file in pieces of whole lines, so that each piece can be decoded and judged by itself. */
+// Bytes are split at line ends, so that each piece can be decoded alone.
 
-/** The first piece, if the file is that long, shows how the table is laid out. */
+/** The layout is detected from the first piece. */
 const PIECE_BYTES = 64 * 1024;
-/** No row of any service comes near it: a file with such a line is no table. */
+/** A file with a longer line is not a table. */
 const LINE_BYTES_MAX = 1024 * 1024;
 
 const LINE_FEED = 0x0a;
@@ -169,13 +169,11 @@ function endOfLastLine(bytes: Uint8Array): number {
   return Math.max(lineFeed, bytes.lastIndexOf(CARRIAGE_RETURN, -2)) + 1;
 }
 
-/** Where in a table somebody is reading: errors name it. */
-
 export interface TableName {
   /** The name of the folder in messages. */
   readonly label: string;
   readonly file: string;
-  /** Tells a person, in one sentence, what was assumed. @default nobody is told */
+  /** Reports an assumption to the user. @default nothing is reported */
   readonly notice?: ((sentence: string) => void) | undefined;
 }
 
@@ -195,13 +193,13 @@ export class TablePlace {
     return this.line + splitLines(this.held).length - 1;
   }
 
-  /** An error that names the place; `what` goes on after "line 7: ". */
+  /** Returns an error with file and line. `what` follows "line 7: ". */
   wrong(what: string, line: number = this.line): HearsayError {
     const { label, file } = this.name;
     return new HearsayError('INVALID', `${file} in ${label}, line ${line}: ${what}`);
   }
 
-  /** Tells a person what was assumed; `what` goes on after the name of the file. */
+  /** Reports an assumption. `what` follows the file's name. */
   notice(what: string): void {
     this.name.notice?.(`${this.name.file} in ${this.name.label} ${what}`);
   }

@@ -5,12 +5,12 @@ import { FatalError } from '../../base/errors.js';
 import type { JournalDamage, JournalGroup } from '../../ports/journal.js';
 import { entriesOf, type Level } from './level-database.js';
 
-/** So many go at once: appends beside it have to wait for no more. */
+/** Bounds how long trimming can delay an append. */
 const GROUPS_A_BATCH = 1000;
 
 export interface OpenedGroups {
   readonly level: Level;
-  /** Groups up to this one were let go of. */
+  /** The last trimmed group. */
   readonly trimmed: number;
   /** Number of the newest group; 0 = none. */
   readonly lastGroup: number;
@@ -22,7 +22,7 @@ export class GroupLog {
   readonly damage: JournalDamage | null;
   /** Number of the newest group; 0 = none. */
   lastGroup: number;
-  /** Groups up to this one are not there any more. */
+  /** The last trimmed group. */
   #trimmed: number;
   /** The note of the damage is still in the database. */
   #noteIsStored: boolean;
@@ -46,7 +46,7 @@ export class GroupLog {
     }
   }
 
-  /** Writes the next group and waits for the disk. The first one after damage ends its note. */
+  /** Durably writes the next group. The first append after damage also deletes the damage note. */
   async append(bytes: Uint8Array): Promise<void> {
     const number = this.lastGroup + 1;
     const key = groupKey('group', number);
@@ -56,7 +56,7 @@ export class GroupLog {
     this.lastGroup = number;
   }
 
-  /** A batch has its groups go as its note says; if it is lost in a crash, the groups are there again. */
+  /** Each batch deletes groups and records that atomically, so a crash can only bring groups back. */
   async trim(throughGroup: number): Promise<void> {
     const first = this.#trimmed + 1;
     for (let number = first; number <= throughGroup; ) {
@@ -67,7 +67,7 @@ export class GroupLog {
       this.#trimmed = end;
     }
     if (throughGroup < first) return;
-    // Without this they would take up their place for a long while yet.
+    // Otherwise LevelDB would free the space much later.
     await this.#level.compactRange(groupKey('group', first), groupKey('group', throughGroup));
   }
 
@@ -83,10 +83,8 @@ export class GroupLog {
   }
 }
 
-/**
- * How a group of records lies in LevelDB: the key is its number, the value a checksum, the number of
- * the group before, and the bytes. The checksum covers the key as well: no value passes for another.
- */
+// A group's key is its number. Its value is a checksum, the previous group's number and the bytes. The checksum
+// also covers the key, which detects a value under the wrong key.
 
 const CHECKSUM_BYTES = 4;
 const HEADER_BYTES = CHECKSUM_BYTES + 8;
@@ -139,7 +137,7 @@ function checksum(number: number, value: Buffer): number {
 /** Holds the note of damage; sorts outside the ranges of groups. */
 export const DAMAGE_KEY = Buffer.from('damage');
 
-/** Holds the number of the last group that was let go of; absent = none was. */
+/** Holds the number of the last trimmed group, if any. */
 export const TRIMMED_KEY = Buffer.from('trimmed');
 
 export const encodeTrimmed = (number: number) => encodeGroup(1, Buffer.from(String(number)));

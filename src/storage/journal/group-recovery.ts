@@ -1,9 +1,7 @@
 /**
- * Opening the update log: reads and verifies every group. From the first one that is missing or
- * wrong, nothing is used any more: a new database takes the place of the damaged one, with the groups
- * before the damage, those after it that can still be read, and a note of the damage. The note stays
- * until the next append, so that a process that dies before it has dealt with the damage hears of it
- * again. The files as they were are kept aside.
+ * Opens the update log and verifies every group. If a group is missing or corrupt, a new database replaces the
+ * damaged one. It holds the earlier groups, the readable later groups as evidence, and a damage note. The note
+ * stays until the next append, so a crash cannot hide the damage. The original files are kept.
  */
 
 import { existsSync } from 'node:fs';
@@ -39,16 +37,13 @@ type DamageNote = Omit<JournalDamage, 'readable'>;
 export interface GroupLogInit {
   /** The journal's folder; the database is in `groups` below it. */
   readonly folder: string;
-  /** Make the database when there is none. Without, a missing one is a FatalError. */
+  /** Create a missing database instead of throwing FatalError. */
   readonly create: boolean;
   /** A group known from elsewhere to have been written: fewer groups than that is damage. */
   readonly writtenAtLeast: number;
 }
 
-/**
- * Opens and verifies; whoever calls must hold the folder's lock.
- * Throws FatalError when the log is missing or cannot be opened.
- */
+/** The caller must hold the folder's lock. Throws FatalError if the log is missing or cannot be opened. */
 export async function openGroups(init: GroupLogInit): Promise<OpenedGroups> {
   const paths = groupPathsIn(init.folder);
   await finishReplacement(paths);
@@ -57,7 +52,7 @@ export async function openGroups(init: GroupLogInit): Promise<OpenedGroups> {
   throw new FatalError(`${paths.groups} is damaged again just after it was written anew`);
 }
 
-/** Null = damage was found and the database replaced: open it again. */
+/** Returns null after replacing a damaged database. The caller then opens it again. */
 async function openOnce(paths: GroupPaths, init: GroupLogInit): Promise<OpenedGroups | null> {
   const exists = await holdsDatabase(paths.groups);
   if (!exists && !init.create) {
@@ -100,7 +95,7 @@ async function openOnce(paths: GroupPaths, init: GroupLogInit): Promise<OpenedGr
   }
 }
 
-/** Opens the database, or what can be saved of it; `unopenable` says why it is only that. */
+/** Opens the database, or else a repaired copy. `unopenable` gives the reason for the repair. */
 async function openOrSalvage(
   paths: GroupPaths,
   create: boolean,
@@ -124,7 +119,7 @@ interface DamagedTable {
   readonly damage: string;
 }
 
-/** LevelDB must not see these: it believes them, and ends the process when they make no sense. */
+/** LevelDB trusts its table files, and a corrupt one would crash the process. */
 async function findDamagedTables(folder: string): Promise<DamagedTable[]> {
   const found: DamagedTable[] = [];
   for (const name of await readdir(folder)) {
@@ -143,7 +138,7 @@ async function openRepaired(paths: GroupPaths, without: readonly DamagedTable[])
   return openLevel(paths.repaired, false);
 }
 
-/** Reads all groups. `wrong` says what is the matter with the one after `lastGroup`, or is null. */
+/** Reads all groups. `wrong` describes the problem with the group after `lastGroup`, if any. */
 async function verify(
   level: Level,
   trimmed: number,
@@ -158,7 +153,7 @@ async function verify(
       lastGroup += 1;
     }
   } catch (error) {
-    // Entries that were read ahead are lost with the one that could not be: ask for each.
+    // The failure also discarded entries that were read ahead, so read them one by one.
     while ((await readGroup(level, 'group', lastGroup + 1)) !== null) lastGroup += 1;
     return stop(`cannot be read: ${reasonOf(error)}`);
   }
@@ -167,7 +162,7 @@ async function verify(
     : { lastGroup, wrong: null };
 }
 
-/** Makes a new database of all that can be believed in the damaged one. */
+/** Builds a new database from the intact groups of the damaged one. */
 async function rebuild(
   damaged: Level,
   paths: GroupPaths,
@@ -239,7 +234,7 @@ async function readNote(level: Level): Promise<DamageNote | null> {
   return bytes ? (JSON.parse(Buffer.from(bytes).toString()) as DamageNote) : null;
 }
 
-/** 0 = none, or the note is damaged: then the groups that are gone count as damage. */
+/** Returns 0 if the entry is missing or damaged. Trimmed groups then count as damage. */
 async function readTrimmed(level: Level): Promise<number> {
   const value = await level.get(TRIMMED_KEY).catch(() => undefined);
   const bytes = value && decodeGroup(1, value);
@@ -248,17 +243,16 @@ async function readTrimmed(level: Level): Promise<number> {
 
 const encodeNote = (note: DamageNote) => encodeGroup(1, Buffer.from(JSON.stringify(note)));
 
-/**
- * The folders around a journal's LevelDB, `groups`, and how a damaged one is replaced. Steps of a
- * replacement, each of which may be the last before a crash: `groups.rebuilt` is made; the files as
- * they were go to `damaged-DATE`; `groups` becomes `groups.discarded`; `groups.rebuilt` becomes
- * `groups`. At any time one of the two is a complete database, and `groups` missing means that the
- * last step is to be done.
- */
+// A damaged database is replaced in four steps, any of which a crash may interrupt:
+// 1. Build `groups.rebuilt`.
+// 2. Move the original files to `damaged-DATE`.
+// 3. Rename `groups` to `groups.discarded`.
+// 4. Rename `groups.rebuilt` to `groups`.
+// One complete database always exists. If `groups` is missing, only step 4 remains.
 
 export type GroupPaths = ReturnType<typeof groupPathsIn>;
 
-/** Where things are; all but `groups` exist only while a journal is being opened. */
+/** All subfolders except `groups` exist only while the journal is being opened. */
 function groupPathsIn(folder: string) {
   return {
     folder,
@@ -270,7 +264,7 @@ function groupPathsIn(folder: string) {
   };
 }
 
-/** Whether LevelDB got as far as CURRENT, without which there is nothing, or once had files to lose. */
+/** Whether the folder has LevelDB's CURRENT file or any data file. */
 async function holdsDatabase(folder: string): Promise<boolean> {
   if (!existsSync(folder)) return false;
   const names = await readdir(folder);
@@ -289,7 +283,7 @@ async function replaceGroups(paths: GroupPaths, movedTo: string): Promise<void> 
   }
 }
 
-/** Does what a crash left undone, and clears away what it left behind. */
+/** Completes an interrupted replacement, and deletes temporary folders. */
 async function finishReplacement(paths: GroupPaths): Promise<void> {
   if (!existsSync(paths.groups) && existsSync(paths.rebuilt)) {
     await rename(paths.rebuilt, paths.groups);
@@ -300,7 +294,7 @@ async function finishReplacement(paths: GroupPaths): Promise<void> {
   }
 }
 
-/** A second name for each file of a database: it stays as it is whatever LevelDB does next. */
+/** Hard-links a database's files, which preserves them when LevelDB replaces them. */
 async function linkFiles(from: string, to: string): Promise<void> {
   await rm(to, { recursive: true, force: true });
   await mkdir(to);
@@ -314,7 +308,7 @@ async function linkFiles(from: string, to: string): Promise<void> {
   }
 }
 
-/** A new folder `damaged-DATE` in `folder`: never one that exists. */
+/** Creates an unused folder `damaged-DATE` in `folder`. */
 async function freshFolder(folder: string): Promise<string> {
   const date = new Date().toISOString().replaceAll(':', '-').replace(/\..*/, 'Z');
   for (let attempt = 1; ; attempt++) {

@@ -1,7 +1,6 @@
 /**
- * Opens LevelDB, and says in words why not. LevelDB mends what it can without a word: a damaged block
- * of its log is dropped, damaged tables give wrong values. So nothing read from it is believed
- * without our own checksum, and nothing is taken for complete because LevelDB opened.
+ * Opens and locks LevelDB. LevelDB silently drops damaged log blocks, and returns wrong values from damaged
+ * tables. Callers must therefore verify checksums and completeness themselves.
  */
 
 import { readFileSync, statSync } from 'node:fs';
@@ -37,28 +36,28 @@ export async function openLevel(folder: string, create: boolean): Promise<Level>
   }
 }
 
-/** How systems say that somebody else has a lock; `held` is LevelDB's own word for this process. */
+/** System messages for a lock that is taken. LevelDB says `already held` if this process has it. */
 const TAKEN = /temporarily unavailable|Permission denied|already held|LockFile/;
 
-/** Any lock that fails has the code LEVEL_LOCKED, also where the file system has no locks. */
+/** Explains LEVEL_LOCKED, which also occurs on file systems without locks. */
 export function lockFailure(directory: string, folder: string, cause: unknown): FatalError {
   const reason = bareReasonOf(cause);
   if (TAKEN.test(reason)) {
     const owner = lockOwner(join(folder, 'LOCK'));
     const who = owner === null ? 'another process' : `another process, pid ${owner}`;
-    // Windows has one word for all that may be wrong, in the language of its user.
+    // Windows reports every failure as LockFile, followed by a localised reason.
     const why = reason.includes('LockFile') ? ` (${reason})` : '';
     const what = `${directory} is in use by ${who}${why}: stop it, or use another directory`;
     return new FatalError(what, { cause });
   }
-  // Without its code: nobody lets go of it, so nobody is to wait.
+  // Drop the error code, so that no caller waits for the lock to be released.
   return new FatalError(
     `${directory} cannot be locked (${reason}), as on a file system without locks: use a directory on a local disk`,
     { cause: new Error(reason) },
   );
 }
 
-/** The process that has a lock on `file`, as Linux tells it; null where that is not to be known. */
+/** Returns the pid that holds the lock on `file`, or null if unknown. Works only on Linux. */
 function lockOwner(file: string): number | null {
   try {
     const { ino } = statSync(file);
@@ -79,15 +78,14 @@ export function isDamaged(error: unknown): boolean {
 }
 
 /**
- * Keeps other processes out of `folder` until the answer is called, or this process ends in any way.
- * Node has no file locks, but LevelDB has: an empty database in `folder/lock` does nothing but lock.
- * Throws FatalError when another process has the lock.
+ * Locks `folder` until the returned function is called or the process ends. Node has no file locks, so an empty
+ * LevelDB in `folder/lock` serves as one. Throws FatalError if another process holds the lock.
  */
 export async function lockFolder(folder: string): Promise<() => Promise<void>> {
   const path = join(folder, 'lock');
   const level = await openLevel(path, true).catch(async (error: unknown) => {
     if (!isDamaged(error)) throw error;
-    // There is nothing in it to lose, and nobody holds it: LevelDB locks before it reads.
+    // The database is empty, and it is free: LevelDB locks before it reads.
     await ClassicLevel.destroy(path);
     return openLevel(path, true);
   });

@@ -1,11 +1,6 @@
 /**
- * The journal on disk. In its folder: `groups`, the update log in LevelDB (one synced key a group
- * commit); `tail`, the number of the newest group; `snapshots` and `metadata`, checked files; `lock`;
- * and `damaged-DATE`, what was set aside and is never touched again.
- *
- * Acknowledged groups are found again, or their loss is named: opening verifies every group, and
- * compares their number with the tail mark and with the snapshots. A write that fails is the last:
- * nothing may be told that follows it (rule A2).
+ * The journal on disk; src/storage/DESIGN.md shows its layout. An acknowledged group is either recovered or
+ * reported as lost. Opening verifies every group, and compares their count with the tail mark and the snapshots.
  */
 
 import { closeSync, constants, fsync, openSync, readSync, writeSync } from 'node:fs';
@@ -38,7 +33,7 @@ const META_KEY = /^[a-z][a-z0-9-]{0,63}$/;
 
 export interface LevelJournalInit {
   readonly folder: string;
-  /** Make the journal when there is none; without, a missing update log is a FatalError. */
+  /** Create a missing journal instead of throwing FatalError. */
   readonly create: boolean;
 }
 
@@ -182,12 +177,9 @@ export class LevelJournal implements Journal {
   }
 }
 
-/**
- * Remembers the number of the newest group outside LevelDB, which drops damaged blocks at the end of
- * its log without a word: fewer groups than the mark says means that acknowledged ones are gone. The
- * mark is written after the group is durable and is never flushed itself: it survives a crash of the
- * process as it is, and after a crash of the machine it may be older, which is no lie.
- */
+// The tail mark stores the newest group's number outside LevelDB, which silently drops a damaged end of its log.
+// Fewer groups than the mark means that acknowledged groups are lost. The mark is written after the group is
+// durable, and needs no flush: after a power failure it may be too low, but never too high.
 
 const NUMBER_BYTES = 8;
 const MARK_BYTES = NUMBER_BYTES + 4;
@@ -202,7 +194,7 @@ export class TailMark {
     this.#file = openSync(path, constants.O_RDWR | constants.O_CREAT);
   }
 
-  /** The number last written; 0 when there is none or it cannot be believed. */
+  /** Returns the last number written, or 0 if the mark is missing or corrupt. */
   read(): number {
     const length = readSync(this.#file, this.#buffer, 0, MARK_BYTES, 0);
     if (length !== MARK_BYTES) return 0;
@@ -218,10 +210,7 @@ export class TailMark {
     writeSync(this.#file, this.#buffer, 0, MARK_BYTES, 0);
   }
 
-  /**
-   * Empties the cache of the drive that the file is on. Node's fsync does so on macOS (F_FULLFSYNC), where the one that
-   * LevelDB calls leaves what was written in there.
-   */
+  /** Flushes the drive's cache. On macOS Node's fsync does this (F_FULLFSYNC), but LevelDB's does not. */
   flushDrive(): Promise<void> {
     return new Promise((resolve, reject) => {
       fsync(this.#file, (error) => (error === null ? resolve() : reject(error)));
@@ -237,13 +226,10 @@ export class TailMark {
   }
 }
 
-/**
- * Snapshots as checked files, one each, named by the last group whose effects they may hold. Files
- * and not LevelDB values: a snapshot of 10 MB held up appends for 60 ms there, for 24 ms as a file,
- * and damage to the update log leaves snapshots alone.
- */
+// Each snapshot is a checked file, named after the last group that it may reflect. A 10 MB snapshot delays appends
+// by 24 ms as a file, but by 60 ms in LevelDB. Files also survive damage to the update log.
 
-/** Kept besides the initial one, 0: when the newest turns out damaged there is one before it. */
+/** Kept besides the initial snapshot. The older one is the fallback if the newest is damaged. */
 const SNAPSHOTS_KEPT = 2;
 
 const FILE_NAME = /^([0-9]{16})\.snapshot$/;
@@ -285,7 +271,7 @@ export class SnapshotFiles {
     await rm(this.#path(0), { force: true });
   }
 
-  /** Moves those that may hold effects of `firstGroup` or later groups into another folder. */
+  /** Moves snapshots that may reflect `firstGroup` or later groups into another folder. */
   async moveAway(firstGroup: number, to: string): Promise<void> {
     const late = (await this.numbers()).filter((number) => number >= Math.max(firstGroup, 1));
     if (late.length === 0) return;

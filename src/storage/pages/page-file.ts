@@ -1,18 +1,17 @@
 /**
- * A file in pages for SQLite, of which memory holds what was written since the last save and what was read
- * lately. Saving takes time, in which the file is read and written on: what is being saved lies under what is
- * written meanwhile, and in front of what the store has.
+ * A database file for SQLite, backed by a PageStore. Reads and writes continue during a save. A read tries the
+ * written pages, the pages being saved, the cache and the store, in that order.
  */
 
 import { assert } from '../../base/assert.js';
 
-/** SQLite's own size since 2016, which all images have that replicas give each other. */
+/** SQLite's default since 2016. All snapshots use this page size. */
 export const PAGE_BYTES = 4096;
 
-/** Read at once where pages are wanted in their order: a trip to the store takes as long as many pages. */
+/** Pages fetched together in a sequential read, since the round trip dominates the cost. */
 const READ_AHEAD = 32;
 
-/** Pages kept as they were saved, beside those that SQLite keeps: 32 MB. */
+/** The cache of saved pages, in addition to SQLite's own: 32 MB. */
 const CLEAN_PAGES = 8192;
 
 type Pages = ReadonlyMap<number, Uint8Array>;
@@ -32,10 +31,9 @@ export class PageFile {
   /** Where the last trip to the store ended. */
   #readUpTo = 0;
   #frozenPages = 0;
-  /** As the store has them; the one that was wanted longest ago comes first. */
+  /** Cached pages of the store, least recently used first. */
   readonly #clean = new Map<number, Uint8Array>();
 
-  /** The file that `store` has, of so many pages. */
   constructor(store: Pick<PageStore, 'read'>, pageCount: number) {
     this.#store = store;
     this.#pageCount = pageCount;
@@ -50,12 +48,12 @@ export class PageFile {
     return this.#written.size * PAGE_BYTES;
   }
 
-  /** Bytes that wait to be saved besides. */
+  /** Bytes that are frozen but not yet saved. */
   get frozenBytes(): number {
     return this.#frozenPages * PAGE_BYTES;
   }
 
-  /** Copies what is there from `offset` on into `target`; answers how much of it that is. */
+  /** Copies bytes from `offset` into `target`, and returns their number. */
   read(offset: number, target: Uint8Array): number {
     const end = Math.min(offset + target.length, this.size);
     let at = offset;
@@ -69,7 +67,7 @@ export class PageFile {
     return Math.max(end - offset, 0);
   }
 
-  /** Throws unless these are whole pages, as all is that SQLite writes. */
+  /** Accepts only whole pages, which is all that SQLite writes. */
   write(offset: number, bytes: Uint8Array): void {
     if (offset % PAGE_BYTES !== 0 || bytes.length % PAGE_BYTES !== 0) {
       throw new Error(`not a database with pages of ${PAGE_BYTES} bytes`);
@@ -80,7 +78,7 @@ export class PageFile {
   }
 
   #writePage(number: number, bytes: Uint8Array): void {
-    // SQLite leaves out free pages at the end: what the store has there is older.
+    // SQLite skips free pages at the end. Zero them, since the store may hold older content.
     while (this.#pageCount < number) {
       this.#written.set(this.#pageCount, new Uint8Array(PAGE_BYTES));
       this.#pageCount += 1;
@@ -99,7 +97,7 @@ export class PageFile {
     }
   }
 
-  /** The file as it is now. Whatever is written from now on does not change it. */
+  /** Captures the file's current content. Later writes do not change the result. */
   freeze(): Frozen {
     const frozen = { pages: this.#written, pageCount: this.#pageCount };
     this.#written = new Map();
@@ -108,7 +106,7 @@ export class PageFile {
     return frozen;
   }
 
-  /** The store has it now, and all that was frozen before it. */
+  /** Moves saved pages to the cache. Saves must finish in the order of `freeze`. */
   onSaved(frozen: Frozen): void {
     const place = this.#frozen.indexOf(frozen);
     assert(place === this.#frozen.length - 1, 'what was frozen is saved in its order');
@@ -160,31 +158,29 @@ export class PageFile {
   }
 }
 
-/**
- * Where the pages of a state are kept that need not fit into memory, with the head: what the replica has to
- * know of the state besides, such as which updates are in it. Both are of one instant, always.
- */
-
 /** What has changed since the last save. */
 export interface PageChanges {
   readonly head: Uint8Array;
   /** By page number, from 0. */
   readonly pages: ReadonlyMap<number, Uint8Array>;
-  /** How many pages the state has now; those behind are gone. */
+  /** The state's current length. Pages beyond it are deleted. */
   readonly pageCount: number;
 }
 
 export interface PageStore {
-  /** In words. */
+  /** Names the store in messages. */
   readonly where: string;
-  /** As it was saved last; null: nothing has been saved yet. */
+  /**
+   * The replica's metadata, such as the executed updates, saved atomically with the pages. Null before the first
+   * save.
+   */
   readonly head: Uint8Array | null;
   readonly pageCount: number;
-  /** Saved pages from `first` on, `count` of them unless they end before. The process stands still meanwhile. */
+  /** Returns up to `count` saved pages, starting at `first`. Blocks the process. */
   read(first: number, count: number): readonly Uint8Array[];
   /** All or nothing; durable once the promise resolves. One at a time. */
   save(changes: PageChanges): Promise<void>;
-  /** The process stands still until the save under way has ended; where there is none, not at all. */
+  /** Blocks the process until the save in progress, if any, has ended. */
   wait(): void;
   close(): void;
 }

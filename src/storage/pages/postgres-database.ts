@@ -1,4 +1,7 @@
-/** A service's state in PostgreSQL. */
+/**
+ * Keeps a service's state in PostgreSQL. SQLite reads pages synchronously, but the PostgreSQL client is
+ * asynchronous. A worker thread therefore runs the client, and this thread blocks until the worker answers.
+ */
 
 import { once } from 'node:events';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
@@ -16,18 +19,13 @@ import {
   type ThreadData,
 } from './postgres-messages.js';
 
-/** Rejects with FatalError where PostgreSQL does not have it, or somebody else has it open. */
+/** Rejects with FatalError if PostgreSQL is unusable, or another process has the state open. */
 export const openPostgresDatabase = async (place: PostgresPlace): Promise<StateDatabase> =>
   openPagedDatabase(await openPostgresStore(place));
 
-/**
- * Pages in PostgreSQL. SQLite wants a page at once, and everything that talks to PostgreSQL answers later; so a
- * thread does, and this one sleeps until it has answered.
- */
-
 const ENDED: ThreadAnswer = { kind: 'failed', message: 'the thread that talks to it has ended' };
 
-/** Opens what is there, or makes it. Rejects with FatalError, which says why. */
+/** Opens or creates the store. Rejects with FatalError. */
 export async function openPostgresStore(place: PostgresPlace): Promise<PageStore> {
   const { port1: reads, port2 } = new MessageChannel();
   const answered = new Int32Array(new SharedArrayBuffer(2 * Int32Array.BYTES_PER_ELEMENT));
@@ -51,7 +49,7 @@ class PostgresStore implements PageStore {
   readonly #reads: MessageChannel['port1'];
   readonly #answered: Int32Array;
   readonly where: string;
-  /** Begun since the start. */
+  /** Number of saves started. */
   #saves = 0;
   head: Uint8Array | null = null;
   pageCount = 0;
@@ -90,7 +88,7 @@ class PostgresStore implements PageStore {
   }
 
   wait(): void {
-    // One at a time: all but the last have ended.
+    // Saves never overlap, so only the last can be running.
     Atomics.wait(this.#answered, SAVES, this.#saves - 1);
   }
 

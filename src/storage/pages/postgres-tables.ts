@@ -1,6 +1,6 @@
 /**
- * The pages of one replica's state in PostgreSQL: a schema with the tables `pages` and `head`. Whoever has it open
- * holds a lock, which the server lets go of when the connection ends.
+ * One replica's state in PostgreSQL: a schema with the tables `pages` and `head`. The replica holds a lock, which
+ * the server releases when the connection ends.
  */
 
 import { setTimeout as pause } from 'node:timers/promises';
@@ -125,7 +125,7 @@ export class PostgresTables {
     return rows[0] ?? null;
   }
 
-  /** What failed with its connection is done once more on another one: all of it can be done twice. */
+  /** Retries on a new connection after a connection failure. Every action is idempotent. */
   async #trying<Result>(
     which: 'reader' | 'writer',
     act: (client: pg.Client) => Promise<Result>,

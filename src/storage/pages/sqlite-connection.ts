@@ -150,7 +150,7 @@ class PagedStatement implements SqlStatement {
     this.#failure = failure;
   }
 
-  /** Of a closed connection it would point to memory that is somebody else's by now. */
+  /** The pointer dangles once the connection is closed. */
   get #statement(): number {
     if (this.#heap.isOpen) return this.#pointer;
     throw new Error('the database is closed');
