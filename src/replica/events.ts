@@ -4,32 +4,28 @@ import type { MemberId, Name, Origin } from '../base/ids.js';
 import type { UpdateBody } from '../log/record.js';
 import type { ForcedResult } from '../log/results-table.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { ForcedMessage, Forward } from '../wire/forced-messages.js';
-import type {
-  Boot,
-  ChangeMembers,
-  ClaimGranted,
-  ClaimRefused,
-  Frozen,
-  Handover,
-  Leave,
-  Recover,
-  RecoverHalt,
-  RecoverHalted,
-  RecoverRelease,
-  Retired,
-} from '../wire/membership-messages.js';
-import type {
-  Cancel,
-  Fetch,
-  Fetched,
-  Gossip,
-  GossipAcknowledged,
-  Heartbeat,
-  Query,
-  StatusValue,
-  Update,
-} from '../wire/messages.js';
+import type { Forward } from '../wire/forced-messages.js';
+import type { Boot } from '../wire/membership-messages.js';
+import type { FrontendToReplica, ReplicaToReplica, StatusValue, Update } from '../wire/messages.js';
+
+/** The kinds that the driver answers itself, or turns into other events. */
+export const DRIVER_KINDS = [
+  'update',
+  'forward',
+  'status-request',
+  'set-status',
+  'watch',
+  'get-backup',
+  'get-failed-updates',
+  'rebuild',
+  'state-check',
+] as const;
+
+/** The core receives every other message unchanged. */
+export type CoreMessage = Exclude<
+  FrontendToReplica | ReplicaToReplica,
+  { kind: (typeof DRIVER_KINDS)[number] }
+>;
 
 /** The number of a connection. The driver counts upward, in the order in which connections are made. */
 export type LinkId = number;
@@ -85,30 +81,7 @@ export type ReplicaEvent = {
       readonly overQuota?: string | undefined;
       readonly wallMs: number;
     }
-  | {
-      readonly kind: 'message';
-      readonly link: LinkId;
-      readonly message:
-        | Query
-        | Cancel
-        | Heartbeat
-        | Gossip
-        | GossipAcknowledged
-        | Fetch
-        | Fetched
-        | Exclude<ForcedMessage, Forward>
-        | Frozen
-        | ClaimGranted
-        | ClaimRefused
-        | Retired
-        | Handover
-        | Leave
-        | ChangeMembers
-        | Recover
-        | RecoverHalt
-        | RecoverHalted
-        | RecoverRelease;
-    }
+  | { readonly kind: 'message'; readonly link: LinkId; readonly message: CoreMessage }
   /** The first `length` records of the log are durable, and so many more transitions of the forced log. */
   | { readonly kind: 'durable'; readonly length: number; readonly transitions: number }
   /** The service has executed the forced update that it was given with an `execute` effect. */

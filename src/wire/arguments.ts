@@ -1,22 +1,22 @@
 /**
- * Checks what travels as the arguments of an operation: JSON, of bounded size and depth, so that nothing
- * arrives as something else and every replica gets the same digest from it. Run on all arguments that
- * come in; a client runs it before it sends, where the message can still reach the caller.
+ * Checks that arguments are JSON of bounded size and depth, so that they arrive unchanged and every replica
+ * computes the same digest. Every receiver runs the check. A client also runs it before sending, to inform its caller.
  */
 
 /// <reference lib="es2024.string" />
 
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import type { Arguments } from './messages.js';
 
-/** Throws HearsayError INVALID unless `args` can travel as it is, TOO_LARGE when it is too large. */
+export type Arguments = Readonly<Record<string, unknown>>;
+
+/** Throws HearsayError INVALID if `args` is not a JSON object, and TOO_LARGE past a limit. */
 export function checkArguments(args: unknown): asserts args is Arguments {
   if (!isPlainMap(args)) throw new HearsayError('INVALID', 'arguments must be a map');
   let size = 0;
   for (const key of Object.keys(args)) {
     size += sizeOf(args[key], key, 1) + key.length;
-    if (key === '__proto__') throw noJson('a key __proto__', key);
+    if (key === '__proto__') throw notJsonError('a key __proto__', key);
     if (size > LIMITS.argumentBytes) {
       throw new HearsayError(
         'TOO_LARGE',
@@ -26,23 +26,23 @@ export function checkArguments(args: unknown): asserts args is Arguments {
   }
 }
 
-/** At most the length of the value as JSON. `argument` is where it stands, for messages. */
+/** Returns a lower bound of the length as JSON. `argument` names the value in errors. */
 function sizeOf(value: unknown, argument: string, depth: number): number {
   switch (typeof value) {
     case 'string':
-      if (!value.isWellFormed()) throw noJson('text with half a character', argument);
+      if (!value.isWellFormed()) throw notJsonError('text with half a character', argument);
       return value.length + 2;
     case 'number':
-      if (!Number.isFinite(value)) throw noJson(String(value), argument);
+      if (!Number.isFinite(value)) throw notJsonError(String(value), argument);
       return 1;
     case 'bigint':
-      throw noJson(`${value}n, a bigint`, argument, `: give it as text, "${value}"`);
+      throw notJsonError(`${value}n, a bigint`, argument, `: give it as text, "${value}"`);
     case 'boolean':
       return 4;
     case 'object':
       break;
     default:
-      throw noJson(`a value of type ${typeof value}`, argument);
+      throw notJsonError(`a value of type ${typeof value}`, argument);
   }
   if (value === null) return 4;
   if (depth >= LIMITS.nesting) {
@@ -54,10 +54,10 @@ function sizeOf(value: unknown, argument: string, depth: number): number {
     for (const item of value) size += sizeOf(item, argument, depth + 1);
     return size;
   }
-  if (!isPlainMap(value)) throw noJson('an object of a class', argument);
+  if (!isPlainMap(value)) throw notJsonError('an object of a class', argument);
   for (const key of Object.keys(value)) {
-    if (key === '__proto__') throw noJson('a key __proto__', argument);
-    if (!key.isWellFormed()) throw noJson('a key with half a character', argument);
+    if (key === '__proto__') throw notJsonError('a key __proto__', argument);
+    if (!key.isWellFormed()) throw notJsonError('a key with half a character', argument);
     size += sizeOf(value[key], argument, depth + 1) + key.length;
   }
   return size;
@@ -69,6 +69,6 @@ function isPlainMap(value: unknown): value is Readonly<Record<string, unknown>> 
   );
 }
 
-function noJson(what: string, argument: string, remedy = ''): HearsayError {
+function notJsonError(what: string, argument: string, remedy = ''): HearsayError {
   return new HearsayError('INVALID', `argument ${argument} has ${what}, which is no JSON${remedy}`);
 }

@@ -1,57 +1,36 @@
-/**
- * Messages to frames and back. Whatever came is checked here, once: past this file there are only
- * well-formed messages. A frame that is not is refused as a whole, with words that say what was wrong.
- */
+/** Encodes and decodes frames. A frame with any malformed message is rejected whole, so other code sees only valid messages. */
 
 import { assert } from '../base/assert.js';
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import { CODECS } from './codecs.js';
+import type { Declaration } from './declaration.js';
 import type { Field } from './fields.js';
-import { FREQUENT } from './frequent.js';
 import { FrameReader, FrameWriter } from './frame.js';
-import type { Message, MessageKind } from './messages.js';
+import { MESSAGES, type Message } from './messages.js';
 import { malformed, shown, tooLarge } from './unpack.js';
 import { NEWEST_PROTOCOL } from './versions.js';
 
 export { PROTOCOL_VERSIONS } from './versions.js';
 
-/** Values in a frame: our own are of LIMITS.messageBytes at most, and each value is a byte at least. */
+/** The most values in a frame. Each value takes at least one byte. */
 const FRAME_VALUES = LIMITS.messageBytes;
 
-/** A codec with its message type forgotten: the tables below only put kind and codec together. */
-interface AnyCodec {
+interface Codec {
   readonly number: number;
-  readonly since?: number;
   readonly body: Field<unknown>;
 }
 
-const BY_KIND = CODECS as unknown as Readonly<Record<MessageKind, AnyCodec>>;
+const BY_KIND = new Map<string, Codec>();
+const BY_NUMBER: (Codec | undefined)[] = [];
 
-const KINDS = Object.keys(CODECS) as MessageKind[];
-
-type Write = (message: Message, to: FrameWriter) => void;
-type Read = (from: FrameReader) => Message;
-
-const WRITERS = {} as Record<MessageKind, Write>;
-/** By the numbers of the messages. */
-const READERS: (Read | undefined)[] = [];
-
-for (const kind of KINDS) {
-  const { number, body } = BY_KIND[kind];
-  const frequent = FREQUENT[kind] as { readonly write: Write; readonly read: Read } | undefined;
-  assert(READERS[number] === undefined, `message number ${number} is used twice`);
-  WRITERS[kind] = frequent?.write ?? ((message, to) => body.write(message, to));
-  READERS[number] = frequent?.read ?? ((from) => withKind(kind, body.read(from)));
+for (const [kind, declaration] of Object.entries<Declaration>(MESSAGES)) {
+  const codec = { number: declaration.number, body: declaration.codec(kind) };
+  assert(BY_NUMBER[codec.number] === undefined, `message number ${codec.number} is used twice`);
+  BY_KIND.set(kind, codec);
+  BY_NUMBER[codec.number] = codec;
 }
 
-/** A copy with `kind` in it would take as long as reading the fields does. */
-function withKind(kind: MessageKind, message: unknown): Message {
-  (message as { kind: MessageKind }).kind = kind;
-  return message as Message;
-}
-
-/** A frame ends where its timestamps have so many entries: their names alone may be 64 bytes each. */
+/** A frame ends when its timestamps have this many entries, because each origin may take 64 bytes. */
 const FRAME_ENTRIES = 8 * LIMITS.timestampEntries;
 
 /**
@@ -63,21 +42,18 @@ export function encodeFrames(
   version: number = NEWEST_PROTOCOL,
 ): Uint8Array[] {
   const messages =
-    version === NEWEST_PROTOCOL
-      ? all
-      : all.filter(({ kind }) => (BY_KIND[kind].since ?? 0) <= version);
+    version === NEWEST_PROTOCOL ? all : all.filter(({ kind }) => MESSAGES[kind].since <= version);
   const frames: Uint8Array[] = [];
   for (let from = 0; from < messages.length; ) {
     const { frame, count } = encodeFrame(messages, from, version);
-    const taken = messages.slice(from, from + count);
     if (frame.length <= LIMITS.messageBytes) frames.push(frame);
-    else frames.push(...encodeHalves(taken, frame.length, version));
+    else frames.push(...encodeHalves(messages.slice(from, from + count), frame.length, version));
     from += count;
   }
   return frames;
 }
 
-/** Messages that are too large for one frame, in two or more. */
+/** Splits messages that are too large for one frame. */
 function encodeHalves(messages: readonly Message[], bytes: number, version: number): Uint8Array[] {
   if (messages.length === 1) {
     const kilobytes = Math.ceil(bytes / 1024);
@@ -94,41 +70,38 @@ function encodeHalves(messages: readonly Message[], bytes: number, version: numb
   ];
 }
 
-/** One frame of as many messages as go into it, from `from` on. */
+/** Encodes as many messages as one frame may hold, starting at index `from`. */
 function encodeFrame(
   messages: readonly Message[],
   from: number,
   version: number,
 ): { readonly frame: Uint8Array; readonly count: number } {
-  const to = new FrameWriter();
-  to.version = version;
-  let count = 0;
-  while (from + count < messages.length) {
-    const message = messages[from + count] as Message;
-    to.list(2);
-    to.number(BY_KIND[message.kind].number);
-    WRITERS[message.kind](message, to);
-    count++;
-    if (count === LIMITS.frameMessages || to.entries >= FRAME_ENTRIES) break;
+  const to = new FrameWriter(version);
+  const encoded: unknown[] = [];
+  const end = Math.min(messages.length, from + LIMITS.frameMessages);
+  for (let at = from; at < end && to.entries < FRAME_ENTRIES; at++) {
+    const message = messages[at] as Message;
+    const { number, body } = BY_KIND.get(message.kind) as Codec;
+    encoded.push([number, body.encode(message, to)]);
   }
-  return { frame: to.whole(1, count), count };
+  return { frame: to.pack(encoded), count: encoded.length };
 }
 
-/** Decodes a frame; throws HearsayError INVALID, or TOO_LARGE past a limit, that says what was wrong. */
+/** Decodes a frame. Throws HearsayError INVALID, or TOO_LARGE past a limit. */
 export function decodeFrame(bytes: Uint8Array): Message[] {
-  let isText = true;
+  let isUtf8 = true;
   const from = new FrameReader(bytes, FRAME_VALUES, () => {
-    isText = false;
+    isUtf8 = false;
   });
   from.fields(3, 'a frame must be a list of origins, timestamps and messages');
   from.tables();
-  const count = from.list('a list of messages is wanted');
+  const count = from.list('expected a list of messages');
   if (count > LIMITS.frameMessages) throw tooLarge(`more than ${LIMITS.frameMessages} messages`);
   const decoded: Message[] = [];
   while (decoded.length < count) decoded.push(decodeMessage(from));
   from.end();
-  // Nothing that somebody asks for may be done with another text; words of an answer may have lost a letter.
-  if (!isText && decoded.some(({ kind }) => kind.startsWith('client-'))) {
+  // A request must never run with altered text. A reply may lose a character.
+  if (!isUtf8 && decoded.some(({ kind }) => kind.startsWith('client-'))) {
     throw malformed('a text of a request is no UTF-8');
   }
   return decoded;
@@ -137,7 +110,7 @@ export function decodeFrame(bytes: Uint8Array): Message[] {
 function decodeMessage(from: FrameReader): Message {
   from.fields(2, 'a message must be a list of its number and its fields');
   const number = from.value();
-  const known = typeof number === 'number' ? READERS[number] : undefined;
+  const known = typeof number === 'number' ? BY_NUMBER[number] : undefined;
   if (known === undefined) throw malformed(`unknown message type ${shown(number)}`);
-  return known(from);
+  return known.body.read(from) as Message;
 }

@@ -1,15 +1,14 @@
 /**
- * The digest that tells two bodies of one update id apart (rule A6): SHA-256, first 16 bytes, over
- * the msgpack of `[operation, arguments with keys sorted, user, [physical ms, logical, session]]`.
- * Every replica computes it itself; none that was sent is trusted, save in an alias, where a wrong one
- * finds no body.
+ * The digest that distinguishes two bodies with one update id (rule A6): the first 16 bytes of the SHA-256 of
+ * `[operation, arguments with sorted keys, user, [physical ms, logical, session]]` in MessagePack.
+ * Every replica computes it itself. The digest in an alias needs no trust: a wrong digest matches no body.
  */
 
 import { digestOf } from '../base/digest.js';
 import type { SessionId } from '../base/ids.js';
 import type { Stamp } from '../timestamp/stamp.js';
-import type { Arguments } from './messages.js';
-import { Packer } from './packer.js';
+import type { Arguments } from './arguments.js';
+import { packWellFormed } from './msgpack.js';
 
 export function bodyDigest(
   operation: string,
@@ -18,33 +17,30 @@ export function bodyDigest(
   stamp: Stamp,
   session: SessionId,
 ): string {
-  const to = new Packer();
-  to.list(4);
-  to.text(operation);
-  writeSorted(args, to);
-  to.text(user);
-  to.list(3);
-  to.number(stamp.physicalMs);
-  to.number(stamp.logical);
-  to.text(session);
-  return digestOf(to.finish());
+  const sortedArgs = hasSortedKeys(args) ? args : withSortedKeys(args);
+  return digestOf(
+    packWellFormed([operation, sortedArgs, user, [stamp.physicalMs, stamp.logical, session]]),
+  );
 }
 
-/** The keys of every object come in ascending order of their UTF-16 units. */
-function writeSorted(value: unknown, to: Packer): void {
-  if (typeof value !== 'object' || value === null) return to.value(value);
-  if (Array.isArray(value)) {
-    to.list(value.length);
-    for (const item of value) writeSorted(item, to);
-    return;
+/** Most arguments are already sorted, and checking is much cheaper than copying. */
+function hasSortedKeys(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return true;
+  if (Array.isArray(value)) return value.every(hasSortedKeys);
+  let previous = '';
+  for (const key in value) {
+    if (key < previous || !hasSortedKeys((value as Arguments)[key])) return false;
+    previous = key;
   }
-  const object = value as Arguments;
-  const keys = Object.keys(object);
-  // Most arguments have them in order, and sorting takes as long as all the rest.
-  if (keys.some((key, at) => at > 0 && key < (keys[at - 1] as string))) keys.sort();
-  to.map(keys.length);
-  for (const key of keys) {
-    to.text(key);
-    writeSorted(object[key], to);
-  }
+  return true;
+}
+
+/** Sorts keys by UTF-16 units. Objects become Maps, because an object lists "9" before "10". */
+function withSortedKeys(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(withSortedKeys);
+  const sorted = new Map<string, unknown>();
+  for (const key of Object.keys(value).sort())
+    sorted.set(key, withSortedKeys((value as Arguments)[key]));
+  return sorted;
 }

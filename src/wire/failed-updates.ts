@@ -1,7 +1,7 @@
 /** How operators list, retry and discard causal updates whose `apply` failed (rule A19). */
 
-import type { Name } from '../base/ids.js';
 import type { OperationDescription } from '../base/operation-description.js';
+import type { MessageOf } from './messages.js';
 
 /** The first protocol version that can report failed updates. */
 export const FAILED_UPDATES_PROTOCOL = 4;
@@ -20,14 +20,7 @@ export interface FailedUpdate {
   readonly error: string;
 }
 
-/** Asks one replica for a page of its failed updates. A `status-report` carries the page. */
-export interface GetFailedUpdates {
-  readonly kind: 'get-failed-updates';
-  readonly requestId: number;
-  readonly name: Name;
-  /** `next` of the previous page; empty for the first page. */
-  readonly after: string;
-}
+export type GetFailedUpdates = MessageOf<'get-failed-updates'>;
 
 export interface FailedUpdatesPage {
   /** Oldest first. */

@@ -1,52 +1,54 @@
-/**
- * The kinds of fields that messages are made of. Each has a schema, which says what may come, and a
- * reader by hand, which is what runs: messages are read by the hundred thousand a second. A property
- * test holds every reader against its schema.
- */
+/** The field types that messages, journal groups and snapshots are declared with. */
 
-import * as z from 'zod';
+import type * as z from 'zod';
 import { assert } from '../base/assert.js';
+import { ERROR_CODES, type ErrorCode } from '../base/errors.js';
 import {
   isMemberId,
   isName,
   isSessionId,
   type MemberId,
   type Name,
+  type Origin,
   type SessionId,
 } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { type Ballot, ZERO_BALLOT } from '../timestamp/ballot.js';
 import { PHYSICAL_MAX_MS, type Stamp } from '../timestamp/stamp.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import { checkArguments } from './arguments.js';
+import { type Arguments, checkArguments } from './arguments.js';
 import type { FrameReader, FrameWriter } from './frame.js';
-import type { Arguments } from './messages.js';
 import { malformed, shown } from './unpack.js';
 import { NEWEST_PROTOCOL, OLDEST_PROTOCOL } from './versions.js';
 
 export interface Field<Value> {
-  readonly schema: z.ZodType;
-  write(value: Value, to: FrameWriter): void;
-  /** Throws HearsayError INVALID unless the schema holds. */
+  /** Returns the plain data that msgpackr writes for the value. */
+  encode(value: Value, to: FrameWriter): unknown;
+  /** Reads and checks the next value. Throws HearsayError INVALID, or TOO_LARGE past a limit. */
   read(from: FrameReader): Value;
   /** Set by `since`. */
-  readonly added?: { readonly version: number; readonly fallback: Value | undefined };
+  readonly added?: { readonly version: number; readonly fallback: unknown };
 }
 
-function wrong(wanted: string, raw: unknown): never {
-  throw malformed(`${wanted} is wanted, not ${shown(raw)}`);
+export type ValueOf<Of> = Of extends { read(from: FrameReader): infer Value } ? Value : never;
+
+const unchanged = (value: unknown): unknown => value;
+
+function reject(expected: string, raw: unknown): never {
+  throw malformed(`expected ${expected}, not ${shown(raw)}`);
 }
 
-/** A whole number between two bounds, both included. */
+// ---- Single values ----
+
+/** A whole number between two inclusive bounds. */
 export function whole(least = 0, most: number = Number.MAX_SAFE_INTEGER): Field<number> {
   return {
-    schema: z.number().int().min(least).max(most),
-    write: (value, to) => to.number(value),
+    encode: unchanged,
     read: (from) => {
       const raw = from.value();
       return Number.isSafeInteger(raw) && (raw as number) >= least && (raw as number) <= most
         ? (raw as number)
-        : wrong(`a whole number from ${least} to ${most}`, raw);
+        : reject(`a whole number from ${least} to ${most}`, raw);
     },
   };
 }
@@ -54,70 +56,69 @@ export function whole(least = 0, most: number = Number.MAX_SAFE_INTEGER): Field<
 /** A text of at most `most` UTF-16 units. */
 export function text(most: number = LIMITS.stringLength): Field<string> {
   return {
-    // Not `max`, which counts code points.
-    schema: z.string().refine((raw) => raw.length <= most),
-    write: (value, to) => to.text(value),
+    encode: unchanged,
     read: (from) => {
       const raw = from.value();
       return typeof raw === 'string' && raw.length <= most
         ? raw
-        : wrong(`a text of at most ${most} characters`, raw);
+        : reject(`a text of at most ${most} characters`, raw);
     },
   };
 }
 
-function formed<Value extends string>(
-  what: string,
-  is: (raw: string) => raw is Value,
+function textMatching<Value extends string>(
+  expected: string,
+  isValid: (raw: string) => boolean,
 ): Field<Value> {
   return {
-    schema: z.string().refine(is),
-    write: (value, to) => to.text(value),
+    encode: unchanged,
     read: (from) => {
       const raw = from.value();
-      return typeof raw === 'string' && is(raw) ? raw : wrong(what, raw);
+      return typeof raw === 'string' && isValid(raw) ? (raw as Value) : reject(expected, raw);
     },
   };
 }
 
-export const name: Field<Name> = formed('a name', isName);
-export const memberId: Field<MemberId> = formed('a member id', isMemberId);
-export const session: Field<SessionId> = formed('a session id', isSessionId);
-
-export function oneOf<const Values extends readonly [string, ...string[]]>(
-  values: Values,
-): Field<Values[number]> {
-  const known: ReadonlySet<unknown> = new Set(values);
-  return {
-    schema: z.enum(values),
-    write: (value, to) => to.text(value),
-    read: (from) => {
-      const raw = from.value();
-      return known.has(raw) ? (raw as Values[number]) : wrong(`one of ${values.join(', ')}`, raw);
-    },
-  };
+export function oneOf<const Value extends string>(values: readonly Value[]): Field<Value> {
+  const known: ReadonlySet<string> = new Set(values);
+  return textMatching(`one of ${values.join(', ')}`, (raw) => known.has(raw));
 }
+
+export const name: Field<Name> = textMatching('a name', isName);
+export const memberId: Field<MemberId> = textMatching('a member id', isMemberId);
+export const session: Field<SessionId> = textMatching('a session id', isSessionId);
+export const digest: Field<string> = textMatching('a digest', (raw) => /^[0-9a-f]{32}$/.test(raw));
+export const code: Field<ErrorCode> = oneOf(Object.keys(ERROR_CODES) as ErrorCode[]);
+/** An explanation for people. */
+export const longText: Field<string> = text(16 * LIMITS.stringLength);
+export const requestId: Field<number> = whole();
+export const timeoutMs: Field<number> = whole(1, LIMITS.timeoutMs);
 
 export const flag: Field<boolean> = {
-  schema: z.boolean(),
-  write: (value, to) => to.flag(value),
+  encode: unchanged,
   read: (from) => {
     const raw = from.value();
-    return typeof raw === 'boolean' ? raw : wrong('true or false', raw);
+    return typeof raw === 'boolean' ? raw : reject('true or false', raw);
   },
 };
 
-/** Anything that msgpack can say; whoever uses it checks it. */
-export const anything: Field<unknown> = {
-  schema: z.unknown(),
-  write: (value, to) => to.value(value),
-  read: (from) => from.value(),
-};
+export function bytes(most: number): Field<Uint8Array> {
+  return {
+    encode: unchanged,
+    read: (from) => {
+      const raw = from.value();
+      if (raw instanceof Uint8Array && raw.length <= most) return raw;
+      throw malformed(`expected at most ${most} bytes`);
+    },
+  };
+}
 
-/** A map with text keys: the arguments of an operation, checked further by its service later. */
-export const map: Field<Arguments> = {
-  schema: z.record(z.string(), z.json()),
-  write: (value, to) => to.value(value),
+/** Any MessagePack value. The code that uses the value must check it. */
+export const anything: Field<unknown> = { encode: unchanged, read: (from) => from.value() };
+
+/** The arguments of an operation: a JSON object. The service checks their meaning later. */
+export const args: Field<Arguments> = {
+  encode: unchanged,
   read: (from) => {
     const raw = from.value();
     checkArguments(raw);
@@ -125,18 +126,35 @@ export const map: Field<Arguments> = {
   },
 };
 
-export function list<Value>(item: Field<Value>, most: number): Field<readonly Value[]> {
+/** A map to which later versions may add keys. zod is slow, so use this for rare messages only. */
+export function openMap<Value>(schema: z.ZodType<Value>): Field<Value> {
   return {
-    schema: z.array(item.schema).max(most),
-    write: (values, to) => {
-      // The reader would refuse the frame. Lists that outsiders can make longer are cut before they come here.
-      assert(values.length <= most, `a list of ${values.length} where ${most} may be sent`);
-      to.list(values.length);
-      for (const value of values) item.write(value, to);
+    encode: unchanged,
+    read: (from) => {
+      const parsed = schema.safeParse(from.value());
+      if (parsed.success) return parsed.data;
+      const issue = parsed.error.issues[0];
+      throw malformed(`${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'wrong'}`);
+    },
+  };
+}
+
+// ---- Fields made of other fields ----
+
+export function list<Value>(
+  item: Field<Value>,
+  most: number = Number.MAX_SAFE_INTEGER,
+): Field<readonly Value[]> {
+  const expected = `expected a list of at most ${most}`;
+  return {
+    encode: (values, to) => {
+      // The receiver would reject the frame. Callers must cut any list that outsiders can lengthen.
+      assert(values.length <= most, `a list of ${values.length} exceeds its limit`);
+      return values.map((value) => item.encode(value, to));
     },
     read: (from) => {
-      const length = from.list(`a list of at most ${most} is wanted`);
-      if (length > most) throw malformed(`a list of at most ${most} is wanted, not of ${length}`);
+      const length = from.list(expected);
+      if (length > most) throw malformed(`${expected}, not of ${length}`);
       const values: Value[] = [];
       while (values.length < length) values.push(item.read(from));
       return values;
@@ -146,120 +164,143 @@ export function list<Value>(item: Field<Value>, most: number): Field<readonly Va
 
 export function nullable<Value>(inner: Field<Value>): Field<Value | null> {
   return {
-    schema: inner.schema.nullable(),
-    write: (value, to) => (value === null ? to.nil() : inner.write(value, to)),
+    encode: (value, to) => (value === null ? null : inner.encode(value, to)),
     read: (from) => (from.nil() ? null : inner.read(from)),
   };
 }
 
-/** A field of `fields` that may be absent: nil on the wire. */
-export function optional<Value>(inner: Field<Value>): Field<Value> {
-  const present = nullable(inner);
+/** A property that may be absent, which is nil on the wire. */
+export function optional<Value>(inner: Field<Value>): Field<Value | undefined> {
   return {
-    schema: present.schema,
-    write: (value: Value | undefined, to) => present.write(value ?? null, to),
-    read: (from) => (present.read(from) ?? undefined) as Value,
+    encode: (value, to) => (value === undefined ? null : inner.encode(value, to)),
+    read: (from) => (from.nil() ? undefined : inner.read(from)),
   };
 }
 
-/** `[physical ms, logical]` */
-export const stamp: Field<Stamp> = {
-  schema: z.tuple([
-    z.number().int().min(0).max(PHYSICAL_MAX_MS),
-    z
-      .number()
-      .int()
-      .min(0)
-      .max(2 ** 32 - 1),
-  ]),
-  write: ({ physicalMs, logical }, to) => {
-    to.list(2);
-    to.number(physicalMs);
-    to.number(logical);
-  },
-  read: (from) => {
-    from.fields(2);
-    return { physicalMs: PHYSICAL.read(from), logical: LOGICAL.read(from) };
-  },
-};
-
-const PHYSICAL = whole(0, PHYSICAL_MAX_MS);
-const LOGICAL = whole(0, 2 ** 32 - 1);
-
-/** `[n, owner]`; `[0, nil]` is the ballot before all views, and the only one without owner. */
-export const ballot: Field<Ballot> = {
-  schema: z.union([
-    z.tuple([z.literal(0), z.null()]),
-    z.tuple([z.number().int().min(1).max(Number.MAX_SAFE_INTEGER), memberId.schema]),
-  ]),
-  write: ({ n, owner }, to) => {
-    to.list(2);
-    to.number(n);
-    to.value(owner);
-  },
-  read: (from) => {
-    from.fields(2);
-    const n = from.value();
-    if (n === 0) return from.nil() ? ZERO_BALLOT : wrong('nil', from.value());
-    if (!Number.isSafeInteger(n) || (n as number) < 1) return wrong('a ballot', n);
-    return { n: n as number, owner: memberId.read(from) };
-  },
-};
-
-/** The index of a timestamp in the frame's table. */
-export const timestamp: Field<VectorTimestamp> = {
-  schema: z.number().int().min(0),
-  write: (value, to) => to.timestamp(value),
-  read: (from) => from.timestampAt(INDEX.read(from)),
-};
-
-const INDEX = whole();
-
-/** A field that `version` added to the end of `fields`. It reads as `fallback` if the sender is older. */
-export function since<Value>(version: number, field: Field<Value>, fallback?: Value): Field<Value> {
-  return { ...field, schema: field.schema.optional(), added: { version, fallback } };
+/** A property that protocol `version` appended. It reads as `fallback` if the sender is older or omits it. */
+export function since<Value>(
+  version: number,
+  field: Field<Value>,
+  ...[fallback]: undefined extends Value ? [] : [fallback: Value]
+): Field<Value | undefined> {
+  return {
+    encode: (value, to) => field.encode(value === undefined ? (fallback as Value) : value, to),
+    read: (from) => field.read(from),
+    added: { version, fallback },
+  };
 }
 
-/** Several fields in a fixed order, as a list; what most messages are. */
-export function fields<Shape extends object>(
-  shape: {
-    readonly [Key in keyof Shape]-?: Field<Exclude<Shape[Key], undefined>>;
-  },
-): Field<Shape> {
-  const entries = Object.entries(shape) as unknown as [keyof Shape, Field<Shape[keyof Shape]>][];
-  const schemas = entries.map(([, field]) => field.schema) as [z.ZodType, ...z.ZodType[]];
-  const knownIn = (version: number): typeof entries =>
-    entries.filter(([, field]) => (field.added?.version ?? 0) <= version);
-  const least = knownIn(OLDEST_PROTOCOL).length;
+type FieldsOf<Value> = { readonly [Key in keyof Value]-?: Field<Value[Key]> };
+
+export function tuple<Values extends readonly unknown[]>(
+  ...items: FieldsOf<Values>
+): Field<Readonly<Values>> {
   return {
-    schema: z.tuple(schemas),
-    write: (value, to) => {
-      const known = to.version === NEWEST_PROTOCOL ? entries : knownIn(to.version);
-      to.list(known.length);
-      for (const [key, field] of known) field.write(value[key], to);
-    },
+    encode: (values, to) => items.map((item, at) => item.encode(values[at], to)),
     read: (from) => {
-      let left = from.fieldsBetween(least, entries.length);
-      const value: Partial<Shape> = {};
-      for (const [key, field] of entries) {
-        const read = left-- > 0 ? field.read(from) : field.added?.fallback;
-        if (read !== undefined) value[key] = read;
+      from.fields(items.length);
+      return items.map((item) => item.read(from)) as unknown as Values;
+    },
+  };
+}
+
+/** An object as the list of its properties, in the order of `shape`. A `kind` is not sent; reading adds it. */
+export function fields<Value extends object>(
+  shape: FieldsOf<Value>,
+  kind?: string,
+): Field<Readonly<Value>> {
+  const keys = Object.keys(shape);
+  const items = Object.values<Field<unknown>>(shape);
+  const versions = items.map(({ added }) => added?.version ?? OLDEST_PROTOCOL);
+  assert(
+    versions.every((version, at) => version >= (versions[at - 1] ?? 0)),
+    `newer fields must come last in ${keys.join(', ')}`,
+  );
+  const countIn = (version: number): number =>
+    versions.findLastIndex((each) => each <= version) + 1;
+  const least = countIn(OLDEST_PROTOCOL);
+  return {
+    encode: (value, to) => {
+      const count = to.version === NEWEST_PROTOCOL ? keys.length : countIn(to.version);
+      const encoded: unknown[] = new Array(count);
+      for (let at = 0; at < count; at++) {
+        encoded[at] = (items[at] as Field<unknown>).encode(value[keys[at] as keyof Value], to);
       }
-      return value as Shape;
+      return encoded;
+    },
+    read: (from) => {
+      const count = from.fieldsBetween(least, keys.length);
+      const value: Record<string, unknown> = {};
+      if (kind !== undefined) value.kind = kind;
+      for (let at = 0; at < keys.length; at++) {
+        const item = items[at] as Field<unknown>;
+        const property = at < count ? item.read(from) : item.added?.fallback;
+        if (property !== undefined) value[keys[at] as string] = property;
+      }
+      return value as Value;
     },
   };
 }
 
-/** A map that may grow: unknown keys are ignored. For rare messages; checked by the schema itself. */
-export function grown<Schema extends z.ZodType>(schema: Schema): Field<z.output<Schema>> {
+type OutcomeOf<Bare extends string> =
+  | { readonly kind: 'value'; readonly value: unknown }
+  | { readonly kind: 'refused'; readonly message: string }
+  | (Bare extends unknown ? { readonly kind: Bare } : never);
+
+/** `[kind, content]`: a value, a refusal, or one of the `bare` kinds, whose content is ignored. */
+export function outcome<const Bare extends string>(bare: readonly Bare[]): Field<OutcomeOf<Bare>> {
   return {
-    schema,
-    write: (value, to) => to.value(value),
+    encode: (value: { kind: string; value?: unknown; message?: string }) => [
+      value.kind,
+      value.message ?? value.value,
+    ],
     read: (from) => {
-      const parsed = schema.safeParse(from.value());
-      if (parsed.success) return parsed.data;
-      const issue = parsed.error.issues[0];
-      throw malformed(`${issue?.path.join('.') ?? ''}: ${issue?.message ?? 'wrong'}`);
+      from.fields(2);
+      const kind = from.value();
+      if (kind === 'value') return { kind, value: from.value() };
+      if (kind === 'refused') return { kind, message: longText.read(from) };
+      if (!bare.includes(kind as Bare)) reject('a kind of outcome', kind);
+      from.value();
+      return { kind } as OutcomeOf<Bare>;
     },
   };
 }
+
+// ---- Times and views ----
+
+const physicalMs = whole(0, PHYSICAL_MAX_MS);
+const logical = whole(0, 2 ** 32 - 1);
+
+/** `[physical ms, logical]`. Read into a literal, so that all stamps share one hidden class in V8. */
+export const stamp: Field<Stamp> = {
+  encode: (value) => [value.physicalMs, value.logical],
+  read: (from) => {
+    from.fields(2);
+    return { physicalMs: physicalMs.read(from), logical: logical.read(from) };
+  },
+};
+
+const natural = whole();
+
+/** `[n, owner]`. Only `[0, nil]`, the ballot before all views, has no owner. */
+export const ballot: Field<Ballot> = {
+  encode: ({ n, owner }) => [n, owner],
+  read: (from) => {
+    from.fields(2);
+    const n = natural.read(from);
+    if (n > 0) return { n, owner: memberId.read(from) };
+    return from.nil() ? ZERO_BALLOT : reject('nil', from.value());
+  },
+};
+
+/** An index into the frame's table of timestamps. */
+export const timestamp: Field<VectorTimestamp> = {
+  encode: (value, to) => to.indexOfTimestamp(value),
+  read: (from) => from.timestampAt(natural.read(from)),
+};
+
+/** An index into the frame's table of origins. */
+export const origin: Field<Origin> = {
+  encode: (value, to) => to.indexOfOrigin(value),
+  read: (from) => from.originAt(natural.read(from)),
+};

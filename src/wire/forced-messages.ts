@@ -1,156 +1,186 @@
 /**
- * Messages of the forced log (rules B; *Viewstamped Replication Revisited*, Liskov and Cowling 2012,
- * sections 4 and 5): a primary orders operations, a majority of members makes them durable.
+ * The messages of the forced log (rules B; *Viewstamped Replication Revisited*, Liskov and Cowling 2012,
+ * sections 4 and 5). A primary orders operations, and a majority of members makes them durable.
  */
 
-import type { ErrorCode } from '../base/errors.js';
-import type { Name, SessionId } from '../base/ids.js';
-import type { ForcedEntry } from '../log/forced-log.js';
-import type { ForcedOutcome } from '../log/results-table.js';
-import type { Ballot } from '../timestamp/ballot.js';
-import type { Stamp } from '../timestamp/stamp.js';
-import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { RequestedUpdate } from './requests.js';
+import { LIMITS } from '../base/limits.js';
+import { type MessagesOf, message } from './declaration.js';
+import {
+  args,
+  ballot,
+  code,
+  digest,
+  type Field,
+  fields,
+  flag,
+  list,
+  longText,
+  name,
+  nullable,
+  oneOf,
+  optional,
+  requestId,
+  session,
+  stamp,
+  text,
+  timeoutMs,
+  timestamp,
+  type ValueOf,
+  whole,
+} from './fields.js';
+import { entry, forcedOutcome } from './log-fields.js';
 
 /**
- * How far a durable forced log goes: its last normal view, and its last entry, committed or not, that
- * is no no-op; 0 = none. Commit numbers would not do: when an operation is answered, only the primary
- * knows that it is committed.
+ * The end of a durable forced log: its last normal view, and its last entry other than a no-op (0 if none).
+ * Uncommitted entries count, because only the primary knows of the commit when it answers the client.
  */
-export interface Tip {
-  readonly view: Ballot;
-  readonly seq: number;
-}
+export const tip = fields({ view: ballot, seq: whole() });
+export type Tip = ValueOf<typeof tip>;
 
-/** The forced log of a replica, as it is on its disk: a part of each heartbeat. */
-export interface ForcedStanding {
+/** The durable state of a replica's forced log. Every heartbeat carries it. */
+export const standing = fields({
   /** The highest ballot promised. */
-  readonly view: Ballot;
+  view: ballot,
   /** The last normal view. */
-  readonly lnv: Ballot;
+  lnv: ballot,
   /** The number of the last entry. */
-  readonly op: number;
-  readonly commit: number;
-  readonly mayVote: boolean;
-  /** The primary it hears, itself perhaps, and of which view; null while it hears none. */
-  readonly primary: { readonly name: Name; readonly view: Ballot } | null;
-}
+  op: whole(),
+  commit: whole(),
+  mayVote: flag,
+  /** The primary that the replica hears, which may be the replica itself. */
+  primary: nullable(fields({ name, view: ballot })),
+});
+export type ForcedStanding = ValueOf<typeof standing>;
 
-/** The answer to a forced update: always its one result, never a state on the way to it. */
-export interface ForcedAnswered {
-  readonly kind: 'forced-answered';
-  readonly requestId: number;
-  readonly outcome: ForcedOutcome;
-  /** Its place in the order. */
-  readonly timestamp: VectorTimestamp;
-  /** Members that hold it durably, a majority at least; 0 where it has expired. */
-  readonly copies: number;
-  readonly latest: Stamp;
-}
+/** An update as a replica receives it, from a front end or from a peer. See `client-update`. */
+export const requestedUpdate = {
+  session,
+  n: whole(1),
+  answered: whole(),
+  stamp,
+  prev: timestamp,
+  alternative: optional(timestamp),
+  operation: text(),
+  args,
+  user: text(),
+  timeoutMs,
+};
 
-/** An update for the primary, from a replica that is none. */
-export interface Forward extends RequestedUpdate {
-  readonly kind: 'forward';
-  /** The sender's wall clock: the primary's own may be behind, and its stamp seem ahead only there. */
-  readonly wallMs: number;
-  /** How many replicas it has passed: two at most. */
-  readonly hops: number;
-}
+export const entries = list(entry, LIMITS.gossipRecords);
 
-/** The answer to a forwarded update: its result, or why it was not ordered. */
-export interface Forwarded {
-  readonly kind: 'forwarded';
-  readonly session: SessionId;
-  readonly n: number;
-  readonly digest: string;
-  readonly outcome:
-    | (Pick<ForcedAnswered, 'timestamp' | 'copies' | 'latest'> & { readonly of: ForcedOutcome })
-    | { readonly code: ErrorCode; readonly message: string };
-}
+const result = fields({ of: forcedOutcome, timestamp, copies: whole(), latest: stamp });
+const refusal = fields({ code, message: longText });
 
-/** Would you vote for me? Changes no state anywhere. */
-export interface PreVote {
-  readonly kind: 'pre-vote';
-  /** Counts the attempts of this start: answers repeat it. */
-  readonly round: number;
-  readonly lnv: Ballot;
-  readonly op: number;
-}
+const resultOrRefusal: Field<ValueOf<typeof result> | ValueOf<typeof refusal>> = {
+  encode: (value, to) => ('of' in value ? result.encode(value, to) : refusal.encode(value, to)),
+  read: (from) => (from.peekList('expected an outcome') === 2 ? refusal : result).read(from),
+};
 
-export interface Vote {
-  readonly kind: 'vote';
-  readonly round: number;
-  readonly view: Ballot;
-  readonly lnv: Ballot;
-  readonly op: number;
-  /** The primary itself wants another one: it is asked for although a primary is heard. */
-  readonly handover: boolean;
-}
+export const FORCED_MESSAGES = {
+  /** The final result of a forced update. */
+  'forced-answered': message(37, 'replica > frontend', {
+    requestId,
+    outcome: forcedOutcome,
+    /** The update's position in the order. */
+    timestamp,
+    /** Members that hold the update durably: at least a majority, or 0 if the result has expired. */
+    copies: whole(),
+    latest: stamp,
+  }),
 
-/** The answer to either. A refusal tells how far its sender is, so that the candidate can catch up. */
-export interface VoteAnswered {
-  readonly kind: 'vote-answered';
-  readonly to: 'pre-vote' | 'vote';
-  readonly round: number;
-  readonly granted: boolean;
-  /** The candidate's log is behind the sender's. */
-  readonly isBehind: boolean;
-  /** The highest ballot that the sender has promised. */
-  readonly view: Ballot;
-}
+  /** A backup passes an update on to the primary. */
+  forward: message(50, 'replica > replica', {
+    ...requestedUpdate,
+    /** The sender's wall clock. A primary with a slow clock would otherwise reject the stamp. */
+    wallMs: whole(),
+    /** The number of replicas that have passed the update on. */
+    hops: whole(1, 2),
+  }),
 
-/** Entries that follow `after`, for the members of the view; also how the primary tells its commit. */
-export interface Prepare {
-  readonly kind: 'prepare';
-  readonly view: Ballot;
-  readonly after: number;
-  readonly entries: readonly ForcedEntry[];
-  /** The number of the primary's last durable entry. */
-  readonly op: number;
-  readonly commit: number;
-}
+  /** The result of a forwarded update, or the reason why the primary did not order it. */
+  forwarded: message(51, 'replica > replica', {
+    session,
+    n: whole(1),
+    digest,
+    outcome: resultOrRefusal,
+  }),
 
-/** All entries up to `op` are durable here, in this view's log; null = this log is another view's. */
-export interface PrepareOk {
-  readonly kind: 'prepare-ok';
-  readonly view: Ballot;
-  readonly op: number | null;
-}
+  /** Asks whether the receiver would vote for the sender. Changes no state. */
+  'pre-vote': message(52, 'replica > replica', {
+    /** Counts the sender's attempts since it started. The answer repeats it. */
+    round: whole(),
+    lnv: ballot,
+    op: whole(),
+  }),
 
-/** The sender has promised a later view, whose candidate did not come through. */
-export interface Nack {
-  readonly kind: 'nack';
-  readonly view: Ballot;
-}
+  vote: message(53, 'replica > replica', {
+    round: whole(),
+    view: ballot,
+    lnv: ballot,
+    op: whole(),
+    /** The primary asked for this election, so a voter that still hears the primary may vote. */
+    handover: flag,
+  }),
 
-export interface GetState {
-  readonly kind: 'get-state';
-  /** The last entry that the sender knows to be committed. */
-  readonly after: number;
-  /** To take the receiver's log over, whatever its view: the sender's own is behind. */
-  readonly takeOver: boolean;
-}
+  /** A refusal reports the sender's progress, so that the candidate can catch up. */
+  'vote-answered': message(54, 'replica > replica', {
+    to: oneOf(['pre-vote', 'vote']),
+    round: whole(),
+    granted: flag,
+    /** The candidate's log is behind the sender's. */
+    isBehind: flag,
+    /** The highest ballot that the sender has promised. */
+    view: ballot,
+  }),
 
-/** A durable forced log above `after`, as far as one message holds it. */
-export interface State {
-  readonly kind: 'state';
-  readonly after: number;
-  readonly takeOver: boolean;
-  readonly isPrimary: boolean;
-  readonly lnv: Ballot;
-  readonly op: number;
-  readonly commit: number;
-  readonly entries: readonly ForcedEntry[];
-}
+  /** The primary sends its backups the entries that follow `after`, and its commit number. */
+  prepare: message(55, 'replica > replica', {
+    view: ballot,
+    after: whole(),
+    entries,
+    /** The number of the primary's last durable entry. */
+    op: whole(),
+    commit: whole(),
+  }),
 
-export type ForcedMessage =
-  | Forward
-  | Forwarded
-  | PreVote
-  | Vote
-  | VoteAnswered
-  | Prepare
-  | PrepareOk
-  | Nack
-  | GetState
-  | State;
+  /** The sender holds this view's entries up to `op` durably. Null if its log is from another view. */
+  'prepare-ok': message(56, 'replica > replica', { view: ballot, op: nullable(whole()) }),
+
+  /** The sender has promised a later view, whose candidate was not elected. */
+  nack: message(57, 'replica > replica', { view: ballot }),
+
+  'get-state': message(58, 'replica > replica', {
+    /** The last entry that the sender knows to be committed. */
+    after: whole(),
+    /** The sender is behind, and will adopt the receiver's log whatever its view. */
+    takeOver: flag,
+  }),
+
+  /** The durable entries that follow `after`, as many as fit in one message. */
+  state: message(59, 'replica > replica', {
+    after: whole(),
+    takeOver: flag,
+    isPrimary: flag,
+    lnv: ballot,
+    op: whole(),
+    commit: whole(),
+    entries,
+  }),
+};
+
+type Messages = MessagesOf<typeof FORCED_MESSAGES>;
+
+/** A message between replicas about the forced log. */
+export type ForcedMessage = Messages[Exclude<keyof Messages, 'forced-answered'>];
+
+export type ForcedAnswered = Messages['forced-answered'];
+export type Forward = Messages['forward'];
+export type Forwarded = Messages['forwarded'];
+export type GetState = Messages['get-state'];
+export type Nack = Messages['nack'];
+export type PreVote = Messages['pre-vote'];
+export type Prepare = Messages['prepare'];
+export type PrepareOk = Messages['prepare-ok'];
+export type State = Messages['state'];
+export type Vote = Messages['vote'];
+export type VoteAnswered = Messages['vote-answered'];

@@ -1,106 +1,176 @@
-/**
- * The first and the last message of a connection: who each end is and what can be asked of it, and why
- * one of them hangs up. Front ends tell clients here which operations there are, as plain data.
- */
+/** The handshake. A hello is a map, so later versions can add keys that older peers ignore. */
 
-import type { ErrorCode } from '../base/errors.js';
-import type { MemberId, Name, Origin } from '../base/ids.js';
+import * as z from 'zod';
+import {
+  isMemberId,
+  isName,
+  isOrigin,
+  type MemberId,
+  type Name,
+  type Origin,
+} from '../base/ids.js';
+import { LIMITS } from '../base/limits.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { Boot, MemberAddress } from './membership-messages.js';
+import { type Declaration, message } from './declaration.js';
+import { code, type Field, longText, openMap } from './fields.js';
+import { OLDEST_PROTOCOL } from './versions.js';
 
-/** Both ends must agree on this before anything else is said. */
-interface CommonHello {
-  readonly kind: 'hello';
-  /** Lowest and highest protocol version spoken; the highest common one is used. */
-  readonly protocol: readonly [number, number];
-}
-
-/** The cluster somebody belongs to; replicas and front ends refuse another one. */
-export interface ClusterIdentity {
-  readonly clusterId: string;
-  /** Recovery generation (rules F): 0 until somebody runs `recover --force`. */
-  readonly generation: number;
-  /** Label (rule C3): the newest configuration that its sender knows durably; 0 = none. */
-  readonly epoch: number;
-  readonly service: string;
-  readonly serviceVersion: readonly [number, number];
-  readonly schemaHash: string;
-}
-
-/** The cluster id of a front end that does not know yet which cluster it serves. */
+/** The cluster id of a front end that does not know its cluster yet. */
 export const UNKNOWN_CLUSTER = '?';
 
-export interface ClientHello extends CommonHello {
-  readonly role: 'client';
-  /** Empty when the client does not care. */
-  readonly service: string;
-  /** Says who it is, where front ends want to know. */
-  readonly token?: string | undefined;
+const text = z.string().max(LIMITS.stringLength);
+const whole = z.number().int().min(0);
+/** The lowest and the highest supported version. */
+const versions = z.tuple([whole.min(1), whole.min(1)]).readonly();
+const name = z.custom<Name>((raw) => typeof raw === 'string' && isName(raw), 'not a name');
+const memberId = z.custom<MemberId>(
+  (raw) => typeof raw === 'string' && isMemberId(raw),
+  'not a member id',
+);
+const origin = z.custom<Origin>((raw) => typeof raw === 'string' && isOrigin(raw), 'not an origin');
+
+/** Replicas and front ends reject a peer from another cluster. */
+const cluster = z.object({
+  clusterId: text,
+  /** The recovery generation (rules F): 0 until an operator runs `recover --force`. */
+  generation: whole,
+  /** The newest configuration that the sender knows durably, or 0 (rule C3). */
+  epoch: whole,
+  service: text,
+  serviceVersion: versions,
+  schemaHash: text,
+});
+
+const argument = z.object({
+  name: text,
+  reads: z.enum(['string', 'json', 'text-or-json']),
+  type: text,
+  required: z.boolean(),
+  default: z.unknown().optional(),
+  about: text,
+});
+
+const operation: z.ZodType<OperationDescription> = z.object({
+  name: text,
+  kind: z.enum(['query', 'update']),
+  about: text,
+  arguments: z.array(argument).max(64),
+  anonymous: z.boolean(),
+  hasCheck: z.boolean(),
+  ordering: z.enum(['causal', 'forced']).nullable(),
+  hasLookup: z.boolean(),
+  administrator: z.boolean(),
+});
+
+const client = z.object({
+  role: z.literal('client'),
+  protocol: versions,
+  /** Empty if the client accepts any service. */
+  service: text,
+  /** Identifies the user, if the front end requires tokens. */
+  token: text.optional(),
   /** The client understands `restamp`. */
-  readonly stamps?: boolean | undefined;
-}
+  stamps: z.boolean().optional(),
+});
 
-export interface FrontendHello extends CommonHello {
-  readonly role: 'frontend';
-  readonly name: Name;
-  /** Where clients reach it: they are told of all front ends. */
-  readonly address: string;
-  readonly cluster: ClusterIdentity;
-  /** Told to clients: what can be asked, as plain data for help and forms. */
-  readonly operations: readonly OperationDescription[];
+const frontend = z.object({
+  role: z.literal('frontend'),
+  protocol: versions,
+  name,
+  /** The address for clients. */
+  address: text,
+  cluster,
+  /** Clients build their help and forms from these descriptions. */
+  operations: z.array(operation).max(256).readonly(),
   /** The front end understands `applied`. */
-  readonly stamps?: boolean | undefined;
+  stamps: z.boolean().optional(),
   /** The front end understands `follow`. */
-  readonly moves?: boolean | undefined;
-  /** The cluster's clock, ms since 1970, by which sessions give stamps; absent while it is not known. */
-  readonly clockMs?: number | undefined;
-}
+  moves: z.boolean().optional(),
+  /** The cluster's clock in ms since 1970, if known. Sessions base their stamps on it. */
+  clockMs: whole.optional(),
+});
 
-export interface ReplicaHello extends CommonHello {
-  readonly role: 'replica';
-  readonly name: Name;
-  readonly memberId: MemberId;
-  readonly origin: Origin;
-  /** Where others reach it. */
-  readonly address: string;
-  readonly cluster: ClusterIdentity;
-  /** Digest of the state before the first update: replicas must have begun alike. */
-  readonly initialHash: string;
-  /** The members of the newest configuration that it knows. */
-  readonly members: readonly MemberAddress[];
-  /** The recovery by which its generation came about; empty in generation 0 (rules F). */
-  readonly plan: string;
-  /** This start of its process, and all promises of its disk (rules E). */
-  readonly boot: Boot;
-  readonly promises: number;
-  /** Cluster versions that it can run (rules I). */
-  readonly versions: readonly [number, number];
-  /** No member yet, and wants to become one: beside all others, or in place of a dead one of its name. */
-  readonly joins: 'add' | 'replace' | null;
-  readonly replicaTimestamp: VectorTimestamp;
-}
+const replica = z.object({
+  role: z.literal('replica'),
+  protocol: versions,
+  name,
+  memberId,
+  origin,
+  /** The address for peers and front ends. */
+  address: text,
+  cluster,
+  /** The digest of the state before the first update. It must be equal on all replicas. */
+  initialHash: text,
+  /** The members of the newest configuration that the sender knows. */
+  members: z
+    .array(z.object({ name, address: text }))
+    .max(64)
+    .readonly(),
+  /** The recovery that began this generation. Empty in generation 0 (rules F). */
+  plan: text,
+  /** This start of the process, and the count of promises on its disk (rules E). */
+  boot: z.object({ number: whole, nonce: text }),
+  promises: whole,
+  /** The cluster versions that the sender can run (rules I). */
+  versions,
+  /** The sender asks to become a member, in addition or in place of a dead member of its name. */
+  joins: z.enum(['add', 'replace']).nullable(),
+  /** An index into the frame's table of timestamps. */
+  replicaTimestamp: whole,
+});
 
-/** A process that wants to become a replica: it asks for a snapshot first (rule C1). */
-export interface JoinerHello extends CommonHello {
-  readonly role: 'joiner';
-  readonly name: Name;
-  readonly service: string;
-  readonly serviceVersion: readonly [number, number];
-  readonly schemaHash: string;
-  /** Of the data it was given; null where it takes what the cluster has. */
-  readonly initialHash: string | null;
-  /** The joiner takes the place of a dead member of its name. */
-  readonly replaces: boolean;
-  /** The cluster that it wants to join; null: any. */
-  readonly clusterId: string | null;
-}
+/** A process that downloads a snapshot in order to become a replica (rule C1). */
+const joiner = z.object({
+  role: z.literal('joiner'),
+  protocol: versions,
+  name,
+  service: text,
+  serviceVersion: versions,
+  schemaHash: text,
+  /** The digest of the joiner's initial data. Null if it accepts the cluster's data. */
+  initialHash: text.nullable(),
+  /** The joiner replaces a dead member of its name. */
+  replaces: z.boolean(),
+  /** The cluster to join. Null accepts any cluster. */
+  clusterId: text.nullable(),
+});
 
+type HelloOf<Body> = Readonly<{ kind: 'hello' } & Body>;
+
+export type ClusterIdentity = Readonly<z.output<typeof cluster>>;
+export type ClientHello = HelloOf<z.output<typeof client>>;
+export type FrontendHello = HelloOf<z.output<typeof frontend>>;
+export type JoinerHello = HelloOf<z.output<typeof joiner>>;
+export type ReplicaHello = HelloOf<
+  Omit<z.output<typeof replica>, 'replicaTimestamp'> & { replicaTimestamp: VectorTimestamp }
+>;
 export type Hello = ClientHello | FrontendHello | ReplicaHello | JoinerHello;
 
-/** The last message before a connection is closed for a reason that the other side should know. */
-export interface Rejected {
-  readonly kind: 'rejected';
-  readonly code: ErrorCode;
-  readonly message: string;
-}
+const anyHello = openMap(z.discriminatedUnion('role', [client, frontend, replica, joiner]));
+
+const helloField: Field<Hello> = {
+  encode: ({ kind: _, ...body }, to) =>
+    body.role === 'replica'
+      ? { ...body, replicaTimestamp: to.indexOfTimestamp(body.replicaTimestamp) }
+      : body,
+  read: (from) => {
+    const body = anyHello.read(from);
+    if (body.role !== 'replica') return { kind: 'hello', ...body };
+    return { kind: 'hello', ...body, replicaTimestamp: from.timestampAt(body.replicaTimestamp) };
+  },
+};
+
+const hello: Declaration<Hello, never> = {
+  number: 0,
+  directions: [],
+  since: OLDEST_PROTOCOL,
+  codec: () => helloField,
+};
+
+/** Both ends of every connection send these. They have no direction, because no core receives them. */
+export const HELLO_MESSAGES = {
+  hello,
+  /** The reason why the sender closes the connection. */
+  rejected: message(1, [], { code, message: longText }),
+};

@@ -1,19 +1,17 @@
 /**
- * A group of the journal: what one write to the disk brings there as a whole. `[origins, timestamps,
- * records, transitions, [position, number]]`, where the last part says how many records and transitions
- * the journal had got before. Records that are kept elsewhere have the first three parts alone.
+ * Encodes a journal group, the unit of one atomic write: `[origins, timestamps, records, transitions, position]`.
+ * Records stored outside the journal have only the first three parts.
  */
 
 import { assert } from '../base/assert.js';
 import type { ForcedTransition } from '../log/forced-log.js';
 import type { TravellingRecord } from '../log/record.js';
-import { transition } from './entries.js';
-import { list, whole } from './fields.js';
+import { fields, list, whole } from './fields.js';
 import { FrameReader, FrameWriter } from './frame.js';
-import { record } from './records.js';
+import { record, transition } from './log-fields.js';
 import { malformed } from './unpack.js';
 
-/** A place in the journal: so many records, and transitions, came before. */
+/** A position in the journal: the number of records and transitions before it. */
 export interface JournalPlace {
   readonly records: number;
   readonly transitions: number;
@@ -22,39 +20,34 @@ export interface JournalPlace {
 export interface JournalContent {
   /** Records of the update log, in its order. */
   readonly records: readonly TravellingRecord[];
-  /** Changes of the forced log, in their order; what they depend on is in this group or before it. */
+  /** Changes to the forced log, in order. Their dependencies are in this group or an earlier group. */
   readonly transitions: readonly ForcedTransition[];
-  /** Where the group begins; every group of a journal says it. */
+  /** Where the group begins. Always set in a journal. */
   readonly place?: JournalPlace;
 }
 
-const count = whole();
+const position = fields<JournalPlace>({ records: whole(), transitions: whole() });
+const allRecords = list(record);
+const allTransitions = list(transition);
 
-const allRecords = list(record, Number.MAX_SAFE_INTEGER);
-const allTransitions = list(transition, Number.MAX_SAFE_INTEGER);
-
-/** Parts of records alone, and of a group with its place: the tables are two of them. */
+/** The lengths of the two forms, tables included. */
 const RECORDS_ALONE = 3;
 const WHOLE = 5;
 
 export function encodeGroup({ records, transitions, place }: JournalContent): Uint8Array {
   const to = new FrameWriter();
-  allRecords.write(records, to);
+  const encoded = allRecords.encode(records, to);
   if (place === undefined) {
     assert(transitions.length === 0, 'transitions are kept in journals only');
-    return to.whole(RECORDS_ALONE - 2);
+    return to.pack(encoded);
   }
-  allTransitions.write(transitions, to);
-  to.list(2);
-  to.number(place.records);
-  to.number(place.transitions);
-  return to.whole(WHOLE - 2);
+  return to.pack(encoded, allTransitions.encode(transitions, to), position.encode(place, to));
 }
 
 /** Reads what {@link encodeGroup} wrote; throws HearsayError INVALID on anything else. */
 export function decodeGroup(bytes: Uint8Array): JournalContent {
   const from = new FrameReader(bytes, bytes.length);
-  const parts = from.list('a group is wanted');
+  const parts = from.list('expected a group');
   if (parts !== RECORDS_ALONE && parts !== WHOLE) {
     throw malformed(`a group is a list of ${RECORDS_ALONE} or ${WHOLE}`);
   }
@@ -65,8 +58,7 @@ export function decodeGroup(bytes: Uint8Array): JournalContent {
     return { records, transitions: [] };
   }
   const transitions = allTransitions.read(from);
-  from.fields(2);
-  const place = { records: count.read(from), transitions: count.read(from) };
+  const place = position.read(from);
   from.end();
   return { records, transitions, place };
 }

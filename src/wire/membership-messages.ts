@@ -1,191 +1,142 @@
-/**
- * Messages about who the members are (rules C, D, E): configurations told to front ends, reports for
- * settlements, claims of identities, the snapshots that new replicas begin with, and the operator's words.
- */
+/** The messages about membership (rules C to F): configurations, claims, retirement, snapshots and recovery. */
 
-import type { MemberId, Name } from '../base/ids.js';
-import type { Configuration, Final } from '../log/membership.js';
-import type { Ballot } from '../timestamp/ballot.js';
-import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { LIMITS } from '../base/limits.js';
+import { type MessagesOf, message, RELAYED_REPLY, RELAYED_REQUEST } from './declaration.js';
+import {
+  ballot,
+  bytes,
+  fields,
+  flag,
+  list,
+  longText,
+  memberId,
+  name,
+  nullable,
+  oneOf,
+  requestId,
+  text,
+  timestamp,
+  type ValueOf,
+  whole,
+} from './fields.js';
+import { boot, configuration, finals, MOST_PROCESSES } from './log-fields.js';
 
-/** One start of a process on a data directory: numbers count up, the nonce tells copies apart (rules E). */
-export interface Boot {
-  readonly number: number;
-  readonly nonce: string;
-}
+const address = fields({ name, address: text() });
+const frontends = list(address, MOST_PROCESSES);
 
-export interface MemberAddress {
-  readonly name: Name;
-  readonly address: string;
-}
+/** The SHA-256 of a whole snapshot, in hex. */
+const hash = text(64);
+/** The snapshot and byte at which a download continues. Null asks for a new snapshot. */
+const resume = nullable(fields({ hash, offset: whole() }));
+const part = { hash, size: whole(), offset: whole(), bytes: bytes(LIMITS.snapshotPartBytes) };
 
-/** A replica tells its front ends which configuration it knows durably, before it answers under it. */
-export interface ConfigurationTold {
-  readonly kind: 'configuration';
-  readonly configuration: Configuration;
-  /** Every fresh answer reflects this; null until the configuration is activated. */
-  readonly cut: VectorTimestamp | null;
-  /** Front ends that are connected to this replica: clients are told of them. */
-  readonly frontends: readonly MemberAddress[];
-}
+export const MEMBERSHIP_MESSAGES = {
+  /** The newest configuration that a replica knows durably. Sent before any answer under it. */
+  configuration: message(38, 'replica > frontend', {
+    configuration,
+    /** Every fresh answer reflects this timestamp. Null until the configuration is activated. */
+    cut: nullable(timestamp),
+    /** The front ends that are connected to the replica. */
+    frontends,
+  }),
 
-/** The log of a member when it had frozen the origins that this epoch closes (rule C4). */
-export interface Frozen {
-  readonly kind: 'frozen';
-  readonly epoch: number;
-  readonly replicaTimestamp: VectorTimestamp;
-}
+  /** The front ends to which a client can fail over. */
+  frontends: message(17, 'frontend > client', { frontends }),
 
-/** The claim of this start is noted durably here (rules E). */
-export interface ClaimGranted {
-  readonly kind: 'claim-granted';
-  readonly boot: Boot;
-}
+  /** A member's log after it froze the origins that this epoch closes (rule C4). */
+  frozen: message(60, 'replica > replica', { epoch: whole(1), replicaTimestamp: timestamp }),
 
-/** Why a claim is not granted. */
-export interface ClaimRefused {
-  readonly kind: 'claim-refused';
-  readonly reason: 'rolled-back' | 'duplicate' | 'superseded';
-  /** Where the other one is, or what is known that the claimant lacks, for people. */
-  readonly detail: string;
-}
+  /** The sender has durably recorded the receiver's claim to its identity (rules E). */
+  'claim-granted': message(61, 'replica > replica', { boot }),
 
-/** To an identity that is a member no more: how far each of its origins counts (rule D7). */
-export interface Retired {
-  readonly kind: 'retired';
-  readonly id: MemberId;
-  readonly epoch: number;
-  /** False while its settlement is not known yet, or its records may be needed: it comes again. */
-  readonly isSettled: boolean;
-  readonly finals: readonly Final[];
-}
+  'claim-refused': message(62, 'replica > replica', {
+    reason: oneOf(['rolled-back', 'duplicate', 'superseded']),
+    /** For the operator: the address of the duplicate, or the data that the claimant lacks. */
+    detail: longText,
+  }),
 
-/** The primary asks a backup that is as far as itself to lead (rules H). */
-export interface Handover {
-  readonly kind: 'handover';
-  readonly view: Ballot;
-}
+  /** Gives a retired identity the end offset of each of its origins (rule D7). */
+  retired: message(63, 'replica > replica', {
+    id: memberId,
+    epoch: whole(1),
+    /** False while the offsets are unknown or the records may be needed. The message then repeats. */
+    isSettled: flag,
+    finals,
+  }),
 
-/** A joiner wants a snapshot, or the rest of one that it has begun to take. */
-export interface GetSnapshot {
-  readonly kind: 'get-snapshot';
-  /** Which one, by its hash, and from which byte on; null: a new one. */
-  readonly resume: { readonly hash: string; readonly offset: number } | null;
-}
+  /** The primary asks an up-to-date backup to stand for election (rules H). */
+  handover: message(64, 'replica > replica', { view: ballot }),
 
-/** A piece of a snapshot; the next one is asked for with `get-snapshot` (so the sender is never ahead). */
-export interface SnapshotPart {
-  readonly kind: 'snapshot-part';
-  /** SHA-256 of the whole, in hex. */
-  readonly hash: string;
-  readonly size: number;
-  readonly offset: number;
-  readonly bytes: Uint8Array;
-}
+  // ---- Snapshots. The receiver asks for each part, so the sender never runs ahead. ----
 
-/** An operator wants a snapshot of this replica, or its next piece, by way of a front end. */
-export interface GetBackup extends Omit<GetSnapshot, 'kind'> {
-  readonly kind: 'get-backup';
-  readonly requestId: number;
-  readonly name: Name;
-}
+  'get-snapshot': message(65, 'joiner > replica', { resume }),
+  'snapshot-part': message(66, 'replica > joiner', part),
+  'get-backup': message(29, RELAYED_REQUEST, { requestId, name, resume }),
+  'backup-part': message(19, RELAYED_REPLY, { requestId, ...part }),
 
-/** A piece of it, as a joiner would get it. */
-export interface BackupPart extends Omit<SnapshotPart, 'kind'> {
-  readonly kind: 'backup-part';
-  readonly requestId: number;
-}
+  // ---- Changes by an operator ----
 
-/** An operator's wish, by way of a front end to the primary. */
-export interface ChangeMembers {
-  readonly kind: 'change-members';
-  readonly requestId: number;
-  /** Removes a replica that is alive or gone; `force` also where something may be lost. */
-  readonly action: 'retire';
-  readonly name: Name;
-  readonly force: boolean;
-}
+  /** Asks the primary to remove a replica, alive or dead. `force` accepts that updates may be lost. */
+  'change-members': message(25, RELAYED_REQUEST, {
+    requestId,
+    action: oneOf(['retire']),
+    name,
+    force: flag,
+  }),
 
-/** An operator asks the replica `name` to replace its state with that of `from` (rule C6). */
-export interface Rebuild {
-  readonly kind: 'rebuild';
-  readonly requestId: number;
-  readonly name: Name;
-  readonly from: Name;
-}
+  /** The change is in force. An impossible change is declined like any other request. */
+  'members-changed': message(26, RELAYED_REPLY, { requestId, epoch: whole(1), message: longText }),
 
-/** The sender asks to be retired, provided that `donor` is still a member (rule C6). */
-export interface Leave {
-  readonly kind: 'leave';
-  readonly donor: MemberId;
-}
+  /** Asks the replica `name` to replace its state with the state of `from` (rule C6). */
+  rebuild: message(106, RELAYED_REQUEST, { requestId, name, from: name }, { since: 4 }),
 
-/**
- * A majority is gone for good, says the operator (rules F): every member is in one of the two lists.
- * `abort` ends a recovery of this plan that was begun and not completed.
- */
-export interface Recover {
-  readonly kind: 'recover';
-  readonly requestId: number;
-  readonly plan: string;
-  readonly survivors: readonly Name[];
-  readonly lost: readonly Name[];
-  readonly abort: boolean;
-}
+  /** The sender asks to be retired, provided that `donor` is still a member (rule C6). */
+  leave: message(107, 'replica > replica', { donor: memberId }, { since: 4 }),
 
-/** Stand still, durably, and tell what you have. */
-export interface RecoverHalt {
-  readonly kind: 'recover-halt';
-  readonly plan: string;
-}
+  /** Declares a majority lost for good (rules F). Every member is in one of the two lists. */
+  recover: message(27, RELAYED_REQUEST, {
+    requestId,
+    plan: text(),
+    survivors: list(name, MOST_PROCESSES),
+    lost: list(name, MOST_PROCESSES),
+    /** Ends an unfinished recovery with this plan. */
+    abort: flag,
+  }),
 
-export interface RecoverHalted {
-  readonly kind: 'recover-halted';
-  readonly plan: string;
-  readonly replicaTimestamp: VectorTimestamp;
-  readonly lnv: Ballot;
-  readonly op: number;
-  readonly commit: number;
-}
+  /** Asks a survivor to halt durably and to report its logs. */
+  'recover-halt': message(67, 'replica > replica', { plan: text() }),
 
-/** The recovery was given up: go on. */
-export interface RecoverRelease {
-  readonly kind: 'recover-release';
-  readonly plan: string;
-}
+  'recover-halted': message(68, 'replica > replica', {
+    plan: text(),
+    replicaTimestamp: timestamp,
+    lnv: ballot,
+    op: whole(),
+    commit: whole(),
+  }),
 
-/** The change is done, and in force. One that cannot be is declined, as any request. */
-export interface MembersChanged {
-  readonly kind: 'members-changed';
-  readonly requestId: number;
-  readonly epoch: number;
-  /** In words, for the operator. */
-  readonly message: string;
-}
+  /** The recovery was aborted, so the survivor may resume. */
+  'recover-release': message(69, 'replica > replica', { plan: text() }),
+};
 
-/** A front end tells its clients where else they can go. */
-export interface FrontendsTold {
-  readonly kind: 'frontends';
-  readonly frontends: readonly MemberAddress[];
-}
+type Messages = MessagesOf<typeof MEMBERSHIP_MESSAGES>;
 
-export type MembershipMessage =
-  | ConfigurationTold
-  | Frozen
-  | ClaimGranted
-  | ClaimRefused
-  | Retired
-  | Handover
-  | GetSnapshot
-  | SnapshotPart
-  | GetBackup
-  | BackupPart
-  | ChangeMembers
-  | Rebuild
-  | Leave
-  | Recover
-  | RecoverHalt
-  | RecoverHalted
-  | RecoverRelease
-  | MembersChanged
-  | FrontendsTold;
+export type Boot = ValueOf<typeof boot>;
+export type MemberAddress = ValueOf<typeof address>;
+
+export type BackupPart = Messages['backup-part'];
+export type ChangeMembers = Messages['change-members'];
+export type ClaimGranted = Messages['claim-granted'];
+export type ClaimRefused = Messages['claim-refused'];
+export type ConfigurationTold = Messages['configuration'];
+export type FrontendsTold = Messages['frontends'];
+export type Frozen = Messages['frozen'];
+export type GetBackup = Messages['get-backup'];
+export type GetSnapshot = Messages['get-snapshot'];
+export type Handover = Messages['handover'];
+export type MembersChanged = Messages['members-changed'];
+export type Rebuild = Messages['rebuild'];
+export type Recover = Messages['recover'];
+export type RecoverHalt = Messages['recover-halt'];
+export type RecoverHalted = Messages['recover-halted'];
+export type Retired = Messages['retired'];
+export type SnapshotPart = Messages['snapshot-part'];

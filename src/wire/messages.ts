@@ -1,75 +1,413 @@
 /**
- * Every message of the protocol, as types: one closed union per direction, told apart by `kind`. Cores
- * import only these types; bytes are the codec's business. docs/protocol.md describes them for people
- * who write a client in another language.
+ * The table of all messages. Each row gives a message's number, direction and fields; its type and codec follow.
+ * Cores import only the types. docs/protocol.md describes the messages for authors of other clients.
  */
 
-import type { ErrorCode } from '../base/errors.js';
-import type { Name, SessionId } from '../base/ids.js';
-import type { ForcedEntry } from '../log/forced-log.js';
-import type { TravellingRecord } from '../log/record.js';
-import type { Ballot } from '../timestamp/ballot.js';
-import type { Stamp } from '../timestamp/stamp.js';
+import * as z from 'zod';
+import { LIMITS } from '../base/limits.js';
 import type { MissingRange, VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { GetFailedUpdates } from './failed-updates.js';
-import type {
-  Answered,
-  ClientLookup,
-  ClientQuery,
-  ClientUpdate,
-  Failed,
-  LookedUp,
-  Restamp,
-  Updated,
-} from './client-messages.js';
-import type { ForcedAnswered, ForcedMessage, ForcedStanding, Tip } from './forced-messages.js';
-import type { Hello, Rejected } from './hello-messages.js';
-import type {
-  BackupPart,
-  ChangeMembers,
-  ClaimGranted,
-  ClaimRefused,
-  ConfigurationTold,
-  Frozen,
-  FrontendsTold,
-  GetBackup,
-  GetSnapshot,
-  Handover,
-  Leave,
-  MembersChanged,
-  Rebuild,
-  Recover,
-  RecoverHalt,
-  RecoverHalted,
-  RecoverRelease,
-  Retired,
-  SnapshotPart,
-} from './membership-messages.js';
-import type { Arguments, RequestedUpdate } from './requests.js';
+import {
+  type Declaration,
+  type Direction,
+  type KindsSent,
+  type MessagesOf,
+  message,
+  RELAYED_REPLY,
+  RELAYED_REQUEST,
+} from './declaration.js';
+import {
+  anything,
+  args,
+  ballot,
+  code,
+  type Field,
+  fields,
+  flag,
+  list,
+  longText,
+  name,
+  nullable,
+  oneOf,
+  openMap,
+  optional,
+  origin,
+  outcome,
+  requestId,
+  session,
+  since,
+  stamp,
+  text,
+  timeoutMs,
+  timestamp,
+  whole,
+} from './fields.js';
+import { entries, FORCED_MESSAGES, requestedUpdate, standing, tip } from './forced-messages.js';
+import { HELLO_MESSAGES } from './hello-messages.js';
+import { record } from './log-fields.js';
+import { MEMBERSHIP_MESSAGES } from './membership-messages.js';
 
-export type {
-  Answered,
-  ClientLookup,
-  ClientQuery,
-  ClientUpdate,
-  Failed,
-  LookedUp,
-  Restamp,
-  Updated,
-} from './client-messages.js';
+const STATUS_VALUES = ['ACTIVE', 'OVERLOADED', 'OFFLINE'] as const;
+
+const dependencies = {
+  prev: timestamp,
+  /** The same dependencies, named by the second records of the session's updates, if any exist. */
+  alternative: optional(timestamp),
+};
+const call = { operation: text(), args, user: text() };
+const records = list(record, LIMITS.gossipRecords);
+
+/** A core's note for the event log. */
+export interface Trace {
+  /** The event's name: `gossip sent`, `executed rate` … */
+  readonly event: string;
+  /** An update id, or the number of a request or a gossip message. */
+  readonly id?: string;
+  readonly from?: string;
+  readonly to?: string;
+  readonly before?: VectorTimestamp;
+  readonly after?: VectorTimestamp;
+  readonly detail?: string;
+}
+
+/** One line of the event log: a trace with its host and time, and with timestamps as plain objects. */
+export interface TraceEvent extends Omit<Trace, 'before' | 'after'> {
+  /** The host's wall clock, ms since 1970. */
+  readonly at: number;
+  readonly host: string;
+  readonly before?: Readonly<Record<string, number>>;
+  readonly after?: Readonly<Record<string, number>>;
+}
+
+const word = z.string().optional();
+const counts = z.record(z.string(), z.number()).optional();
+const traceEvent = openMap(
+  z.looseObject({
+    at: z.number(),
+    host: z.string(),
+    event: z.string(),
+    id: word,
+    from: word,
+    to: word,
+    before: counts,
+    after: counts,
+    detail: word,
+  }),
+) as Field<TraceEvent>;
+
+export const MESSAGES = {
+  // ---- Client and front end ----
+
+  'client-update': message(10, 'client > frontend', {
+    requestId,
+    session,
+    n: whole(1),
+    /** The session has the answers to its updates 1 to `answered`, so replicas may free those results. */
+    answered: whole(),
+    /** 1 for the first attempt, and higher for a retry (rule A9). */
+    attempt: whole(1),
+    stamp,
+    ...dependencies,
+    ...call,
+    minCopies: whole(0, 2),
+    timeoutMs,
+  }),
+
+  updated: message(12, 'frontend > client', {
+    requestId,
+    /** Distinct members that hold the update durably, as far as the front end knows. */
+    copies: whole(),
+    timestamp,
+    /** The timestamp of the update's second record, if the front end knows it. */
+    alternative: optional(timestamp),
+    /** The greatest stamp that the replica has applied. The session's next stamp must be later. */
+    latest: stamp,
+    result: anything,
+    /** The client already had the result of this forced update, so the result was freed. */
+    repeated: optional(flag),
+  }),
+
+  'client-query': message(11, 'client > frontend', {
+    requestId,
+    session,
+    ...dependencies,
+    consistency: oneOf(['causal', 'fresh', 'auto']),
+    ...call,
+    timeoutMs,
+  }),
+
+  answered: message(13, 'frontend > client', {
+    requestId,
+    guarantee: oneOf(['causal', 'fresh']),
+    timestamp,
+    latest: stamp,
+    value: anything,
+  }),
+
+  failed: message(14, 'frontend > client', {
+    requestId,
+    code,
+    message: longText,
+    definite: flag,
+    /** The position of a refused forced update in the order. The refusal is its final result. */
+    timestamp: optional(timestamp),
+  }),
+
+  /** Fetches outside data before an update gets its number, so that every retry has the same body. */
+  'client-lookup': message(15, 'client > frontend', { requestId, ...call, timeoutMs }),
+
+  /** The completed arguments, which the client sends with the update. */
+  'looked-up': message(16, 'frontend > client', { requestId, args }),
+
+  /**
+   * Asks the session to resend an update with a new stamp; no replica has received the update. Its stamp
+   * would lose against an earlier update, or is far from the cluster's clock (rule A8).
+   */
+  restamp: message(18, 'frontend > client', {
+    requestId,
+    /** The rejected stamp. A session that has already replaced it ignores the message. */
+    stamp,
+    /** The greatest stamp that the front end knows. */
+    latest: stamp,
+    /** The cluster's clock in ms since 1970, if known. */
+    clockMs: optional(whole()),
+  }),
+
+  /** Starts or stops `moved` messages, for a client that watches queries. */
+  follow: message(80, 'client > frontend', { on: flag }),
+
+  /** Updates may have changed the answers to queries. */
+  moved: message(81, 'frontend > client', {}),
+
+  // ---- Front end and replica ----
+
+  update: message(30, 'frontend > replica', {
+    requestId,
+    ...requestedUpdate,
+    /** The replicas that receive the update at once. The first gossips the body (rule A11). */
+    holders: list(name, 64),
+    /** If the check was skipped: the digest of the executed update that this request must repeat (rule A9). */
+    repeats: since(4, optional(text())),
+  }),
+
+  acknowledged: message(31, 'replica > frontend', {
+    requestId,
+    timestamp,
+    latest: stamp,
+    /**
+     * The newest configuration that the replica durably knows to be committed (rules C). It is 0 if the
+     * replica is not a member or its claim is not granted; the replica then does not count as a copy.
+     */
+    epoch: whole(),
+    /** The replica stored the update, but its `apply` failed with this message (rule A19). */
+    failure: since(4, optional(longText)),
+  }),
+
+  query: message(32, 'frontend > replica', {
+    requestId,
+    ...dependencies,
+    /** Asks for `replicaTS` at once, before `prev` is covered (rule A10). */
+    collect: flag,
+    /** The part of the forced log that the answer must also reflect (rule B11). */
+    tip: optional(tip),
+    /** Asks for the precondition of this update instead of a query (rule A9). */
+    precondition: nullable(fields({ session, n: whole(1) })),
+    ...call,
+    timeoutMs,
+  }),
+
+  answer: message(33, 'replica > frontend', {
+    requestId,
+    /** All updates that the answer reflects. */
+    valueTimestamp: timestamp,
+    /** All updates that the replica holds durably when it sends the answer. */
+    replicaTimestamp: timestamp,
+    /** The replica counts towards the quorum of a fresh query (rule A10). */
+    counted: flag,
+    /** As in `acknowledged`. */
+    epoch: whole(),
+    tip,
+    /** The last view whose no-op the replica has executed. */
+    executedView: ballot,
+    latest: stamp,
+    /** A precondition `holds`, or was skipped because the update is already `executed`. */
+    outcome: outcome(['holds', 'executed']),
+    /** Entries of `valueTimestamp` that no other member is known to hold (rule A16). */
+    unshared: since(4, optional(timestamp)),
+    /** With the outcome `executed`: the digest of that update. */
+    digest: since(4, optional(text())),
+  }),
+
+  /** The first half of the answer to a query that has to wait. */
+  collected: message(34, 'replica > frontend', {
+    requestId,
+    replicaTimestamp: timestamp,
+    counted: flag,
+    epoch: whole(),
+    tip,
+  }),
+
+  /** The replica rejects a request. Another replica may accept it. */
+  declined: message(35, 'replica > frontend', { requestId, code, message: longText }),
+
+  /** Another replica has answered these queries. */
+  cancel: message(36, 'frontend > replica', {
+    requestIds: list(requestId, LIMITS.frontendRequests),
+  }),
+
+  /** The greatest stamp that the replica has applied. Sent with each heartbeat (rule A8). */
+  applied: message(39, 'replica > frontend', { latest: stamp }),
+
+  /** Sent periodically on every connection of a replica (rules H). */
+  heartbeat: message(40, ['replica > frontend', 'replica > replica'], {
+    status: fields({
+      value: oneOf(STATUS_VALUES),
+      /** Whether a measurement, an operator or chance set the status. */
+      source: oneOf(['auto', 'hand', 'random']),
+    }),
+    counted: flag,
+    replicaTimestamp: timestamp,
+    standing,
+    /** As in `acknowledged`. */
+    epoch: whole(),
+    /** The sender's wall clock, by which peers detect wrong clocks (rules H). */
+    wallMs: whole(),
+    /** The sender creates no record with an older stamp (rule A8). 0 until it has a low watermark. */
+    floorMs: whole(),
+    /** Counts all changes to the sender's promises and forced log. Reveals a rolled-back disk (rules E). */
+    promises: whole(),
+    /** Asks peers to accept no new updates (rule A13). */
+    isLogOverflowing: since(4, flag, false),
+  }),
+
+  // ---- Gossip ----
+
+  gossip: message(41, 'replica > replica', {
+    /** Counts the gossip messages of this connection. The acknowledgement repeats it. */
+    serial: whole(),
+    replicaTimestamp: timestamp,
+    /** The receiver accepts records of a frozen origin only from a peer that has frozen it (rule D2). */
+    epoch: whole(),
+    /** In the order of the sender's log, which is causal. */
+    records,
+  }),
+
+  'gossip-acknowledged': message(42, 'replica > replica', {
+    serial: whole(),
+    replicaTimestamp: timestamp,
+  }),
+
+  fetch: message(43, 'replica > replica', {
+    /** Counts the sender's fetches since it started. The answer repeats it. */
+    serial: whole(),
+    ranges: list(
+      fields<MissingRange>({ origin, from: whole(1), to: whole(1) }),
+      4 * LIMITS.timestampEntries,
+    ),
+  }),
+
+  /** The requested records that the sender holds durably, always with their bodies. */
+  fetched: message(44, 'replica > replica', {
+    serial: whole(),
+    replicaTimestamp: timestamp,
+    epoch: whole(),
+    records,
+    /** Committed entries of the forced log, if any were requested (rule B10). */
+    entries,
+  }),
+
+  /** Replicas at equal positions compare their hashes (rule A17). */
+  'state-check': message(
+    105,
+    'replica > replica',
+    {
+      /** A digest of the sender's valueTS and of its version of the service. */
+      position: text(64),
+      /** Null: the sender will hash its state if a peer is at this position too. */
+      hash: nullable(text(64)),
+    },
+    { since: 4 },
+  ),
+
+  // ---- Status and events ----
+
+  'status-request': message(20, RELAYED_REQUEST, {
+    requestId,
+    /** Also asks for the state hash, which reads the whole state. */
+    hash: flag,
+  }),
+
+  /** JSON about one replica, or about the cluster as `status --json` prints it. */
+  'status-report': message(21, RELAYED_REPLY, { requestId, report: anything }),
+
+  'set-status': message(22, RELAYED_REQUEST, {
+    requestId,
+    name,
+    value: oneOf([...STATUS_VALUES, 'random', 'auto']),
+  }),
+
+  /** Asks a replica for a `status-report` with a page of failed updates. `after` is the last page's `next`, or empty. */
+  'get-failed-updates': message(
+    100,
+    RELAYED_REQUEST,
+    { requestId, name, after: text() },
+    { since: 4 },
+  ),
+
+  /** Asks a local cluster's launcher to disturb a process. The reply reports all disturbances. */
+  control: message(28, 'client > frontend', {
+    requestId,
+    name,
+    action: oneOf([
+      'look',
+      'kill',
+      'pause',
+      'resume',
+      'stop',
+      'start',
+      'gossip-off',
+      'gossip-on',
+      'cut-off',
+      'connect',
+    ]),
+  }),
+
+  /** Starts or stops the receiver's `events`. A front end includes the events of its replicas. */
+  watch: message(23, RELAYED_REQUEST, { on: flag }),
+
+  events: message(24, RELAYED_REPLY, { events: list(traceEvent, LIMITS.frameMessages) }),
+
+  ...HELLO_MESSAGES,
+  ...FORCED_MESSAGES,
+  ...MEMBERSHIP_MESSAGES,
+};
+
+type Messages = MessagesOf<typeof MESSAGES>;
+
+export type MessageKind = keyof Messages;
+export type Message = Messages[MessageKind];
+export type MessageOf<Kind extends MessageKind> = Extract<Message, { kind: Kind }>;
+type Sent<In extends Direction> = Messages[KindsSent<typeof MESSAGES, In>];
+
+/** The kinds that may travel in a direction after the handshake. */
+export function kindsSent(direction: Direction): ReadonlySet<string> {
+  const rows = Object.entries<Declaration>(MESSAGES);
+  return new Set(
+    rows.filter(([, row]) => row.directions.includes(direction)).map(([kind]) => kind),
+  );
+}
+
+// ---- Short names. A new message needs none: use `MessageOf<'kind'>`. ----
+
 export type { ArgumentDescription, OperationDescription } from '../base/operation-description.js';
+export type { Arguments } from './arguments.js';
 export type {
   ClientHello,
   ClusterIdentity,
   FrontendHello,
   Hello,
   JoinerHello,
-  Rejected,
   ReplicaHello,
 } from './hello-messages.js';
-
-export type { Arguments, Consistency } from './requests.js';
-
 export type {
   BackupPart,
   ChangeMembers,
@@ -81,346 +419,43 @@ export type {
   Recover,
 } from './membership-messages.js';
 
-/** The status of a replica, by its own word. */
-export type StatusValue = 'ACTIVE' | 'OVERLOADED' | 'OFFLINE';
+export type ClientToFrontend = Sent<'client > frontend'>;
+export type FrontendToClient = Sent<'frontend > client'>;
+export type FrontendToReplica = Sent<'frontend > replica'>;
+export type ReplicaToFrontend = Sent<'replica > frontend'>;
+export type ReplicaToReplica = Sent<'replica > replica'>;
 
-export interface ReplicaStatus {
-  readonly value: StatusValue;
-  /** The one that decided: measurement, a person, or chance. */
-  readonly source: 'auto' | 'hand' | 'random';
-}
+/** How fresh a query's answer must be. */
+export type Consistency = Messages['client-query']['consistency'];
+export type ControlAction = Messages['control']['action'];
+export type Outcome = Messages['answer']['outcome'];
+export type ReplicaStatus = Messages['heartbeat']['status'];
+export type StatusValue = ReplicaStatus['value'];
 
-// ---- Status and events: client to front end, front end to replica. ----
-
-export interface StatusRequest {
-  readonly kind: 'status-request';
-  readonly requestId: number;
-  /** Also compute the state hash, which reads the whole state. */
-  readonly hash: boolean;
-}
-
-export interface StatusReport {
-  readonly kind: 'status-report';
-  readonly requestId: number;
-  /** JSON: of one replica, or of the whole cluster as `status --json` prints it. */
-  readonly report: unknown;
-}
-
-export interface SetStatus {
-  readonly kind: 'set-status';
-  readonly requestId: number;
-  readonly name: Name;
-  readonly value: StatusValue | 'random' | 'auto';
-}
-
-/** Actions of a local cluster's launcher on a part, for people who want to see what comes of them. */
-export type ControlAction =
-  | ('look' | 'kill' | 'pause' | 'resume' | 'stop' | 'start')
-  | ('gossip-off' | 'gossip-on' | 'cut-off' | 'connect');
-
-/** Answered by a report of all that is disturbed. */
-export interface Control {
-  readonly kind: 'control';
-  readonly requestId: number;
-  readonly name: Name;
-  readonly action: ControlAction;
-}
-
-/** Start or stop the stream of events of this process (and, at a front end, of its replicas). */
-export interface Watch {
-  readonly kind: 'watch';
-  readonly on: boolean;
-}
-
-/** A note of a core for the gossip log. */
-export interface Trace {
-  /** The event in words: `gossip sent`, `executed rate` … */
-  readonly event: string;
-  /** Update id, or the number of a request or a gossip message. */
-  readonly id?: string;
-  readonly from?: string;
-  readonly to?: string;
-  readonly before?: VectorTimestamp;
-  readonly after?: VectorTimestamp;
-  readonly detail?: string;
-}
-
-/** One line of the gossip log: a trace with its host and its time, timestamps as plain objects. */
-export interface TraceEvent extends Omit<Trace, 'before' | 'after'> {
-  /** Wall clock of the host, ms since 1970. */
-  readonly at: number;
-  readonly host: string;
-  readonly before?: Readonly<Record<string, number>>;
-  readonly after?: Readonly<Record<string, number>>;
-}
-
-export interface Events {
-  readonly kind: 'events';
-  readonly events: readonly TraceEvent[];
-}
-
-/** A client wants to be told, or no more, when the state may have changed: it watches queries. */
-export interface Follow {
-  readonly kind: 'follow';
-  readonly on: boolean;
-}
-
-/** Updates may have changed what a query answers. */
-export interface Moved {
-  readonly kind: 'moved';
-}
-
-// ---- Front end and replica. ----
-
-export interface Update extends RequestedUpdate {
-  readonly kind: 'update';
-  readonly requestId: number;
-  /** The replicas it was sent to at once; the first sends the body onward (rule A11). */
-  readonly holders: readonly Name[];
-  /** Set if the check was skipped: the digest of the executed update that this one must repeat (rule A9). */
-  readonly repeats?: string;
-}
-
-export interface Acknowledged {
-  readonly kind: 'acknowledged';
-  readonly requestId: number;
-  readonly timestamp: VectorTimestamp;
-  readonly latest: Stamp;
-  /**
-   * The replica's label, as of sending: the newest configuration that it knows durably to be committed
-   * (rules C); 0 where it is none of its members, or its claim is not granted: then it is no copy.
-   */
-  readonly epoch: number;
-  /** The update is stored here, but its `apply` failed with this message (rule A19). */
-  readonly failure?: string;
-}
-
-export interface Query {
-  readonly kind: 'query';
-  readonly requestId: number;
-  readonly prev: VectorTimestamp;
-  /** The same past by the other records of the session's updates; absent where there are none. */
-  readonly alternative?: VectorTimestamp;
-  /** Tell `replicaTS` at once, before `prev` is covered (rule A10). */
-  readonly collect: boolean;
-  /** The part of the forced log that the state must reflect besides (rule B11). */
-  readonly tip?: Tip;
-  /** A precondition of this update id instead of a query (rule A9). */
-  readonly precondition: { readonly session: SessionId; readonly n: number } | null;
-  readonly operation: string;
-  readonly args: Arguments;
-  readonly user: string;
-  readonly timeoutMs: number;
-}
-
-/** The outcome of a query at one replica. */
-export type Outcome =
-  | { readonly kind: 'value'; readonly value: unknown }
-  /** The precondition holds. */
-  | { readonly kind: 'holds' }
-  /** The update was executed already, so its precondition is not asked. */
-  | { readonly kind: 'executed' }
-  | { readonly kind: 'refused'; readonly message: string };
-
-export interface Answer {
-  readonly kind: 'answer';
-  readonly requestId: number;
-  /** All updates that the answer reflects. */
-  readonly valueTimestamp: VectorTimestamp;
-  /** All updates that this replica holds durably, as of sending. */
-  readonly replicaTimestamp: VectorTimestamp;
-  /** The replica may be counted among the R of a fresh query (rule A10). */
-  readonly counted: boolean;
-  /** The label, as of sending; see {@link Acknowledged}. */
-  readonly epoch: number;
-  /** How far its forced log goes, as of sending; and the last view whose no-op it has executed. */
-  readonly tip: Tip;
-  readonly executedView: Ballot;
-  readonly latest: Stamp;
-  readonly outcome: Outcome;
-  /** Entries of `valueTimestamp` that no other member is known to hold (rule A16). */
-  readonly unshared?: VectorTimestamp;
-  /** With the outcome `executed`: the digest of that update. */
-  readonly digest?: string;
-}
-
-/** The first half of an answer to a query that has to wait. */
-export interface Collected {
-  readonly kind: 'collected';
-  readonly requestId: number;
-  readonly replicaTimestamp: VectorTimestamp;
-  readonly counted: boolean;
-  readonly epoch: number;
-  readonly tip: Tip;
-}
-
-/** A replica did not take a request; other replicas may. */
-export interface Declined {
-  readonly kind: 'declined';
-  readonly requestId: number;
-  readonly code: ErrorCode;
-  readonly message: string;
-}
-
-/** These queries were answered elsewhere. */
-export interface Cancel {
-  readonly kind: 'cancel';
-  readonly requestIds: readonly number[];
-}
-
-/** Each 300 ms on every connection of a replica (rules H). */
-export interface Heartbeat {
-  readonly kind: 'heartbeat';
-  readonly status: ReplicaStatus;
-  readonly counted: boolean;
-  readonly replicaTimestamp: VectorTimestamp;
-  readonly standing: ForcedStanding;
-  /** The label, as of sending; see {@link Acknowledged}. */
-  readonly epoch: number;
-  /** The sender's wall clock, ms: clocks that are wrong are told to people (rules H). */
-  readonly wallMs: number;
-  /** The replica makes no record of its own with an older stamp any more, ms (rule A8); 0 = none told yet. */
-  readonly floorMs: number;
-  /** Changes of its promises and of its forced log, counted for ever: a disk put back is behind (rules E). */
-  readonly promises: number;
-  /** Asks peers to accept no new updates (rule A13). */
-  readonly isLogOverflowing?: boolean;
-}
-
-/** The greatest stamp applied by a replica, told with each heartbeat (rule A8). */
-export interface Applied {
-  readonly kind: 'applied';
-  readonly latest: Stamp;
-}
-
-// ---- Between replicas. ----
-
-export interface Gossip {
-  readonly kind: 'gossip';
-  /** Counts the gossip messages of this connection; the acknowledgement repeats it. */
-  readonly serial: number;
-  readonly replicaTimestamp: VectorTimestamp;
-  /** The sender's label: frozen origins are taken from who has frozen them (rule D2). */
-  readonly epoch: number;
-  /** In the order of the sender's log, which is causal. */
-  readonly records: readonly TravellingRecord[];
-}
-
-export interface GossipAcknowledged {
-  readonly kind: 'gossip-acknowledged';
-  readonly serial: number;
-  readonly replicaTimestamp: VectorTimestamp;
-}
-
-export interface Fetch {
-  readonly kind: 'fetch';
-  /** Counts the fetches of this start; the answer repeats it. */
-  readonly serial: number;
-  readonly ranges: readonly MissingRange[];
-}
-
-/** The records asked for, as far as they are held durably; always with bodies. */
-export interface Fetched {
-  readonly kind: 'fetched';
-  readonly serial: number;
-  readonly replicaTimestamp: VectorTimestamp;
-  readonly epoch: number;
-  readonly records: readonly TravellingRecord[];
-  /** Committed entries of the forced log, where some were asked for (rule B10). */
-  readonly entries: readonly ForcedEntry[];
-}
-
-/** Replicas at equal positions compare their hashes (rule A17). */
-export interface StateCheck {
-  readonly kind: 'state-check';
-  /** A digest of the sender's valueTS and of its version of the service. */
-  readonly position: string;
-  /** Null: the sender will hash its state if a peer is at this position too. */
-  readonly hash: string | null;
-}
-
-export type ClientToFrontend =
-  | ClientUpdate
-  | ClientQuery
-  | ClientLookup
-  | StatusRequest
-  | SetStatus
-  | ChangeMembers
-  | Recover
-  | Rebuild
-  | GetBackup
-  | GetFailedUpdates
-  | Control
-  | Follow
-  | Watch;
-export type FrontendToClient =
-  | Updated
-  | Answered
-  | LookedUp
-  | Restamp
-  | Failed
-  | StatusReport
-  | MembersChanged
-  | BackupPart
-  | FrontendsTold
-  | Moved
-  | Events;
-export type FrontendToReplica =
-  | Update
-  | Query
-  | Cancel
-  | StatusRequest
-  | SetStatus
-  | ChangeMembers
-  | Recover
-  | Rebuild
-  | GetBackup
-  | GetFailedUpdates
-  | Watch;
-export type ReplicaToFrontend =
-  | Acknowledged
-  | ForcedAnswered
-  | Answer
-  | Collected
-  | Declined
-  | Heartbeat
-  | Applied
-  | ConfigurationTold
-  | StatusReport
-  | MembersChanged
-  | BackupPart
-  | Events;
-export type ReplicaToReplica =
-  | Gossip
-  | GossipAcknowledged
-  | Fetch
-  | Fetched
-  | Heartbeat
-  | ForcedMessage
-  | Frozen
-  | ClaimGranted
-  | ClaimRefused
-  | Retired
-  | RecoverHalt
-  | RecoverHalted
-  | RecoverRelease
-  | StateCheck
-  | Leave
-  | Handover;
-/** A process that is no replica yet asks one for what there is. */
-export type JoinerToReplica = GetSnapshot;
-export type ReplicaToJoiner = SnapshotPart;
-
-export type Message =
-  | Hello
-  | Rejected
-  | ClientToFrontend
-  | FrontendToClient
-  | FrontendToReplica
-  | ReplicaToFrontend
-  | ReplicaToReplica
-  | JoinerToReplica
-  | ReplicaToJoiner;
-
-export type MessageKind = Message['kind'];
-export type MessageOf<Kind extends MessageKind> = Extract<Message, { kind: Kind }>;
+export type Acknowledged = Messages['acknowledged'];
+export type Answer = Messages['answer'];
+export type Answered = Messages['answered'];
+export type Applied = Messages['applied'];
+export type Cancel = Messages['cancel'];
+export type ClientLookup = Messages['client-lookup'];
+export type ClientQuery = Messages['client-query'];
+export type ClientUpdate = Messages['client-update'];
+export type Collected = Messages['collected'];
+export type Control = Messages['control'];
+export type Declined = Messages['declined'];
+export type Events = Messages['events'];
+export type Failed = Messages['failed'];
+export type Fetch = Messages['fetch'];
+export type Fetched = Messages['fetched'];
+export type Gossip = Messages['gossip'];
+export type GossipAcknowledged = Messages['gossip-acknowledged'];
+export type Heartbeat = Messages['heartbeat'];
+export type LookedUp = Messages['looked-up'];
+export type Query = Messages['query'];
+export type Rejected = Messages['rejected'];
+export type Restamp = Messages['restamp'];
+export type SetStatus = Messages['set-status'];
+export type StateCheck = Messages['state-check'];
+export type StatusReport = Messages['status-report'];
+export type Update = Messages['update'];
+export type Updated = Messages['updated'];

@@ -1,56 +1,55 @@
 /**
- * msgpack read strictly: bytes from outside become null, booleans, numbers, texts, bytes, lists and maps
- * with text keys, or are refused. Bytes have a place in pieces of snapshots and nowhere else: each field
- * looks at what it is given. msgpackr, which writes our frames, reads more than that (extensions that
- * make dates, errors, regular expressions, cycles and code), turns the key `__proto__` into another one,
- * and reads a text that begins with a byte order mark in two ways, by whether its native part is there.
- * Nothing here depends on the machine; time and memory are bounded by the number of bytes.
+ * A strict MessagePack reader. It accepts only nil, booleans, numbers, texts, bytes, lists and maps with text keys.
+ * Its results are the same on every machine, and the input's length bounds its time and memory.
+ *
+ * msgpackr's reader is unsafe for outside input. It accepts extensions that build dates, errors, cycles and code,
+ * and renames the key `__proto__`. Its native and JavaScript versions disagree on byte order marks.
  */
 
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 
-/** Says what was wrong with bytes that came. */
+/** Makes the error for invalid input. */
 export function malformed(what: string): HearsayError {
   return new HearsayError('INVALID', `malformed frame: ${what}`);
 }
 
-/** Says which limit was passed by bytes that came. */
+/** Makes the error for input that exceeds a limit. */
 export function tooLarge(what: string): HearsayError {
   return new HearsayError('TOO_LARGE', `frame beyond limits: ${what}`);
 }
 
-/** A value that came, for a message: short, whatever it is. */
+/** Shortens a received value for an error message. */
 export function shown(raw: unknown): string {
   const isNamed = typeof raw === 'number' || raw === undefined;
   return (isNamed ? String(raw) : JSON.stringify(raw)).slice(0, 80);
 }
 
-/** Part of every JavaScript engine we know, though no part of the language. */
+/** Node and browsers provide it, but the ECMAScript types do not. */
 declare const TextDecoder: new (
   encoding: 'utf-8',
   options: { readonly ignoreBOM: boolean; readonly fatal?: boolean },
 ) => { decode(bytes: Uint8Array): string };
 
-/** Bytes that are no UTF-8, as half a surrogate pair, become U+FFFD; a byte order mark stays. */
+/** Replaces invalid UTF-8 with U+FFFD, and keeps a byte order mark. */
 const UTF8 = new TextDecoder('utf-8', { ignoreBOM: true });
 
 const STRICT_UTF8 = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 
-/** Up to here reading ASCII by hand, and knowing it again, is faster than the call of a decoder. */
+/** Up to this length, `shortText` is faster than a TextDecoder. */
 const SHORT_TEXT_BYTES = 64;
 
 /**
- * Reads one value that fills `bytes` and has at most `mostValues` others within, which bounds memory: an
- * empty map is one byte here, but fifty of the heap. Throws HearsayError INVALID, or TOO_LARGE past a limit.
- * `onNoText` is told of each text that is no UTF-8, and so became another one.
+ * Reads one value that fills `bytes`. Throws HearsayError INVALID, or TOO_LARGE past a limit.
+ * `mostValues` bounds memory: an empty map takes one byte of input but fifty of heap.
+ * Calls `onInvalidUtf8` for each text that decoding has altered.
  */
 export function unpackStrictly(
   bytes: Uint8Array,
   mostValues: number,
-  onNoText: () => void = () => {},
+  onInvalidUtf8: () => void = () => {},
 ): unknown {
-  const from = new Unpacker(bytes, mostValues, onNoText);
+  const from = new Unpacker(bytes, mostValues, onInvalidUtf8);
   const value = from.value();
   from.end();
   return value;
@@ -59,26 +58,26 @@ export function unpackStrictly(
 const NUMBER = new DataView(new ArrayBuffer(8));
 const NUMBER_BYTES = new Uint8Array(NUMBER.buffer);
 
-/** Reads one value after the other. Those of a list whose length was asked for are read like others. */
+/** Reads values in sequence. After `list` or `fields`, the caller reads the list's items. */
 export class Unpacker {
   readonly #bytes: Uint8Array;
   #at = 0;
   #depth = 0;
   #valuesLeft: number;
-  readonly #onNoText: () => void;
+  readonly #onInvalidUtf8: () => void;
 
-  constructor(bytes: Uint8Array, mostValues: number, onNoText: () => void = () => {}) {
+  constructor(bytes: Uint8Array, mostValues: number, onInvalidUtf8: () => void = () => {}) {
     this.#bytes = bytes;
     this.#valuesLeft = mostValues;
-    this.#onNoText = onNoText;
+    this.#onInvalidUtf8 = onInvalidUtf8;
   }
 
-  /** Nothing may follow. */
+  /** Throws if any bytes remain. */
   end(): void {
     if (this.#at !== this.#bytes.length) throw malformed('bytes after its end');
   }
 
-  /** The number of values in the list that begins here: they come next. */
+  /** Begins a list, and returns its length. */
   list(what: string): number {
     const start = this.#at;
     const first = this.#byte();
@@ -90,14 +89,23 @@ export class Unpacker {
     return length;
   }
 
-  /** The same for a list that must have so many; `wanted` says more of it, where there is more to say. */
+  /** Returns the length of the next list without consuming it. */
+  peekList(what: string): number {
+    const start = this.#at;
+    const length = this.list(what);
+    this.#at = start;
+    this.#valuesLeft += length;
+    return length;
+  }
+
+  /** Begins a list of exactly `count` fields. `wanted` replaces the default error text. */
   fields(count: number, wanted?: string): void {
     const start = this.#at;
     if (count < 16 && this.#bytes[start] === (0x90 | count)) {
       this.#at++;
       return;
     }
-    const words = wanted ?? `a list of ${count} fields is wanted`;
+    const words = wanted ?? `expected a list of ${count} fields`;
     if (this.list(words) !== count) this.#refuse(start, words);
   }
 
@@ -109,20 +117,20 @@ export class Unpacker {
       return count;
     }
     const start = this.#at;
-    const words = `a list of ${most} fields is wanted`;
+    const words = `expected a list of ${most} fields`;
     const length = this.list(words);
     if (length < least || length > most) this.#refuse(start, words);
     return length;
   }
 
-  /** Whether nil comes next; if so, it is behind us. */
+  /** Skips the next value if it is nil, and returns whether it was. */
   nil(): boolean {
     if (this.#bytes[this.#at] !== 0xc0) return false;
     this.#at++;
     return true;
   }
 
-  /** Bytes as they stand in what is read, not copied; null where something else comes. */
+  /** Reads a binary value without copying it. Returns null if the next value has another type. */
   bytes(): Uint8Array | null {
     const start = this.#at;
     const length = this.#binaryLength(this.#byte());
@@ -223,7 +231,7 @@ export class Unpacker {
     return map;
   }
 
-  /** A list or map with so many values begins. */
+  /** Begins a nested list or map. */
   #enter(values: number): void {
     this.#expect(values);
     if (++this.#depth > LIMITS.frameNesting) {
@@ -231,7 +239,7 @@ export class Unpacker {
     }
   }
 
-  /** So many values are promised; each of them takes a byte at least. */
+  /** Checks an announced number of values. Each takes at least one byte. */
   #expect(values: number): void {
     if (values > this.#bytes.length - this.#at) throw cutShort();
     this.#valuesLeft -= values;
@@ -247,11 +255,11 @@ export class Unpacker {
 
   #decoded(bytes: Uint8Array): string {
     const text = UTF8.decode(bytes);
-    if (text.includes('\uFFFD') && !isUtf8(bytes)) this.#onNoText();
+    if (text.includes('\uFFFD') && !isUtf8(bytes)) this.#onInvalidUtf8();
     return text;
   }
 
-  /** A copy: what came in with it can be freed. */
+  /** Copies the bytes, so that the frame can be freed. */
   #binary(length: number): Uint8Array {
     const start = this.#skip(length);
     return this.#bytes.slice(start, this.#at);
@@ -267,7 +275,7 @@ export class Unpacker {
     return ((high << 16) | this.#short()) >>> 0;
   }
 
-  /** The next bytes in the one view that there is: to make one for each frame would take longer. */
+  /** Copies the next bytes into a shared view, which is faster than a new view for each frame. */
   #copied(length: number): DataView {
     const start = this.#skip(length);
     for (let i = 0; i < length; i++) NUMBER_BYTES[i] = this.#bytes[start + i] as number;
@@ -280,7 +288,7 @@ export class Unpacker {
     return byte;
   }
 
-  /** Goes past the next `length` bytes and answers where they begin. */
+  /** Skips `length` bytes, and returns their offset. */
   #skip(length: number): number {
     const start = this.#at;
     this.#at = start + length;
@@ -289,7 +297,7 @@ export class Unpacker {
   }
 }
 
-/** U+FFFD may have been written as such. */
+/** Distinguishes invalid UTF-8 from a text that really contains U+FFFD. */
 function isUtf8(bytes: Uint8Array): boolean {
   try {
     STRICT_UTF8.decode(bytes);
@@ -299,19 +307,19 @@ function isUtf8(bytes: Uint8Array): boolean {
   }
 }
 
-/** For each length a list to gather a text in: put together letter by letter it would leave as many texts behind. */
+/** A reusable list for each text length. Appending characters would allocate a string for each. */
 const CODES: readonly number[][] = Array.from({ length: SHORT_TEXT_BYTES + 1 }, (_, length) =>
   Array.from({ length }, () => 0),
 );
 
-/** Short texts that were read lately: keys, names, sessions and users come again and again. */
-const lately: string[] = Array.from({ length: 1024 }, () => '');
+/** A cache of short texts, because keys, names, sessions and users repeat. */
+const recentTexts: string[] = Array.from({ length: 1024 }, () => '');
 
-/** ASCII as a text, or null when there is more than that. */
+/** Decodes ASCII. Returns null for any other text. */
 function shortText(bytes: Uint8Array, start: number, end: number): string | null {
   const length = end - start;
   const slot = (length + 37 * (bytes[start] ?? 0) + 171 * (bytes[end - 1] ?? 0)) & 1023;
-  const known = lately[slot] as string;
+  const known = recentTexts[slot] as string;
   if (known.length === length && spells(known, bytes, start)) return known;
   const codes = CODES[length] as number[];
   for (let at = 0; at < length; at++) {
@@ -320,7 +328,7 @@ function shortText(bytes: Uint8Array, start: number, end: number): string | null
     codes[at] = byte;
   }
   const text = String.fromCharCode(...codes);
-  lately[slot] = text;
+  recentTexts[slot] = text;
   return text;
 }
 
@@ -335,10 +343,10 @@ function cutShort(): HearsayError {
   return malformed('it ends too early');
 }
 
-/** -0 is sent on as 0, so it is 0 here too: every replica executes the same. */
+/** Turns -0 into 0, as gossip would, so that every replica executes the same value. */
 const positiveZero = (value: number): number => value + 0;
 
-/** A 64-bit number, which other languages write where ours writes a float64. */
+/** Converts a 64-bit integer, which clients in other languages send instead of a float64. */
 function safe(value: bigint): number {
   const number = Number(value);
   if (Number.isSafeInteger(number)) return number;

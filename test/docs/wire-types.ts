@@ -1,7 +1,4 @@
-/**
- * The types of fields as docs/protocol.md writes them, each with raw values that it takes and that it
- * does not: a field's schema in the code must judge them the same way.
- */
+/** Valid and invalid samples of each field type in docs/protocol.md. The readers must judge them alike. */
 
 import { ERROR_CODES } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';

@@ -1,49 +1,51 @@
 import { expect } from 'chai';
-import type { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
-import { CODECS } from '../../src/wire/codecs.js';
 import { bodyDigest } from '../../src/wire/digest.js';
-import type { MessageKind } from '../../src/wire/messages.js';
+import { MESSAGES, type MessageKind } from '../../src/wire/messages.js';
 import { FrameReader } from '../../src/wire/frame.js';
 import { pack } from '../../src/wire/msgpack.js';
 import { unpackStrictly } from '../../src/wire/unpack.js';
 import { DIGESTED, EXCHANGE } from './exchange.js';
 import { blocks, read } from './pages.js';
+import { DOCUMENTED } from './wire-schemas.js';
 import { samplesOf } from './wire-types.js';
 
 const PAGE = 'docs/protocol.md';
 
-interface ToldMessage {
-  readonly number: number;
-  readonly kind: string;
-  readonly fields: readonly (readonly [name: string, type: string])[];
-}
+/** The first valid sample of each type. */
+const usualValues = (types: readonly string[]): unknown[] =>
+  types.map((type) => samplesOf(type).good[0]);
 
-/** The messages of the page: a line `10 kind   who → whom`, then a line `   name   type   words` a field. */
-function toldMessages(): ToldMessage[] {
-  return blocks(PAGE, 'wire')
-    .join('\n')
-    .split(/\n(?=\d)/)
-    .map((block) => {
-      const [head = '', ...lines] = block.trimEnd().split('\n');
-      const [, number = '', kind = ''] = /^(\d+) +(\S+)/.exec(head) ?? [];
-      const fields = lines
-        .filter((line) => line.trim() !== '')
-        .map((line) => line.trim().split(/ {2,}/))
-        .map(([name = '', type = '']) => [name, type] as const);
-      return { number: Number(number), kind, fields };
-    });
-}
-
-/** A message of this kind, made of the first good value of each type that the page names. */
-function readAsTold(kind: MessageKind, types: readonly string[]): Record<string, unknown> {
-  const raw = types.map((type) => samplesOf(type).good[0]);
-  const from = new FrameReader(pack([['rm-1.x7~3f'], [[]], raw]), 1000);
+function readFields(kind: MessageKind, raw: readonly unknown[]): Record<string, unknown> {
+  const from = new FrameReader(pack([['rm-1.x7~3f', 'rm-2.x7~3f'], [[]], raw]), 1e6);
   from.fields(3);
   from.tables();
-  return { ...CODECS[kind].body.read(from) };
+  const { kind: _, ...fields } = MESSAGES[kind].codec(kind).read(from) as Record<string, unknown>;
+  return fields;
+}
+
+function isAccepted(kind: MessageKind, raw: readonly unknown[]): boolean {
+  try {
+    readFields(kind, raw);
+    return true;
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+    // An index of the right type may still point beyond this frame's tables.
+    return /there is no (origin|timestamp) /.test(error.message);
+  }
+}
+
+/** Translates `client → front end → replica` or `replica → replica, front end`. */
+function directionsOf(route: string): string[] {
+  const roles = route
+    .replaceAll('front end', 'frontend')
+    .replace(/primary|backup/g, 'replica')
+    .split(' → ');
+  return roles
+    .slice(1)
+    .flatMap((receivers, at) => receivers.split(', ').map((to) => `${roles[at]} > ${to}`));
 }
 
 /** The bytes of a block of the page: hexadecimal, comments from `--` on. */
@@ -54,19 +56,24 @@ function bytesOf(block: string): Uint8Array {
 }
 
 describe('docs/protocol.md', () => {
-  const told = toldMessages();
+  it('has the directions and the first version of every message', () => {
+    for (const { kind, route, since } of DOCUMENTED) {
+      expect(MESSAGES[kind].directions, kind).to.have.members(directionsOf(route));
+      expect(MESSAGES[kind].since, kind).to.equal(since);
+    }
+  });
 
   it('has every message under its number, and no other', () => {
-    const real = Object.entries(CODECS).map(([kind, { number }]) => ({ number, kind }));
+    const real = Object.entries(MESSAGES).map(([kind, { number }]) => ({ number, kind }));
     real.sort((one, other) => one.number - other.number);
-    expect(told.map(({ number, kind }) => ({ number, kind }))).to.deep.equal(real);
+    expect(DOCUMENTED.map(({ number, kind }) => ({ number, kind }))).to.deep.equal(real);
   });
 
   it('has the fields of every message in their order', () => {
-    for (const { kind, fields } of told) {
+    for (const { kind, fields } of DOCUMENTED) {
       if (kind === 'hello') continue;
       const types = fields.map(([, type]) => type);
-      const message = readAsTold(kind as MessageKind, types);
+      const message = readFields(kind, usualValues(types));
       expect(
         fields.map(([name]) => name),
         kind,
@@ -81,12 +88,11 @@ describe('docs/protocol.md', () => {
   });
 
   it('has the types that the code takes: the same values are taken and refused', () => {
-    for (const { kind, fields } of told) {
+    for (const { kind, fields } of DOCUMENTED) {
       if (kind === 'hello') continue;
-      const { items } = (CODECS[kind as MessageKind].body.schema as z.ZodTuple).def;
-      expect(items.length, kind).to.equal(fields.length);
+      const usual = usualValues(fields.map(([, type]) => type));
+      expect(isAccepted(kind, [...usual, null]), kind).to.equal(false);
       for (const [index, [name, type]] of fields.entries()) {
-        const schema = items[index] as z.ZodType;
         const { good, bad } = samplesOf(type);
         for (const [values, isTaken] of [
           [good, true],
@@ -94,9 +100,10 @@ describe('docs/protocol.md', () => {
         ] as const) {
           for (const value of values) {
             const shown = JSON.stringify(value)?.slice(0, 60);
-            expect(schema.safeParse(value).success, `${kind}.${name}: ${type} ${shown}`).to.equal(
-              isTaken,
-            );
+            expect(
+              isAccepted(kind, usual.with(index, value)),
+              `${kind}.${name}: ${type} ${shown}`,
+            ).to.equal(isTaken);
           }
         }
       }

@@ -11,8 +11,8 @@ import { defineService } from '../../src/service/define.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/storage/sql-database.js';
 import { stampTextFrom } from '../../src/timestamp/stamp.js';
 import { DISCARD } from '../../src/wire/failed-updates.js';
-import { forcedOutcome } from '../../src/wire/forced-codecs.js';
 import type { Arguments, Query, Update } from '../../src/wire/messages.js';
+import { schemaOf } from '../docs/wire-schemas.js';
 
 const TIME_MS = 1_800_000_000_000;
 
@@ -107,7 +107,7 @@ describe('a replica with a mistaken service', () => {
   };
   const expectSendableRefusal = (result: object): void => {
     expect(result).to.include({ kind: 'refused' });
-    forcedOutcome.schema.parse(Object.values(result));
+    schemaOf('result').parse(Object.values(result));
   };
 
   for (const [what, mistake] of Object.entries(THROWS)) {

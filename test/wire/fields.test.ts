@@ -3,37 +3,36 @@ import fc from 'fast-check';
 import { InvariantError } from '../../src/base/assert.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
-import { CODECS } from '../../src/wire/codecs.js';
-import { entry, transition } from '../../src/wire/entries.js';
 import {
   anything,
+  args,
   ballot,
   type Field,
   fields,
   flag,
-  grown,
   list,
-  map,
   memberId,
   name,
   nullable,
   oneOf,
+  openMap,
   optional,
+  origin,
   session,
   stamp,
   text,
   timestamp,
+  tuple,
   whole,
 } from '../../src/wire/fields.js';
-import { forcedOutcome, tip } from '../../src/wire/forced-codecs.js';
+import { tip } from '../../src/wire/forced-messages.js';
 import { FrameReader, FrameWriter } from '../../src/wire/frame.js';
-import { FREQUENT } from '../../src/wire/frequent.js';
-import type { MessageKind } from '../../src/wire/messages.js';
+import { entry, forcedOutcome, record, transition } from '../../src/wire/log-fields.js';
+import { MESSAGES as TABLE } from '../../src/wire/messages.js';
 import { pack, unpack } from '../../src/wire/msgpack.js';
-import { originField } from '../../src/wire/origin-field.js';
-import { record } from '../../src/wire/records.js';
 import { z } from 'zod';
-import { KINDS, MESSAGES } from './arbitraries.js';
+import { DOCUMENTED, schemaOf, schemaOfMessage, textOf } from '../docs/wire-schemas.js';
+import { MESSAGES } from './arbitraries.js';
 import { aForcedOutcome, anEntry, aRecord, aTransition, json } from './field-arbitraries.js';
 
 /** Values as unpackStrictly gives them, right and wrong ones, often at the edge of a rule. */
@@ -112,34 +111,48 @@ function isRead(field: Field<unknown>, value: unknown): boolean {
   }
 }
 
-const isAllowed = (field: Field<unknown>, value: unknown): boolean =>
-  field.schema.safeParse(value).success;
+const isAllowed = (schema: z.ZodType, value: unknown): boolean => schema.safeParse(value).success;
 
-/** Each field with a value that it takes. */
-const FIELDS: Record<string, readonly [Field<unknown>, unknown]> = {
-  'whole()': [whole(), 0],
-  'whole(1, 10)': [whole(1, 10), 10],
-  'text()': [text(), 'x'.repeat(1024)],
-  'text(3)': [text(3), 'abc'],
-  name: [name, 'rm-1'],
-  memberId: [memberId, 'rm-1.x7'],
-  session: [session, 'session-1'],
-  'oneOf(a, b)': [oneOf(['a', 'b']), 'b'],
-  flag: [flag, false],
-  anything: [anything, null],
-  map: [map, { a: [1] }],
-  'list(whole, 2)': [list(whole(), 2), [1, 2]],
-  'list(list(flag))': [list(list(flag, 2), 2), [[], [true]]],
-  'nullable(flag)': [nullable(flag), null],
-  'optional(flag)': [optional(flag), null],
-  stamp: [stamp, [36 ** 9 - 1, 2 ** 32 - 1]],
-  ballot: [ballot, [1, 'rm-1.x7']],
-  'ballot before all views': [ballot, [0, null]],
-  tip: [tip, [[0, null], 0]],
-  forcedOutcome: [forcedOutcome, ['repeated', null]],
-  'fields(a, b)': [fields({ a: whole(), b: nullable(text(3)) }), [1, null]],
-  'fields with anything last': [fields({ a: whole(), b: anything }), [1, null]],
-  grown: [grown(z.looseObject({ a: z.number() })), { a: 1, b: 2 }],
+const growing = z.looseObject({ a: z.number() });
+
+/** Each field with its schema and a valid value. */
+const FIELDS: Record<string, readonly [Field<unknown>, z.ZodType, unknown]> = {
+  'whole()': [whole(), schemaOf('whole'), 0],
+  'whole(1, 10)': [whole(1, 10), z.int().min(1).max(10), 10],
+  'text()': [text(), schemaOf('text'), 'x'.repeat(1024)],
+  'text(3)': [text(3), textOf(3), 'abc'],
+  name: [name, schemaOf('name'), 'rm-1'],
+  memberId: [memberId, schemaOf('member id'), 'rm-1.x7'],
+  session: [session, schemaOf('session'), 'session-1'],
+  'oneOf(a, b)': [oneOf(['a', 'b']), schemaOf('a / b'), 'b'],
+  flag: [flag, schemaOf('flag'), false],
+  anything: [anything, schemaOf('any'), null],
+  args: [args, schemaOf('args'), { a: [1] }],
+  'list(whole, 2)': [list(whole(), 2), schemaOf('list of up to 2 whole'), [1, 2]],
+  'list(list(flag))': [
+    list(list(flag, 2), 2),
+    schemaOf('list of up to 2 list of up to 2 flag'),
+    [[], [true]],
+  ],
+  'nullable(flag)': [nullable(flag), schemaOf('flag or nil'), null],
+  'optional(flag)': [optional(flag), schemaOf('flag or nil'), null],
+  stamp: [stamp, schemaOf('stamp'), [36 ** 9 - 1, 2 ** 32 - 1]],
+  ballot: [ballot, schemaOf('ballot'), [1, 'rm-1.x7']],
+  'ballot before all views': [ballot, schemaOf('ballot'), [0, null]],
+  tip: [tip, schemaOf('tip'), [[0, null], 0]],
+  forcedOutcome: [forcedOutcome, schemaOf('result'), ['repeated', null]],
+  tuple: [tuple(whole(), whole(1)), schemaOf('[whole, count]'), [0, 1]],
+  'fields(a, b)': [
+    fields({ a: whole(), b: nullable(text(3)) }),
+    z.tuple([schemaOf('whole'), textOf(3).nullable()]),
+    [1, null],
+  ],
+  'fields with anything last': [
+    fields({ a: whole(), b: anything }),
+    schemaOf('[whole, any]'),
+    [1, null],
+  ],
+  openMap: [openMap(growing), growing, { a: 1, b: 2 }],
 };
 
 /** Rows of names and numbers where all is right: what random values would hit too rarely. */
@@ -158,33 +171,32 @@ describe('a list', () => {
   it('that no reader would take stops its sender', () => {
     const two = list(whole(), 2);
     const to = new FrameWriter();
-    two.write([1, 2], to);
-    expect(unpack(to.whole(1))).to.deep.equal([[], [], [1, 2]]);
-    expect(() => two.write([1, 2, 3], new FrameWriter())).to.throw(InvariantError, 'a list of 3');
+    expect(unpack(to.pack(two.encode([1, 2], to)))).to.deep.equal([[], [], [1, 2]]);
+    expect(() => two.encode([1, 2, 3], new FrameWriter())).to.throw(InvariantError, 'a list of 3');
   });
 });
 
 describe('the reader of each field accepts what its schema accepts', () => {
-  for (const [what, [field, taken]] of Object.entries(FIELDS)) {
+  for (const [what, [field, schema, taken]] of Object.entries(FIELDS)) {
     it(what, () => {
-      expect([isRead(field, taken), isAllowed(field, taken)]).to.deep.equal([true, true]);
+      expect([isRead(field, taken), isAllowed(schema, taken)]).to.deep.equal([true, true]);
       fc.assert(
         fc.property(fc.oneof(raw, right), (value) => {
-          expect(isRead(field, value)).to.equal(isAllowed(field, value));
+          expect(isRead(field, value)).to.equal(isAllowed(schema, value));
         }),
         { numRuns: 1000 },
       );
     });
   }
 
-  for (const [what, field] of Object.entries({ timestamp, originField } as Record<
+  for (const [what, field] of Object.entries({ timestamp, origin } as Record<
     string,
     Field<unknown>
   >)) {
     it(`${what}, for the two that the frame has`, () => {
       fc.assert(
         fc.property(raw, (value) => {
-          const expected = isAllowed(field, value) && (value as number) < 2;
+          const expected = isAllowed(schemaOf(what), value) && (value as number) < 2;
           expect(isRead(field, value)).to.equal(expected);
         }),
       );
@@ -213,25 +225,23 @@ function mutated(message: unknown, path: readonly number[], value: unknown, how:
 const isUnknownIndex = (error: unknown): boolean =>
   error instanceof HearsayError && /there is no (origin|timestamp) /.test(error.message);
 
-/** Each kind of message, and what journals are made of, with values of it. */
-const WHOLES: Record<string, readonly [Field<unknown>, fc.Arbitrary<unknown>]> = {
+/** Each kind of message, and the contents of journals. A hello has no second schema: zod itself reads it. */
+const WHOLES: Record<string, readonly [Field<unknown>, z.ZodType | null, fc.Arbitrary<unknown>]> = {
   ...Object.fromEntries(
-    KINDS.map((kind) => [kind, [CODECS[kind].body as Field<unknown>, MESSAGES[kind]]]),
-  ),
-  ...Object.fromEntries(
-    Object.entries(FREQUENT).map(([kind, frequent]) => {
-      const { body } = CODECS[kind as MessageKind] as { readonly body: Field<unknown> };
-      return [`${kind}, written out`, [{ ...body, ...frequent }, MESSAGES[kind as MessageKind]]];
+    DOCUMENTED.map((documented) => {
+      const { kind } = documented;
+      const schema = kind === 'hello' ? null : schemaOfMessage(documented);
+      return [kind, [TABLE[kind].codec(kind), schema, MESSAGES[kind]]];
     }),
   ),
-  record: [record, aRecord],
-  entry: [entry, anEntry],
-  transition: [transition, aTransition],
-  'forced outcome': [forcedOutcome, aForcedOutcome],
+  record: [record, schemaOf('record'), aRecord],
+  entry: [entry, schemaOf('entry'), anEntry],
+  transition: [transition, schemaOf('transition'), aTransition],
+  'forced outcome': [forcedOutcome, schemaOf('result'), aForcedOutcome],
 };
 
 describe('the reader of each message agrees with its schema on mutated messages', () => {
-  for (const [what, [body, values]] of Object.entries(WHOLES)) {
+  for (const [what, [body, schema, values]] of Object.entries(WHOLES)) {
     it(what, () => {
       const seen = { read: 0, refused: 0 };
       fc.assert(
@@ -242,10 +252,9 @@ describe('the reader of each message agrees with its schema on mutated messages'
           fc.nat({ max: 3 }),
           (message, path, value, how) => {
             const to = new FrameWriter();
-            body.write(message, to);
-            const [origins, timestamps, whole] = unpack(to.whole(1)) as unknown[];
+            const bytes = to.pack(body.encode(message, to));
+            const [origins, timestamps, whole] = unpack(bytes) as unknown[];
             const changed = how === 3 ? whole : mutated(whole, path, value, how);
-            const expected = isAllowed(body, changed);
             let isTaken = true;
             try {
               readRaw(body, [origins, timestamps], changed);
@@ -254,7 +263,7 @@ describe('the reader of each message agrees with its schema on mutated messages'
               if (isUnknownIndex(error)) return;
               isTaken = false;
             }
-            expect(isTaken).to.equal(expected);
+            if (schema !== null) expect(isTaken).to.equal(isAllowed(schema, changed));
             seen[isTaken ? 'read' : 'refused']++;
           },
         ),
@@ -274,31 +283,8 @@ describe('the reader of each message agrees with its schema on mutated messages'
       const wrongLengths = lengths.map((length) => new Array<unknown>(length).fill(1));
       for (const value of [...wrongLengths, null, {}, what]) {
         expect(isRead(body, value)).to.equal(false);
-        expect(isAllowed(body, value)).to.equal(false);
+        expect(isAllowed(schemaOf(what), value)).to.equal(false);
       }
-    });
-  }
-});
-
-describe('a frequent message, which is written out', () => {
-  for (const [kind, frequent] of Object.entries(FREQUENT) as [MessageKind, Field<unknown>][]) {
-    it(`is what its fields say: ${kind}`, () => {
-      const { body } = CODECS[kind] as { readonly body: Field<unknown> };
-      const written = (field: Pick<Field<unknown>, 'write'>, message: unknown): unknown => {
-        const to = new FrameWriter();
-        field.write(message, to);
-        return unpack(to.whole(1));
-      };
-      fc.assert(
-        fc.property(MESSAGES[kind], (message) => {
-          const raw = written(body, message) as readonly unknown[];
-          expect(written(frequent, message)).to.deep.equal(raw);
-          const from = new FrameReader(pack(raw), LIMITS.messageBytes);
-          from.fields(3);
-          from.tables();
-          expect(frequent.read(from)).to.deep.equal(message);
-        }),
-      );
     });
   }
 });

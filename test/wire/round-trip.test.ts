@@ -9,7 +9,7 @@ import { FrameReader } from '../../src/wire/frame.js';
 import type { Message, StatusReport } from '../../src/wire/messages.js';
 import { decodeGroup, encodeGroup } from '../../src/wire/journal-group.js';
 import { pack, unpack } from '../../src/wire/msgpack.js';
-import { decodeResults, encodeResults } from '../../src/wire/results.js';
+import { decodeResults, encodeResults } from '../../src/wire/snapshot-parts.js';
 import { aTimestamp, ORIGINS } from '../timestamp/arbitraries.js';
 import { aMessage, KINDS, MESSAGES } from './arbitraries.js';
 import { aRecord, aTransition, keptResults } from './field-arbitraries.js';

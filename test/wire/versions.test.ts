@@ -4,17 +4,19 @@ import { FrameReader, FrameWriter } from '../../src/wire/frame.js';
 
 describe('wire: a field that a later version added', () => {
   const older = fields<{ a: number }>({ a: whole() });
-  const newer = fields<{ a: number; b: number }>({ a: whole(), b: since(4, whole(), 7) });
+  const newer = fields({ a: whole(), b: since(4, whole(), 7) });
 
   function sentIn(version: number) {
-    const to = new FrameWriter();
-    to.version = version;
-    newer.write({ a: 1, b: 2 }, to);
-    const from = new FrameReader(to.whole(1), 100);
+    const to = new FrameWriter(version);
+    const from = new FrameReader(to.pack(newer.encode({ a: 1, b: 2 }, to)), 100);
     from.fields(3);
     from.tables();
     return from;
   }
+
+  it('must come last', () => {
+    expect(() => fields({ b: since(4, whole(), 7), a: whole() })).to.throw('must come last');
+  });
 
   it('reaches a peer of that version', () => {
     expect(newer.read(sentIn(4))).to.deep.equal({ a: 1, b: 2 });

@@ -1,88 +1,29 @@
-/** The messages that each role may send a replica after the hello, and the records it takes from another one. */
+/** Checks the messages that a replica receives after the handshake. */
 
 import { HearsayError } from '../../base/errors.js';
-import type { LinkId, ReplicaEvent } from '../../replica/events.js';
+import {
+  type CoreMessage,
+  DRIVER_KINDS,
+  type LinkId,
+  type ReplicaEvent,
+} from '../../replica/events.js';
 import type { Forward } from '../../wire/forced-messages.js';
-import type { Hello, Message, MessageKind, Update } from '../../wire/messages.js';
+import { type Hello, kindsSent, type Message, type Update } from '../../wire/messages.js';
 import type { ServiceState } from './state/service-state.js';
 
-/** Kinds that are not named are for somebody else. */
-const SENDERS: Readonly<Partial<Record<MessageKind, Hello['role']>>> = {
-  update: 'frontend',
-  query: 'frontend',
-  cancel: 'frontend',
-  'status-request': 'frontend',
-  'set-status': 'frontend',
-  watch: 'frontend',
-  'change-members': 'frontend',
-  recover: 'frontend',
-  'get-backup': 'frontend',
-  'get-failed-updates': 'frontend',
-  rebuild: 'frontend',
-  heartbeat: 'replica',
-  gossip: 'replica',
-  'gossip-acknowledged': 'replica',
-  fetch: 'replica',
-  fetched: 'replica',
-  forward: 'replica',
-  forwarded: 'replica',
-  'pre-vote': 'replica',
-  vote: 'replica',
-  'vote-answered': 'replica',
-  prepare: 'replica',
-  'prepare-ok': 'replica',
-  nack: 'replica',
-  'get-state': 'replica',
-  state: 'replica',
-  frozen: 'replica',
-  'claim-granted': 'replica',
-  'claim-refused': 'replica',
-  retired: 'replica',
-  handover: 'replica',
-  leave: 'replica',
-  'state-check': 'replica',
-  'recover-halt': 'replica',
-  'recover-halted': 'replica',
-  'recover-release': 'replica',
-  'get-snapshot': 'joiner',
+const ACCEPTED_FROM = {
+  client: kindsSent('client > replica'),
+  frontend: kindsSent('frontend > replica'),
+  replica: kindsSent('replica > replica'),
+  joiner: kindsSent('joiner > replica'),
 };
 
-type CoreMessage = Extract<ReplicaEvent, { kind: 'message' }>['message'];
+const CORE_KINDS = new Set([...ACCEPTED_FROM.frontend, ...ACCEPTED_FROM.replica]);
+for (const kind of DRIVER_KINDS) CORE_KINDS.delete(kind);
 
-/** Messages that the driver hands on as they came. */
-const FOR_CORE: Readonly<Record<CoreMessage['kind'], true>> = {
-  query: true,
-  cancel: true,
-  heartbeat: true,
-  gossip: true,
-  'gossip-acknowledged': true,
-  fetch: true,
-  fetched: true,
-  forwarded: true,
-  'pre-vote': true,
-  vote: true,
-  'vote-answered': true,
-  prepare: true,
-  'prepare-ok': true,
-  nack: true,
-  'get-state': true,
-  state: true,
-  frozen: true,
-  'claim-granted': true,
-  'claim-refused': true,
-  retired: true,
-  handover: true,
-  leave: true,
-  'change-members': true,
-  recover: true,
-  'recover-halt': true,
-  'recover-halted': true,
-  'recover-release': true,
-};
+export const isForCore = (message: Message): message is CoreMessage => CORE_KINDS.has(message.kind);
 
-export const isForCore = (message: Message): message is CoreMessage => message.kind in FOR_CORE;
-
-/** An update as the core is told of it, checked. Throws HearsayError INVALID. */
+/** Checks an update and makes the core's event for it. Throws HearsayError INVALID. */
 export function updateEvent(
   service: Pick<ServiceState, 'bodyOf' | 'orderingOf'>,
   came: {
@@ -102,13 +43,13 @@ export function updateEvent(
   throw new HearsayError('INVALID', `${request.operation} is not forced: no primary orders it`);
 }
 
-/** Why a message is not taken, or null: it is somebody else's to send, or its records are not sound. */
+/** Returns an error if the role may not send the message or its records are invalid, and null otherwise. */
 export function refusalOfMessage(
   message: Message,
   from: Hello['role'],
   service: Pick<ServiceState, 'checkRecords' | 'checkEntries'>,
 ): HearsayError | null {
-  if (SENDERS[message.kind] !== from) {
+  if (!ACCEPTED_FROM[from].has(message.kind)) {
     const sender = from === 'frontend' ? 'a front end' : `a ${from}`;
     return new HearsayError('INVALID', `${message.kind} is not for ${sender} to send to a replica`);
   }

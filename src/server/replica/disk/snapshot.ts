@@ -6,10 +6,14 @@ import type { ExecutedEntries, Interval } from '../../../log/executed-table.js';
 import type { SnapshotState } from '../../../replica/state.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { Stamp } from '../../../timestamp/stamp.js';
-import { decodeKept, encodeKept } from '../../../wire/kept.js';
 import { FrameReader } from '../../../wire/frame.js';
 import { pack } from '../../../wire/msgpack.js';
-import { decodeResults, encodeResults } from '../../../wire/results.js';
+import {
+  decodeKept,
+  decodeResults,
+  encodeKept,
+  encodeResults,
+} from '../../../wire/snapshot-parts.js';
 
 /** The number of the form below. A change of the form raises it, and the form before is still read then. */
 const FORMAT = 3;

@@ -1,0 +1,199 @@
+/** The contents of the update log and the forced log, encoded alike in messages, the journal and snapshots. */
+
+import type { SessionId } from '../base/ids.js';
+import { LIMITS } from '../base/limits.js';
+import type { ForcedEntry, ForcedTransition, MemberNote } from '../log/forced-log.js';
+import type { Configuration, Final, Member, MembershipChange } from '../log/membership.js';
+import { isAlias, type TravellingRecord, type UpdateBody } from '../log/record.js';
+import type { ForcedOutcome } from '../log/results-table.js';
+import { bodyDigest } from './digest.js';
+import {
+  args,
+  ballot,
+  digest,
+  type Field,
+  fields,
+  flag,
+  list,
+  memberId,
+  name,
+  nullable,
+  oneOf,
+  optional,
+  origin,
+  outcome,
+  session,
+  stamp,
+  text,
+  timestamp,
+  whole,
+} from './fields.js';
+import type { FrameReader, FrameWriter } from './frame.js';
+import { malformed } from './unpack.js';
+
+const natural = whole();
+const positive = whole(1);
+const shortText = text();
+
+// ---- Updates ----
+
+/** Appends the last four fields of an update's body to `head`. */
+function withBody(head: unknown[], body: UpdateBody, to: FrameWriter): unknown[] {
+  head.push(stamp.encode(body.stamp, to), body.operation, body.args, body.user);
+  return head;
+}
+
+/** Reads those four fields. The receiver always computes the digest itself. */
+function readBody(by: SessionId, n: number, from: FrameReader): UpdateBody {
+  const at = stamp.read(from);
+  const operation = shortText.read(from);
+  const given = args.read(from);
+  const user = shortText.read(from);
+  const computed = bodyDigest(operation, given, user, at, by);
+  return { session: by, n, stamp: at, operation, args: given, user, digest: computed };
+}
+
+export const updateBody: Field<UpdateBody> = {
+  encode: (body, to) => withBody([body.session, body.n], body, to),
+  read: (from) => {
+    from.fields(6);
+    return readBody(session.read(from), positive.read(from), from);
+  },
+};
+
+const ALIAS_LENGTH = 6;
+const RECORD_LENGTH = 9;
+
+/** `[origin, seq, prev, session, n, …]`, continued by the body, or by the digest for an alias. */
+export const record: Field<TravellingRecord> = {
+  encode: (value, to) => {
+    const source = to.indexOfOrigin(value.origin);
+    const prev = to.indexOfTimestamp(value.prev);
+    return isAlias(value)
+      ? [source, value.seq, prev, value.id.session, value.id.n, value.id.digest]
+      : withBody([source, value.seq, prev, value.body.session, value.body.n], value.body, to);
+  },
+  read: (from) => {
+    const length = from.list('expected a record');
+    if (length !== ALIAS_LENGTH && length !== RECORD_LENGTH) {
+      throw malformed(`a record is a list of ${RECORD_LENGTH} or ${ALIAS_LENGTH} fields`);
+    }
+    const source = origin.read(from);
+    const seq = positive.read(from);
+    const prev = timestamp.read(from);
+    const by = session.read(from);
+    const n = positive.read(from);
+    return length === ALIAS_LENGTH
+      ? { origin: source, seq, prev, id: { session: by, n, digest: digest.read(from) } }
+      : { origin: source, seq, prev, body: readBody(by, n, from) };
+  },
+};
+
+// ---- Membership ----
+
+/** The most replicas, front ends or origins in one list. */
+export const MOST_PROCESSES = LIMITS.timestampEntries;
+
+export const final = fields<Final>({ origin, final: natural });
+export const finals = list(final, MOST_PROCESSES);
+
+/** One start of a process on a data directory. The nonce distinguishes copies of the directory (rules E). */
+export const boot = fields({ number: natural, nonce: shortText });
+
+export const memberNote = fields<MemberNote>({ member: memberId, boot, promises: natural });
+
+export const configuration: Field<Configuration> = fields<Configuration>({
+  epoch: positive,
+  members: list(
+    fields<Member>({ name, id: nullable(memberId), address: shortText }),
+    MOST_PROCESSES,
+  ),
+  leaving: list(memberId, MOST_PROCESSES),
+  closing: list(origin, MOST_PROCESSES),
+  version: positive,
+});
+
+type ChangeKind = MembershipChange['kind'];
+type ChangeOf<Kind> = Omit<Extract<MembershipChange, { kind: Kind }>, 'kind'>;
+
+const CHANGES: Readonly<Record<ChangeKind, Field<object>>> = {
+  configure: fields<ChangeOf<'configure'>>({ configuration }),
+  activate: fields<ChangeOf<'activate'>>({ epoch: positive, cut: timestamp, finals }),
+  drop: fields<ChangeOf<'drop'>>({ origins: list(origin, MOST_PROCESSES) }),
+  recover: fields<ChangeOf<'recover'>>({
+    generation: positive,
+    plan: shortText,
+    firstSeq: positive,
+    configuration,
+    cut: timestamp,
+    finals,
+  }),
+};
+
+const changeKind = oneOf(Object.keys(CHANGES) as ChangeKind[]);
+
+/** `[kind, content]`. An unknown kind is rejected, never skipped (rules I). */
+const membershipChange: Field<MembershipChange> = {
+  encode: (value, to) => [value.kind, CHANGES[value.kind].encode(value, to)],
+  read: (from) => {
+    from.fields(2);
+    const kind = changeKind.read(from);
+    return { kind, ...CHANGES[kind].read(from) } as MembershipChange;
+  },
+};
+
+// ---- The forced log ----
+
+const NO_OP_LENGTH = 4;
+const CHANGE_LENGTH = 5;
+const UPDATE_LENGTH = 11;
+
+/** `[seq, born, committed, prev, …]`. The length of the list gives the kind of entry. */
+export const entry: Field<ForcedEntry> = {
+  encode: (value, to) => {
+    const head = [
+      value.seq,
+      ballot.encode(value.born, to),
+      value.committed,
+      to.indexOfTimestamp(value.prev),
+    ];
+    if (value.kind === 'no-op') return head;
+    if (value.kind === 'change') return [...head, membershipChange.encode(value.change, to)];
+    head.push(value.body.session, value.body.n, value.answered);
+    return withBody(head, value.body, to);
+  },
+  read: (from) => {
+    const length = from.list('expected an entry');
+    if (length !== UPDATE_LENGTH && length !== CHANGE_LENGTH && length !== NO_OP_LENGTH) {
+      throw malformed(
+        `an entry is a list of ${UPDATE_LENGTH}, ${CHANGE_LENGTH} or ${NO_OP_LENGTH} fields`,
+      );
+    }
+    const seq = positive.read(from);
+    const born = ballot.read(from);
+    const committed = natural.read(from);
+    const prev = timestamp.read(from);
+    if (length === NO_OP_LENGTH) return { kind: 'no-op', seq, born, committed, prev };
+    if (length === CHANGE_LENGTH) {
+      return { kind: 'change', seq, born, committed, prev, change: membershipChange.read(from) };
+    }
+    const by = session.read(from);
+    const n = positive.read(from);
+    const answered = natural.read(from);
+    return { kind: 'update', seq, born, committed, prev, body: readBody(by, n, from), answered };
+  },
+};
+
+export const transition = fields<ForcedTransition>({
+  view: optional(ballot),
+  lnv: optional(ballot),
+  keep: optional(natural),
+  entries: optional(list(entry)),
+  commit: optional(natural),
+  mayVote: optional(flag),
+  note: optional(memberNote),
+  floorMs: optional(natural),
+  halted: optional(shortText),
+});
+
+export const forcedOutcome: Field<ForcedOutcome> = outcome(['repeated', 'expired']);

@@ -1,0 +1,132 @@
+/** Encodes the protocol's state in a snapshot. Each of the two parts begins with the tables of a frame. */
+
+import type { KeptOrder } from '../log/forced-log.js';
+import type { KeptMembership } from '../log/membership.js';
+import type { KeptResults } from '../log/results-table.js';
+import type { KeptLog } from '../log/update-log.js';
+import {
+  ballot,
+  digest,
+  type Field,
+  fields,
+  flag,
+  list,
+  memberId,
+  nullable,
+  origin,
+  session,
+  stamp,
+  text,
+  timestamp,
+  tuple,
+  whole,
+} from './fields.js';
+import { type FrameReader, FrameWriter } from './frame.js';
+import {
+  configuration,
+  entry,
+  final,
+  forcedOutcome,
+  memberNote,
+  updateBody,
+} from './log-fields.js';
+import { malformed } from './unpack.js';
+
+export interface Kept {
+  readonly membership: KeptMembership | null;
+  readonly forced: KeptOrder | null;
+  readonly log: KeptLog;
+}
+
+const flatSettlement = tuple(origin, whole(), timestamp);
+
+const settlement: Field<KeptMembership['settled'][number]> = {
+  encode: ([of, { final: end, cut }], to) => flatSettlement.encode([of, end, cut], to),
+  read: (from) => {
+    const [of, end, cut] = flatSettlement.read(from);
+    return [of, { final: end, cut }];
+  },
+};
+
+const membership = nullable(
+  fields<KeptMembership>({
+    configuration,
+    previous: nullable(configuration),
+    isActivated: flag,
+    cut: timestamp,
+    settled: list(settlement),
+    dropped: list(final),
+    retired: list(tuple(memberId, timestamp)),
+    generations: list(whole(1)),
+    plan: text(),
+  }),
+);
+
+const forced = nullable(
+  fields<KeptOrder>({
+    base: whole(),
+    baseUpdate: whole(),
+    baseBorn: ballot,
+    entries: list(entry),
+    view: ballot,
+    lnv: ballot,
+    commit: whole(),
+    mayVote: flag,
+    promises: whole(),
+    notes: list(memberNote),
+    floorMs: whole(),
+    halted: text(),
+    executed: whole(),
+    executedView: ballot,
+  }),
+);
+
+const log = fields<KeptLog>({ base: whole(), collected: timestamp, bodies: list(updateBody) });
+
+/** `[origins, timestamps, membership, forced log, update log]` */
+export function encodeKept(kept: Kept): Uint8Array {
+  const to = new FrameWriter();
+  return to.pack(
+    membership.encode(kept.membership, to),
+    forced.encode(kept.forced, to),
+    log.encode(kept.log, to),
+  );
+}
+
+/** Reads the output of {@link encodeKept}. Throws HearsayError INVALID on anything else. */
+export function decodeKept(from: FrameReader): Kept {
+  from.fields(5);
+  from.tables();
+  const kept = {
+    membership: membership.read(from),
+    forced: forced.read(from),
+    log: log.read(from),
+  };
+  if (kept.forced !== null) checkForcedLog(kept.forced);
+  return kept;
+}
+
+function checkForcedLog({ base, entries, commit, executed }: KeptOrder): void {
+  const op = base + entries.length;
+  const isContiguous = entries.every(({ seq }, index) => seq === base + index + 1);
+  if (!isContiguous || base > executed || executed > commit || commit > op) {
+    throw malformed(`a forced log from ${base} to ${op}, executed to ${executed} of ${commit}`);
+  }
+}
+
+const interval = tuple(whole(1), whole(1));
+const result = tuple(whole(1), digest, forcedOutcome, timestamp);
+const sessions = list(tuple(session, stamp, list(interval), list(result)));
+
+/** The results of forced updates: `[origins, timestamps, latest, sessions]`. */
+export function encodeResults(results: KeptResults): Uint8Array {
+  const to = new FrameWriter();
+  return to.pack(stamp.encode(results.latest, to), sessions.encode(results.sessions, to));
+}
+
+/** Reads the output of {@link encodeResults}. Throws HearsayError INVALID on anything else. */
+export function decodeResults(from: FrameReader): KeptResults {
+  from.fields(4);
+  from.tables();
+  return { latest: stamp.read(from), sessions: sessions.read(from) };
+}

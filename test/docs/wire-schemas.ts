@@ -1,0 +1,152 @@
+/** The messages of docs/protocol.md as zod schemas: an independent oracle for the readers of src/wire. */
+
+import { z } from 'zod';
+import { ERROR_CODES } from '../../src/base/errors.js';
+import { isMemberId, isName, isSessionId } from '../../src/base/ids.js';
+import { LIMITS } from '../../src/base/limits.js';
+import type { MessageKind } from '../../src/wire/messages.js';
+import { blocks } from './pages.js';
+
+export interface DocumentedMessage {
+  readonly number: number;
+  readonly kind: MessageKind;
+  readonly route: string;
+  readonly since: number;
+  readonly fields: readonly (readonly [name: string, type: string, since: number])[];
+}
+
+const sinceOf = (line: string): number => Number(/since (\d+)\b(?<!1970)/.exec(line)?.[1] ?? 3);
+
+/** Each message has a line `10 kind   sender → receiver`, then a line `   name   type   note` for each field. */
+export const DOCUMENTED: readonly DocumentedMessage[] = blocks('docs/protocol.md', 'wire')
+  .join('\n')
+  .split(/\n(?=\d)/)
+  .map((block) => {
+    const [head = '', ...lines] = block.split('\n').filter((line) => line.trim() !== '');
+    const [, number, kind, route = ''] = /^(\d+) +(\S+) +(.*?)(?: {2}|$)/.exec(head) ?? [];
+    const fields = lines.map((line) => {
+      const [name = '', type = ''] = line.trim().split(/ {2,}/);
+      return [name, type, sinceOf(line)] as const;
+    });
+    return {
+      number: Number(number),
+      kind: kind as MessageKind,
+      route,
+      since: sinceOf(head),
+      fields,
+    };
+  });
+
+const tuple = (...items: z.ZodType[]): z.ZodType => z.tuple(items as [z.ZodType]);
+const many = (item: z.ZodType): z.ZodType => z.array(item).max(LIMITS.timestampEntries);
+/** zod's `max` would count code points, not UTF-16 units. */
+export const textOf = (most: number): z.ZodType => z.string().refine((raw) => raw.length <= most);
+
+const whole = z.number().int().min(0);
+const count = whole.min(1);
+const flag = z.boolean();
+const text = textOf(LIMITS.stringLength);
+const longText = textOf(16 * LIMITS.stringLength);
+const name = z.string().refine(isName);
+const memberId = z.string().refine(isMemberId);
+const session = z.string().refine(isSessionId);
+const code = z.enum(Object.keys(ERROR_CODES));
+const digest = z.string().regex(/^[0-9a-f]{32}$/);
+const stamp = tuple(whole.lt(36 ** 9), whole.lt(2 ** 32));
+const args = z.record(z.string(), z.json());
+const ballot = z.union([tuple(z.literal(0), z.null()), tuple(count, memberId)]);
+const outcome = (...bare: string[]): z.ZodType =>
+  z.union([tuple(z.enum(['value', ...bare]), z.unknown()), tuple(z.literal('refused'), longText)]);
+const result = outcome('repeated', 'expired');
+const boot = tuple(whole, text);
+const final = tuple(whole, whole);
+const member = tuple(name, memberId.nullable(), text);
+const configuration = tuple(count, many(member), many(memberId), many(whole), count);
+const change = z.union([
+  tuple(z.literal('configure'), tuple(configuration)),
+  tuple(z.literal('activate'), tuple(count, whole, many(final))),
+  tuple(z.literal('drop'), tuple(many(whole))),
+  tuple(z.literal('recover'), tuple(count, text, count, configuration, whole, many(final))),
+]);
+const body = [stamp, text, args, text];
+const recordHead = [whole, count, whole, session, count];
+const noOp = [count, ballot, whole, whole];
+const entry = z.union([
+  tuple(...noOp),
+  tuple(...noOp, change),
+  tuple(...noOp, session, count, whole, ...body),
+]);
+const transition = [
+  ballot,
+  ballot,
+  whole,
+  z.array(entry),
+  whole,
+  flag,
+  tuple(memberId, boot, whole),
+  whole,
+  text,
+];
+const word = z.string().optional();
+const counts = z.record(z.string(), z.number()).optional();
+
+const NAMED: Readonly<Record<string, z.ZodType>> = {
+  whole,
+  count,
+  flag,
+  text,
+  name,
+  session,
+  code,
+  digest,
+  stamp,
+  args,
+  ballot,
+  result,
+  boot,
+  final,
+  configuration,
+  entry,
+  timestamp: whole,
+  origin: whole,
+  time: count.max(LIMITS.timeoutMs),
+  'long text': longText,
+  'member id': memberId,
+  any: z.unknown(),
+  bytes: z.instanceof(Uint8Array),
+  hash: textOf(64),
+  outcome: outcome('holds', 'executed'),
+  reply: z.union([tuple(result, whole, whole, stamp), tuple(code, longText)]),
+  tip: tuple(ballot, whole),
+  standing: tuple(ballot, ballot, whole, whole, flag, tuple(name, ballot).nullable()),
+  record: z.union([tuple(...recordHead, digest), tuple(...recordHead, ...body)]),
+  transition: tuple(...transition.map((item) => item.nullable())),
+  address: tuple(name, text),
+  event: z.looseObject({
+    at: z.number(),
+    host: z.string(),
+    event: z.string(),
+    id: word,
+    from: word,
+    to: word,
+    before: counts,
+    after: counts,
+    detail: word,
+  }),
+};
+
+/** Translates a type from the page's notation. */
+export function schemaOf(type: string): z.ZodType {
+  const named = NAMED[type];
+  if (named !== undefined) return named;
+  if (type.endsWith(' or nil')) return schemaOf(type.replace(/ or nil$/, '')).nullable();
+  const [, most, item] = /^list of up to (\d+) (.*)$/.exec(type) ?? [];
+  if (item !== undefined) return z.array(schemaOf(item)).max(Number(most));
+  if (type.startsWith('[')) return tuple(...type.slice(1, -1).split(', ').map(schemaOf));
+  return z.literal(type.split(' / ').map((each) => (/^\d+$/.test(each) ? Number(each) : each)));
+}
+
+export const schemaOfMessage = ({ fields }: DocumentedMessage): z.ZodType =>
+  tuple(
+    ...fields.map(([, type, since]) => (since > 3 ? schemaOf(type).optional() : schemaOf(type))),
+  );
