@@ -2,8 +2,8 @@
 
 import { CausalQueue } from '../src/log/causal-queue.js';
 import type { TravellingRecord } from '../src/log/record.js';
-import { OperationMeter } from '../src/server/metrics/operation-meter.js';
-import { ReplicaMeter } from '../src/server/metrics/replica-meter.js';
+import { OperationMeter } from '../src/server/frontend/metrics.js';
+import { ReplicaMeter } from '../src/server/replica/meter.js';
 import { kv } from '../src/service/kv/kv.js';
 import { TimestampBuilder } from '../src/timestamp/vector-timestamp.js';
 import type { MessageOf } from '../src/wire/messages.js';
@@ -45,7 +45,7 @@ export function metricsCases(): MicroCase[] {
       name: 'gossip, 64 records a message',
       unit: 'record',
       round: () => {
-        replica.takes(1, gossip, state, 0);
+        replica.countMessage(1, gossip, state, 0);
         return gossip.records.length;
       },
     },
@@ -53,7 +53,7 @@ export function metricsCases(): MicroCase[] {
       name: 'a batch for the disk',
       unit: 'batch',
       round: () => {
-        for (let batch = 0; batch < ROUND; batch++) replica.writes(ROUND)();
+        for (let batch = 0; batch < ROUND; batch++) replica.startWrite(ROUND)();
         return ROUND;
       },
     },

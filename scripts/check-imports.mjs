@@ -27,6 +27,26 @@ const MESSAGES = ['messages', 'forced-messages', 'membership-messages'].map((fil
 const REPLICA_TYPES = ['effects', 'events', 'identity'].map((file) => typesOf(`replica/${file}`));
 const LAYERS = ['replica/gossip', 'replica/order', 'replica/members'];
 
+const SERVER = ['base', 'timestamp', 'log', 'wire', 'ports', 'observe', 'service', 'runtime'];
+const SERVER_ROOM = [
+  ...SERVER,
+  'type:server/flags',
+  'server/shared',
+  'server/metrics',
+  'transport/words',
+];
+// The real world. Only the files that compose a process see it, and the drivers get it as ports.
+const ADAPTERS = [
+  'access',
+  'discovery',
+  'storage',
+  'transport',
+  'runtime/system',
+  'server/shared/adapters',
+  'server/metrics/serve',
+  'node:*',
+];
+
 const TABLE = {
   base: { may: ['@noble/hashes'] },
   timestamp: { may: ['base'] },
@@ -86,44 +106,33 @@ const TABLE = {
   'service/hungry': { may: ['base', 'ports', 'service', 'zod', 'postcode'] },
   // What clients and servers both need around their cores.
   runtime: { may: ['base', 'ports', 'wire', 'transport/words', 'service/failure-text'] },
-  server: {
-    may: [
-      ...[
-        'base',
-        'timestamp',
-        'log',
-        'wire',
-        'replica',
-        ...LAYERS,
-        'frontend',
-        'ports',
-        'observe',
-        'service',
-      ],
-      'flags',
-      'runtime',
-      // The same words come of every transport.
-      'transport/words',
-    ],
-    main: ['*'],
-  },
-  // It asks as a client does.
-  'server/http': {
-    may: [
-      ...['base', 'wire', 'ports', 'service', 'timestamp', 'frontend', 'server'],
-      'runtime/changing-answers',
-    ],
-  },
   'runtime/system': { may: ['base', 'ports', 'node:crypto'] },
-  // The adapters' side of src/server: what these build, the drivers take as ports.
-  'server/shared/run': { may: ['*'] },
-  'server/replica/run': { may: ['*'] },
-  'server/frontend/run': { may: ['*'] },
-  'server/http/health': { may: ['ports'] },
-  'server/replica/loop-delay': { may: ['node:perf_hooks'] },
+  // The replica and the front end never import each other, and what they share imports neither.
+  server: { may: [...SERVER, 'flags'] },
+  'server/shared': { may: SERVER_ROOM },
+  'server/shared/adapters': { may: [...SERVER_ROOM, ...ADAPTERS, 'pino'] },
+  'server/replica': { may: [...SERVER_ROOM, 'replica', ...LAYERS] },
+  'server/replica/run': {
+    may: [
+      ...SERVER_ROOM,
+      ...ADAPTERS,
+      'replica',
+      'server/replica',
+      'server/replica/disk/initial-state',
+      'storage/pages',
+      'storage/memory',
+    ],
+  },
+  'server/frontend': { may: [...SERVER_ROOM, 'frontend'] },
+  'server/frontend/run': {
+    may: [...SERVER_ROOM, ...ADAPTERS, 'server/frontend', 'server/http', 'server/http/page-files'],
+  },
+  // The HTTP API is a client of the front end in the same process.
+  'server/http': { may: [...SERVER, 'frontend/past', 'type:server/frontend'] },
+  'server/metrics': { may: [] },
   'server/metrics/registry': { may: ['ports', 'server/metrics', 'prom-client'] },
   'server/metrics/serve': {
-    may: ['ports', 'server', 'runtime/system', 'server/metrics/registry', 'node:fs'],
+    may: ['ports', 'runtime', 'runtime/system', 'server/metrics', 'server/metrics/registry'],
   },
   'server/http/page-files': { may: ['ports', 'runtime', 'node:fs'] },
   'server/replica/disk/initial-state': {
@@ -161,8 +170,7 @@ const TABLE = {
     may: [
       ...['page', 'browser', 'observe', 'service/arguments', 'type:wire/messages', 'preact'],
       'base/errors',
-      'client/clock-warnings',
-      'client/divergence',
+      'client/member-notes',
       'client/shop',
     ],
   },
@@ -170,10 +178,32 @@ const TABLE = {
   // What is promised, judged by what clients saw: it knows nothing of how it comes about.
   'lab/check': { may: ['base', 'zod'] },
   // Replica cores without drivers: what a step wants done, on plain disks, and what must hold after it.
-  'lab/cores': { may: ['base', 'timestamp', 'log', 'wire', 'replica', ...LAYERS, 'server'] },
+  'lab/cores': {
+    may: [
+      'base',
+      'timestamp',
+      'log',
+      'wire',
+      'replica',
+      ...LAYERS,
+      'server/replica',
+      'server/shared',
+    ],
+  },
   'lab/explore': {
     may: [
-      ...['base', 'timestamp', 'log', 'wire', 'replica', ...LAYERS, 'frontend', 'ports', 'server'],
+      ...[
+        'base',
+        'timestamp',
+        'log',
+        'wire',
+        'replica',
+        ...LAYERS,
+        'frontend',
+        'ports',
+        'server/replica',
+        'server/shared',
+      ],
       ...['client/session', 'lab/cores'],
     ],
     main: ['node:*'],
@@ -214,7 +244,6 @@ const TABLE = {
         'server/replica/life/snapshot-download',
         'flags',
         'runtime',
-        'server/shared/run',
         'server/replica/run',
         'server/frontend/run',
         'launch/own-service',
@@ -232,7 +261,15 @@ const TABLE = {
     may: [
       ...['access/keyed-transport', 'access/shared-keys'],
       ...['base', 'timestamp', 'log', 'wire', 'replica', 'frontend', 'ports', 'observe', 'service'],
-      ...['server', 'client', 'client/session', 'lab/check', 'discovery/dns-name'],
+      ...[
+        'server/replica',
+        'server/frontend',
+        'server/shared',
+        'client',
+        'client/session',
+        'lab/check',
+        'discovery/dns-name',
+      ],
       ...['storage/memory', 'lab/network', 'transport/dialer'],
     ],
     main: ['lab/sim', 'lab/sim/components', 'lab/sim/crew', 'node:*'],

@@ -24,7 +24,7 @@ export type {
   UpdateOptions,
   UpdateResult,
 } from './client/api.js';
-export type { ClientEvent, ClientEvents, ClientListener } from './client/client-events.js';
+export type { ClientEvent, ClientEvents, ClientListener } from './client/events.js';
 export type { ReconnectOptions } from './client/reconnect.js';
 export type { ArgumentDescription, OperationDescription } from './base/operation-description.js';
 export type { TraceEvent } from './wire/messages.js';

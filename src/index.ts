@@ -29,7 +29,7 @@ export type {
   UpdateOptions,
   UpdateResult,
 } from './client/api.js';
-export type { ClientEvent, ClientEvents, ClientListener } from './client/client-events.js';
+export type { ClientEvent, ClientEvents, ClientListener } from './client/events.js';
 export type { ReconnectOptions } from './client/reconnect.js';
 export type { Database, SqlRow, SqlValue, StateDatabase } from './ports/database.js';
 export type { Source, SourceRow } from './ports/source.js';

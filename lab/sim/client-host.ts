@@ -1,7 +1,7 @@
 /** A client's machine: the library as it ships, which can vanish in the middle of anything. */
 
 import type { Name } from '../../src/base/ids.js';
-import type { ClientComponents, SessionClient } from '../../src/client/client-driver.js';
+import type { ClientComponents, SessionClient } from '../../src/client/driver.js';
 import { Host, type Surroundings } from './host.js';
 
 export class ClientHost extends Host {

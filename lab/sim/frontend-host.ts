@@ -1,7 +1,7 @@
 /** A front end's machine. It keeps nothing that outlives the process. */
 
 import type { Name } from '../../src/base/ids.js';
-import { FrontendDriver } from '../../src/server/frontend/frontend-driver.js';
+import { FrontendDriver } from '../../src/server/frontend/driver.js';
 import { Host, type Surroundings } from './host.js';
 
 export class FrontendHost extends Host {

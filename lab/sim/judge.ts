@@ -3,7 +3,7 @@
 import { digestOf } from '../../src/base/digest.js';
 import { checkHistory } from '../check/check-history.js';
 import type { History, HistoryOperation } from '../check/history.js';
-import { DIVERGED } from '../../src/server/replica/state/state-comparison.js';
+import { DIVERGED } from '../../src/server/replica/state/comparison.js';
 import { pack } from '../../src/wire/msgpack.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
 import { clientPause } from './faults/processes.js';

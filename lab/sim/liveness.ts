@@ -3,7 +3,7 @@
  * waits for anything. All times are virtual.
  */
 
-import type { ReplicaFigures } from '../../src/server/replica/replica-report.js';
+import type { ReplicaFigures } from '../../src/server/replica/report.js';
 import type { ReplicaHost } from './replica-host.js';
 import type { World } from './world.js';
 

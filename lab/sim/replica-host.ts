@@ -8,7 +8,7 @@ import { assert } from '../../src/base/assert.js';
 import type { FatalError, HearsayError } from '../../src/base/errors.js';
 import { type MemberId, memberIdOf, type Name } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import type { ReplicaDriver } from '../../src/server/replica/replica-driver.js';
+import type { ReplicaDriver } from '../../src/server/replica/driver.js';
 import { type LifeCluster, ReplicaLife } from '../../src/server/replica/life/life.js';
 import type { StateDatabase } from '../../src/ports/database.js';
 import type { Scheduler } from '../../src/ports/scheduler.js';

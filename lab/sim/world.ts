@@ -7,7 +7,7 @@
 import { assert } from '../../src/base/assert.js';
 import type { MemberId, Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { SessionClient } from '../../src/client/client-driver.js';
+import { SessionClient } from '../../src/client/driver.js';
 import type { Client, ClientOptions } from '../../src/client/api.js';
 import { toTraceEvent } from '../../src/observe/trace.js';
 import type { StateDatabase } from '../../src/ports/database.js';

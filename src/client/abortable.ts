@@ -1,4 +1,4 @@
-/** Waiting that the program may end by an AbortSignal. */
+/** Makes a wait abortable with an AbortSignal. */
 
 /**
  * Settles as `begin` does, unless the signal comes first: then it rejects with the signal's reason, as the

@@ -1,4 +1,4 @@
-/** The client library as users see it, apart from how it works. */
+/** The public types of the client library. */
 
 /// <reference lib="esnext.disposable" preserve="true" />
 
@@ -14,11 +14,11 @@ import type {
   StatusValue,
   TraceEvent,
 } from '../wire/messages.js';
-import type { ClientEvent, ClientListener } from './client-events.js';
+import type { ClientEvent, ClientListener } from './events.js';
 import type { ReconnectOptions } from './reconnect.js';
 
 export interface ClientOptions {
-  /** The user who asks; services that do not care take the empty default. @default '', or the token's */
+  /** The user of all requests. @default the token's user, or '' */
   readonly user?: string;
   /** @default 'auto' */
   readonly consistency?: Consistency;
@@ -27,32 +27,32 @@ export interface ClientOptions {
   /** An update with fewer durable copies in the end is UNAVAILABLE. @default 1 */
   readonly minCopies?: 1 | 2;
   /**
-   * Send updates without waiting for the answers of earlier ones. Given up: updates of this client may
-   * execute in another order than they were sent in, and one may be done while an earlier one fails.
+   * Sends updates without waiting for earlier ones. They may then execute out of order, and one may succeed
+   * although an earlier one fails.
    * @default false
    */
   readonly pipeline?: boolean;
   /**
-   * Authorities (PEM) of which front ends have their certificates, in place of those that the system trusts.
-   * What it is told of is dialled with TLS then, as it is where `wss://` was given. Browsers know their own.
+   * CA certificates (PEM) to trust instead of the default ones. With this option the client dials with TLS, as for
+   * `wss://`. Browsers use their own certificates.
    */
   readonly ca?: string;
-  /** Says who asks, where front ends want to know: `hearsay token make` makes it. @default '' */
+  /** The token from `hearsay token make`, if the front ends require one. @default '' */
   readonly token?: string;
 }
 
 /** What `connect` takes: defaults for all requests, and how the client connects. */
 export interface ConnectOptions extends ClientOptions {
-  /** Ends the attempt to connect; what the client does afterwards has signals of its own. */
+  /** Aborts connecting. Later requests take their own signals. */
   readonly signal?: AbortSignal;
-  /** How it looks for a front end once it has lost its own. */
+  /** How the client reconnects after it loses its front end. */
   readonly reconnect?: ReconnectOptions;
 }
 
 interface Abortable {
   /**
-   * Ends the waiting: the request rejects with the signal's reason, and is not sent again. An update that was sent may
-   * still be done.
+   * Aborts the request: it rejects with the signal's reason and is not retried. An update that was already sent
+   * may still take effect.
    */
   readonly signal?: AbortSignal;
 }
@@ -79,7 +79,7 @@ export interface UpdateResult<Result = unknown> {
   /** Members known to hold the update durably. */
   readonly copies: number;
   readonly timestamp: PlainTimestamp;
-  /** A forced update that had been answered before: its result, null here, is not kept any more. */
+  /** True if this forced update was answered before and its result was freed. `result` is then null. */
   readonly repeated?: boolean;
 }
 
@@ -96,13 +96,13 @@ export interface MemberStatus {
   /** Null unless it was asked for: it reads the whole state. */
   readonly stateHash: string | null;
   readonly logRecords: number | null;
-  /** Records known of anywhere that this member does not hold. */
+  /** Records that some member holds and this member lacks. */
   readonly lagRecords: number | null;
   /** Causal updates whose `apply` failed at this member, and that wait for a retry or a discard. */
   readonly failedUpdates?: number | null;
   /** The replica counts for fresh queries; false while it catches up after its start. */
   readonly counted: boolean | null;
-  /** How far its wall clock is ahead of the median of the members' clocks, ms; null where it hears no other. */
+  /** How far the member's clock is ahead of the median of all members' clocks; null if it hears no other member. */
   readonly clockAheadMs: number | null;
   /** If above 0, new causal updates end as EXPIRED here: the oldest write time it accepts is so many ms ahead. */
   readonly floorAheadMs?: number;
@@ -110,13 +110,13 @@ export interface MemberStatus {
   readonly stampsAheadMs?: number;
   /** The primary orders forced updates. */
   readonly role: 'primary' | 'backup' | null;
-  /** The view it knows; null while there is none. */
+  /** The latest view that the member knows, or null. */
   readonly view: { readonly n: number; readonly owner: string } | null;
-  /** False while it may have forgotten what it promised others. */
+  /** False while the member may have forgotten an earlier vote. */
   readonly mayVote: boolean | null;
-  /** The newest epoch that it has taken up; 0 while it does not count as a member. */
+  /** The member's current epoch; 0 while it is a learner. */
   readonly epoch: number | null;
-  /** In words, what a change of the members waits for here; null: for nothing. */
+  /** Describes what a membership change waits for here; null if nothing. */
   readonly waitsFor: string | null;
   /**
    * Members that had another state after the same updates, at the latest comparison. This field and the
@@ -134,9 +134,9 @@ export interface MemberStatus {
 
 /** The result of a change of the members. */
 export interface MembersChange {
-  /** The epoch that is in force since. */
+  /** The epoch after the change. */
   readonly epoch: number;
-  /** In words, what was done, and what may have been lost. */
+  /** Describes what was done, and what may have been lost. */
   readonly message: string;
 }
 
@@ -146,7 +146,7 @@ export interface ClusterStatus {
   /** The view of the forced log; null while there is none. */
   readonly view: { readonly n: number; readonly owner: string } | null;
   readonly members: readonly MemberStatus[];
-  /** All that are known; the process id only of the one that was asked. */
+  /** All known front ends. Only the front end that answered has a process id. */
   readonly frontends: readonly {
     readonly name: string;
     readonly address: string;
@@ -154,29 +154,28 @@ export interface ClusterStatus {
   }[];
 }
 
-/** What was done by hand to parts of a local cluster, and not undone. */
+/** The injected faults that are in effect in a local cluster. */
 export interface Disturbed {
-  /** Replicas that stand still, or were stopped and wait to be started. */
+  /** Replicas that are paused or stopped. */
   readonly held: Readonly<Record<string, 'pause' | 'stop'>>;
   /** Replicas that send no gossip. */
   readonly silent: readonly string[];
-  /** Parts on the far side of a cut: they reach each other, and nobody else. */
+  /** Processes behind a network partition. They reach only each other. */
   readonly cutOff: readonly string[];
 }
 
 /**
- * A session with one cluster. Where another one has taken its place (one that keeps nothing was started
- * anew), requests under way or else the next one fail once with UNAVAILABLE and say so; then the client goes
- * on in a session that has seen nothing.
+ * A session with one cluster. If another cluster replaces it, as when an ephemeral cluster restarts, the open
+ * requests or else the next request fail with UNAVAILABLE. The client then continues with a new session.
  */
 export interface Client {
   /** The updates that this session has seen or written. */
   readonly timestamp: PlainTimestamp;
   readonly user: string;
-  /** The service's name and operations, as the front end told them. */
+  /** The service's name and operations, as the front end reported them. */
   readonly service: string;
   readonly operations: readonly OperationDescription[];
-  /** The front end in use, given or told of by others; null while there is no connection. */
+  /** The address of the front end in use; null without a connection. */
   readonly frontend: string | null;
 
   /** Answers a query. Throws HearsayError: INVALID, REFUSED, UNAVAILABLE, TIMEOUT … */
@@ -187,10 +186,9 @@ export interface Client {
   ): Promise<QueryResult>;
 
   /**
-   * The answers of a query, each time they change: the present one, then the next one that is another. None is
-   * older than the one before, whatever front ends come and go, and who reads slowly gets the newest. Ends when the
-   * loop over it is left, or the client is closed. The first answer fails as that of `query` does; later only
-   * errors that do not pass are thrown.
+   * Yields the current answer of a query, and then each changed answer. No answer is older than the previous one,
+   * even across front ends. A slow reader gets the newest answer. Ends when you leave the loop or close the
+   * client. The first answer can fail like `query`; afterwards only permanent errors are thrown.
    */
   watchQuery(
     operation: string,
@@ -199,9 +197,9 @@ export interface Client {
   ): AsyncIterableIterator<QueryResult>;
 
   /**
-   * Carries out an update, once: it is retried with the same id, also at other front ends, until it
-   * is answered or the time is up. An error whose `definite` is false leaves its outcome unknown. One
-   * with a `timestamp` is a refusal at its place in the order of forced updates: the one result.
+   * Runs an update at most once. The client retries with the same id, at any front end, until the deadline. If an
+   * error has `definite: false`, the update may or may not have taken effect. An error with a `timestamp` is the
+   * final refusal of a forced update.
    */
   update(
     operation: string,
@@ -209,7 +207,7 @@ export interface Client {
     options?: UpdateOptions,
   ): Promise<UpdateResult>;
 
-  /** Asks every part of the cluster for its status; `hash` also computes the state hashes. */
+  /** Returns the status of the cluster. `hash` also computes the state hashes. */
   status(options?: { readonly hash?: boolean }): Promise<ClusterStatus>;
   setStatus(
     name: string,
@@ -217,10 +215,10 @@ export interface Client {
   ): Promise<void>;
 
   /**
-   * Makes a replica no member any more, for ever, and resolves when that is in force, also when it was
-   * before. Rejects with UNAVAILABLE where no primary is known for half a minute, and with TIMEOUT where the
-   * one that was asked could not do it within a minute: it says what it waited for, and whether it goes on.
-   * `force` does it also where an acknowledged update may be lost by it.
+   * Removes a replica from the cluster for good. Resolves once it is removed, also if it already was. Rejects with
+   * UNAVAILABLE if there is no primary for 30 s. Rejects with TIMEOUT if the primary needs more than a minute; the
+   * message says why, and whether the change continues. `force` proceeds even if an acknowledged update may be
+   * lost.
    */
   retire(name: string, options?: { readonly force?: boolean }): Promise<MembersChange>;
 
@@ -232,9 +230,8 @@ export interface Client {
   rebuild(name: string, options: { readonly from: string }): Promise<MembersChange>;
 
   /**
-   * Goes on without a majority of the members that is gone for good: each member is named once, as
-   * survivor or as lost. What the lost alone held is lost. `abort` gives up a plan that was begun; names
-   * may be left out then.
+   * Continues after a majority of the members is lost for good. Name each member once, as survivor or as lost.
+   * Updates that only lost members held are lost. `abort` cancels a recovery, and needs no names.
    */
   recover(wanted: {
     readonly plan: string;
@@ -246,49 +243,48 @@ export interface Client {
   /** Streams the gossip log of the front end and its replicas, some recent lines first; call the
    * result to stop. */
   watch(listener: (event: TraceEvent) => void): () => void;
-  /** Told when the front end in use changes; null = connection lost. Call the result to stop. */
+  /** Calls back when the front end in use changes, with null if the connection is lost. Call the result to stop. */
   onFrontend(listener: (frontend: string | null) => void): () => void;
 
   /**
-   * Calls `listener` whenever that happens to the connection: `connected`, `moved`, `disconnected`, `closed`. Call the
-   * result to stop, or `off`. The first connection is there before anybody can listen.
+   * Listens for `connected`, `moved`, `disconnected` or `closed`. Call the result or `off` to stop. The first
+   * connection is made before you can listen.
    */
   on<Event extends ClientEvent>(event: Event, listener: ClientListener<Event>): () => void;
   off<Event extends ClientEvent>(event: Event, listener: ClientListener<Event>): void;
 
   /** Ends the connection; requests under way fail as UNAVAILABLE. */
   close(): Promise<void>;
-  /** The same: `await using client = await connect(…)` closes it at the end of the block. */
+  /** Closes the client at the end of a block with `await using client = await connect(…)`. */
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** A client with more to it, for the page: it stops replicas, and shows what comes of it. */
+/** A client with the extra method that the page uses. */
 export interface PageClient extends Client {
   /**
-   * Kills, pauses or stops a replica, switches its gossip off, cuts a part off, or undoes it, where
-   * `hearsay up` started the cluster; `look` changes nothing. Answers what is disturbed. Throws HearsayError
-   * INVALID where nobody can do that.
+   * Injects or undoes a fault; `look` changes nothing. Returns the faults in effect. Throws HearsayError INVALID
+   * unless `hearsay up` started the cluster.
    */
   control(name: string, action: ControlAction): Promise<Disturbed>;
 }
 
-/** A client with more to it, for `hearsay backup`. */
+/** A client with the extra methods that the commands use. */
 export interface BackupClient extends Client {
   /** Which cluster and service it is connected to; null while there is no connection. */
   readonly cluster: Pick<ClusterIdentity, 'clusterId' | 'service' | 'schemaHash'> | null;
-  /** The next piece of a snapshot of the replica `name`; of a new one where `resume` is null. */
+  /** Returns the next piece of a snapshot of the replica `name`. If `resume` is null, a new download starts. */
   snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart>;
   /** A page of the failed updates at the replica `name`. `after` is empty, or `next` of the previous page. */
   failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage>;
 }
 
-/** What follows an operation's name: its arguments may be left out where it needs none. */
+/** The parameters after an operation's name. The arguments are optional if the operation requires none. */
 type Given<Args, Options> =
   Record<string, never> extends Args
     ? [args?: Args, options?: Options]
     : [args: Args, options?: Options];
 
-/** What an operation takes and gives, by its name. */
+/** The argument and result types of each operation. */
 type Queries = Readonly<Record<string, { readonly args: unknown; readonly value: unknown }>>;
 type Updates = Readonly<Record<string, { readonly args: unknown; readonly result: unknown }>>;
 
@@ -302,7 +298,7 @@ export interface TypedRequests<Asked extends Queries, Done extends Updates> {
     operation: Name,
     ...given: Given<Asked[Name]['args'], QueryOptions>
   ): AsyncIterableIterator<QueryResult<Asked[Name]['value']>>;
-  /** The result is null where an earlier answer is not kept any more: see `UpdateResult.repeated`. */
+  /** The result is null if it was freed: see `UpdateResult.repeated`. */
   update<Name extends keyof Done & string>(
     operation: Name,
     ...given: Given<Done[Name]['args'], UpdateOptions>
@@ -310,8 +306,8 @@ export interface TypedRequests<Asked extends Queries, Done extends Updates> {
 }
 
 /**
- * A client of a service that the compiler knows, as `ClientOf<typeof kv>`: wrong names and arguments do not
- * compile, and answers have their types. Nothing else is different, and nothing is checked when it runs.
+ * A client typed for one service, such as `ClientOf<typeof kv>`. Wrong names and arguments do not compile, and
+ * answers have their types. Nothing changes at run time.
  */
 export type ClientOf<Known extends Service, Untyped extends Client = Client> =
   Known extends TypedService<infer Calls>

@@ -8,8 +8,8 @@ import type { Service } from '../service/define.js';
 import { BrowserTransport, type BrowserWebSocket } from '../transport/browser.js';
 import { unlessAborted } from './abortable.js';
 import type { ClientOf, ConnectOptions, PageClient } from './api.js';
-import { SessionClient } from './client-driver.js';
-import { withTokenUser } from './token-user.js';
+import { SessionClient } from './driver.js';
+import { withTokenUser } from './checks.js';
 
 /** Every browser has this, though not every Node.js. */
 declare const WebSocket: new (url: string) => BrowserWebSocket;

@@ -11,8 +11,8 @@ import type { TlsAccess } from '../transport/tls.js';
 import { WebSocketTransport } from '../transport/ws-transport.js';
 import { unlessAborted } from './abortable.js';
 import type { BackupClient, Client, ClientOf, ClientOptions, ConnectOptions } from './api.js';
-import { SessionClient } from './client-driver.js';
-import { withTokenUser } from './token-user.js';
+import { SessionClient } from './driver.js';
+import { withTokenUser } from './checks.js';
 
 /** Who began with TLS goes on with it, whatever address it is told of. */
 function tlsOf(urls: readonly string[], { ca }: ClientOptions): TlsAccess | null {

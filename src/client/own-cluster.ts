@@ -1,8 +1,7 @@
 /**
- * Which cluster a client's session is of. At the addresses that it knows another one may answer: where one
- * that kept nothing was started anew, or where front ends of two are listed. What a session has seen means
- * nothing there, so it stays with its own cluster as long as that can be found. One that began with a backup of its own
- * knows the session's updates, though not what came after the backup.
+ * Keeps a session with its cluster. A known address may serve another cluster, after an ephemeral cluster restarts
+ * or if the list mixes two clusters. The session's timestamps mean nothing there, so the client prefers its own
+ * cluster while that can be found. A cluster restored from a backup knows the session's updates up to that backup.
  */
 
 import { isContinued } from '../base/ids.js';
@@ -16,7 +15,7 @@ const PATIENCE_MS = 5000;
 export interface Greeting {
   readonly address: string;
   readonly cluster: Pick<ClusterIdentity, 'clusterId'>;
-  /** All addresses of front ends that are known now, the same text for the same one. */
+  /** The normalized addresses of all known front ends. */
   readonly known: readonly string[];
   /** The session has seen something, or may have written it. */
   readonly hasPast: boolean;
@@ -26,33 +25,33 @@ export interface Greeting {
 export class OwnCluster {
   #id: string | null = null;
   #lostAtMs = 0;
-  /** Where another cluster has answered since the own one was lost. */
+  /** The addresses at which another cluster has answered since the connection was lost. */
   readonly #strangers = new Set<string>();
   readonly #onChanged: (why: string, isRestored: boolean) => void;
   #changes = 0;
 
-  /** `onChanged` is told in words that another cluster, or a restored one, has taken the place of the own one. */
+  /** `onChanged` is called when another cluster, or a restored one, replaces the session's cluster. */
   constructor(onChanged: (why: string, isRestored: boolean) => void) {
     this.#onChanged = onChanged;
   }
 
-  /** How often another cluster took the place of the own one. */
+  /** How often the session's cluster was replaced. */
   get changes(): number {
     return this.#changes;
   }
 
-  /** The connection to a front end of the own cluster has ended. */
+  /** Records when the connection was lost. */
   lost(nowMs: number): void {
     this.#lostAtMs = nowMs;
   }
 
-  /** Why a front end is passed by for now, in words; null: it is the one to talk to. */
+  /** Explains why this front end is skipped for now; null if the client may use it. */
   objectionTo(greeting: Greeting): string | null {
     const { address, known, hasPast, nowMs } = greeting;
     const { clusterId } = greeting.cluster;
     const own = this.#id;
     if (clusterId === UNKNOWN_CLUSTER) {
-      // A request that it is sent now might go to another cluster.
+      // A request sent now might reach another cluster.
       return hasPast && own !== null ? `${address} has not found its replicas yet` : null;
     }
     this.#strangers.add(address);
@@ -67,8 +66,8 @@ export class OwnCluster {
     this.#changes++;
     const isRestored = isContinued(own, clusterId);
     const whatFollows = isRestored
-      ? 'the new one began with a backup of it, and what was done after that is lost'
-      : 'the client begins anew, without what was in that';
+      ? 'the new cluster was restored from a backup, and later updates are lost'
+      : 'the client starts a new session, without that data';
     this.#onChanged(`${words} any more: ${whatFollows}`, isRestored);
     return null;
   }

@@ -1,7 +1,4 @@
-/**
- * Requests of a session that end without an answer: at their deadline, by a front end that says nothing, or because
- * the program lets go of the session.
- */
+/** Ends requests without an answer: at their deadline, on an abort, or when the session or its cluster ends. */
 
 import type { SessionId } from '../base/ids.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
@@ -38,7 +35,7 @@ export function onTick(turn: Turn): void {
   leaveWhenSilent(turn);
 }
 
-/** A front end that owes an answer and says nothing is left for another one. */
+/** Leaves a front end that owes an answer and stays silent. */
 function leaveWhenSilent(turn: Turn): void {
   const { state, nowMs } = turn;
   if (!state.connected || !state.hasOthers || state.open.size === 0) return;
@@ -54,7 +51,7 @@ function leaveWhenSilent(turn: Turn): void {
   else wakeBy(turn, leaveAtMs);
 }
 
-/** An update waits for those before it. */
+/** Queues an update behind the earlier updates. */
 export function enqueue(turn: Turn, waiting: TimedCall): void {
   const { state } = turn;
   state.queue.push(waiting);
@@ -73,7 +70,7 @@ function expireQueue(turn: Turn): void {
   }
 }
 
-/** Lets go of one call, as if its time were up: the next update of the session need not wait for it. */
+/** Ends a call as if its time were up, so that the next update need not wait. */
 export function onAborted(turn: Turn, call: number): void {
   const { state } = turn;
   const place = state.queue.findIndex((waiting) => waiting.call.call === call);
@@ -82,12 +79,12 @@ export function onAborted(turn: Turn, call: number): void {
   if (open !== undefined) failCall(turn, open, timedOut(open));
 }
 
-/** The error for a request whose time is up: all that is known of it. */
+/** The error for a request that has reached its deadline. */
 export function timedOut(open: OpenRequest): SessionError {
   const definite = open.identity === null || (open.unknownAttempts === 0 && open.sentAtMs === null);
   if (open.lastError !== null) return { ...open.lastError, definite };
   if (open.sentAtMs === null) {
-    const message = 'no front end could be reached; see that one runs at the address given';
+    const message = 'no front end could be reached; check that one runs at the given address';
     return { code: 'UNAVAILABLE', message, definite };
   }
   const within = `within ${open.call.timeoutMs} ms`;
@@ -97,14 +94,14 @@ export function timedOut(open: OpenRequest): SessionError {
   return { code: 'TIMEOUT', message, definite };
 }
 
-/** Notes why requests cannot be sent: they end with that, unless a front end takes them in time. */
+/** Records why requests cannot be sent. They fail with this message if they reach their deadline. */
 export function blameAll({ state }: Turn, message: string): void {
   for (const open of state.open.values()) {
     if (open.sentAtMs === null) open.lastError = { code: 'UNAVAILABLE', message, definite: false };
   }
 }
 
-/** Nothing that is under way, or waits, can be answered any more; `ofUnknown` is said where it may be done. */
+/** Fails all open and queued requests. `ofUnknown` is the message for updates that may have taken effect. */
 export function failAll(turn: Turn, message: string, ofUnknown = message): void {
   const { state } = turn;
   const unsent = { code: 'UNAVAILABLE', message, definite: true } as const;
@@ -118,12 +115,12 @@ export function failAll(turn: Turn, message: string, ofUnknown = message): void 
 }
 
 /**
- * Nothing that was asked of one cluster is asked of another one: its updates may have been done, and what
- * it says of the state was never true there. Who asks for something is told once, now or at the next request.
+ * Starts a new session. No request is repeated at the new cluster, because it rests on a state that this cluster
+ * never had. The program gets one error, now or at its next request.
  */
 export function onClusterChanged(turn: Turn, session: SessionId, why: string): void {
   const { state } = turn;
-  const message = `${why}; this request was not sent, ask again`;
+  const message = `${why}; this request was not sent, try again`;
   const isTold = state.queue.length + state.open.size > 0;
   failAll(turn, message, `${why}; this update may have been done before, and is not repeated`);
   beginAnew(state, session);
@@ -131,15 +128,15 @@ export function onClusterChanged(turn: Turn, session: SessionId, why: string): v
 }
 
 /**
- * The cluster goes on from a backup, which knows the updates of this session: those under way are sent again as they
- * were, and take effect once. What the session has seen may be gone, so nothing depends on it any more; who asks is told
- * once.
+ * Continues at a cluster that was restored from a backup. The backup knows this session, so open updates are
+ * resent unchanged and take effect once. The session drops its dependencies, which may be lost. The program gets
+ * one error.
  */
 export function onClusterRestored(turn: Turn, why: string): void {
   const { state } = turn;
   const error = {
     code: 'UNAVAILABLE',
-    message: `${why}; this request was not sent, ask again`,
+    message: `${why}; this request was not sent, try again`,
     definite: true,
   } as const;
   const queries = [...state.open.values()].filter(({ call }) => call.kind === 'query');

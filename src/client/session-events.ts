@@ -28,7 +28,7 @@ export type SessionCall = {
       readonly minCopies: number;
       /** A front end has to look up the rest of its arguments before it is sent. */
       readonly hasLookup: boolean;
-      /** Its place among others does not depend on its stamp. */
+      /** The order of a forced update does not depend on its stamp. */
       readonly isForced: boolean;
     }
   | { readonly kind: 'query'; readonly consistency: Consistency }
@@ -45,23 +45,23 @@ export type SessionEvent = {
   /** A connection to a front end is ready. */
   | {
       readonly kind: 'connected';
-      /** The cluster's clock as it told, and how long it took to answer hello. */
+      /** The cluster's clock from the hello, and the round trip time of the hello. */
       readonly clock?: { readonly clockMs: number; readonly wayMs: number };
     }
   | { readonly kind: 'disconnected' }
-  /** A front end answered that cannot serve this session; in words, why. */
+  /** A front end answered, but cannot serve this session. */
   | { readonly kind: 'passed-by'; readonly why: string }
-  /** Another cluster has taken the place of the one that this session is of: a new one begins there. */
+  /** Another cluster has replaced the session's cluster, so a new session starts. */
   | { readonly kind: 'cluster-changed'; readonly session: SessionId; readonly why: string }
-  /** The cluster that this session is of goes on from a backup. */
+  /** The session's cluster was restored from a backup. */
   | { readonly kind: 'cluster-restored'; readonly why: string }
   | { readonly kind: 'message'; readonly message: SessionMessage }
-  /** There are other front ends to go to than the one in use, or none any more. */
+  /** The list of front ends has changed. */
   | { readonly kind: 'frontends'; readonly hasOthers: boolean }
   | { readonly kind: 'tick' }
-  /** The program does not wait for this call any more. */
+  /** The program has aborted this call. */
   | { readonly kind: 'aborted'; readonly call: number }
-  /** The program lets go of the session: everything under way fails. */
+  /** The program has closed the client. All open requests fail. */
   | { readonly kind: 'closed' }
 );
 

@@ -1,6 +1,6 @@
 /**
- * The life of one request of a session: begun, sent as often as it takes, taken off the books. An update
- * has its number and stamp from the moment it can be sent, and every sending of it has the same body.
+ * Starts, sends, retries and closes the requests of a session. An update gets its number and stamp before it is
+ * first sent, and every attempt has the same body.
  */
 
 import { bytesOf } from '../base/bytes.js';
@@ -15,9 +15,9 @@ import type { OpenRequest, SessionState, TimedCall } from './session-state.js';
 const RETRY_FIRST_MS = 50;
 const RETRY_MAX_MS = 1000;
 
-/** A front end that answers nothing for this long is left for another one, where there is one. */
+/** The client leaves a front end that is silent for this long, if it knows another. */
 export const FRONTEND_PATIENCE_MS = 3000;
-/** The same while it looks something up: whom it asks may let it wait. */
+/** The same during a lookup, which waits for an outside service. */
 const LOOKUP_PATIENCE_MS = 8000;
 
 export interface Turn {
@@ -40,7 +40,7 @@ const PIPELINE_BYTES = LIMITS.connectionBytes / 2;
 export const hasRoomForUpdate = (state: SessionState): boolean =>
   state.updatesUnderWay === 0 || (state.pipeline && state.bytesUnderWay < PIPELINE_BYTES);
 
-/** Begins a call: with its lookup, where it has one. */
+/** Starts a call, with its lookup if it has one. */
 export function begin(turn: Turn, timed: TimedCall): void {
   const { call } = timed;
   if (call.kind === 'query') return openRequest(turn, timed, call.args, null);
@@ -85,14 +85,14 @@ function openRequest(
   planNext(turn, request);
 }
 
-/** The front end's own answer at the deadline says more than ours would: it gets this long to come. */
+/** How long to wait past the deadline for the front end's own error, which is more precise. */
 const GRACE_MS = 250;
 
 /** When a request ends without an answer. */
 export const endMs = ({ deadlineMs, sentAtMs }: OpenRequest): number =>
   deadlineMs + (sentAtMs === null ? 0 : GRACE_MS);
 
-/** Finds out when something is to be done about a request, if nothing happens to it before. */
+/** Schedules the request's next retry or deadline. */
 export function planNext(turn: Turn, open: OpenRequest): void {
   const { state, nowMs } = turn;
   const isPaused = open.sentAtMs === null && open.retryAtMs > nowMs;
@@ -100,7 +100,7 @@ export function planNext(turn: Turn, open: OpenRequest): void {
   wakeBy(turn, state.agenda.put(open.requestId, atMs));
 }
 
-/** Sends a request as it stands, if there is a connection. */
+/** Sends a request if there is a connection. */
 export function send(turn: Turn, open: OpenRequest): void {
   const { state, nowMs } = turn;
   if (!state.connected) return;
@@ -159,7 +159,7 @@ function messageOf(
   };
 }
 
-/** Tries again after a pause, if the time is enough for it. Answers whether it is. */
+/** Schedules a retry if the deadline allows one. Returns whether it did. */
 export function retryLater(turn: Turn, open: OpenRequest, error: SessionError): boolean {
   if (open.deadlineMs - turn.nowMs <= open.pauseMs) return false;
   open.lastError = error;
@@ -172,8 +172,8 @@ export function retryLater(turn: Turn, open: OpenRequest, error: SessionError): 
 
 export function failCall(turn: Turn, open: OpenRequest, error: SessionError): void {
   turn.effects.push({ kind: 'failed', call: open.call.call, error });
-  // A refusal with a place in the order was executed there. What may have had its effect must stay the
-  // earlier one where stamps decide; elsewhere a stamp that was too far ahead is better forgotten.
+  // A refusal with a timestamp was executed. If a causal update may have taken effect, later stamps must exceed its
+  // stamp. Otherwise drop the stamp, which may be too far ahead.
   const mayDecide = open.call.kind === 'update' && !open.call.isForced && !error.definite;
   close(turn, open, mayDecide || error.timestamp !== undefined);
 }
@@ -184,7 +184,7 @@ export function forget(state: SessionState, { requestId, bytes }: OpenRequest): 
   state.agenda.remove(requestId);
 }
 
-/** Takes a request off the books; the next update of the session may go. */
+/** Removes a request, so that the next queued update can start. */
 export function close(turn: Turn, open: OpenRequest, hasEffect: boolean): void {
   const { state } = turn;
   forget(state, open);
@@ -211,7 +211,7 @@ function beginNext(turn: Turn): void {
 
 /** An update that never got its turn was certainly not sent. */
 export function failUnsent(turn: Turn, { call }: TimedCall): void {
-  const message = 'the updates of this session before it took all of its time; it was not sent';
+  const message = 'the update timed out behind earlier updates of this session; it was not sent';
   turn.effects.push({
     kind: 'failed',
     call: call.call,

@@ -11,7 +11,7 @@ import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Arguments } from '../wire/messages.js';
 import type { SessionCall, SessionError } from './session-events.js';
 
-/** A call of the program with the time it has. */
+/** A call with its deadline. */
 export interface TimedCall {
   readonly call: SessionCall;
   readonly deadlineMs: number;
@@ -31,7 +31,7 @@ export interface OpenRequest extends TimedCall {
   identity: { readonly n: number; readonly stamp: Stamp } | null;
   readonly prev: VectorTimestamp;
   readonly alternative: VectorTimestamp;
-  /** Sendings whose outcome is unknown. */
+  /** Attempts whose outcome is unknown. */
   unknownAttempts: number;
   /** When it was last sent on the present connection, or null when it is not under way. */
   sentAtMs: number | null;
@@ -41,13 +41,13 @@ export interface OpenRequest extends TimedCall {
   lastError: SessionError | null;
 }
 
-/** The cluster's clock, as a front end told it. */
+/** The cluster's clock, as a front end reported it. */
 export interface ClusterClock {
   /** How far it is ahead of the monotonic clock here, ms. */
   readonly aheadMs: number;
-  /** When it was told, by that clock. */
+  /** When it was reported, by the local monotonic clock. */
   readonly toldAtMs: number;
-  /** The shortest time that an answer of this front end took: no longer is the way there. */
+  /** The shortest round trip to this front end: an upper bound for the one-way delay. */
   readonly wayMs: number;
 }
 
@@ -62,24 +62,24 @@ export interface SessionInit {
 
 export interface SessionState extends SessionInit, Past {
   hasOthers: boolean;
-  /** The greatest stamp that was shown to it, or given to an update that may have taken effect. */
+  /** The greatest stamp that the session has seen, or gave to an update that may have taken effect. */
   stamp: Stamp;
-  /** The stamp given last; `stamp` again once nothing is under way: what was refused used up none. */
+  /** The latest stamp given. It returns to `stamp` when no update is open, so refused updates use up no stamps. */
   given: Stamp;
-  /** By which stamps are given; null while no front end has told it: then by the own clock. */
+  /** Null until a front end reports the clock. Until then, stamps follow the local clock. */
   clock: ClusterClock | null;
   n: number;
-  /** Updates answered above `answered`, which is where they are answered without a gap. */
+  /** All updates up to `answered` are answered. These are the answered updates beyond the first gap. */
   readonly answeredAbove: Set<number>;
   answered: number;
   connected: boolean;
   nextRequestId: number;
   readonly open: Map<number, OpenRequest>;
-  /** When it is time to do something about each. */
+  /** When each open request is next due. */
   readonly agenda: TimeSlots;
-  /** Updates that wait for the one before them. */
+  /** Updates that wait for earlier updates. */
   readonly queue: TimedCall[];
-  /** The time of none of these is up before. */
+  /** No queued update expires before this time. */
   queueDueMs: number;
   /** Calls of updates that have begun, their lookups included. */
   updatesUnderWay: number;
@@ -91,7 +91,7 @@ export interface SessionState extends SessionInit, Past {
   wakeAtMs: number;
 }
 
-/** A request ends so much after its time at most, so that many that end together cost little. */
+/** A request may end this much after its deadline, so that many can share a timer. */
 export const LATE_MS = 10;
 
 export function newSession({ session, user, pipeline, hasOthers }: SessionInit): SessionState {
@@ -123,7 +123,7 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
   };
 }
 
-/** Another session takes the place of this one, which has seen nothing; requests are numbered on. */
+/** Replaces the session with an empty one. Request ids keep counting. */
 export function beginAnew(state: SessionState, session: SessionId): void {
   const { connected, clock, nextRequestId, lastHeardMs, wakeAtMs } = state;
   const kept = { connected, clock, nextRequestId, lastHeardMs, wakeAtMs };

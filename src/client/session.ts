@@ -114,7 +114,7 @@ function onDisconnected(turn: Turn): void {
   for (const open of state.open.values()) {
     if (open.sentAtMs === null) continue;
     open.sentAtMs = null;
-    // It keeps the time that an answer had to come: another front end may still say why there is none.
+    // The request keeps its grace period: another front end may still return a more precise error.
     open.unknownAttempts++;
   }
 }
@@ -135,7 +135,7 @@ function onMessage(turn: Turn, message: SessionMessage): void {
     case 'looked-up':
       return onLookedUp(turn, open, message);
     case 'updated':
-      // Where the result was freed long ago, so was the place in the order.
+      // If the result was freed long ago, so was its position in the order.
       if (message.repeated !== true) forgetClosed(state, open, message.timestamp);
       learn(state, message.timestamp, message.alternative);
       turn.effects.push({ kind: 'updated', call, message });
@@ -152,7 +152,7 @@ function onMessage(turn: Turn, message: SessionMessage): void {
   close(turn, open, true);
 }
 
-/** The update itself takes the place of its lookup; what comes from now on is about that. */
+/** Replaces a finished lookup with its update. */
 function onLookedUp(turn: Turn, lookup: OpenRequest, { args }: LookedUp): void {
   if (!isLookup(lookup)) return;
   if (turn.nowMs >= lookup.deadlineMs) return failCall(turn, lookup, timedOut(lookup));
@@ -163,8 +163,8 @@ function onLookedUp(turn: Turn, lookup: OpenRequest, { args }: LookedUp): void {
 function onFailed(turn: Turn, open: OpenRequest, message: Failed): void {
   const { code, definite, timestamp } = message;
   if (timestamp !== undefined) learn(turn.state, timestamp);
-  // "Certainly without effect" holds for this attempt only, an earlier one may have succeeded. But a
-  // refusal in the order of forced operations is what came of all of them, and a lookup has no effect.
+  // `definite` covers only this attempt, and an earlier attempt may have succeeded. But a forced update's refusal is
+  // the result of all attempts, and a lookup has no effect.
   const isDefinite =
     isLookup(open) ||
     (definite && (open.identity === null || open.unknownAttempts === 0 || timestamp !== undefined));
@@ -176,7 +176,7 @@ function onFailed(turn: Turn, open: OpenRequest, message: Failed): void {
   };
   if (!definite) open.unknownAttempts++;
   if (ERROR_CODES[code].retriable && retryLater(turn, open, error)) return;
-  // A lookup that had but the rest of its time was cut short: why the one before it failed says more.
+  // A retried lookup may time out only because little time was left. The earlier error is more useful.
   const isCutShort = isLookup(open) && code === 'TIMEOUT';
   failCall(turn, open, (isCutShort ? open.lastError : null) ?? error);
 }

@@ -1,6 +1,6 @@
 /** The three pages of `hearsay help`: all commands, one command, one service. */
 
-import { usageOf } from '../client/pairs.js';
+import { usageOf } from '../client/lines/pairs.js';
 import { columns, helpText, type Row, rowOf } from '../flags/help.js';
 import { syntaxOf } from '../flags/options.js';
 import { settingFlagsOf } from '../server/flags.js';

@@ -3,9 +3,9 @@
 import { createInterface, type Interface } from 'node:readline';
 import { HearsayError } from '../base/errors.js';
 import type { Client } from '../client/api.js';
-import { completeLine } from '../client/complete-line.js';
-import { DegradedResults } from '../client/degraded-results.js';
-import { runLines } from '../client/line-mode.js';
+import { completeLine } from '../client/lines/complete.js';
+import { DegradedResults } from '../client/lines/degraded-results.js';
+import { runLines } from '../client/lines/line-mode.js';
 import { printable } from '../base/printable.js';
 import type { Notices } from './notices.js';
 import type { Surroundings } from './surroundings.js';

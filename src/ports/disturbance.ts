@@ -1,5 +1,7 @@
 /** What whoever started a process does to it while it runs, so that people can see what comes of it. */
 
+import type { ControlAction } from '../wire/messages.js';
+
 export interface Disturbance {
   /** `off`: a replica sends no gossip, and the others fetch what they need. */
   readonly gossip: 'on' | 'off';
@@ -11,3 +13,6 @@ export interface Disturbance {
 
 /** Calls the listener with each new disturbance, and soon with the present one where there is one. */
 export type FollowDisturbance = (listener: (disturbance: Disturbance) => void) => void;
+
+/** Asks the launcher to inject or undo a fault. Resolves with the faults that are in effect. */
+export type ControlProcess = (name: string, action: ControlAction) => Promise<unknown>;

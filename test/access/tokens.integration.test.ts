@@ -86,7 +86,7 @@ describe('a front end that asks for tokens', () => {
       '--token',
       token,
     );
-    expect(asked.stderr).to.match(/this token is of user "bob", who cannot ask as "ann"/);
+    expect(asked.stderr).to.match(/this token belongs to user "bob", who cannot act as "ann"/);
     expect(asked.status).to.equal(1);
   });
 
@@ -100,7 +100,7 @@ describe('a front end that asks for tokens', () => {
     const seen: string[] = [];
     ann.watch(({ event }) => seen.push(event));
     await until('an answer to the watch', () => (seen.length > 0 ? true : null));
-    expect(seen).to.deep.equal(['the log takes a token with the role admin']);
+    expect(seen).to.deep.equal(['the log needs a token with the role admin']);
     const notes = ann.operations.filter(({ administrator }) => administrator);
     expect(notes).to.have.length.greaterThan(0);
     for (const { name } of notes) expect(await codeOf(ann.update(name))).to.equal('UNAUTHORIZED');

@@ -9,7 +9,7 @@ import type { History, HistoryOperation, HistoryOutcome } from '../../lab/check/
 
 type Args = Readonly<Record<string, unknown>>;
 
-/** What a forced update came to. */
+/** The result of a forced update. */
 export type ModelResult =
   | { readonly kind: 'value'; readonly value: unknown }
   | { readonly kind: 'refused' };

@@ -8,7 +8,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { Name, Origin, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import type { ClientOptions } from '../../src/client/api.js';
-import { SessionClient } from '../../src/client/client-driver.js';
+import { SessionClient } from '../../src/client/driver.js';
 import type { Connection, Listener } from '../../src/ports/transport.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -175,7 +175,7 @@ describe('a client whose cluster was replaced', () => {
     expect(places.updates).to.deep.equal(['old 1', 'old 2', 'old.x7 2']);
     const error = await places.failure(client.update('set'));
     expect(error).to.include({ code: 'UNAVAILABLE', definite: true });
-    expect(error.message).to.include('began with a backup').and.include('not sent');
+    expect(error.message).to.include('restored from a backup').and.include('not sent');
     await places.until(client.update('set'));
     expect(places.updates.at(-1)).to.equal('old.x7 3');
     expect(places.sessions.size).to.equal(1);

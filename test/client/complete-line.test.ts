@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { completeLine } from '../../src/client/complete-line.js';
+import { completeLine } from '../../src/client/lines/complete.js';
 import { OPERATIONS } from './ui/fake-client.js';
 
 describe('completing a line', () => {

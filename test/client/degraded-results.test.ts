@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/api.js';
-import { DegradedResults } from '../../src/client/degraded-results.js';
-import { runLines } from '../../src/client/line-mode.js';
+import { DegradedResults } from '../../src/client/lines/degraded-results.js';
+import { runLines } from '../../src/client/lines/line-mode.js';
 import { FakeClient } from './ui/fake-client.js';
 
 describe('warnings about missing replicas', () => {

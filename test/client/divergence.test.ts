@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { divergences, type StateReport } from '../../src/client/divergence.js';
+import { divergences, type StateReport } from '../../src/client/member-notes.js';
 
 const reports = (...states: Partial<StateReport>[]): StateReport[] =>
   states.map((state, index) => ({ name: `rm-${index + 1}`, stateHash: null, ...state }));

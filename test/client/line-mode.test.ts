@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { answerWords, runLines } from '../../src/client/line-mode.js';
+import { answerWords, runLines } from '../../src/client/lines/line-mode.js';
 import { FakeClient } from './ui/fake-client.js';
 
 interface Run {

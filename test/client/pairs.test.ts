@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { splitLine } from '../../src/client/split-line.js';
-import { parseCommand } from '../../src/client/words.js';
+import { splitLine } from '../../src/client/lines/split.js';
+import { parseCommand } from '../../src/client/lines/words.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { OPERATIONS } from './ui/fake-client.js';
 
@@ -60,11 +60,11 @@ describe('arguments as people write them', () => {
   const refused: readonly (readonly [line: string, message: string])[] = [
     [
       'tag tag=very good film',
-      '"good" has no =; text with blanks stands in quotes: tag="very good film"',
+      '"good" has no =; text with spaces needs quotes: tag="very good film"',
     ],
     ['rate 1 4.5', '"1" has no =; write key=value: rate movieId= rating='],
     ['rate movieId=1 4.5', '"4.5" has no =; write key=value: rate movieId= rating='],
-    ['scan prefix= limit', '"limit" has no =; text with blanks stands in quotes: prefix="limit"'],
+    ['scan prefix= limit', '"limit" has no =; text with spaces needs quotes: prefix="limit"'],
     [
       'set key=a, value=1',
       '"a," ends with a comma: leave it out between arguments, or write key="a," to keep it',

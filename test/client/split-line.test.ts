@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { splitLine } from '../../src/client/split-line.js';
+import { splitLine } from '../../src/client/lines/split.js';
 
 const textsOf = (line: string): string[] => splitLine(line).map(({ text }) => text);
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import { splitLine } from '../../src/client/split-line.js';
+import { splitLine } from '../../src/client/lines/split.js';
 import { submit } from '../../src/client/ui/form.js';
-import { parseCommand, quoteWord } from '../../src/client/words.js';
+import { parseCommand, quoteWord } from '../../src/client/lines/words.js';
 import { readLines } from '../../src/launch/read-lines.js';
 import { readArguments } from '../../src/service/arguments.js';
 import { readJson } from '../../src/service/read-json.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.js';
-import { parseCommand, quoteWord, splitWords, usageOf } from '../../src/client/words.js';
+import { parseCommand, quoteWord, splitWords, usageOf } from '../../src/client/lines/words.js';
 import { OPERATIONS } from './ui/fake-client.js';
 
 /** The message of the INVALID that it throws. */

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
-import { FRONTEND_METRICS } from '../../src/server/metrics/frontend-metrics.js';
+import { FRONTEND_METRICS } from '../../src/server/frontend/metrics.js';
 import type { Metric } from '../../src/server/metrics/metric.js';
-import { REPLICA_METRICS } from '../../src/server/metrics/replica-metrics.js';
+import { REPLICA_METRICS } from '../../src/server/replica/metrics.js';
 import { tableRows } from './pages.js';
 
 type Declared = Pick<Metric<never>, 'name' | 'type' | 'labels' | 'help'>;

@@ -8,7 +8,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { FatalError, HearsayError } from '../../src/base/errors.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { runLines } from '../../src/client/line-mode.js';
+import { runLines } from '../../src/client/lines/line-mode.js';
 import { Api } from '../../src/server/http/api.js';
 import { recoverReplica } from '../../src/server/replica/disk/recovery.js';
 import { encodeSnapshot } from '../../src/server/replica/disk/snapshot.js';

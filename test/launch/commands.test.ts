@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { MemberStatus } from '../../src/client/api.js';
-import { statusTable } from '../../src/client/status-table.js';
+import { statusTable } from '../../src/client/lines/status-table.js';
 import { runLine } from './command-line.js';
 import { settle } from './fake-parts.js';
 import { fakeClient, FakeSurroundings } from './fake-surroundings.js';

@@ -2,10 +2,9 @@
 
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { SessionClient } from '../../src/client/client-driver.js';
+import { SessionClient } from '../../src/client/driver.js';
 import { SeedList } from '../../src/discovery/open.js';
-import type { FrontendInit } from '../../src/server/frontend/frontend-components.js';
-import { FrontendDriver } from '../../src/server/frontend/frontend-driver.js';
+import { FrontendDriver, type FrontendInit } from '../../src/server/frontend/driver.js';
 import { serviceByName } from '../../src/service/registry.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { keepConnected } from '../../src/transport/dialer.js';

@@ -1,8 +1,11 @@
 /** Group commit of records and transitions: one order, whole items, and nothing told that is not durable. */
 
 import { expect } from 'chai';
-import { JournalMarks } from '../../src/server/replica/disk/journal-marks.js';
-import { type JournalItem, JournalWriter } from '../../src/server/replica/disk/journal-writer.js';
+import {
+  type JournalItem,
+  JournalMarks,
+  JournalWriter,
+} from '../../src/server/replica/disk/journal-writer.js';
 import { MemoryDisk, MemoryJournal } from '../../src/storage/memory-journal.js';
 import { decodeGroup } from '../../src/wire/journal-group.js';
 import { aBody, anUpdateEntry, aRecord, ORIGINS } from '../log/support.js';

@@ -147,7 +147,7 @@ describe('the world outside, by HTTP', () => {
     it('asks web addresses only', async () => {
       for (const url of ['file:///etc/passwd', 'data:,x', 'ftp://a', '/a', '', 'http://']) {
         const { message } = await failureOf(outside.get(url, LONG_MS));
-        expect(message).to.equal(`${url} is no address that begins with http:// or https://`);
+        expect(message).to.equal(`${url} does not begin with http:// or https://`);
       }
     });
   });

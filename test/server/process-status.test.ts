@@ -1,8 +1,6 @@
 import { expect } from 'chai';
 import { SeededRandom } from '../../src/base/random.js';
-import { ProcessStatus } from '../../src/server/shared/process-status.js';
-import { StatusKeeper } from '../../src/server/replica/status-keeper.js';
-import { ClockWatch } from '../../src/server/replica/clock-watch.js';
+import { ClockWarning, ProcessStatus, StatusKeeper } from '../../src/server/replica/health.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 
 const CALM = { loopDelayMs: 5, queueLength: 0 };
@@ -109,23 +107,14 @@ describe('a keeper of a status', () => {
   });
 });
 
-describe('a watch on the clock', () => {
-  it('tells the clock each second, and people once when it is wrong, changes, and is right again', () => {
-    const scheduler = new VirtualScheduler();
+describe('the clock warning', () => {
+  it('logs once when the clock is wrong, changes, and is right again', () => {
     const said: string[] = [];
-    let clocks = 0;
-    let aheadMs: number | null = null;
-    const watch = new ClockWatch({
-      scheduler,
-      name: 'rm-2',
-      onClock: () => clocks++,
-      aheadMs: () => aheadMs,
+    const warning = new ClockWarning('rm-2', {
       say: (level, message) => said.push(`${level}: ${message}`),
     });
-    watch.start();
-    const during = (ahead: number | null, ms: number): string[] => {
-      aheadMs = ahead;
-      scheduler.runUntil(scheduler.monotonicMs() + ms);
+    const during = (aheadMs: number | null, ms: number): string[] => {
+      for (let atMs = 0; atMs < ms; atMs += 1000) warning.check(aheadMs);
       return said.splice(0);
     };
     expect(during(null, 5000)).to.deep.equal([]);
@@ -143,9 +132,5 @@ describe('a watch on the clock', () => {
     expect(during(-20, 60_000)).to.deep.equal([
       "info: the clock of rm-2 agrees with the other members' again",
     ]);
-    expect(clocks).to.be.within(250, 256);
-    watch.stop();
-    scheduler.runUntil(scheduler.monotonicMs() + 10_000);
-    expect(clocks).to.be.below(257);
   });
 });

@@ -127,7 +127,7 @@ describe('a replica that comes back from its disk', () => {
     await new MemoryJournal(disk).append(alone);
     const error = await recover(disk).catch((reason: unknown) => reason);
     expect(error).to.be.instanceOf(FatalError);
-    expect((error as FatalError).message).to.match(/^group 1 of the journal is whole but cannot/);
+    expect((error as FatalError).message).to.match(/^group 1 of the journal is intact but cannot/);
   });
 
   it('says in words that its journal contradicts itself', async () => {

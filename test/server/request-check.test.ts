@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { SessionId } from '../../src/base/ids.js';
 import { HearsayError } from '../../src/base/errors.js';
-import { type ClientRequest, RequestCheck } from '../../src/server/frontend/request-check.js';
+import { type ClientRequest, RequestCheck } from '../../src/server/frontend/admission.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { PLACES } from '../world/places.js';
 

@@ -24,9 +24,11 @@ describe('SnapshotDonor', () => {
         return { bytes, items: log.appended };
       },
       durable: () => log.durable,
-      send: (link, part) => {
-        if (part.kind === 'snapshot-part') sent.push({ link, part });
-        else answers.push(part);
+      links: {
+        send: (link, part) => {
+          if (part.kind === 'snapshot-part') sent.push({ link, part });
+          else answers.push(part);
+        },
       },
     });
     return { donor, scheduler, sent, answers, log };

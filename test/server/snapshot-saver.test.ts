@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { SnapshotSaver } from '../../src/server/replica/disk/snapshot-saver.js';
-import { JournalMarks } from '../../src/server/replica/disk/journal-marks.js';
+import { JournalMarks } from '../../src/server/replica/disk/journal-writer.js';
 import type { Reflected } from '../../src/replica/snapshots.js';
 import { MemoryDisk, MemoryJournal } from '../../src/storage/memory-journal.js';
 

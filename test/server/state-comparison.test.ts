@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { Origin } from '../../src/base/ids.js';
-import { StateComparison } from '../../src/server/replica/state/state-comparison.js';
+import { StateComparison } from '../../src/server/replica/state/comparison.js';
 import type { GossipState } from '../../src/replica/gossip/state.js';
 import { TimestampBuilder } from '../../src/timestamp/vector-timestamp.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
@@ -51,11 +51,13 @@ class SlowReplica {
         soon: (run) => scheduler.soon(run),
       },
       sink: { say: () => {} },
-      send: (link, check) => {
-        this.sent++;
-        scheduler.after(1, () => cluster.replicas[link]?.comparison.onCheck(number, check));
+      links: {
+        send: (link, check) => {
+          this.sent++;
+          scheduler.after(1, () => cluster.replicas[link]?.comparison.onCheck(number, check));
+        },
       },
-      onFatal: (error) => expect.fail(error.message),
+      loop: { fail: (error) => expect.fail(String(error)) },
     });
   }
 

@@ -13,7 +13,9 @@ describe('those who watch the gossip log', () => {
       host: 'rm-1',
       sink: { trace: () => {} },
       scheduler,
-      send: (link, { events }) => sent.push(...events.map(({ event }) => `${link} ${event}`)),
+      links: {
+        send: (link, { events }) => sent.push(...events.map(({ event }) => `${link} ${event}`)),
+      },
     });
     for (let i = 1; i <= 25; i++) watchers.note({ event: `old ${i}` });
     return { scheduler, sent, watchers };

@@ -46,22 +46,22 @@ export function step(count: number, message: Message): number {
 }
 `,
   'src/ports/clock.ts': 'export interface Clock {\n  nowMs(): number;\n}\n',
-  'src/server/driver.ts': `import type { Clock } from '../ports/clock.js';
-import { step } from '../replica/step.js';
+  'src/server/replica/driver.ts': `import type { Clock } from '../../ports/clock.js';
+import { step } from '../../replica/step.js';
 
 export const drive = (clock: Clock): number => step(clock.nowMs(), { kind: 'bye' });
 `,
-  'src/server/main.ts': `#!/usr/bin/env node
+  'src/main.ts': `#!/usr/bin/env node
 import { readFileSync } from 'node:fs';
-import { encode } from '../wire/codec.js';
-import { drive } from './driver.js';
+import { encode } from './wire/codec.js';
+import { drive } from './server/replica/driver.js';
 
 const random = Math.random() + Date.now();
 setTimeout(() => console.log(drive({ nowMs: () => random }), encode(1), readFileSync), 1);
 `,
-  'src/index.ts': "export { drive } from './server/driver.js';\n",
+  'src/index.ts': "export { drive } from './server/replica/driver.js';\n",
   'lab/explore/main.ts':
-    "import { drive } from '../../src/server/driver.js';\n\ndrive({ nowMs: () => 0 });\n",
+    "import { drive } from '../../src/server/replica/driver.js';\n\ndrive({ nowMs: () => 0 });\n",
 };
 
 const using = (expression: string): string => `export const used = () => ${expression};\n`;
@@ -104,11 +104,18 @@ const FORBIDDEN_IMPORTS = `
   service/import-wire < ../wire/codec.js
   service/import-replica < ../replica/step.js
   service/import-node < node:path
-  server/import-node < node:fs
-  server/import-ws < ws
-  server/import-sql < sql.js
-  server/import-storage < ../storage/clock.js
-  server/import-system < ../runtime/system.js
+  server/replica/import-node < node:fs
+  server/replica/import-ws < ws
+  server/replica/import-sql < sql.js
+  server/replica/import-storage < ../../storage/clock.js
+  server/replica/import-system < ../../runtime/system.js
+  server/replica/run < ../frontend/driver.js
+  server/replica/import-frontend < type ../frontend/driver.js
+  server/frontend/import-replica < type ../replica/driver.js
+  server/frontend/import-core < ../../replica/step.js
+  server/shared/adapters < type ../replica/driver.js
+  server/shared/import-frontend < type ../frontend/driver.js
+  server/metrics/import-replica < type ../replica/driver.js
   client/import-replica < ../replica/step.js
   client/import-log < ../log/timer.js
   client/import-storage < ../storage/clock.js
@@ -124,7 +131,7 @@ const FORBIDDEN_IMPORTS = `
   lab/sim/import-ws < ws
   lab/sim/import-node < node:fs
   lab/sim/import-storage < ../../src/storage/clock.js
-  lab/sim/import-entry < ../../src/server/main.js
+  lab/sim/import-entry < ../../src/main.js
   lab/check/import-log < ../../src/log/timer.js
   lab/nowhere/import < ../check/finding.js
   nowhere/import < ../base/ids.js`;

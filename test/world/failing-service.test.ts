@@ -90,7 +90,7 @@ describe('a service that fails', () => {
     expect(error).to.be.instanceOf(HearsayError).and.to.include({ code: 'INVALID' });
     expect(error).to.have.property(
       'message',
-      'newest of the service notes failed: notes is not a function; the service is to be mended, not the request',
+      'newest of the service notes failed: notes is not a function; this is a bug in the service',
     );
     await world.until(client.update('add', { text: 'even' }));
     expect((await world.until(client.query('count'))).value).to.equal(1);

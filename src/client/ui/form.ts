@@ -3,7 +3,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { readArguments } from '../../service/arguments.js';
 import type { OperationDescription } from '../../wire/messages.js';
-import type { Pair } from '../words.js';
+import type { Pair } from '../lines/words.js';
 import { callAndRecord, only, type Step } from './request.js';
 import { type Draft, draftOf, type State } from './state.js';
 import { type Edit, editField, textOf } from './text-field.js';

@@ -4,8 +4,7 @@
  */
 
 import type { ClusterStatus, MemberStatus } from '../api.js';
-import { clockWarnings } from '../clock-warnings.js';
-import { roleOf } from '../member-words.js';
+import { clockWarnings, roleOf } from '../member-notes.js';
 import { clip, type Line, pad, type Role, span, wrap } from './line.js';
 import { only, type Step } from './request.js';
 import { around, clamp, type Move, scrolled } from './scroll.js';

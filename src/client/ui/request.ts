@@ -1,7 +1,7 @@
 /** Declares the side effects that `update` can request. Each call has an id, which its answer repeats. */
 
 import type { Arguments, Consistency, OperationDescription } from '../../wire/messages.js';
-import { type Pair, quoteWord } from '../words.js';
+import { type Pair, quoteWord } from '../lines/words.js';
 import { EXCHANGES_KEPT, type SettableStatus, type State } from './state.js';
 
 export interface Call {

@@ -3,17 +3,17 @@
 import { HearsayError } from '../../base/errors.js';
 import type { Disturbed } from '../../client/api.js';
 import type { Disturbance, FollowDisturbance } from '../../ports/disturbance.js';
+import { Questions } from '../../runtime/questions.js';
 import type { ControlAction } from '../../wire/messages.js';
-import type { ControlReply, LauncherMessage, ChildMessage } from './child-process.js';
+import type { ChildMessage, ControlReply, LauncherMessage } from './child-process.js';
 
 export type IpcChannel = Pick<NodeJS.Process, 'connected' | 'on' | 'send'>;
 
 export class LauncherChannel {
   readonly #process: IpcChannel;
-  readonly #asked = new Map<number, (answer: ControlReply) => void>();
+  readonly #questions = new Questions<ControlReply>();
   readonly #followers: ((disturbance: Disturbance) => void)[] = [];
   #disturbance: Disturbance | null = null;
-  #next = 1;
 
   constructor(process: IpcChannel) {
     this.#process = process;
@@ -46,18 +46,16 @@ export class LauncherChannel {
    * refuses.
    */
   readonly control = async (name: string, action: ControlAction): Promise<Disturbed> => {
-    const id = this.#next++;
-    const answered = new Promise<ControlReply>((resolve) => this.#asked.set(id, resolve));
-    await this.tell({ kind: 'control', id, name, action });
-    const { disturbed, trouble } = await answered;
+    const { disturbed, trouble } = await this.#questions.ask(
+      (id) => void this.tell({ kind: 'control', id, name, action }),
+    );
     if (trouble !== null) throw new HearsayError('INVALID', trouble);
     return disturbed;
   };
 
   #onMessage(message: LauncherMessage): void {
     if (message.kind === 'controlled') {
-      this.#asked.get(message.id)?.(message);
-      this.#asked.delete(message.id);
+      this.#questions.end(message.id, message);
       return;
     }
     this.#disturbance = message;

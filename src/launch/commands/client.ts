@@ -1,8 +1,8 @@
 /** Runs the client in one of three modes: full screen, prompt, or piped lines. */
 
 import type { Client } from '../../client/api.js';
-import { DegradedResults } from '../../client/degraded-results.js';
-import { runLines } from '../../client/line-mode.js';
+import { DegradedResults } from '../../client/lines/degraded-results.js';
+import { runLines } from '../../client/lines/line-mode.js';
 import { argument, flag, toggle, usageError, type Values } from '../../flags/options.js';
 import { show } from '../../service/messages.js';
 import { command } from '../command.js';

@@ -1,8 +1,8 @@
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Client } from '../../client/api.js';
-import { DegradedResults } from '../../client/degraded-results.js';
-import { answerWords } from '../../client/line-mode.js';
+import { DegradedResults } from '../../client/lines/degraded-results.js';
+import { answerWords } from '../../client/lines/line-mode.js';
 import { argument, flag, rest, toggle } from '../../flags/options.js';
 import { oneOf, text, wholeNumber } from '../../flags/values.js';
 import { named } from '../../service/arguments.js';

@@ -28,7 +28,7 @@ export const replicaCommand = command({
   },
 
   async run(flags, surroundings) {
-    const { runReplica } = await import('../../server/replica/run-replica.js');
+    const { runReplica } = await import('../../server/replica/run.js');
     const options = {
       ...flags,
       ...launcherOptions(surroundings),

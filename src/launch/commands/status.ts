@@ -1,5 +1,5 @@
 import { printableJson } from '../../base/printable.js';
-import { statusTable } from '../../client/status-table.js';
+import { statusTable } from '../../client/lines/status-table.js';
 import { argument, usageError } from '../../flags/options.js';
 import { either, processName, valueType } from '../../flags/values.js';
 import { command, JSON_OUTPUT } from '../command.js';

@@ -2,8 +2,7 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MemberStatus } from '../../browser.js';
-import { clockWarnings } from '../../client/clock-warnings.js';
-import { DIVERGENCE_REMEDY, divergences } from '../../client/divergence.js';
+import { clockWarnings, DIVERGENCE_REMEDY, divergences } from '../../client/member-notes.js';
 import type { ControlAction } from '../../wire/messages.js';
 import type { Cluster } from './cluster.js';
 

@@ -35,7 +35,7 @@ import {
   UNKNOWN_CLUSTER,
 } from '../shared/handshake.js';
 import { ClusterChoice, listsAmongOthers } from '../shared/which-cluster.js';
-import type { ClusterKnown } from './cluster-reports.js';
+import type { ClusterKnown } from './operators.js';
 import { ReplicaFinder } from './replica-finder.js';
 
 export interface FrontendClusterInit {

@@ -1,27 +1,26 @@
 /**
- * Tells those who watch queries that the state has moved on: a replica has told what it had not told before. Told are
- * connected clients that asked for it, and requests over HTTP; a few times a second at most. While nobody asks,
- * nothing is looked at.
+ * Notifies watched queries that the state may have changed, at most once in each period. Without a watched query
+ * it does no work.
  */
 
 import type { ReplicaMessage } from '../../frontend/events.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import type { LinkId, Links } from '../../runtime/links.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { LinkId } from '../../runtime/links.js';
 
 const PERIOD_MS = 50;
 
 export interface MovesInit {
   readonly scheduler: Scheduler;
-  readonly tell: (link: LinkId) => void;
+  readonly links: Links;
 }
 
 export class Moves {
   readonly #init: MovesInit;
   readonly #followers = new Set<() => void>();
   readonly #links = new Map<LinkId, () => void>();
-  /** What each replica has told of its log. */
-  readonly #told = new Map<LinkId, { timestamp: VectorTimestamp; commit: number }>();
+  /** The position that each replica reported last. */
+  readonly #positions = new Map<LinkId, { timestamp: VectorTimestamp; commit: number }>();
   #timer: TimerHandle | null = null;
 
   constructor(init: MovesInit) {
@@ -33,11 +32,11 @@ export class Moves {
     this.#followers.add(onMove);
     return () => {
       this.#followers.delete(onMove);
-      if (this.#followers.size === 0) this.#told.clear();
+      if (this.#followers.size === 0) this.#positions.clear();
     };
   };
 
-  /** A client wants to be told, or no more. */
+  /** Subscribes or unsubscribes a client. */
   set(link: LinkId, on: boolean): void {
     if (on === this.#links.has(link)) return;
     this.#links.get(link)?.();
@@ -45,12 +44,12 @@ export class Moves {
     if (on)
       this.#links.set(
         link,
-        this.follow(() => this.#init.tell(link)),
+        this.follow(() => this.#init.links.send(link, { kind: 'moved' })),
       );
   }
 
-  /** A replica says something. */
-  hear(replica: LinkId, message: ReplicaMessage): void {
+  /** Checks a replica's message for a sign of change. */
+  onReplicaMessage(replica: LinkId, message: ReplicaMessage): void {
     if (this.#followers.size === 0 || !this.#isNews(replica, message)) return;
     this.#timer ??= this.#init.scheduler.after(PERIOD_MS, () => {
       this.#timer = null;
@@ -67,8 +66,8 @@ export class Moves {
     if (message.kind === 'acknowledged' || message.kind === 'forced-answered') return true;
     if (message.kind !== 'heartbeat') return false;
     const { replicaTimestamp: timestamp, standing } = message;
-    const before = this.#told.get(replica);
-    this.#told.set(replica, { timestamp, commit: standing.commit });
+    const before = this.#positions.get(replica);
+    this.#positions.set(replica, { timestamp, commit: standing.commit });
     return before?.commit !== standing.commit || !before.timestamp.equals(timestamp);
   }
 }

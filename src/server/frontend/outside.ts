@@ -1,7 +1,4 @@
-/**
- * The world outside the cluster, as a front end's lookups ask it: web addresses by HTTP, with Node's
- * own `fetch`. An answer of any status is an answer; everything else is an Error in words.
- */
+/** The HTTP client for lookups. It returns a response of any status, and throws a readable Error otherwise. */
 
 import { thrownText } from '../../base/errors.js';
 import type { Outside } from '../../service/contract.js';
@@ -10,10 +7,10 @@ import { dialWords, errorCodeOf, lostWords } from '../../transport/words.js';
 /** A lookup's answers are a few KiB; more is a mistake or an attack. */
 const BODY_BYTES = 64 * 1024;
 
-/** As the operating system names what went wrong; other codes are of the HTTP client. */
+/** Matches error codes of the operating system, but not those of the HTTP client. */
 const SYSTEM_CODE = /^E[A-Z_]+$/;
 
-/** The world outside, for lookups: HTTP. `settings`: the service's settings, complete. */
+/** `settings` are the service's settings, with defaults filled in. */
 export function httpOutside(settings: Outside['settings']): Outside {
   return { settings, get };
 }
@@ -21,7 +18,7 @@ export function httpOutside(settings: Outside['settings']): Outside {
 /** The time covers the whole answer, body and redirections included. */
 async function get(url: string, timeoutMs: number): Promise<{ status: number; body: string }> {
   if (!/^https?:\/\//i.test(url) || !URL.canParse(url)) {
-    throw new Error(`${url} is no address that begins with http:// or https://`);
+    throw new Error(`${url} does not begin with http:// or https://`);
   }
   const signal = AbortSignal.timeout(timeoutMs);
   try {
@@ -29,9 +26,12 @@ async function get(url: string, timeoutMs: number): Promise<{ status: number; bo
     const response = await fetch(url, { signal, headers: { accept: 'application/json' } });
     return { status: response.status, body: await textOf(response) };
   } catch (cause) {
-    throw new Error(signal.aborted ? `no answer within ${timeoutMs} ms` : wordsOf(cause, url), {
-      cause,
-    });
+    throw new Error(
+      signal.aborted ? `no answer within ${timeoutMs} ms` : describeFailure(cause, url),
+      {
+        cause,
+      },
+    );
   }
 }
 
@@ -49,8 +49,8 @@ async function textOf(response: Response): Promise<string> {
   return text + decoder.decode();
 }
 
-/** `fetch` says only that it failed; why, says what it was caused by. */
-function wordsOf(error: unknown, url: string): string {
+/** `fetch` reports only that it failed. The reason is in the error's cause. */
+function describeFailure(error: unknown, url: string): string {
   const reason = error instanceof Error && error.cause !== undefined ? error.cause : error;
   const code = errorCodeOf(reason);
   if (code === 'ECONNRESET') return lostWords(code);

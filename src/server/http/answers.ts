@@ -1,7 +1,7 @@
-/** Answers over HTTP: JSON, and for each error code a status. */
+/** Writes HTTP responses: JSON, errors and event streams. */
 
-import { ERROR_CODES, type ErrorCode, type HearsayError } from '../../base/errors.js';
-import type { HttpAnswer } from '../../ports/transport.js';
+import { ERROR_CODES, type ErrorCode, HearsayError } from '../../base/errors.js';
+import type { HttpAnswer, HttpRequest } from '../../ports/transport.js';
 
 export const STATUS_OF: Readonly<Record<ErrorCode, number>> = {
   INVALID: 400,
@@ -26,7 +26,7 @@ export const jsonAnswer = (
   headers,
 });
 
-/** An error in words and by its code; `definite`: this request has had no effect, and will have none. */
+/** `definite` means that the request has had no effect, and will have none. */
 export function errorAnswer(
   { code, message, definite }: Pick<HearsayError, 'code' | 'message' | 'definite'>,
   headers: Readonly<Record<string, string>> = {},
@@ -35,3 +35,46 @@ export function errorAnswer(
   const later = ERROR_CODES[code].retriable ? { 'Retry-After': '1' } : {};
   return jsonAnswer({ error: { code, message, definite } }, { ...later, ...headers }, status);
 }
+
+/** Server-sent events. A browser's EventSource reconnects after a stream ends, but never after a status other than 200. */
+const RETRY = 'retry: 500\n';
+const EVENT_STREAM = 'text/event-stream';
+
+export const isEventSource = ({ path, headers }: HttpRequest): boolean =>
+  path.startsWith('/v1/watch/') &&
+  (String(headers['accept']).includes(EVENT_STREAM) || 'last-event-id' in headers);
+
+export const dataEvent = (id: string, data: unknown): string =>
+  `id: ${id}\ndata: ${JSON.stringify(data)}\n\n`;
+
+/** Streams answers. The last event is `failed` after a final error, or when the request's token has ended. */
+export function eventStream<Answer>(
+  { signal }: HttpRequest,
+  first: Answer,
+  rest: AsyncIterable<Answer>,
+  eventOf: (answer: Answer) => string,
+): HttpAnswer {
+  async function* more(): AsyncGenerator<string> {
+    try {
+      for await (const answer of rest) yield eventOf(answer);
+      if (signal.reason instanceof HearsayError) throw signal.reason;
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      yield `event: failed\ndata: ${errorAnswer(error).body}\n`;
+    }
+  }
+  return {
+    status: 200,
+    contentType: EVENT_STREAM,
+    body: `${RETRY}\n${eventOf(first)}`,
+    more: more(),
+    lifeSign: ':\n\n',
+  };
+}
+
+/** An empty stream, which makes an EventSource reconnect. It has no blank line: that could reset the last event id. */
+export const reconnectAnswer = ({ code, message }: HearsayError): HttpAnswer => ({
+  status: 200,
+  contentType: EVENT_STREAM,
+  body: `${RETRY}: ${code}: ${message.replace(/\s+/g, ' ')}\n`,
+});

@@ -1,27 +1,30 @@
-/**
- * What a front end answers to programs in other languages: queries and updates as JSON over HTTP. Sessions are
- * kept by those who ask: what one has seen comes with a request and goes with its answer (seen.ts).
- */
+/** Routes the HTTP API: queries and updates as JSON, for programs in any language. */
 
 import { HearsayError } from '../../base/errors.js';
 import type { HttpAnswer, HttpRequest, HttpService } from '../../ports/transport.js';
-import { expectOpen, userOf, whileAuthorized } from './access.js';
-import { errorAnswer, jsonAnswer } from './answers.js';
-import { argumentsIn, type AskedOptions, readArguments, readOptions } from './asked.js';
+import {
+  argumentsIn,
+  type HttpOptions,
+  expectOpen,
+  readArguments,
+  readOptions,
+  userOf,
+  whileAuthorized,
+} from './request.js';
+import { errorAnswer, isEventSource, jsonAnswer, reconnectAnswer } from './answers.js';
 import { type CallInit, Calls } from './calls.js';
-import { isEventSource, reconnectAnswer } from './event-stream.js';
 import { openApiOf } from './openapi.js';
 
-type Asked = 'query' | 'update' | 'lookup' | 'watch';
+type Route = 'query' | 'update' | 'lookup' | 'watch';
 
-const OPTIONS: Readonly<Record<Asked, readonly (keyof AskedOptions)[]>> = {
+const OPTIONS: Readonly<Record<Route, readonly (keyof HttpOptions)[]>> = {
   query: ['user', 'consistency', 'timeoutMs'],
   update: ['user', 'minCopies', 'timeoutMs'],
   lookup: ['user', 'timeoutMs'],
   watch: ['args', 'user', 'consistency'],
 };
 
-const isAsked = (what: string): what is Asked => Object.hasOwn(OPTIONS, what);
+const isRoute = (what: string): what is Route => Object.hasOwn(OPTIONS, what);
 
 export class Api implements HttpService {
   readonly path = '/v1';
@@ -33,7 +36,7 @@ export class Api implements HttpService {
     this.#calls = new Calls(init);
   }
 
-  /** Ends what would go on. */
+  /** Ends all watched queries. */
   close(): void {
     this.#calls.close();
   }
@@ -53,22 +56,22 @@ export class Api implements HttpService {
     const { path, method, query } = request;
     const [what = '', name, ...rest] = path.split('/').slice(2);
     const isWord = name === undefined;
-    const isOperation = name !== undefined && rest.length === 0 && isAsked(what);
+    const isOperation = name !== undefined && rest.length === 0 && isRoute(what);
     const allowed = isOperation && what !== 'watch' ? 'POST' : 'GET';
     if (!isOperation && !(isWord && (what === 'key' || what === 'openapi.json'))) {
-      const message = `there is no ${path} here; /v1/openapi.json says what there is`;
+      const message = `there is no ${path} here; /v1/openapi.json lists all routes`;
       return errorAnswer(new HearsayError('INVALID', message), {}, 404);
     }
     if (method !== allowed && !(method === 'HEAD' && allowed === 'GET')) {
       const error = new HearsayError('INVALID', `${path} takes ${allowed}, not ${method}`);
       return errorAnswer(error, { Allow: allowed }, 405);
     }
-    if (isOperation) return this.#carryOut(request, what, name);
+    if (isOperation) return this.#call(request, what, name);
     userOf(request, readOptions(query, ['user']).user);
     return what === 'key' ? this.#calls.key(request) : jsonAnswer(openApiOf(this.#init.service));
   }
 
-  async #carryOut(request: HttpRequest, what: Asked, name: string): Promise<HttpAnswer> {
+  async #call(request: HttpRequest, what: Route, name: string): Promise<HttpAnswer> {
     const options = readOptions(request.query, OPTIONS[what]);
     const user = userOf(request, options.user);
     const kind = what === 'query' || what === 'watch' ? 'query' : 'update';
@@ -86,7 +89,7 @@ export class Api implements HttpService {
   }
 }
 
-/** The service knows best which name was perhaps meant. */
+/** Returns the service's own error, which suggests similar names. */
 function unknownTo(
   service: CallInit['service'],
   kind: 'query' | 'update',

@@ -1,6 +1,6 @@
 /**
- * Carries out what came over HTTP: each request is that of a client of its own, which has seen what the request
- * says. Nothing of it stays here but the numbers of updates.
+ * Runs the queries and updates of the HTTP API. Each request brings its session in a header, so the front end
+ * stores nothing about the client.
  */
 
 import { assert } from '../../base/assert.js';
@@ -13,36 +13,37 @@ import { forgetClosed, learn } from '../../frontend/past.js';
 import { compareStamps, laterStamp } from '../../timestamp/stamp.js';
 import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
 import type { Answered, Arguments, Failed } from '../../wire/messages.js';
-import type { AskedHere } from '../frontend/asked-here.js';
-import type { ClientAnswer, ClientRequest } from '../frontend/request-check.js';
-import { errorAnswer, jsonAnswer } from './answers.js';
-import type { AskedOptions } from './asked.js';
-import { dataEvent, eventStream } from './event-stream.js';
-import { readSeen, type Seen, seenText } from './seen.js';
+import type { LocalClients } from '../frontend/local-clients.js';
+import type { ClientAnswer, ClientRequest } from '../frontend/admission.js';
+import { dataEvent, errorAnswer, eventStream, jsonAnswer } from './answers.js';
+import type { HttpOptions } from './request.js';
 import {
   keyText,
   readKey,
+  readSeen,
+  type Seen,
+  seenText,
   type UpdateIdentity,
   UpdateNumbers,
   type UpdateNumbersInit,
-} from './update-numbers.js';
+} from './sessions.js';
 
 export interface CallInit extends Omit<UpdateNumbersInit, 'stamps'> {
   readonly service: Service;
-  readonly frontend: Pick<AskedHere, 'ask' | 'clusterId' | 'follow' | 'stamps'>;
+  readonly frontend: Pick<LocalClients, 'ask' | 'clusterId' | 'follow' | 'stamps'>;
 }
 
 export interface Call {
   readonly request: HttpRequest;
   readonly operation: OperationDescription;
   readonly args: Arguments;
-  readonly options: AskedOptions;
+  readonly options: HttpOptions;
   readonly user: string;
 }
 
 interface Read {
   readonly kind: 'answered';
-  readonly told: Pick<Answered, 'value' | 'guarantee'>;
+  readonly body: Pick<Answered, 'value' | 'guarantee'>;
 }
 
 /** Each request has a client to itself. */
@@ -51,14 +52,14 @@ const requestId = 1;
 export class Calls {
   readonly #init: CallInit;
   readonly #numbers: UpdateNumbers;
-  readonly #watched = new Set<ChangingAnswers<Read['told']>>();
+  readonly #watched = new Set<ChangingAnswers<Read['body']>>();
 
   constructor(init: CallInit) {
     this.#init = init;
     this.#numbers = new UpdateNumbers({ ...init, stamps: () => init.frontend.stamps });
   }
 
-  /** An id for an update to come: whoever has it may send the update as often as it takes. */
+  /** Issues an idempotency key. */
   key(request: HttpRequest): HttpAnswer {
     const { lane, stamp } = this.#seenBy(request);
     const body = `${keyText(this.#numbers.next(lane, stamp))}\n`;
@@ -69,7 +70,7 @@ export class Calls {
     const seen = this.#seenBy(call.request);
     const answer = await this.#read(call, seen);
     if (answer.kind === 'failed') return this.#failed(answer, seen);
-    return jsonAnswer(answer.told, this.#told(seen));
+    return jsonAnswer(answer.body, this.#headersFor(seen));
   }
 
   /** Server-sent events: the present answer, and each one that differs from the last. */
@@ -81,12 +82,12 @@ export class Calls {
       follow: (onMove) => this.#init.frontend.follow(onMove),
       ask: async () => {
         const answer = await this.#read(call, seen);
-        if (answer.kind === 'answered') return answer.told;
+        if (answer.kind === 'answered') return answer.body;
         throw new HearsayError(answer.code, answer.message, { definite: answer.definite });
       },
     });
     this.#watched.add(answers);
-    // That comes with every end of the connection.
+    // The signal fires whenever the connection ends.
     const forget = (): void => {
       this.#watched.delete(answers);
       void answers.return();
@@ -95,8 +96,8 @@ export class Calls {
     const first = await answers.next();
     if (first.done === true) throw new HearsayError('UNAVAILABLE', 'this front end is stopping');
     // A browser that has lost the connection comes back with the last id, to whatever front end.
-    return eventStream(request, first.value, answers, (told) =>
-      dataEvent(seenText(this.#init.frontend.clusterId, seen), told),
+    return eventStream(request, first.value, answers, (body) =>
+      dataEvent(seenText(this.#init.frontend.clusterId, seen), body),
     );
   }
 
@@ -104,7 +105,7 @@ export class Calls {
     for (const answers of this.#watched) void answers.return();
   }
 
-  /** Asks a query of a session, which has seen the answer then. */
+  /** Runs a query, and advances `seen` past the answer. */
   async #read(call: Call, seen: Seen & { readonly lane: number }): Promise<Failed | Read> {
     const past = { ...seen };
     const answer = await this.#ask(call, {
@@ -122,7 +123,7 @@ export class Calls {
     learn(seen, answer.timestamp);
     seen.stamp = laterStamp(seen.stamp, answer.latest);
     const { value, guarantee } = answer;
-    return { kind: 'answered', told: { value: value ?? null, guarantee } };
+    return { kind: 'answered', body: { value: value ?? null, guarantee } };
   }
 
   async update(call: Call): Promise<HttpAnswer> {
@@ -137,7 +138,7 @@ export class Calls {
       kind: 'client-update',
       requestId,
       ...identity,
-      // A precondition is asked each time: replicas that know the update say so (rule A9).
+      // The precondition is checked on every attempt. A replica that knows the update reports that (rule A9).
       attempt: 1,
       prev: past.prev,
       alternative: past.alternative,
@@ -147,13 +148,13 @@ export class Calls {
     });
     if (answer.kind === 'failed') return this.#failed(answer, seen);
     assert(answer.kind === 'updated', `an update was answered with ${answer.kind}`);
-    // Where the result was freed long ago, so was the place in the order.
+    // If the result was freed long ago, so was its position in the order.
     if (answer.repeated !== true) forgetClosed(seen, past, answer.timestamp);
     learn(seen, answer.timestamp, answer.alternative);
     seen.stamp = [answer.latest, identity.stamp].reduce(laterStamp, seen.stamp);
     const { result, copies, repeated } = answer;
     const done = { result: result ?? null, copies, ...(repeated === true ? { repeated } : {}) };
-    return jsonAnswer(done, this.#told(seen));
+    return jsonAnswer(done, this.#headersFor(seen));
   }
 
   async lookup(call: Call): Promise<HttpAnswer> {
@@ -163,7 +164,7 @@ export class Calls {
     return jsonAnswer(found.args);
   }
 
-  /** The arguments with what the front end has to look up, unless they came complete. */
+  /** Completes the arguments by a lookup, if they need one. */
   async #complete(
     call: Call,
     hasKey: boolean,
@@ -177,7 +178,7 @@ export class Calls {
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       if (hasKey) {
-        const remedy = `with a key ${name} takes what POST /v1/lookup/${name} answers, so that each sending says the same`;
+        const remedy = `with a key ${name} takes what POST /v1/lookup/${name} answers, so that every retry has the same arguments`;
         throw new HearsayError('INVALID', `${error.message}; ${remedy}`);
       }
     }
@@ -196,7 +197,7 @@ export class Calls {
     return { ...seen, lane: this.#numbers.laneFor(seen.lane) };
   }
 
-  #told(seen: Seen): Readonly<Record<string, string>> {
+  #headersFor(seen: Seen): Readonly<Record<string, string>> {
     const { clusterId } = this.#init.frontend;
     return clusterId === UNKNOWN_CLUSTER ? {} : { 'Hearsay-Timestamp': seenText(clusterId, seen) };
   }
@@ -204,7 +205,7 @@ export class Calls {
   #failed(failed: Failed, seen: Seen): HttpAnswer {
     // A refusal in the order of forced updates is a result: the session has seen all before it.
     if (failed.timestamp !== undefined) learn(seen, failed.timestamp);
-    return errorAnswer(failed, this.#told(seen));
+    return errorAnswer(failed, this.#headersFor(seen));
   }
 }
 
@@ -221,9 +222,9 @@ function keyOf({ headers }: HttpRequest, { stamp }: Seen): UpdateIdentity | null
   if (text === undefined) return null;
   const key = readKey(String(text));
   if (compareStamps(key.stamp, stamp) > 0) return key;
-  // It would lose against what the session has read.
+  // The update would lose against a value that the session has already read.
   const message =
-    'the key is older than what this session has seen: take one right before the update; to send an update ' +
+    'the key is older than what this session has seen: fetch a key right before the update; to send an update ' +
     'again, send the same Hearsay-Timestamp too';
   throw new HearsayError('INVALID', message);
 }

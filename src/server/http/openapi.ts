@@ -1,4 +1,4 @@
-/** The OpenAPI 3.1 document of a service: made of its operations, whose schemas it repeats. */
+/** Builds the OpenAPI 3.1 document from a service's operations. */
 
 import { ERROR_CODES } from '../../base/errors.js';
 import type { OperationDescription } from '../../base/operation-description.js';
@@ -26,7 +26,7 @@ const header = (name: string, description: string): Json => ({
 });
 
 const TIMESTAMP =
-  'What the session has seen: send what the last answer had, to whatever front end, and nothing older is read.';
+  'What the session has seen: copy it from the last response, and no front end returns older data.';
 
 const PARAMETERS = {
   user: query('user', 'Who asks.', { type: 'string' }),
@@ -63,7 +63,7 @@ const SCHEMAS = {
     type: 'object',
     required: ['result', 'copies'],
     properties: {
-      result: { description: 'What a forced update came to; null for all others.' },
+      result: { description: 'The result of a forced update; null for all others.' },
       copies: { type: 'integer', description: 'Replicas known to have it on disk.' },
       repeated: { type: 'boolean', description: 'It was answered before; the result is gone.' },
     },

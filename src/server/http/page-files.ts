@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import type { HttpAnswer } from '../../ports/transport.js';
 import { PACKAGE_ROOT } from '../../runtime/package-root.js';
 
-/** The build puts the page's files there. */
+/** The build's output folder for the page. */
 const FOLDER = new URL('dist/src/page/files/', PACKAGE_ROOT);
 
 const FILES: Readonly<Record<string, readonly [name: string, contentType: string]>> = {
@@ -24,7 +24,7 @@ const HEADERS = {
   'Referrer-Policy': 'no-referrer',
 };
 
-/** The file under this path; null = there is none. */
+/** Returns the file for a path, or null. */
 export async function pageFile(path: string): Promise<HttpAnswer | null> {
   const [name, contentType] = FILES[path] ?? [];
   if (name === undefined || contentType === undefined) return null;

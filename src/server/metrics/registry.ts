@@ -2,12 +2,11 @@
 
 import { collectDefaultMetrics, Gauge, type MetricType, Registry } from 'prom-client';
 import type { HttpAnswer } from '../../ports/transport.js';
-import { Distribution } from './distribution.js';
-import type { Metric, Sample } from './metric.js';
+import { Distribution, type Metric, type Sample } from './metric.js';
 
 /**
- * Serves these metrics, each series with the name of the process. What they are read from is gathered once
- * an answer, so that all of it is of one moment; null: there is nothing to read yet.
+ * Serves metrics, labelled with the name of the process. `gather` runs once for each response, so that all values
+ * are from one moment. It returns null while there is nothing to read.
  */
 export function metricsAnswer<Source>(
   name: string,
@@ -27,7 +26,10 @@ export function metricsAnswer<Source>(
   };
 }
 
-/** To the library it is a gauge, whatever it says that it is: its values are read, never set. */
+/**
+ * prom-client cannot read counters and histograms from elsewhere. So every metric is a Gauge that reports its real
+ * type.
+ */
 class DeclaredMetric<Source> extends Gauge {
   readonly #metric: Metric<Source>;
   readonly #source: () => Source | null;
@@ -48,7 +50,7 @@ class DeclaredMetric<Source> extends Gauge {
         ? [{ labels: {}, value: found }]
         : found;
     const values = samples.flatMap((sample) => valuesOf(name, sample));
-    // The library's types name numbers here; what it writes, and has itself, are these words.
+    // prom-client declares an enum here, but uses these strings at run time.
     return { ...(await super.get()), type: type as unknown as MetricType, values };
   }
 }
@@ -59,7 +61,7 @@ interface Value {
   readonly value: number;
 }
 
-/** A number as it is; a distribution as Prometheus wants it, each bucket with all that are below it. */
+/** Converts a sample to Prometheus values. Histogram buckets are cumulative. */
 function valuesOf(name: string, { labels, value }: Sample): Value[] {
   if (typeof value === 'number') return [{ metricName: name, labels: { ...labels }, value }];
   const { bounds, counts, count, sum } = value;

@@ -1,9 +1,8 @@
 /** What `runReplica` and `runFrontend` take and return. */
 
-import type { FollowDisturbance } from '../../ports/disturbance.js';
+import type { ControlProcess, FollowDisturbance } from '../../ports/disturbance.js';
 import type { Service } from '../../service/define.js';
 import type { FrontendFlags, ReplicaFlags } from '../flags.js';
-import type { ControlParts } from '../frontend/operator-requests.js';
 
 /** The options that a command line cannot express. */
 interface ProcessOptions {
@@ -20,7 +19,7 @@ export interface FrontendOptions extends FrontendFlags, ProcessOptions {
   /** Settings of the service's lookups, by name. Omitted settings have their defaults. */
   readonly settings: Readonly<Record<string, string>>;
   /** Asks the launcher of a local cluster to inject or undo a fault. */
-  readonly control?: ControlParts;
+  readonly control?: ControlProcess;
 }
 
 /** A process that serves. */

@@ -1,8 +1,7 @@
 /**
- * The gossip log of a process, and the connections over which others watch it. A watcher gets the recent lines,
- * then new ones: a bounded number each tenth of a second. More than that waits, up to a bound; lines above the
- * bound are left out, counted, and the count is told. A watcher that switches off and on again gets the recent
- * lines once a tenth of a second at most: a few bytes must not ask for megabytes.
+ * Writes the gossip log and streams it to watchers. A watcher gets the recent lines, then new lines at a bounded
+ * rate. If the backlog is full, lines are dropped and their count is sent. The recent lines go out at most once in
+ * each period, so that a few bytes cannot request megabytes.
  */
 
 import { Newest, RecentEvents, toTraceEvent } from '../../observe/trace.js';
@@ -15,14 +14,14 @@ const PERIOD_MS = 100;
 const LINES_A_PERIOD = 200;
 /** The recent lines of several replicas come at once to the front end that passes them on: about 3 MB. */
 const LINES_WAITING = 5000;
-/** A line may carry two long timestamps: so many fit into a message. */
+/** A line may carry two long timestamps, so few lines fit into a message. */
 const LINES_A_MESSAGE = 10;
 
 export interface WatchersInit {
   readonly host: string;
   readonly sink: Pick<EventSink, 'trace'>;
   readonly scheduler: Scheduler;
-  readonly send: (link: LinkId, message: Events) => void;
+  readonly links: { send(link: LinkId, message: Events): void };
 }
 
 export class Watchers {
@@ -31,7 +30,7 @@ export class Watchers {
   /** Watchers that got the recent lines in this period. */
   readonly #greeted = new Set<LinkId>();
   readonly #recent: RecentEvents;
-  /** What other processes told lately: they tell it again only when nobody has watched for a while. */
+  /** Recent lines of other processes. They resend those only after a time without watchers. */
   #passed = new Newest<TraceEvent>(LINES_WAITING);
   #pending: TraceEvent[] = [];
   #leftOut = 0;
@@ -46,18 +45,18 @@ export class Watchers {
     return this.#links.size;
   }
 
-  /** Writes what happens here now to the gossip log, and passes it on where somebody watches. */
+  /** Logs an event of this process. */
   note(trace: Trace): void {
     const atMs = this.#init.scheduler.wallMs();
     this.#init.sink.trace(trace, atMs);
     this.#recent.add(trace, atMs);
-    if (this.#links.size > 0) this.#tell(toTraceEvent(trace, this.#init.host, atMs));
+    if (this.#links.size > 0) this.#enqueue(toTraceEvent(trace, this.#init.host, atMs));
   }
 
-  /** Passes a line of another process on, also to those who come as long as somebody watches. */
+  /** Forwards a line of another process, and keeps it for later watchers. */
   pass(event: TraceEvent): void {
     if (this.#links.size > 0) this.#passed.add(event);
-    this.#tell(event);
+    this.#enqueue(event);
   }
 
   start(link: LinkId): void {
@@ -76,7 +75,7 @@ export class Watchers {
     this.#links.clear();
   }
 
-  #tell(event: TraceEvent): void {
+  #enqueue(event: TraceEvent): void {
     if (this.#pending.length >= LINES_WAITING) this.#leftOut++;
     else this.#pending.push(event);
     this.#sendLater();
@@ -84,12 +83,15 @@ export class Watchers {
 
   #greet(link: LinkId): void {
     const events = [...this.#recent.list(), ...this.#passed.list()];
-    // Present watchers get what is under way now, so that nobody gets it twice.
+    // Send the backlog first, or the new watcher would get those lines twice.
     this.#sendPending(LINES_WAITING);
     this.#greeted.add(link);
     this.#sendLater();
     for (let at = 0; at < events.length; at += LINES_A_MESSAGE) {
-      this.#init.send(link, { kind: 'events', events: events.slice(at, at + LINES_A_MESSAGE) });
+      this.#init.links.send(link, {
+        kind: 'events',
+        events: events.slice(at, at + LINES_A_MESSAGE),
+      });
     }
   }
 
@@ -111,7 +113,7 @@ export class Watchers {
     }
     for (let at = 0; at < events.length; at += LINES_A_MESSAGE) {
       const some = events.slice(at, at + LINES_A_MESSAGE);
-      for (const link of this.#links) this.#init.send(link, { kind: 'events', events: some });
+      for (const link of this.#links) this.#init.links.send(link, { kind: 'events', events: some });
     }
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import { HearsayError } from '../../../src/base/errors.js';
-import { ConnectionTeller } from '../../../src/client/client-events.js';
+import { ConnectionEvents } from '../../../src/client/events.js';
 import { ChangingAnswers } from '../../../src/runtime/changing-answers.js';
 import { RealScheduler } from '../../../src/runtime/system.js';
 import type {
@@ -120,7 +120,7 @@ export class FakeClient implements Client {
   members: readonly MemberStatus[] = MEMBERS;
   readonly #movers = new Set<() => void>();
   readonly #watchers = new Set<(event: TraceEvent) => void>();
-  readonly #teller = new ConnectionTeller();
+  readonly #teller = new ConnectionEvents();
   readonly #frontendWatchers = new Set<(frontend: string | null) => void>();
 
   query: Client['query'] = (operation, args = {}, options = {}) => {

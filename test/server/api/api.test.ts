@@ -6,7 +6,7 @@ import type { Origin } from '../../../src/base/ids.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
 import { Api } from '../../../src/server/http/api.js';
-import type { ClientAnswer, ClientRequest } from '../../../src/server/frontend/request-check.js';
+import type { ClientAnswer, ClientRequest } from '../../../src/server/frontend/admission.js';
 import type { HttpAnswer } from '../../../src/ports/transport.js';
 import { serviceByName } from '../../../src/service/registry.js';
 import { ZERO_STAMP } from '../../../src/timestamp/stamp.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Origin } from '../../../src/base/ids.js';
 import { LIMITS } from '../../../src/base/limits.js';
-import { nothingSeen, readSeen, type Seen, seenText } from '../../../src/server/http/seen.js';
+import { nothingSeen, readSeen, type Seen, seenText } from '../../../src/server/http/sessions.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 
 const timestamp = (counts: Readonly<Record<string, number>>): VectorTimestamp =>
@@ -48,7 +48,9 @@ describe('what a session over HTTP has seen', () => {
 
   it('is refused where no front end of this cluster has told it', () => {
     const text = seenText('cluster-1', seen);
-    expect(() => readSeen('cluster-2', text)).to.throw(/is of cluster cluster-1.*leave it out/);
+    expect(() => readSeen('cluster-2', text)).to.throw(
+      /belongs to cluster cluster-1.*leave it out/,
+    );
     const wrong = ['x', text.replace('12', '-1'), text.replace('12', '9007199254740993')];
     for (const each of [...wrong, text.replace('rm-1.', 'RM-1.'), `${text}/`, text.slice(12)]) {
       expect(codeOf(each), each).to.equal('INVALID');

@@ -1,13 +1,12 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../../src/base/limits.js';
-import { Distribution } from '../../../src/server/metrics/distribution.js';
-import { metricsOf, oldNames } from '../../../src/server/metrics/metric.js';
-import { OperationMeter } from '../../../src/server/metrics/operation-meter.js';
+import { Distribution, metricsOf, oldNames } from '../../../src/server/metrics/metric.js';
+import { OperationMeter } from '../../../src/server/frontend/metrics.js';
 import { metricsAnswer } from '../../../src/server/metrics/registry.js';
 import { kv } from '../../../src/service/kv/kv.js';
 import { ZERO_STAMP } from '../../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
-import type { ClientRequest } from '../../../src/server/frontend/request-check.js';
+import type { ClientRequest } from '../../../src/server/frontend/admission.js';
 
 describe('metrics', () => {
   it('are told in the form of Prometheus: each bucket counts those below it', async () => {

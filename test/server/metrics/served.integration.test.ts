@@ -4,8 +4,8 @@ import { expect } from 'chai';
 import { ProcessCluster } from '../../../lab/processes/cluster.js';
 import { until } from '../../../lab/processes/until.js';
 import type { Client } from '../../../src/client/api.js';
-import { FRONTEND_METRICS } from '../../../src/server/metrics/frontend-metrics.js';
-import { REPLICA_METRICS } from '../../../src/server/metrics/replica-metrics.js';
+import { FRONTEND_METRICS } from '../../../src/server/frontend/metrics.js';
+import { REPLICA_METRICS } from '../../../src/server/replica/metrics.js';
 import { read } from '../../docs/pages.js';
 import { isInstalled, promtool, RealPrometheus } from './prometheus.js';
 

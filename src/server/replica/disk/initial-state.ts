@@ -1,8 +1,7 @@
 /**
- * The state that all replicas of a cluster begin with: the one of `--data`, or built from the files of an
- * import. It is built once for a `--data` and kept there, because replicas that began with different
- * states could never agree. What it was built from is kept with it: the same import again is known by
- * its files.
+ * The state with which all replicas of a cluster start. Replicas that started with different states could never
+ * agree, so the state is built once and stored in `--data`. A record of its source files is stored too, to
+ * recognize the same import.
  */
 
 import { existsSync } from 'node:fs';
@@ -25,26 +24,26 @@ import { PACKAGE_ROOT } from '../../../runtime/package-root.js';
 /** The folders of initial data that come with the program, by the service's name. */
 const SHIPPED_DATA = new URL('db/', PACKAGE_ROOT);
 
-/** The states that were made of them when the program was built, each in a folder as `--data` is. */
+/** The states that the build made from those folders, each laid out like a `--data`. */
 const SHIPPED_STATES = new URL('dist/src/shipped/', PACKAGE_ROOT);
 
 const SHIPPED_LABEL = 'the shipped data';
 
-/** The share of reading the files in the whole work; after it the state is read once more, for its hash. */
+/** The share of an import's time that goes to reading the files. The rest is hashing. */
 const SEED_SHARE = 0.8;
 
 export interface InitialStateWanted {
   readonly service: Service;
-  /** The `--data` that keeps it, or null to keep it nowhere. */
+  /** The `--data` that stores the state; null to store nothing. */
   readonly data: string | null;
   /**
    * The source to build it from: a folder, a zip, or the `--data` of an earlier import. Null: the state of
    * `data`, else the shipped folder.
    */
   readonly importFrom: string | null;
-  /** Told how much is done while it is built, 0 to 1; not called when there is nothing to build. */
+  /** Reports progress from 0 to 1. Not called if there is nothing to build. */
   readonly onProgress: (done: number) => void;
-  /** Told in sentences, once it is built, what was assumed of the files, or left out. @default nobody is */
+  /** Reports what the import assumed about the files, or skipped. */
   readonly onNotice?: (sentence: string) => void;
 }
 
@@ -61,7 +60,7 @@ export async function prepareInitialState(wanted: InitialStateWanted): Promise<I
     importFrom === null ? await shippedState(service) : await imported(wanted, importFrom, kept);
   if (begun === kept) return kept;
   if (kept !== null && (await isOfEarlierVersion(service, kept, begun))) {
-    wanted.onNotice?.(`${data} goes on with the state that an earlier version made of this import`);
+    wanted.onNotice?.(`${data} keeps the state that an earlier version built from this import`);
     const { readings } = begun;
     const known = readings === undefined ? kept : { ...kept, readings };
     if (data !== null) await writeInitialState(data, known);
@@ -74,15 +73,15 @@ export async function prepareInitialState(wanted: InitialStateWanted): Promise<I
         `(${begun.stateHash}): choose another --data for this one, or leave the import out`,
     );
   }
-  // Of the same state, what it was built from now is noted: the next start knows these files.
+  // Write even an unchanged state, so that the next start recognizes these files.
   if (data !== null) await writeInitialState(data, begun);
   return begun;
 }
 
 /**
- * An earlier version of the service had other tables. An earlier version of this program, which noted no readings,
- * kept some values as they were spelled, such as ids without their zeros: the same files gave another state then,
- * with as many rows.
+ * Whether an earlier version built the stored state from the same files. An earlier service had other tables. An
+ * earlier hearsay recorded no readings and stored some values differently, such as ids with leading zeros. Then
+ * only the row counts can be compared.
  */
 async function isOfEarlierVersion(
   service: Service,
@@ -131,7 +130,7 @@ async function readKept(service: Service, data: string): Promise<InitialState | 
   }
 }
 
-/** Of a state that may be of an earlier version: what its hash would be if this one had made it. */
+/** The hash that a stored state has under the current version of the service. */
 async function hashNow(service: Service, { database: bytes }: InitialState): Promise<string> {
   const database = await openSqlDatabase();
   try {
@@ -143,7 +142,7 @@ async function hashNow(service: Service, { database: bytes }: InitialState): Pro
   }
 }
 
-/** The state that an import gives; `kept` itself where that was built from the same files. */
+/** Imports a state. Returns `kept` if that was built from the same files. */
 async function imported(
   { service, onProgress, onNotice }: InitialStateWanted,
   from: string,
@@ -206,8 +205,7 @@ async function asksForFiles(service: Service): Promise<boolean> {
 }
 
 /**
- * Makes the state of a service's shipped files, which the first start of a cluster would wait for.
- *
+ * Builds the state from a service's shipped files, so that a first start need not.
  * @public called by scripts/build.mjs
  */
 export async function keepShippedState(service: Service): Promise<void> {
@@ -217,7 +215,7 @@ export async function keepShippedState(service: Service): Promise<void> {
   await writeInitialState(shippedStateFolder(service), { ...built, readings: files.readings() });
 }
 
-/** As it was built before, unless somebody has changed the files since. */
+/** Returns the prebuilt state, unless the shipped files have changed since. */
 async function shippedState(service: Service): Promise<InitialState> {
   const files = shippedFiles(service.name);
   const kept = files === null ? null : await readInitialState(shippedStateFolder(service));

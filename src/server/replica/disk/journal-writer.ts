@@ -1,7 +1,7 @@
 /**
- * Group commit: whatever waits for the disk when a write ends goes into the next one, as one group with
- * one sync (rule A2.5). A write that fails is final: nothing is told that is not durable. Records that came from
- * other replicas are durable there, so they wait a while for some that a client waits for.
+ * Group commit: all items that wait when a write ends go into the next write, as one group with one sync (rule
+ * A2.5). A failed write is final, so nothing is acknowledged that is not durable. Records from peers are durable
+ * at those peers, and may wait a moment to share a write.
  */
 
 import { bytesOfEntry, type ForcedTransition } from '../../../log/forced-log.js';
@@ -9,15 +9,14 @@ import { bytesOfRecord, type TravellingRecord } from '../../../log/record.js';
 import type { Journal } from '../../../ports/journal.js';
 import type { Scheduler, TimerHandle } from '../../../ports/scheduler.js';
 import { encodeGroup, type JournalPlace } from '../../../wire/journal-group.js';
-import type { JournalMarks } from './journal-marks.js';
-import type { ReplicaMeter } from '../../metrics/replica-meter.js';
+import type { ReplicaMeter } from '../meter.js';
 
 /** A group is read back as a whole: this bounds its size. */
 const ITEMS_A_GROUP = 4096;
 const BYTES_A_GROUP = 4 * 1024 * 1024;
 
-/** So long a write waits for more where nobody waits for it, ms: each costs as much as executing ten updates. */
-const COMPANY_MS = 20;
+/** How long a write is delayed if no request waits for it. Each write costs as much as executing ten updates. */
+const LINGER_MS = 20;
 
 /** Items are written as a whole. */
 export type JournalItem =
@@ -27,16 +26,16 @@ export type JournalItem =
 export interface JournalWriterInit {
   readonly journal: Journal;
   readonly scheduler: Pick<Scheduler, 'after'>;
-  /** Somebody waits for a record to be durable. Forced operations always are waited for. */
+  /** Whether a request waits for a record to be durable. Forced updates are never delayed. */
   readonly isAwaited: () => boolean;
-  /** How much the journal has got by now, in this many groups. */
+  /** The end of the journal at the start. */
   readonly place: JournalPlace;
   readonly lastGroup: number;
   readonly marks: JournalMarks;
-  /** The first `length` records of the log are durable, and so many more transitions. */
+  /** Reports that the first `length` records are durable, and `transitions` further transitions. */
   readonly onDurable: (length: number, transitions: number) => void;
   readonly onFailure: (error: unknown) => void;
-  readonly meter?: Pick<ReplicaMeter, 'writes'> | undefined;
+  readonly meter?: Pick<ReplicaMeter, 'startWrite'> | undefined;
 }
 
 /** Counts the items that go into the next group. */
@@ -83,7 +82,7 @@ export class JournalWriter {
     return this.#appended;
   }
 
-  /** Of those, the ones that are durable. */
+  /** Durable items since the start. */
   get durable(): number {
     return this.#durable;
   }
@@ -99,18 +98,18 @@ export class JournalWriter {
     if (item.kind === 'transition') this.#transitions++;
   }
 
-  /** Begins a write if there is something to write and no write under way: now, or soon where nobody waits for it. */
+  /** Starts a write unless one is in flight: at once if a request waits for it, otherwise after a delay. */
   flush(): void {
     if (!this.#canWrite) return;
     const hasForced = this.#transitions > this.#place.transitions;
     if (hasForced || this.#drains.length > 0 || this.#init.isAwaited()) return this.#write();
-    this.#timer ??= this.#init.scheduler.after(COMPANY_MS, () => {
+    this.#timer ??= this.#init.scheduler.after(LINGER_MS, () => {
       this.#timer = null;
       this.#write();
     });
   }
 
-  /** Writes nothing more by itself. */
+  /** Cancels a delayed write. */
   stop(): void {
     this.#timer?.cancel();
   }
@@ -130,10 +129,10 @@ export class JournalWriter {
     }
     this.#isWriting = true;
     const place = this.#place;
-    const isWritten = this.#init.meter?.writes(items.length);
+    const onWritten = this.#init.meter?.startWrite(items.length);
     this.#init.journal.append(encodeGroup({ records, transitions, place })).then(
       () => {
-        isWritten?.();
+        onWritten?.();
         this.#isWriting = false;
         this.#durable += items.length;
         this.#place = {
@@ -156,7 +155,7 @@ export class JournalWriter {
     );
   }
 
-  /** Resolves when all that was appended by now is durable, or cannot be: more may come meanwhile. */
+  /** Resolves when all items appended so far are durable, or a write has failed. */
   async drained(): Promise<void> {
     this.#write();
     if (this.#durable === this.#appended || this.#hasFailed) return;
@@ -168,5 +167,37 @@ export class JournalWriter {
     const isOver = (appended: number): boolean => this.#hasFailed || this.#durable >= appended;
     for (const { appended, resolve } of this.#drains) if (isOver(appended)) resolve();
     this.#drains = this.#drains.filter(({ appended }) => !isOver(appended));
+  }
+}
+
+/** Records and transitions between two marks, at least. */
+const APART = 64;
+
+interface Mark extends JournalPlace {
+  readonly group: number;
+}
+
+/** A sparse index from journal positions to group numbers, for trimming the journal. */
+export class JournalMarks {
+  /** In the order of the journal. */
+  #marks: Mark[] = [];
+
+  /** Records the position at which a group ends. */
+  note(group: number, { records, transitions }: JournalPlace): void {
+    const last = this.#marks.at(-1) ?? { records: 0, transitions: 0 };
+    if (records - last.records + transitions - last.transitions < APART) return;
+    this.#marks.push({ group, records, transitions });
+  }
+
+  /**
+   * The last group before `lastGroup` that is known to hold nothing from `place` on; 0 = none. Marks up to
+   * it are forgotten.
+   */
+  takeBefore({ records, transitions }: JournalPlace, lastGroup: number): number {
+    const isAfter = (mark: Mark) =>
+      mark.group >= lastGroup || mark.records > records || mark.transitions > transitions;
+    const first = this.#marks.findIndex(isAfter);
+    const before = this.#marks.splice(0, first < 0 ? this.#marks.length : first);
+    return before.at(-1)?.group ?? 0;
   }
 }

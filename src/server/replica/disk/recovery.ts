@@ -1,6 +1,6 @@
 /**
- * Bringing a replica back from its journal: the newest whole snapshot that the log covers, then what the
- * log has above it. What damage took away is found again at the peers, or this directory is not used.
+ * Recovers a replica from its journal: the newest usable snapshot, then the log after it. Records lost to damage
+ * must be fetched from peers before the directory is trusted again.
  */
 
 import { InvariantError } from '../../../base/assert.js';
@@ -20,12 +20,12 @@ import {
   type JournalPlace,
 } from '../../../wire/journal-group.js';
 import { malformed } from '../../../wire/unpack.js';
-import { JournalMarks } from './journal-marks.js';
+import { JournalMarks } from './journal-writer.js';
 import { type DecodedSnapshot, decodeSnapshot } from './snapshot.js';
 
-/** Where the journal notes what damage took away, until it is all there again. */
+/** The journal's metadata that list records lost to damage, until all are back. */
 export const MUST_RECOVER = 'must-recover';
-/** Where the journal notes that the state is kept elsewhere, in words. */
+/** The journal's metadata that name the external database of the state. */
 const KEPT_IN = 'state-kept-in';
 
 const PAST_THE_END: JournalPlace = {
@@ -34,17 +34,17 @@ const PAST_THE_END: JournalPlace = {
 };
 
 export interface RecoveredReplica extends Recovered {
-  /** The number of the last group of the journal, and how much it has got in all groups there ever were. */
+  /** The number of the journal's last group, and the position at which that group ends. */
   readonly lastGroup: number;
   readonly end: JournalPlace;
-  /** Where it is read from after this snapshot. */
+  /** The position in the journal at which the snapshot ends. */
   readonly place: JournalPlace;
   readonly marks: JournalMarks;
 }
 
 /**
- * Loads the state into `database`; answers what `startReplica` needs. A damaged journal of the only
- * member has nobody to be repaired from: FatalError.
+ * Loads the state into `database`, and returns what `startReplica` needs. Throws FatalError if the journal of a
+ * cluster's only member is damaged.
  */
 export async function recoverReplica(
   journal: Journal,
@@ -60,21 +60,21 @@ export async function recoverReplica(
     if (!(cause instanceof Error) || !('code' in cause) || cause instanceof HearsayError)
       throw cause;
     const why = cause.message;
-    const advice = 'nothing was changed: mend the disk, then start again';
+    const advice = 'nothing was changed: repair the disk, then restart';
     throw new FatalError(`the data directory cannot be read: ${why}; ${advice}`, { cause });
   }
 }
 
-/** Each part is as it was written, and they do not fit: no other start would fare better. */
+/** All checksums hold, yet the contents do not fit together. A restart would fail in the same way. */
 function contradiction(cause: InvariantError): FatalError {
-  const remedy = 'move it away to begin anew with what other members have, and report this';
+  const remedy = 'move it away to copy the state from other members, and report this';
   return new FatalError(`the data directory contradicts itself (${cause.message}); ${remedy}`, {
     cause,
   });
 }
 
-/** Says in words how a journal is damaged. */
-export function damageWords({ firstGroup, reason, movedTo }: JournalDamage): string {
+/** Describes the damage to a journal. */
+export function describeDamage({ firstGroup, reason, movedTo }: JournalDamage): string {
   const what = `the journal is damaged from group ${firstGroup} on (${reason})`;
   return `${what}; that part was moved to ${movedTo} and is fetched again from the other members`;
 }
@@ -134,11 +134,11 @@ function expectPlace(number: number, place: JournalPlace, expected: JournalPlace
   throw new FatalError(
     `group ${number} of the journal says that ${place.records} records and ${place.transitions} transitions ` +
       `come before it, and there are ${records} and ${transitions}; put the data directory back from a ` +
-      'copy, or move it away to begin anew with what other members have',
+      'copy, or move it away to copy the state from other members',
   );
 }
 
-/** All that a replica holds durably which begins with a snapshot and has these records besides. */
+/** The timestamp of everything durable: the snapshot plus these records. */
 function heldBy({ log }: SnapshotState, records: readonly TravellingRecord[]): VectorTimestamp {
   return log.collected.merge(timestampOfAll(records));
 }
@@ -153,13 +153,13 @@ function lastCommitted(
   return log.lastUpdateUpTo(log.commit);
 }
 
-/** Before anything is appended: the journal tells of its damage until then, at every start. */
+/** Must run before any append. Until the first append, the journal reports its damage at every start. */
 function refuseDamage({ damage }: Journal): void {
   if (damage === null || !damage.groupsLost) return;
   throw new FatalError(
     `the journal is damaged from group ${damage.firstGroup} on (${damage.reason}) and there is no other ` +
       `member to repair it from; what was there is in ${damage.movedTo}; put the data directory back ` +
-      'from a copy, or move it away to begin anew',
+      'from a copy, or move it away to start empty',
   );
 }
 
@@ -170,7 +170,7 @@ function readGroup(bytes: Uint8Array, what: string): Required<JournalContent> {
     return { ...content, place };
   } catch (error) {
     throw new FatalError(
-      `${what} of the journal is whole but cannot be read; was it written by a newer version?`,
+      `${what} of the journal is intact but cannot be read; was it written by a newer version?`,
       { cause: error },
     );
   }
@@ -200,11 +200,11 @@ async function loadSnapshot(
     throw new FatalError(`the state of this replica is in ${keptIn}: give --state again`);
   }
   throw new FatalError(
-    'the data directory has no whole snapshot; move it away to begin anew with what other members have',
+    'the data directory has no intact snapshot; move it away to copy the state from other members',
   );
 }
 
-/** Newest first; of one whose state is kept elsewhere only the snapshot needs to be read. */
+/** Yields the snapshots, newest first. An external state itself need not be read. */
 async function* snapshots(
   journal: Journal,
   { kept }: StateDatabase,
@@ -218,8 +218,8 @@ async function* snapshots(
 }
 
 /**
- * The journal goes on where the snapshot ends. One above a log that was cut by damage shows what this
- * replica cannot serve; what one before a journal that was trimmed needs is not there any more.
+ * True if the journal still has everything that came after this snapshot. False if the snapshot is newer than a
+ * damaged journal, or older than a trimmed one.
  */
 function isUsable(snapshot: SnapshotState, reflected: number, content: Content): boolean {
   const { begin, end, records, transitions } = content;
@@ -234,7 +234,7 @@ function isUsable(snapshot: SnapshotState, reflected: number, content: Content):
   );
 }
 
-/** Records that the journal once held and does not any more: remembered until all are there again. */
+/** Finds the records that the journal has lost, and remembers them until all are back. */
 async function findLosses(
   journal: Journal,
   database: StateDatabase,

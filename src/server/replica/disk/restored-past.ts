@@ -1,7 +1,7 @@
 /**
- * What a new cluster keeps of the one whose backup it begins with, besides the state: which updates were executed and
- * what they came to, so that none is executed twice, and the greatest stamp, so that no clock goes back. The
- * old timestamps stay behind: all that they named is part of what everybody here begins with.
+ * The history that a restored cluster inherits with the state. The executed updates and their results keep a retry
+ * from running twice. The greatest stamp keeps time from going back. Vector timestamps are dropped, because the
+ * initial state covers all that they named.
  */
 
 import { NO_FORCED } from '../../../log/forced-log.js';
@@ -10,7 +10,7 @@ import { ZERO_BALLOT } from '../../../timestamp/ballot.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeSnapshot, encodeSnapshot } from './snapshot.js';
 
-/** As bytes, for the file that a new cluster begins with. */
+/** Encodes the history for the initial state of the new cluster. */
 export function pastOf({ executed, latest, results, forced }: SnapshotState): Uint8Array {
   const sessions = results.sessions.map(
     ([session, last, intervals, kept]) =>
@@ -26,7 +26,7 @@ export function pastOf({ executed, latest, results, forced }: SnapshotState): Ui
     ...{ executed, latest, results: { latest: results.latest, sessions } },
     forced: {
       ...{ ...NO_FORCED, executed: 0, executedView: ZERO_BALLOT },
-      // What was forgotten before it must not be executed again (rule A8).
+      // Updates below the floor are forgotten, and must not be executed again (rule A8).
       floorMs: forced?.floorMs ?? 0,
     },
   };

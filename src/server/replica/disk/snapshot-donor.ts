@@ -1,7 +1,6 @@
 /**
- * A member gives new replicas, and operators who want a backup, a snapshot of one instant, in pieces that they ask for. Making it
- * is the one pause in this member's service; hashing goes in slices between which others have their turn.
- * A snapshot is shown to nobody before the log is durable that it reflects (rules A2, A14).
+ * Serves snapshots in pieces, to joining replicas and for backups. Taking a snapshot pauses the replica; hashing
+ * it runs in slices. No piece is sent before the log that the snapshot reflects is durable (rules A2, A14).
  */
 
 import { RunningHash } from '../../../base/digest.js';
@@ -16,13 +15,16 @@ import type {
 } from '../../../wire/membership-messages.js';
 import type { Declined } from '../../../wire/messages.js';
 
-/** A new replica gets one that is at most so old: what has happened since must not be collected yet, ms. */
+/** The greatest age at which a snapshot is reused for a new request. Later records must not be compacted yet. */
 const SHARED_MS = 1000;
-/** Unless nobody has begun with it: whoever lost patience while it was made asks again within this time, ms. */
+/**
+ * The same for a snapshot that was never sent. A requester that timed out while it was made retries within this
+ * time.
+ */
 const OFFERED_MS = 10_000;
-/** A snapshot that nobody has asked for in this long is let go. */
+/** A snapshot is dropped after this time without a request. */
 const KEPT_MS = 60_000;
-/** While several are under way: the newest ones. Whoever was at an older one begins again. */
+/** Only the newest snapshots are held. A download of an older one starts again. */
 const HELD_MOST = 2;
 /** Hashed without a pause: about 2 ms. */
 const SLICE_BYTES = 256 * 1024;
@@ -38,12 +40,12 @@ export interface SnapshotDonorInit {
   readonly take: () => Donation;
   /** Items of the journal that are durable. */
   readonly durable: () => number;
-  readonly send: (link: LinkId, part: SnapshotPart | BackupPart | Declined) => void;
+  readonly links: { send(link: LinkId, part: SnapshotPart | BackupPart | Declined): void };
 }
 
-/** The last question of a link. */
+/** The latest request on a link. */
 interface Wanted {
-  /** By way of a front end, which has others as well; null: of a joiner. */
+  /** The id of a backup request; null for a joining replica. */
   readonly requestId: number | null;
   /** Null: the newest snapshot, once it is hashed and durable. */
   readonly begun: Held | null;
@@ -52,9 +54,9 @@ interface Wanted {
 
 interface Held {
   readonly taken: Donation;
-  /** Somebody has a piece of it. */
+  /** Whether a piece has been sent. */
   isBegun: boolean;
-  /** When it was taken; later, since when it can be given. */
+  /** When the snapshot was taken; once it is hashed, when hashing ended. */
   sinceMs: number;
   askedAtMs: number;
   readonly running: RunningHash;
@@ -71,7 +73,7 @@ export class SnapshotDonor {
   #willServe = false;
   #isStopped = false;
 
-  /** The longest that making one held up everything else, ms. */
+  /** The longest pause to take a snapshot. */
   longestPauseMs = 0;
 
   constructor(init: SnapshotDonorInit) {
@@ -94,15 +96,15 @@ export class SnapshotDonor {
     this.#serveSoon();
   }
 
-  /** One piece at a time is on its way to a front end, however many ask there. */
+  /** Only one piece at a time goes to a front end, however many of its clients ask. */
   #declineEarlier(link: LinkId): void {
     const requestId = this.#waiting.get(link)?.requestId ?? null;
     if (requestId === null) return;
-    const message = 'another backup is asked for at this moment; ask again';
-    this.#init.send(link, { kind: 'declined', requestId, code: 'OVERLOADED', message });
+    const message = 'another backup is in progress; try again';
+    this.#init.links.send(link, { kind: 'declined', requestId, code: 'OVERLOADED', message });
   }
 
-  /** Never while it is made: of a large state only ever new ones would be, for those who ask again. */
+  /** A snapshot is never too old while it is hashed. Otherwise retries would keep a large one from ever finishing. */
   #isPast({ hash, isBegun, sinceMs, askedAtMs }: Held, nowMs: number): boolean {
     if (hash === null) return false;
     if (isBegun) return nowMs - sinceMs > SHARED_MS;
@@ -113,7 +115,7 @@ export class SnapshotDonor {
     this.#waiting.delete(link);
   }
 
-  /** Serves who waits, as far as the log has become durable; lets go of what nobody wants any more. */
+  /** Answers the requests whose snapshot is ready, and drops unused snapshots. */
   serve(): void {
     const nowMs = this.#init.scheduler.monotonicMs();
     this.#held = this.#held.filter(({ askedAtMs }) => nowMs - askedAtMs <= KEPT_MS);
@@ -133,7 +135,7 @@ export class SnapshotDonor {
     this.#waiting.clear();
   }
 
-  /** After all that has arrived: whoever asks many times at once is given one piece, not many. */
+  /** Waits for all input of this turn, so that a burst of requests on one link gets one piece. */
   #serveSoon(): void {
     if (this.#willServe) return;
     this.#willServe = true;
@@ -181,7 +183,7 @@ export class SnapshotDonor {
       ...{ hash, size: bytes.length, offset },
       bytes: bytes.subarray(offset, offset + LIMITS.snapshotPartBytes),
     };
-    this.#init.send(
+    this.#init.links.send(
       link,
       requestId === null
         ? { kind: 'snapshot-part', ...piece }

@@ -1,32 +1,31 @@
 /**
- * Saves snapshots of the state now and then, so that a start need not execute the whole log again, and
- * lets go of what no start will read. A snapshot may hold records from elsewhere that are not on this disk
- * yet; it is saved once they are (rule A14: `valueTS <= replicaTS`). The two newest are kept, and the
- * journal from where the older one of them needs it.
+ * Saves snapshots periodically, so that a start need not replay the whole log. A snapshot may reflect records that
+ * are not yet on this disk, and is saved only once they are (rule A14: `valueTS <= replicaTS`). The two newest
+ * snapshots are kept, and the journal is trimmed up to the older one.
  */
 
 import type { Journal } from '../../../ports/journal.js';
 import type { Reflected } from '../../../replica/snapshots.js';
 import type { JournalPlace } from '../../../wire/journal-group.js';
-import type { JournalMarks } from './journal-marks.js';
+import type { JournalMarks } from './journal-writer.js';
 
-/** Updates executed between two snapshots, unless told: what a start after a crash has to execute again. */
+/** The default number of updates between two snapshots. It bounds the replay after a crash. */
 const SNAPSHOT_EVERY = 50_000;
 
-/** Items of the journal between two: an update has two records or three, and a forced one is two items. */
+/** Journal items allowed for each update: a causal update has two or three records, a forced one two items. */
 const ITEMS_AN_UPDATE = 4;
 
 /** Bytes of arguments between two snapshots of a small state. A large state waits for as much as its own size. */
 const BYTES_APART = 32 * 1024 * 1024;
 
 export interface TakenSnapshot {
-  /** Called once, when the log is durable as far as it goes: mostly some turns later. */
+  /** Called once, when the log that the snapshot reflects is durable. */
   readonly makeBytes: () => Uint8Array;
-  /** Saves it where the state is kept. @default the journal has it */
+  /** Saves the snapshot in the external database. @default in the journal */
   readonly save?: (bytes: Uint8Array) => Promise<void>;
   /** Items given to the journal when it was taken. */
   readonly items: number;
-  /** A start that begins with it reads the journal from here on. */
+  /** A start from this snapshot reads the journal from this position. */
   readonly place: JournalPlace;
   readonly reflected: Reflected;
 }
@@ -36,7 +35,7 @@ export interface SnapshotSaverInit {
   readonly marks: JournalMarks;
   /** Updates executed between two snapshots. @default 50,000 */
   readonly every: number | undefined;
-  /** The log is not to become longer than this: what a snapshot reflects may be collected. */
+  /** The log must stay within these limits, and only records that a snapshot reflects can be compacted. */
   readonly logLimit: number;
   readonly logBytesLimit: number;
   /** Bytes of the arguments that a snapshot would reflect now. */
@@ -44,7 +43,7 @@ export interface SnapshotSaverInit {
   /** Where the journal is read from after the snapshot of this start. */
   readonly place: JournalPlace;
   readonly take: () => TakenSnapshot;
-  /** There is one to be taken, however little has happened. @default never */
+  /** Whether a snapshot is due regardless of the counts. @default never */
   readonly isFull?: () => boolean;
   /** How much of the journal is durable: items, and the group that holds the last of them. */
   readonly durable: () => { readonly items: number; readonly group: number };
@@ -61,9 +60,9 @@ export class SnapshotSaver {
   #lastSize = 0;
   /** Snapshots in memory. Each is a copy of the state, so they must not queue up before a slow disk. */
   #unsaved = 0;
-  /** Taken, and not saved until the log is durable as far as it goes. */
+  /** A snapshot that waits for its log to become durable. */
   #taken: TakenSnapshot | null = null;
-  /** Of the newest that is saved. */
+  /** The position of the newest saved snapshot. */
   #place: JournalPlace;
   #saving: Promise<void> = Promise.resolve();
 
@@ -73,7 +72,7 @@ export class SnapshotSaver {
     this.#place = init.place;
   }
 
-  /** Takes one when enough has happened since the last; counts updates executed, and items of the journal. */
+  /** Takes a snapshot if enough has happened since the previous one. Both counts run from the start. */
   saveWhenDue(executed: number, items: number): void {
     const { logBytesLimit, reflectedBytes } = this.#init;
     const bytesApart = Math.min(Math.max(BYTES_APART, this.#lastSize), logBytesLimit / 2);
@@ -86,7 +85,7 @@ export class SnapshotSaver {
     this.#saveTaken();
   }
 
-  /** Takes one if anything was executed since the last. The whole log must be durable. */
+  /** Takes a last snapshot if any update was executed since the previous one. The whole log must be durable. */
   async finish(executed: number): Promise<void> {
     this.#saveTaken();
     if (executed > this.#takenAt) this.#take(executed);

@@ -6,7 +6,7 @@ import type { StateDatabase } from '../../../ports/database.js';
 import type { ReplicaPlace } from '../../../ports/replica-place.js';
 import type { AddressSource } from '../../../runtime/address-book.js';
 import type { MemberAddress } from '../../../wire/messages.js';
-import type { ReplicaComponents, ReplicaSettings } from '../replica-components.js';
+import type { ReplicaComponents, ReplicaSettings } from '../components.js';
 
 export interface LifeComponents extends Omit<ReplicaComponents, 'journal' | 'database'> {
   readonly place: ReplicaPlace;

@@ -21,9 +21,9 @@ import {
   isMissed,
   Lookout,
 } from '../../shared/which-cluster.js';
-import { damageWords } from '../disk/recovery.js';
-import type { IdentityEnd, ReplicaCluster } from '../replica-components.js';
-import { ReplicaDriver } from '../replica-driver.js';
+import { describeDamage } from '../disk/recovery.js';
+import type { IdentityEnd, ReplicaCluster } from '../components.js';
+import { ReplicaDriver } from '../driver.js';
 import type { LifeComponents, LifeInit, WantedCluster } from './components.js';
 import { FrontDoor } from './front-door.js';
 import { expectSuitable, makeFirstIdentity, makeJoinedIdentity, nextBoot } from './identity.js';
@@ -247,7 +247,7 @@ export class ReplicaLife {
     const { random, openDatabase, place, sink } = this.#components;
     const { name, onHttp: _, ...rest } = this.#init;
     const { identity, journal } = residence;
-    if (journal.damage !== null) sink.say('error', damageWords(journal.damage));
+    if (journal.damage !== null) sink.say('error', describeDamage(journal.damage));
     const boot = await nextBoot(journal, random);
     const memberId = memberIdOf(name, identity.nonce);
     this.#takenOver = await readUpdates(journal);

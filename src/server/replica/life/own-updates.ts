@@ -5,7 +5,7 @@ import type { Final } from '../../../log/membership.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { ReplicaEffect } from '../../../replica/effects.js';
 import type { ReplicaState } from '../../../replica/state.js';
-import type { IdentityEnd } from '../replica-components.js';
+import type { IdentityEnd } from '../components.js';
 
 /** What is over, and what goes on to the next identity. */
 export function identityEnd(

@@ -5,16 +5,13 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
-import type { EventSink } from '../../../ports/event-sink.js';
 import type { Journal } from '../../../ports/journal.js';
-import type { Scheduler } from '../../../ports/scheduler.js';
 import { isMember } from '../../../replica/gossip/label.js';
 import { silentIn } from '../../../replica/members/propose.js';
-import type { ReplicaState } from '../../../replica/state.js';
-import type { Rebuild } from '../../../wire/membership-messages.js';
-import type { Message } from '../../../wire/messages.js';
-import { pack, unpack } from '../../../wire/msgpack.js';
 import type { LinkId } from '../../../runtime/links.js';
+import type { Rebuild } from '../../../wire/membership-messages.js';
+import { pack, unpack } from '../../../wire/msgpack.js';
+import type { ReplicaContext } from '../components.js';
 import { declined } from '../state/service-state.js';
 
 /** The journal's metadata that name the donor. Without them a crash would turn a rebuild into a retirement. */
@@ -29,25 +26,14 @@ export async function readDonor(journal: Journal): Promise<MemberId | null> {
   return bytes === null ? null : (unpack(bytes) as MemberId);
 }
 
-export interface RebuilderInit {
-  readonly state: ReplicaState;
-  readonly donor: MemberId | null;
-  readonly journal: Journal;
-  readonly scheduler: Scheduler;
-  readonly sink: Pick<EventSink, 'say'>;
-  readonly send: (link: LinkId, message: Message) => void;
-  readonly askToLeave: (donor: MemberId) => void;
-  readonly onWriteFailure: (error: unknown) => void;
-}
-
 export class Rebuilder {
-  readonly #init: RebuilderInit;
+  readonly #context: ReplicaContext;
   #donor: MemberId | null;
   #pendingWrites = 0;
 
-  constructor(init: RebuilderInit) {
-    this.#init = init;
-    this.#donor = init.donor;
+  constructor(context: ReplicaContext) {
+    this.#context = context;
+    this.#donor = context.init.rebuildsFrom ?? null;
   }
 
   /** Null unless a rebuild is under way. */
@@ -57,21 +43,22 @@ export class Rebuilder {
 
   /** Answers with the id of the identity that will end, once the request is durable. */
   async onRequest(link: LinkId, { requestId, from }: Rebuild): Promise<void> {
-    const { state, send, sink } = this.#init;
+    const { state, links, sink } = this.#context;
     const donor = this.#checkedDonor(from);
-    if (donor instanceof HearsayError) return send(link, declined(requestId, donor));
+    if (donor instanceof HearsayError) return links.send(link, declined(requestId, donor));
     if (!(await this.#store(donor))) return;
     sink.say('info', `leaves the cluster to be rebuilt from ${from}`);
-    send(link, { kind: 'status-report', requestId, report: { id: state.self.memberId } });
+    links.send(link, { kind: 'status-report', requestId, report: { id: state.self.memberId } });
     this.tick();
   }
 
   /** Called each second. Repeats the request to leave, because the primary may have changed. */
   tick(): void {
-    const { state, askToLeave, sink } = this.#init;
+    const { state, loop, sink } = this.#context;
     const donor = this.#donor;
     if (donor === null || this.#pendingWrites > 0 || !isMember(state)) return;
-    if (!state.membership.isRetired(donor)) return askToLeave(donor);
+    if (!state.membership.isRetired(donor))
+      return loop.handle({ kind: 'rebuild', donor, nowMs: loop.nowMs() });
     sink.say('warn', `the rebuild is cancelled: ${nameOf(donor)} left the cluster first`);
     void this.#store(null);
   }
@@ -80,17 +67,17 @@ export class Rebuilder {
     this.#donor = donor;
     this.#pendingWrites++;
     try {
-      await this.#init.journal.writeMeta(DONOR, donor === null ? null : pack(donor));
+      await this.#context.journal.writeMeta(DONOR, donor === null ? null : pack(donor));
       this.#pendingWrites--;
       return true;
     } catch (error) {
-      this.#init.onWriteFailure(error);
+      this.#context.onWriteFailure(error);
       return false;
     }
   }
 
   #checkedDonor(from: Name): MemberId | HearsayError {
-    const { state, scheduler } = this.#init;
+    const { state, scheduler } = this.#context;
     const { name } = state.self;
     const { configuration, isFixed } = state.membership;
     if (isFixed) {

@@ -6,8 +6,11 @@
 import type { Origin } from '../../../base/ids.js';
 import { isAlias, keyOf, type UpdateBody } from '../../../log/record.js';
 import type { Journal } from '../../../ports/journal.js';
+import { isMember } from '../../../replica/gossip/label.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeGroup, encodeGroup } from '../../../wire/journal-group.js';
+import type { JournalWriter } from '../disk/journal-writer.js';
+import type { ReplicaContext } from '../components.js';
 
 /** The journal's metadata that hold them. */
 export const RESUBMIT = 'resubmit';
@@ -27,52 +30,41 @@ export async function readUpdates(journal: Journal): Promise<UpdateBody[]> {
   return decodeGroup(bytes).records.flatMap((record) => (isAlias(record) ? [] : [record.body]));
 }
 
-export interface ResubmissionInit {
-  readonly bodies: readonly UpdateBody[];
-  /** This identity is a member, in a configuration that is in force. */
-  readonly isDue: () => boolean;
-  /** Gives them to the core, which answers `keep` with those that are too old. */
-  readonly submit: (bodies: readonly UpdateBody[]) => void;
-  /** Resolves once all that the core wanted written so far is durable. */
-  readonly written: () => Promise<void>;
-  /** Keeps updates for people. */
-  readonly keepUnsettled: (bodies: readonly UpdateBody[]) => Promise<void>;
-  readonly onDone: () => void;
-  readonly onFailure: (error: unknown) => void;
-}
-
-/** Waits until this identity may make records, then takes the updates of the one before it. */
+/** Resubmits the updates of the previous identity as soon as this identity may create records. */
 export class Resubmission {
-  readonly #init: ResubmissionInit;
-  #isDone: boolean;
+  readonly #context: ReplicaContext;
+  readonly #writer: JournalWriter;
+  #bodies: readonly UpdateBody[];
   #keeping: Promise<void> = Promise.resolve();
 
-  constructor(init: ResubmissionInit) {
-    this.#init = init;
-    this.#isDone = init.bodies.length === 0;
+  constructor(context: ReplicaContext, writer: JournalWriter) {
+    this.#context = context;
+    this.#writer = writer;
+    this.#bodies = context.init.resubmit ?? [];
   }
 
-  look(): void {
-    const { bodies, isDue, submit } = this.#init;
-    if (this.#isDone || !isDue()) return;
-    this.#isDone = true;
-    submit(bodies);
+  submitIfDue(): void {
+    const { state, loop, scheduler } = this.#context;
+    const bodies = this.#bodies;
+    if (bodies.length === 0 || !isMember(state) || !state.membership.isActivated) return;
+    this.#bodies = [];
+    loop.handle({ kind: 'resubmit', bodies, wallMs: scheduler.wallMs(), nowMs: loop.nowMs() });
     void this.#finish();
   }
 
-  /** These are too old to be executed. */
+  /** Stores updates that are too old to be executed, for an operator to inspect. */
   keep(bodies: readonly UpdateBody[]): void {
-    this.#keeping = this.#keeping.then(() => this.#init.keepUnsettled(bodies));
-    this.#keeping.catch(this.#init.onFailure);
+    const { init, onWriteFailure } = this.#context;
+    this.#keeping = this.#keeping.then(() => init.onUnsettled?.(bodies));
+    this.#keeping.catch(onWriteFailure);
   }
 
   async #finish(): Promise<void> {
-    const { written, onDone } = this.#init;
-    await written();
+    await this.#writer.drained();
     const isKept = await this.#keeping.then(
       () => true,
       () => false,
     );
-    if (isKept) onDone();
+    if (isKept) this.#context.init.onResubmitted?.();
   }
 }

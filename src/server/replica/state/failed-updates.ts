@@ -7,7 +7,12 @@ import { LIMITS } from '../../../base/limits.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import type { StateDatabase } from '../../../ports/database.js';
 import { stampText } from '../../../timestamp/stamp.js';
-import type { FailedUpdate, FailedUpdatesPage } from '../../../wire/failed-updates.js';
+import {
+  FAILED_UPDATES_PROTOCOL,
+  type FailedUpdate,
+  type FailedUpdatesPage,
+} from '../../../wire/failed-updates.js';
+import type { Acknowledged, Declined } from '../../../wire/messages.js';
 
 /** A discarded update keeps its row until the horizon, so that a client's late retry still gets the error. */
 const SCHEMA = `
@@ -136,4 +141,19 @@ export class FailedUpdates {
   #run(sql: string, params: readonly string[]): void {
     if (this.#exists) this.#database.atomically(() => this.#database.run(sql, params));
   }
+}
+
+/** Tells a front end that a causal update is stored here, but that its `apply` failed (rule A19). */
+export function failureNotice(
+  acknowledged: Acknowledged,
+  body: UpdateBody,
+  error: string,
+  protocol: number,
+): Acknowledged | Declined {
+  const failure =
+    `${body.operation} failed: ${error}; update ${numberOf(body)} was rolled back and kept ` +
+    'for an operator to retry or discard (hearsay failed)';
+  if (protocol >= FAILED_UPDATES_PROTOCOL) return { ...acknowledged, failure };
+  // An older front end would report success. EXPIRED is its only code that is final and leaves the outcome open.
+  return { kind: 'declined', requestId: acknowledged.requestId, code: 'EXPIRED', message: failure };
 }

@@ -28,13 +28,13 @@ import { RoundedIntegers } from './rounded-integers.js';
 import type { TroubleLog } from '../../../runtime/trouble-log.js';
 import { UpdateRunner } from './update-runner.js';
 
-/** The image of a state that is kept where it is. */
+/** A state in an external database has no image in the snapshot. */
 const NOWHERE = new Uint8Array();
 
-/** Another replica gets a state that is kept elsewhere through the memory of both, in one piece: 512 MB. */
+/** An external state is copied in one piece, through the memory of both replicas. */
 const GIVEN_BYTES_MAX = 512 * 1024 * 1024;
 
-/** Nobody else reads a state in memory, so many turns share a transaction: each page is written once for all of them. */
+/** No other process reads a state in memory, so many turns share a transaction and write each page once. */
 const UPDATES_A_TRANSACTION = 1000;
 
 export interface FrozenState {
@@ -120,8 +120,8 @@ export class ServiceState {
   }
 
   /**
-   * Checks what another replica sends: what is stored is executed by every replica, so nothing may be
-   * stored that cannot be. Throws HearsayError INVALID naming the record.
+   * Checks that records from a peer can be executed, because every replica executes what is stored. Throws
+   * HearsayError INVALID naming the record.
    */
   checkRecords(records: readonly TravellingRecord[]): void {
     for (const record of records) {
@@ -172,7 +172,7 @@ export class ServiceState {
     return this.#usedBytes;
   }
 
-  /** Deletes what was deleted before this stamp for good, in the same transaction: nobody sees a difference. */
+  /** Deletes tombstones older than this time. No query sees a difference. */
   forget(beforeMs: number): void {
     this.#usedBytes = null;
     this.#stopHashing();
@@ -187,8 +187,8 @@ export class ServiceState {
   }
 
   /**
-   * Runs a query, or the precondition of an update. Throws HearsayError INVALID on wrong arguments, and
-   * where the service fails: that concerns this request alone.
+   * Runs a query, or the precondition of an update. Throws HearsayError INVALID if the arguments are wrong or the
+   * service throws. Either fails only this request.
    */
   read(query: Query): Outcome {
     if (query.operation === NOW.name) return { kind: 'value', value: null };
@@ -203,7 +203,7 @@ export class ServiceState {
       }
       this.#troubles.tellFault(query.operation, error);
       const what = `${query.operation} of the service ${this.#service.name} failed`;
-      const message = `${what}: ${failureText(error)}; the service is to be mended, not the request`;
+      const message = `${what}: ${failureText(error)}; this is a bug in the service`;
       throw new HearsayError('INVALID', message, { cause: error });
     } finally {
       this.#database.timeLimitMs = null;
@@ -225,7 +225,7 @@ export class ServiceState {
       : { kind: 'refused', message: failureText(refusal.refused) };
   }
 
-  /** The answer to a query as it travels; a `declined` where its arguments are wrong. */
+  /** Runs a query and returns the message that answers or declines it. */
   answer(query: Query, basis: AnswerBasis): Answer | Declined {
     const { requestId } = query;
     try {
@@ -249,7 +249,7 @@ export class ServiceState {
     }
   }
 
-  /** Called after each turn: ends the transaction that its updates share with others, where that is due. */
+  /** Commits the shared transaction if that is due. Called after each turn. */
   commit(): void {
     if (this.#database.kept === undefined && this.#uncommitted < UPDATES_A_TRANSACTION) return;
     this.#uncommitted = 0;
@@ -267,25 +267,25 @@ export class ServiceState {
     return kept === undefined ? { image: this.export() } : { image: NOWHERE, save: kept.freeze() };
   }
 
-  /** In words, why no other replica can be given this state; null: it can. */
-  get whyNotGiven(): string | null {
+  /** Explains why this state cannot be copied to another replica; null if it can. */
+  get whyNoDonor(): string | null {
     const { bytes = 0 } = this.#database.kept ?? {};
     if (bytes <= GIVEN_BYTES_MAX) return null;
     const [size, most] = [bytes, GIVEN_BYTES_MAX].map((each) => Math.round(each / 1e6));
     return `has a state of ${size} MB, and can give ${most} MB to another replica`;
   }
 
-  /** More of the state waits to be kept than there should be in memory. */
+  /** Whether an external state has so many unsaved pages in memory that a snapshot is due. */
   get isFull(): boolean {
     return this.#database.kept?.isDue === true;
   }
 
-  /** Hash of the state as it is; null until `readForHash` was through with it. */
+  /** The hash of the current state; null until `readForHash` has finished. */
   get hash(): string | null {
     return this.#hash;
   }
 
-  /** Reads on for the hash; false when `isTimeUp` came first, true also once this is closed. Whatever changes the state begins it anew. */
+  /** Continues hashing. Returns false if time ran out first. Any change of the state restarts the hash. */
   readForHash(isTimeUp: () => boolean): boolean {
     while (this.#hash === null && !this.#isClosed) {
       this.#hashing ??= this.#service.hashing(this.#database);

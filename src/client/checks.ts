@@ -1,0 +1,66 @@
+/** Checks and completes the options, arguments and names that a program passes to the client. */
+
+import { decodeJwt } from 'jose';
+import { HearsayError } from '../base/errors.js';
+import { isName, type Name } from '../base/ids.js';
+import { LIMITS } from '../base/limits.js';
+import { show } from '../service/messages.js';
+import { checkArguments } from '../wire/arguments.js';
+import type { ClientOptions } from './api.js';
+import type { SessionCall } from './session-events.js';
+
+export function withDefaults(options: ClientOptions): Required<ClientOptions> {
+  const { user = '', consistency = 'auto', timeoutMs = 10_000 } = options;
+  const { minCopies = 1, pipeline = false, ca = '', token = '' } = options;
+  if (!Number.isInteger(timeoutMs) || timeoutMs < 1 || timeoutMs > LIMITS.timeoutMs) {
+    throw new HearsayError(
+      'INVALID',
+      `timeoutMs must be a whole number from 1 to ${LIMITS.timeoutMs}, not ${timeoutMs}`,
+    );
+  }
+  if (typeof (token as unknown) !== 'string' || token.length > LIMITS.stringLength) {
+    throw new HearsayError(
+      'INVALID',
+      `the token is malformed; create one with "hearsay token make"`,
+    );
+  }
+  // Programs in JavaScript may hand over a number.
+  if (typeof (user as unknown) !== 'string' || !user.isWellFormed()) {
+    throw new HearsayError('INVALID', `user must be text in whole characters, not ${show(user)}`);
+  }
+  if (minCopies !== 1 && minCopies !== 2) {
+    throw new HearsayError('INVALID', `minCopies must be 1 or 2, not ${String(minCopies)}`);
+  }
+  if (!['auto', 'causal', 'fresh'].includes(consistency)) {
+    throw new HearsayError('INVALID', `consistency must be auto, causal or fresh`);
+  }
+  return { user, consistency, timeoutMs, minCopies, pipeline, ca, token };
+}
+
+/** Throws HearsayError for a call that the wire cannot carry unchanged. */
+export function checkCall({ operation, args }: SessionCall): void {
+  if (operation.length > LIMITS.stringLength) {
+    throw new HearsayError('INVALID', 'the operation name is too long');
+  }
+  checkArguments(args);
+}
+
+/** Throws HearsayError INVALID for a malformed name. */
+export function nameOf(given: string, whose = 'replica'): Name {
+  if (isName(given)) return given;
+  throw new HearsayError('INVALID', `${given} is no ${whose}'s name`);
+}
+
+export const namesOf = (given: readonly string[]): Name[] => given.map((name) => nameOf(name));
+
+/** Defaults `user` to the token's user. Only the front end verifies the token. */
+export function withTokenUser(options: ClientOptions): ClientOptions {
+  const { user = '', token = '' } = options;
+  if (user !== '' || token === '') return options;
+  try {
+    return { ...options, user: decodeJwt(token).sub ?? '' };
+  } catch {
+    // The front end refuses a malformed token with a clear message.
+    return options;
+  }
+}

@@ -1,0 +1,437 @@
+/**
+ * The client library's driver: carries the session core's messages over a connection to one of several
+ * front ends, and moves to the next one when its own goes away. Real and simulated clients differ only
+ * in their components.
+ */
+
+import { unreachable } from '../base/assert.js';
+import { HearsayError } from '../base/errors.js';
+import type { SessionId } from '../base/ids.js';
+import { LIMITS } from '../base/limits.js';
+import type { Random } from '../base/random.js';
+import type { Discovery } from '../ports/discovery.js';
+import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
+import type { Transport } from '../ports/transport.js';
+import { CoreLoop } from '../runtime/core-loop.js';
+import { ABOVE_CORE_IDS, Questions } from '../runtime/questions.js';
+import { FAILED_UPDATES_PROTOCOL, type FailedUpdatesPage } from '../wire/failed-updates.js';
+import type {
+  BackupPart,
+  ControlAction,
+  FrontendHello,
+  GetBackup,
+  OperationDescription,
+  SetStatus,
+} from '../wire/messages.js';
+import { unlessAborted } from './abortable.js';
+import type {
+  BackupClient,
+  ClientOptions,
+  ClusterStatus,
+  ConnectOptions,
+  Disturbed,
+  MembersChange,
+  PageClient,
+  PlainTimestamp,
+  QueryOptions,
+  QueryResult,
+  UpdateOptions,
+  UpdateResult,
+} from './api.js';
+import { checkCall, nameOf, namesOf, withDefaults } from './checks.js';
+import { type ClientEvent, type ClientListener, ConnectionEvents } from './events.js';
+import { FrontendConnection, type FrontendMessage, plain } from './frontend-connection.js';
+import { OwnCluster } from './own-cluster.js';
+import { type ClusterAccess, rebuildReplica, retireReplica } from './membership.js';
+import { Patience, reconnectOf } from './reconnect.js';
+import type { SessionCall, SessionEffect, SessionEvent } from './session-events.js';
+import { hasPast, newSession, type SessionState } from './session-state.js';
+import { stepSession } from './session.js';
+import { WatchedLog, WatchedQueries } from './watches.js';
+
+export interface ClientComponents {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly transport: Transport;
+  /** Finds further front ends. Closed with the client. */
+  readonly discovery?: Discovery;
+}
+
+/** The length of a new session's id: 108 bits. */
+const SESSION_LENGTH = 21;
+
+export class SessionClient implements PageClient, BackupClient {
+  readonly user: string;
+  readonly #components: ClientComponents;
+  readonly #defaults: Required<ClientOptions>;
+  readonly #state: SessionState;
+  readonly #connection: FrontendConnection;
+  readonly #loop: CoreLoop<SessionEvent, SessionEffect>;
+  /** Queries and updates. The session core retries them and enforces their deadlines. */
+  readonly #calls = new Questions<QueryResult | UpdateResult>();
+  /** Requests about the cluster. Each is sent once, and ends with its connection at the latest. */
+  readonly #questions = new Questions<unknown>(ABOVE_CORE_IDS);
+  readonly #aborted: number[] = [];
+  readonly #log = new WatchedLog((on) => this.#connection.send({ kind: 'watch', on }));
+  readonly #watched: WatchedQueries;
+  readonly #cluster = new OwnCluster((why, isRestored) => {
+    if (isRestored)
+      return this.#loop.handle({ kind: 'cluster-restored', why, nowMs: this.#loop.nowMs() });
+    const session = this.#components.random.nonce(SESSION_LENGTH) as SessionId;
+    this.#loop.handle({ kind: 'cluster-changed', session, why, nowMs: this.#loop.nowMs() });
+  });
+  #closedWhy = '';
+  readonly #events = new ConnectionEvents();
+  readonly #patience: Patience;
+
+  /** Starts to connect. See `ready`. */
+  constructor(
+    components: ClientComponents,
+    addresses: readonly string[],
+    session: SessionId,
+    options: ConnectOptions,
+  ) {
+    const reconnect = reconnectOf(options.reconnect);
+    this.#components = components;
+    this.#patience = new Patience(components.scheduler, reconnect, (why) => void this.#close(why));
+    this.#defaults = withDefaults(options);
+    this.user = this.#defaults.user;
+    this.#state = newSession({
+      session,
+      user: this.user,
+      pipeline: this.#defaults.pipeline,
+      hasOthers: addresses.length > 1,
+    });
+    this.#loop = new CoreLoop<SessionEvent, SessionEffect>(components.scheduler, {
+      step: (event) => stepSession(this.#state, event),
+      perform: (effects) => {
+        for (const effect of effects) this.#perform(effect);
+        return null;
+      },
+    });
+    this.#watched = new WatchedQueries(components.scheduler, () => this.#connection);
+    const how = { token: this.#defaults.token, reconnect };
+    this.#connection = new FrontendConnection(components, addresses, how, {
+      objectionTo: (hello, address) => this.#objectionTo(hello, address),
+      onUnauthorized: (why) =>
+        this.#loop.handle({ kind: 'passed-by', why, nowMs: this.#loop.nowMs() }),
+      onUp: (frontend) => this.#onUp(frontend),
+      onDown: (why) => this.#onDown(why),
+      onMessage: (message) => this.#onMessage(message),
+    });
+  }
+
+  /**
+   * Resolves once a front end has answered. Rejects with HearsayError: UNAVAILABLE after `timeoutMs`,
+   * VERSION or INVALID when the front end refuses this client.
+   */
+  ready(): Promise<void> {
+    return this.#connection.ready(this.#defaults.timeoutMs);
+  }
+
+  get timestamp(): PlainTimestamp {
+    return this.#state.prev.toJSON();
+  }
+
+  get service(): string {
+    return this.#connection.frontend?.cluster.service ?? '';
+  }
+
+  get cluster(): BackupClient['cluster'] {
+    return this.#connection.frontend?.cluster ?? null;
+  }
+
+  get operations(): readonly OperationDescription[] {
+    return this.#connection.frontend?.operations ?? [];
+  }
+
+  get frontend(): string | null {
+    return this.#connection.address;
+  }
+
+  async query(
+    operation: string,
+    args: Readonly<Record<string, unknown>> = {},
+    options: QueryOptions = {},
+  ): Promise<QueryResult> {
+    const { consistency, timeoutMs } = withDefaults({ ...this.#defaults, ...options });
+    const kind = 'query';
+    return this.#call(options.signal, (call) => {
+      return { kind, call, operation, args, timeoutMs, consistency };
+    });
+  }
+
+  async update(
+    operation: string,
+    args: Readonly<Record<string, unknown>> = {},
+    options: UpdateOptions = {},
+  ): Promise<UpdateResult> {
+    const { minCopies, timeoutMs } = withDefaults({ ...this.#defaults, ...options });
+    const known = this.operations.find(({ name }) => name === operation);
+    return this.#call(options.signal, (call) => ({
+      kind: 'update',
+      call,
+      operation,
+      args,
+      timeoutMs,
+      minCopies,
+      hasLookup: known?.hasLookup ?? false,
+      isForced: known?.ordering === 'forced',
+    }));
+  }
+
+  readonly watchQuery: PageClient['watchQuery'] = (operation, args, options) =>
+    this.#watched.watch(() => this.query(operation, args, options), options?.signal);
+
+  async status(options: { readonly hash?: boolean } = {}): Promise<ClusterStatus> {
+    const hash = options.hash ?? false;
+    return await this.#ask<ClusterStatus>((requestId) => ({
+      kind: 'status-request',
+      requestId,
+      hash,
+    }));
+  }
+
+  async setStatus(name: string, value: SetStatus['value']): Promise<void> {
+    const known = { kind: 'set-status', name: nameOf(name), value } as const;
+    await this.#ask((requestId) => ({ ...known, requestId }));
+  }
+
+  async control(name: string, action: ControlAction): Promise<Disturbed> {
+    const known = { kind: 'control', name: nameOf(name, 'part'), action } as const;
+    return this.#ask<Disturbed>((requestId) => ({ ...known, requestId }));
+  }
+
+  async snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart> {
+    const part = { kind: 'get-backup', name: nameOf(name), resume } as const;
+    return this.#ask((requestId) => ({ ...part, requestId }));
+  }
+
+  async failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage> {
+    const { frontend } = this.#connection;
+    if (frontend !== null && frontend.protocol[1] < FAILED_UPDATES_PROTOCOL) {
+      throw new HearsayError(
+        'VERSION',
+        `upgrade the front end ${frontend.name} to list failed updates`,
+      );
+    }
+    const page = { kind: 'get-failed-updates', name: nameOf(name), after } as const;
+    return this.#ask((requestId) => ({ ...page, requestId }));
+  }
+
+  async retire(name: string, options: { readonly force?: boolean } = {}): Promise<MembersChange> {
+    return retireReplica(nameOf(name), options.force ?? false, this.#clusterAccess());
+  }
+
+  async rebuild(name: string, options: { readonly from: string }): Promise<MembersChange> {
+    return rebuildReplica(nameOf(name), nameOf(options?.from), this.#clusterAccess());
+  }
+
+  async recover(wanted: Parameters<PageClient['recover']>[0]): Promise<MembersChange> {
+    const { plan, abort = false } = wanted;
+    const lists = { survivors: namesOf(wanted.survivors), lost: namesOf(wanted.lost) };
+    return await this.#ask<MembersChange>(
+      (requestId) => ({ kind: 'recover', requestId, plan, abort, ...lists }),
+      LIMITS.timeoutMs,
+    );
+  }
+
+  readonly watch: PageClient['watch'] = (listener) => this.#log.watch(listener);
+
+  onFrontend(listener: (frontend: string | null) => void): () => void {
+    const stops = [
+      this.on('connected', ({ frontend }) => listener(frontend)),
+      this.on('disconnected', () => listener(null)),
+    ];
+    return () => {
+      for (const stop of stops) stop();
+    };
+  }
+
+  on<Event extends ClientEvent>(event: Event, listener: ClientListener<Event>): () => void {
+    return this.#events.on(event, listener);
+  }
+
+  off<Event extends ClientEvent>(event: Event, listener: ClientListener<Event>): void {
+    this.#events.off(event, listener);
+  }
+
+  close(): Promise<void> {
+    return this.#close('the client was closed');
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(why: string): Promise<void> {
+    if (this.#loop.isStopped) return;
+    this.#loop.handle({ kind: 'closed', nowMs: this.#loop.nowMs() });
+    this.#loop.stop();
+    this.#closedWhy = why;
+    this.#watched.close();
+    this.#patience.found();
+    this.#questions.failAll(why);
+    this.#events.closed(why);
+    await Promise.all([this.#connection.close(), this.#components.discovery?.close() ?? null]);
+  }
+
+  #call<Result extends QueryResult | UpdateResult>(
+    signal: AbortSignal | undefined,
+    make: (call: number) => SessionCall,
+  ): Promise<Result> {
+    let callId = 0;
+    const send = (id: number): void => {
+      if (this.#loop.isStopped) throw new HearsayError('UNAVAILABLE', this.#closedWhy);
+      callId = id;
+      const call = make(id);
+      checkCall(call);
+      const wallMs = this.#components.scheduler.wallMs();
+      this.#loop.handle({ kind: 'call', call, wallMs, nowMs: this.#loop.nowMs() });
+    };
+    return unlessAborted(
+      signal,
+      () => this.#calls.ask<Result>(send),
+      () => this.#abort(callId),
+    );
+  }
+
+  /** Aborts the newest call first. Otherwise ending an older one would send the next in the queue. */
+  #abort(callId: number): void {
+    if (this.#aborted.push(callId) > 1) return;
+    queueMicrotask(() => {
+      for (const call of this.#aborted.splice(0).sort((one, other) => other - one)) {
+        this.#loop.handle({ kind: 'aborted', call, nowMs: this.#loop.nowMs() });
+      }
+    });
+  }
+
+  #ask<Result>(
+    make: (requestId: number) => FrontendMessage,
+    timeoutMs = this.#defaults.timeoutMs,
+  ): Promise<Result> {
+    let timer: TimerHandle | undefined;
+    const answer = this.#questions.ask<Result>((id) => {
+      timer = this.#components.scheduler.after(timeoutMs, () => {
+        this.#questions.end(
+          id,
+          new HearsayError('TIMEOUT', 'the front end did not answer in time'),
+        );
+      });
+      this.#connection.send(make(id));
+    });
+    return answer.finally(() => timer?.cancel());
+  }
+
+  #clusterAccess(): ClusterAccess {
+    const { changes } = this.#cluster;
+    return {
+      scheduler: this.#components.scheduler,
+      protocol: () => this.#connection.frontend?.protocol[1],
+      status: () => this.status(),
+      ask: (make, timeoutMs) => this.#ask(make, timeoutMs),
+      mayGoOn: () => !this.#loop.isStopped && this.#cluster.changes === changes,
+    };
+  }
+
+  #objectionTo({ cluster }: FrontendHello, address: string): string | null {
+    const nowMs = this.#loop.nowMs();
+    const known = this.#connection.addresses;
+    const asked = { cluster, address: plain(address), known, hasPast: hasPast(this.#state), nowMs };
+    const why = this.#cluster.objectionTo(asked);
+    if (why !== null) this.#loop.handle({ kind: 'passed-by', why, nowMs });
+    return why;
+  }
+
+  #onUp(frontend: string): void {
+    this.#patience.found();
+    this.#events.up(frontend);
+    this.#log.connected();
+    this.#watched.connected();
+    const { frontend: hello, helloAtMs } = this.#connection;
+    const nowMs = this.#loop.nowMs();
+    const wayMs = nowMs - helloAtMs;
+    const clock = hello?.clockMs === undefined ? {} : { clock: { clockMs: hello.clockMs, wayMs } };
+    this.#loop.handle({ kind: 'connected', ...clock, nowMs });
+  }
+
+  #onDown(why: string): void {
+    this.#patience.lost();
+    this.#events.down(why);
+    this.#questions.failAll('the front end disconnected');
+    this.#cluster.lost(this.#loop.nowMs());
+    this.#loop.handle({ kind: 'disconnected', nowMs: this.#loop.nowMs() });
+  }
+
+  #onMessage(message: Parameters<FrontendConnection['handlers']['onMessage']>[0]): void {
+    switch (message.kind) {
+      case 'updated':
+      case 'answered':
+      case 'looked-up':
+      case 'restamp':
+        return this.#loop.handle({ kind: 'message', message, nowMs: this.#loop.nowMs() });
+      case 'failed': {
+        const { requestId, code, definite } = message;
+        const error = new HearsayError(code, message.message, { definite });
+        if (this.#questions.end(requestId, error)) return;
+        return this.#loop.handle({ kind: 'message', message, nowMs: this.#loop.nowMs() });
+      }
+      case 'status-report':
+        return void this.#questions.end(message.requestId, message.report);
+      case 'members-changed': {
+        const { epoch, message: words } = message;
+        const change: MembersChange = { epoch, message: words };
+        return void this.#questions.end(message.requestId, change);
+      }
+      case 'backup-part':
+        return void this.#questions.end(message.requestId, message);
+      case 'frontends': {
+        this.#connection.learn(message.frontends.map(({ address }) => address));
+        const { hasOthers } = this.#connection;
+        return this.#loop.handle({ kind: 'frontends', hasOthers, nowMs: this.#loop.nowMs() });
+      }
+      case 'moved':
+        return this.#watched.moved();
+      case 'events':
+        return this.#log.tell(message.events);
+      default:
+        unreachable(message);
+    }
+  }
+
+  #perform(effect: SessionEffect): void {
+    switch (effect.kind) {
+      case 'send':
+        return this.#connection.send(effect.message);
+      case 'updated': {
+        const { result, copies, timestamp, repeated } = effect.message;
+        return void this.#calls.end(effect.call, {
+          result,
+          copies,
+          timestamp: timestamp.toJSON(),
+          ...(repeated === true ? { repeated } : {}),
+        });
+      }
+      case 'answered': {
+        const { value, guarantee, timestamp } = effect.message;
+        return void this.#calls.end(effect.call, {
+          value,
+          guarantee,
+          timestamp: timestamp.toJSON(),
+        });
+      }
+      case 'failed': {
+        const { code, message, definite, timestamp } = effect.error;
+        const place = timestamp === undefined ? {} : { timestamp: timestamp.toJSON() };
+        const error = new HearsayError(code, message, { definite, ...place });
+        return void this.#calls.end(effect.call, error);
+      }
+      case 'leave':
+        return this.#connection.leave();
+      case 'wake':
+        return this.#loop.wakeAt(effect.atMs);
+      default:
+        unreachable(effect);
+    }
+  }
+}

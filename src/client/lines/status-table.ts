@@ -1,0 +1,101 @@
+/** Formats the status of a cluster as a table. */
+
+import { compareNames } from '../../base/ids.js';
+import type { ClusterStatus, MemberStatus, PlainTimestamp } from '../api.js';
+import { clockWarnings, DIVERGENCE_REMEDY, divergences, roleOf } from '../member-notes.js';
+import { printable } from '../../base/printable.js';
+
+/** Digits of a state hash that tell equal states from different ones on a screen. */
+const HASH_SHOWN = 8;
+
+/** One line for the cluster, and one for each process. */
+export function statusTable(service: string, status: ClusterStatus): string {
+  const { clusterId, epoch, view, members, frontends } = status;
+  const [primaryName = ''] = view?.owner.split('.') ?? [];
+  const primary = view === null ? ', no primary' : `, view ${view.n} led by ${primaryName}`;
+  const rows = [
+    ['NAME', 'ROLE', 'STATUS', 'PID', 'ADDRESS', 'RECORDS', 'LAG', 'COUNTED', 'STATE', 'APPLIED'],
+    ...members.map(memberRow),
+    ...frontends.map(({ name, pid, address }) => [name, 'front end', '', orDash(pid), address]),
+  ];
+  const lines = [
+    `${service}, cluster ${clusterId}, epoch ${epoch}${primary}`,
+    '',
+    ...aligned(rows),
+    ...waits(members),
+    ...failures(members),
+    ...clockWarnings(members),
+    ...divergenceLines(members),
+  ];
+  return lines.map((line) => printable(line)).join('\n');
+}
+
+function failures(members: readonly MemberStatus[]): string[] {
+  const counts = members.flatMap(({ name, failedUpdates }) =>
+    (failedUpdates ?? 0) > 0 ? [`${failedUpdates} at ${name}`] : [],
+  );
+  return counts.length === 0
+    ? []
+    : ['', `failed updates: ${counts.join(', ')}; "hearsay failed" lists them`];
+}
+
+function memberRow(member: MemberStatus): string[] {
+  const { name, status, pid, address, logRecords, lagRecords, counted, stateHash, valueTS } =
+    member;
+  return [
+    name,
+    roleOf(member),
+    status.source === 'auto' ? status.value : `${status.value} (${status.source})`,
+    orDash(pid),
+    address,
+    orDash(logRecords),
+    orDash(lagRecords),
+    counted === null ? '-' : counted ? 'yes' : 'no',
+    stateHash?.slice(0, HASH_SHOWN) ?? '-',
+    valueTS === null ? '-' : shortTimestamp(valueTS),
+  ];
+}
+
+function divergenceLines(members: readonly MemberStatus[]): string[] {
+  const found = divergences(members).map((sentence) => `DIVERGED: ${sentence}`);
+  const rebuilds = members.flatMap(({ name, rebuildsFrom = null }) =>
+    rebuildsFrom === null ? [] : [`${name} is leaving to be rebuilt from ${rebuildsFrom}`],
+  );
+  return found.length === 0 ? rebuilds : ['', ...found, DIVERGENCE_REMEDY, ...rebuilds];
+}
+
+/** Lists what membership changes and restarts wait for. */
+function waits(members: readonly MemberStatus[]): string[] {
+  const lines = members.flatMap(({ name, waitsFor }) =>
+    waitsFor === null ? [] : [`${name} waits for ${waitsFor}`],
+  );
+  return lines.length === 0 ? [] : ['', ...lines];
+}
+
+/** Counts by member, over all its starts: how many updates of each are applied. */
+function shortTimestamp(timestamp: PlainTimestamp): string {
+  const counts = new Map<string, number>();
+  for (const [origin, count] of Object.entries(timestamp)) {
+    const [name = origin] = origin.split('.');
+    counts.set(name, (counts.get(name) ?? 0) + count);
+  }
+  const entries = [...counts].sort(([one], [other]) => compareNames(one, other));
+  return entries.length === 0 ? '-' : entries.map(([name, count]) => `${name}:${count}`).join(' ');
+}
+
+const orDash = (value: number | null): string => (value === null ? '-' : String(value));
+
+function aligned(rows: readonly (readonly string[])[]): string[] {
+  const widths: number[] = [];
+  for (const row of rows) {
+    for (const [column, cell] of row.entries()) {
+      widths[column] = Math.max(widths[column] ?? 0, cell.length);
+    }
+  }
+  return rows.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  );
+}

@@ -1,0 +1,92 @@
+/**
+ * Describes the members for `status`, the terminal and the page: their roles, wrong clocks (rules A8, H) and
+ * diverged states (rule A17).
+ */
+
+import type { MemberStatus } from './api.js';
+
+/** A clock that is further than this from the others' is wrong. */
+const CLOCK_WRONG_MS = 10_000;
+
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+
+export function clockWarnings(members: readonly MemberStatus[]): string[] {
+  return [...members.flatMap(wrongClock), ...floorsAhead(members), ...stampsAhead(members)];
+}
+
+function wrongClock({ name, clockAheadMs }: MemberStatus): string[] {
+  if (clockAheadMs === null || Math.abs(clockAheadMs) <= CLOCK_WRONG_MS) return [];
+  const side = clockAheadMs > 0 ? 'ahead of' : 'behind';
+  return [
+    `the clock of ${name} is ${Math.round(Math.abs(clockAheadMs) / 1000)} s ${side} the others'`,
+  ];
+}
+
+function floorsAhead(members: readonly MemberStatus[]): string[] {
+  const lines = members.flatMap(({ name, floorAheadMs = 0 }) =>
+    floorAheadMs === 0
+      ? []
+      : [
+          `${name} rejects causal updates as EXPIRED for the next ${span(floorAheadMs)}, because a clock is or was wrong`,
+        ],
+  );
+  const remedy =
+    'set the clocks right, and upgrade and start (or retire) every member; the repair is then automatic';
+  return lines.length === 0 ? [] : [...lines, remedy];
+}
+
+function stampsAhead(members: readonly MemberStatus[]): string[] {
+  const aheadMs = Math.max(0, ...members.map(({ stampsAheadMs = 0 }) => stampsAheadMs));
+  if (aheadMs === 0) return [];
+  return [
+    `write times are ${span(aheadMs)} ahead of the clocks; updates work, but check the clocks`,
+  ];
+}
+
+function span(ms: number): string {
+  if (ms >= 2 * DAY_MS) return `${Math.round(ms / DAY_MS)} days`;
+  return ms >= 2 * HOUR_MS ? `${Math.round(ms / HOUR_MS)} hours` : `${Math.ceil(ms / 1000)} s`;
+}
+
+export type StateReport = Pick<
+  MemberStatus,
+  'name' | 'stateHash' | 'statePosition' | 'differsFrom'
+>;
+
+export const DIVERGENCE_REMEDY =
+  'Make every update of the service deterministic and every causal update commute. Then run: hearsay rebuild NAME --from PEER';
+
+/** Returns one sentence for each member that stands out, beginning with the member that differs from most others. */
+export function divergences(members: readonly StateReport[]): string[] {
+  const [worst] = members
+    .map((member) => ({ member, others: members.filter((other) => differ(member, other)) }))
+    .toSorted((one, other) => other.others.length - one.others.length);
+  if (worst === undefined || worst.others.length === 0) return [];
+  const names = worst.others.map(({ name }) => name).join(', ');
+  return [
+    `the state of ${worst.member.name} differs from ${names} after the same updates`,
+    ...divergences(members.filter((member) => member !== worst.member)),
+  ];
+}
+
+/** Whether both reports have a hash, taken after the same updates. */
+const areComparable = (one: StateReport, other: StateReport): boolean =>
+  one.stateHash !== null &&
+  other.stateHash !== null &&
+  one.statePosition !== undefined &&
+  one.statePosition === other.statePosition;
+
+/** Hashes in the reports are newer than the replicas' own comparison. */
+function differ(one: StateReport, other: StateReport): boolean {
+  if (areComparable(one, other)) return one.stateHash !== other.stateHash;
+  return (
+    one.differsFrom?.includes(other.name) === true || other.differsFrom?.includes(one.name) === true
+  );
+}
+
+/** A replica is a learner until the members have accepted its join or its restart. */
+export function roleOf({ role, epoch }: Pick<MemberStatus, 'role' | 'epoch'>): string {
+  if (role === null) return '-';
+  return epoch === 0 ? 'learner' : role;
+}

@@ -1,0 +1,128 @@
+/** Membership changes that take a client more than one request: rebuilding and retiring a replica. */
+
+import { HearsayError } from '../base/errors.js';
+import type { Name } from '../base/ids.js';
+import type { Scheduler } from '../ports/scheduler.js';
+import { pause } from '../runtime/retry.js';
+import type { ClusterStatus, MembersChange, MemberStatus } from './api.js';
+import type { FrontendMessage } from './frontend-connection.js';
+
+/** Long enough to copy a large state. */
+const REBUILD_MS = 600_000;
+const POLL_MS = 300;
+/** An older front end would never receive the request. */
+const FIRST_PROTOCOL = 4;
+
+export interface ClusterAccess {
+  readonly scheduler: Scheduler;
+  /** The highest protocol version of the front end; undefined without a connection. */
+  readonly protocol: () => number | undefined;
+  readonly status: () => Promise<ClusterStatus>;
+  readonly ask: <Result>(
+    make: (requestId: number) => FrontendMessage,
+    timeoutMs?: number,
+  ) => Promise<Result>;
+  /** The client is open, and still connected to the same cluster. */
+  readonly mayGoOn: () => boolean;
+}
+
+/** Asks a replica to rebuild itself from another member, and waits until it is back (rule C6). */
+export async function rebuildReplica(
+  name: Name,
+  from: Name,
+  cluster: ClusterAccess,
+): Promise<MembersChange> {
+  const { scheduler } = cluster;
+  const before = await cluster.status();
+  expectCopyable(reachableMember(before, name), reachableMember(before, from));
+  if ((cluster.protocol() ?? FIRST_PROTOCOL) < FIRST_PROTOCOL) {
+    throw new HearsayError('REFUSED', 'upgrade the front end before you rebuild a replica');
+  }
+  const { id } = await cluster.ask<{ id: string }>((requestId) => ({
+    kind: 'rebuild',
+    name,
+    from,
+    requestId,
+  }));
+  const untilMs = scheduler.monotonicMs() + REBUILD_MS;
+  while (scheduler.monotonicMs() < untilMs) {
+    await pause(scheduler, POLL_MS);
+    const status = await statusOrNull(cluster);
+    const member = status?.members.find((each) => each.name === name);
+    if (status === null || member === undefined) continue;
+    if (member.id === id && member.rebuildsFrom === null) {
+      throw new HearsayError('REFUSED', `${name} was not rebuilt: ${from} left the cluster first`);
+    }
+    if (member.id !== id && member.counted === true && member.waitsFor === null) {
+      const message = `${name} was rebuilt from ${from} and is a member again`;
+      return { epoch: status.epoch, message };
+    }
+  }
+  throw new HearsayError(
+    'TIMEOUT',
+    `${name} is not back yet. The rebuild continues; /readyz of ${name} shows what it waits for`,
+  );
+}
+
+function reachableMember({ members }: ClusterStatus, name: Name): MemberStatus {
+  const member = members.find((each) => each.name === name);
+  if (member === undefined) {
+    const names = members.map((each) => each.name).join(', ');
+    throw new HearsayError('INVALID', `there is no member ${name}; there are ${names}`);
+  }
+  if (member.id !== null) return member;
+  throw new HearsayError('REFUSED', `${name} cannot be reached; start it first`);
+}
+
+/** Refuses a rebuild in which the replica would leave and then be unable to join. */
+function expectCopyable(replica: MemberStatus, donor: MemberStatus): void {
+  if (replica.serviceVersion === undefined || donor.serviceVersion === undefined) {
+    throw new HearsayError('REFUSED', 'upgrade all replicas before you rebuild one');
+  }
+  if (donor.serviceVersion > replica.serviceVersion) {
+    const cause = `${donor.name} runs version ${donor.serviceVersion} of the service`;
+    throw new HearsayError('REFUSED', `${cause}; upgrade ${replica.name} first`);
+  }
+  if (typeof donor.whyNoDonor === 'string') {
+    throw new HearsayError('REFUSED', `${donor.name} ${donor.whyNoDonor}`);
+  }
+}
+
+/** Returns null while the front end is away: the rebuild does not depend on it. */
+async function statusOrNull({ status, mayGoOn }: ClusterAccess): Promise<ClusterStatus | null> {
+  if (!mayGoOn()) {
+    throw new HearsayError('UNAVAILABLE', 'the client has disconnected; the rebuild continues');
+  }
+  try {
+    return await status();
+  } catch (error) {
+    if (error instanceof HearsayError && !error.definite) return null;
+    throw error;
+  }
+}
+
+/** A live primary answers a request to retire a little sooner than this. */
+const RETIRE_MS = 60_000;
+/** How long to retry without a primary: longer than any view change. */
+const RETIRE_PATIENCE_MS = 30_000;
+
+/** Asks the primary to retire a replica, and retries if the primary changes. */
+export async function retireReplica(
+  name: Name,
+  force: boolean,
+  { scheduler, ask, mayGoOn }: ClusterAccess,
+): Promise<MembersChange> {
+  const change = { kind: 'change-members', action: 'retire', name, force } as const;
+  const make = (requestId: number): FrontendMessage => ({ ...change, requestId });
+  const untilMs = scheduler.monotonicMs() + RETIRE_PATIENCE_MS;
+  for (;;) {
+    try {
+      return await ask<MembersChange>(make, RETIRE_MS);
+    } catch (error) {
+      // The primary may itself be leaving, and go before it answers. The next primary knows the outcome.
+      const mayPass = error instanceof HearsayError && error.code === 'UNAVAILABLE' && mayGoOn();
+      if (!mayPass || scheduler.monotonicMs() >= untilMs) throw error;
+    }
+    await pause(scheduler, POLL_MS);
+  }
+}

@@ -1,0 +1,96 @@
+/**
+ * What a client watches: queries and the gossip log. The front end signals changes of the state while a query is
+ * watched. Older front ends do not, and are polled.
+ */
+
+import type { Scheduler } from '../ports/scheduler.js';
+import { ChangingAnswers } from '../runtime/changing-answers.js';
+import type { TraceEvent } from '../wire/messages.js';
+import type { QueryResult } from './api.js';
+import type { FrontendConnection } from './frontend-connection.js';
+
+export class WatchedQueries {
+  readonly #scheduler: Scheduler;
+  readonly #connection: () => Pick<FrontendConnection, 'frontend' | 'send'>;
+  readonly #listeners = new Set<() => void>();
+  readonly #open = new Set<ChangingAnswers<QueryResult>>();
+
+  constructor(
+    scheduler: Scheduler,
+    connection: () => Pick<FrontendConnection, 'frontend' | 'send'>,
+  ) {
+    this.#scheduler = scheduler;
+    this.#connection = connection;
+  }
+
+  /** An abort triggers one more `ask`, which rejects and so ends the loop. */
+  watch(ask: () => Promise<QueryResult>, signal?: AbortSignal): ChangingAnswers<QueryResult> {
+    const answers: ChangingAnswers<QueryResult> = new ChangingAnswers({
+      scheduler: this.#scheduler,
+      ask,
+      follow: (onMove) => {
+        if (this.#listeners.add(onMove).size === 1) this.#follow(true);
+        signal?.addEventListener('abort', onMove);
+        return () => {
+          signal?.removeEventListener('abort', onMove);
+          this.#open.delete(answers);
+          if (this.#listeners.delete(onMove) && this.#listeners.size === 0) this.#follow(false);
+        };
+      },
+    });
+    this.#open.add(answers);
+    return answers;
+  }
+
+  moved(): void {
+    for (const onMove of this.#listeners) onMove();
+  }
+
+  /** Subscribes again, and repeats the queries: changes may have been missed. */
+  connected(): void {
+    if (this.#listeners.size === 0) return;
+    this.#follow(true);
+    this.moved();
+  }
+
+  /** Ends all loops over answers. */
+  close(): void {
+    for (const answers of this.#open) void answers.return();
+  }
+
+  #follow(on: boolean): void {
+    const connection = this.#connection();
+    if (connection.frontend?.moves === true) connection.send({ kind: 'follow', on });
+  }
+}
+
+type Listener = (event: TraceEvent) => void;
+
+/** The listeners of the gossip log. The front end sends the log only while there is a listener. */
+export class WatchedLog {
+  readonly #ask: (on: boolean) => void;
+  readonly #listeners = new Set<Listener>();
+
+  constructor(ask: (on: boolean) => void) {
+    this.#ask = ask;
+  }
+
+  watch(listener: Listener): () => void {
+    this.#listeners.add(listener);
+    if (this.#listeners.size === 1) this.#ask(true);
+    return () => {
+      if (this.#listeners.delete(listener) && this.#listeners.size === 0) this.#ask(false);
+    };
+  }
+
+  /** Subscribes again at the new front end. */
+  connected(): void {
+    if (this.#listeners.size > 0) this.#ask(true);
+  }
+
+  tell(events: readonly TraceEvent[]): void {
+    for (const event of events) {
+      for (const listener of this.#listeners) listener(event);
+    }
+  }
+}

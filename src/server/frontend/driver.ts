@@ -1,0 +1,430 @@
+/**
+ * The driver of a front end. It passes queries and updates to the core, and handles what needs no core: refusals,
+ * lookups, operators' requests and the gossip log. It serves from the start: while no replica is reachable,
+ * requests wait until their deadline.
+ */
+
+import { assert, unreachable } from '../../base/assert.js';
+import { HearsayError } from '../../base/errors.js';
+import type { Name } from '../../base/ids.js';
+import type { Random } from '../../base/random.js';
+import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
+import { clusterClockMs } from '../../frontend/stamps.js';
+import { emptyState, type FrontendState } from '../../frontend/state.js';
+import { step } from '../../frontend/step.js';
+import { STARTED } from '../../observe/trace.js';
+import type { Discovery } from '../../ports/discovery.js';
+import type { ControlProcess } from '../../ports/disturbance.js';
+import type { EventSink } from '../../ports/event-sink.js';
+import type { Scheduler } from '../../ports/scheduler.js';
+import type {
+  Connection,
+  HttpAnswer,
+  HttpService,
+  KeepConnected,
+  Listener,
+  Transport,
+} from '../../ports/transport.js';
+import type { Visitor } from '../../ports/visitor.js';
+import { CoreLoop } from '../../runtime/core-loop.js';
+import { type LinkId, Links } from '../../runtime/links.js';
+import { TroubleLog } from '../../runtime/trouble-log.js';
+import type { Outside } from '../../service/contract.js';
+import type { Service } from '../../service/define.js';
+import { PROTOCOL_VERSIONS } from '../../wire/codec.js';
+import type {
+  FrontendHello,
+  Hello,
+  MemberAddress,
+  Message,
+  OperationDescription,
+} from '../../wire/messages.js';
+import type { FrontendFlags } from '../flags.js';
+import { figuresOf, type FrontendFigures, type OperationMeter } from './metrics.js';
+import { versionMismatch } from '../shared/handshake.js';
+import { Watchers } from '../shared/watchers.js';
+import { LocalClients } from './local-clients.js';
+import { FrontendCluster } from './cluster.js';
+import { FrontendLookups } from './lookups.js';
+import { Moves } from './moves.js';
+import { OperatorRequests } from './operators.js';
+import {
+  ClientAccess,
+  type ClientAnswer,
+  type ClientRequest,
+  refusalOf,
+  RequestCheck,
+} from './admission.js';
+
+export interface FrontendComponents {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly transport: Transport;
+  readonly keepConnected: KeepConnected;
+  /** Finds replicas. Absent with static membership. */
+  readonly discovery?: Discovery;
+  readonly service: Service;
+  /** The world outside the cluster, for the service's lookups. */
+  readonly outside: Outside;
+  readonly sink: EventSink;
+  /** Returns the authenticated user of a connection; null without tokens. */
+  readonly visitorAt?: (connection: Connection) => Visitor | null;
+  /** Absent if metrics are off. */
+  readonly meter?: OperationMeter;
+}
+
+export interface FrontendInit extends Partial<FrontendFlags> {
+  readonly name: Name;
+  /** All members with static membership. If empty, the replicas report the members. */
+  readonly members: readonly MemberAddress[];
+  readonly listen: string;
+  /** The prefix of the advertised address, such as `wss://`. @default '' */
+  readonly scheme?: string;
+  readonly pid: number;
+  readonly trace: boolean;
+  /** The user who may run the administrator's operations. */
+  readonly administrator: string;
+  readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
+  readonly httpService?: HttpService;
+  /** Absent unless a launcher started this front end. */
+  readonly control?: ControlProcess;
+}
+
+const OTHER_CLUSTER = new HearsayError('UNAVAILABLE', 'another cluster is served here now');
+
+export class FrontendDriver {
+  /** The entry for requests from this process. */
+  readonly here: LocalClients;
+  readonly #components: FrontendComponents;
+  readonly #init: FrontendInit;
+  readonly #state: FrontendState;
+  readonly #links: Links;
+  readonly #watchers: Watchers;
+  readonly #loop: CoreLoop<FrontendEvent, FrontendEffect>;
+  readonly #operators: OperatorRequests;
+  readonly #requests: RequestCheck;
+  readonly #lookups: FrontendLookups;
+  readonly #cluster: FrontendCluster;
+  readonly #troubles: TroubleLog;
+  readonly #clients: ClientAccess;
+  readonly #moves: Moves;
+  #listener: Listener | null = null;
+
+  constructor(components: FrontendComponents, init: FrontendInit) {
+    const { service, scheduler, sink } = components;
+    const isGiven = init.members.length > 0;
+    const names = init.members.map(({ name }) => name);
+    this.#components = components;
+    this.#init = init;
+    const firstRequestId = components.random.below(2 ** 30);
+    this.#state = emptyState(
+      { name: init.name, members: isGiven ? names : null, firstRequestId },
+      { trace: init.trace },
+    );
+    this.#requests = new RequestCheck(service, init.administrator);
+    this.#clients = new ClientAccess(init.clientRate);
+    this.#loop = new CoreLoop<FrontendEvent, FrontendEffect>(scheduler, {
+      step: (event) => step(this.#state, event),
+      perform: (effects) => this.#perform(effects),
+      beforeFlush: () => {
+        this.#loop.handle({ kind: 'flush', nowMs: this.#loop.nowMs() });
+        this.#cluster.watch(this.#watchers.size > 0);
+      },
+      flush: () => this.#links.flush(),
+    });
+    this.#troubles = new TroubleLog(scheduler, sink);
+    this.#links = new Links({
+      onHello: (link, hello) => this.#onHello(link, hello),
+      onMessage: (link, message) => this.#onMessage(link, message),
+      onDown: (link) => this.#onDown(link),
+      onTrouble: (trouble) => this.#troubles.tell(trouble),
+      onDirty: () => this.#loop.flushSoon(),
+    });
+    this.#cluster = new FrontendCluster({
+      ...components,
+      discovery: components.discovery ?? null,
+      members: init.members,
+      clusterId: init.clusterId ?? null,
+      links: this.#links,
+      state: this.#state,
+      handle: (event) => this.#onClusterEvent(event),
+      hello: () => this.#hello(),
+      self: () => this.#self,
+      onFrontends: (frontends) => {
+        for (const link of this.#clients) this.#links.send(link, { kind: 'frontends', frontends });
+      },
+    });
+    const context = { ...components, state: this.#state, links: this.#links };
+    this.#watchers = new Watchers({ ...context, host: init.name });
+    this.#lookups = new FrontendLookups({
+      ...context,
+      send: (link, message) => this.#answer(link, message),
+    });
+    this.#moves = new Moves(context);
+    this.here = new LocalClients({
+      ...context,
+      moves: this.#moves,
+      clusterId: () => this.#cluster.identity.clusterId,
+      begin: (...asked) => this.#onRequest(...asked),
+      giveUp: (link) => this.#onClientGone(link),
+    });
+    this.#operators = new OperatorRequests({
+      ...context,
+      cluster: this.#cluster,
+      access: this.#clients,
+      control: init.control ?? null,
+    });
+  }
+
+  /** `HOST:PORT` as bound. */
+  get address(): string {
+    return this.#listener?.address ?? this.#init.listen;
+  }
+
+  get reachableReplicas(): number {
+    return this.#state.replicaByLink.size;
+  }
+
+  /** Describes what this front end waits for before it is fully ready; null if nothing. */
+  get waitsFor(): string | null {
+    return this.#cluster.waitsFor;
+  }
+
+  /** Figures for /metrics. */
+  get figures(): FrontendFigures {
+    return figuresOf(this.#state, this.#links);
+  }
+
+  /** Listens, and begins to look for replicas. Rejects with FatalError when the address cannot be bound. */
+  async start(): Promise<void> {
+    if (this.#init.trace) this.#watchers.note({ event: STARTED });
+    const { transport, sink, visitorAt = () => null } = this.#components;
+    const { listen, onHttp, httpService } = this.#init;
+    this.#listener = await transport.listen({
+      address: listen,
+      onConnection: (connection) => {
+        this.#clients.meet(this.#links.add(connection), visitorAt(connection));
+      },
+      ...(onHttp === undefined ? {} : { onHttp }),
+      ...(httpService === undefined ? {} : { httpService }),
+      onNuisance: (what) => sink.say('warn', what),
+    });
+    this.#cluster.start();
+  }
+
+  async close(): Promise<void> {
+    if (this.#loop.isStopped) return;
+    this.#links.flush();
+    this.#loop.stop();
+    this.#cluster.stop();
+    this.#watchers.close();
+    this.#troubles.close();
+    this.#lookups.close();
+    this.here.close();
+    this.#moves.close();
+    this.#operators.close();
+    this.#links.closeAll('this front end is stopping');
+    await this.#listener?.close();
+  }
+
+  /** Where clients reach this front end. */
+  get #self(): MemberAddress & { readonly pid: number } {
+    const { name, advertise, scheme = '', pid } = this.#init;
+    return { name, address: `${scheme}${advertise ?? this.address}`, pid };
+  }
+
+  #hello(): FrontendHello {
+    return {
+      kind: 'hello',
+      role: 'frontend',
+      protocol: PROTOCOL_VERSIONS,
+      name: this.#init.name,
+      address: this.#self.address,
+      cluster: this.#cluster.identity,
+      operations: this.#components.service.operations,
+      stamps: true,
+      moves: true,
+    };
+  }
+
+  #onHello(link: LinkId, hello: Hello): HearsayError | null {
+    const mismatch = versionMismatch(hello);
+    if (mismatch !== null) return mismatch;
+    if (hello.role === 'replica' && this.#cluster.hasDialled(link)) {
+      return this.#cluster.onHello(link, hello);
+    }
+    if (hello.role !== 'client') {
+      const message = `${this.#init.name} is a front end; only clients connect to it`;
+      return new HearsayError('INVALID', message);
+    }
+    const { name: service } = this.#components.service;
+    if (hello.service !== '' && hello.service !== service) {
+      const message = `service ${service} is served here, not ${hello.service}`;
+      return new HearsayError('INVALID', message);
+    }
+    this.#clients.add(link);
+    const clockMs = clusterClockMs(this.#state, this.#loop.nowMs());
+    this.#links.send(link, { ...this.#hello(), ...(clockMs === null ? {} : { clockMs }) });
+    this.#links.send(link, { kind: 'frontends', frontends: this.#cluster.frontends });
+    if (hello.stamps !== true) return null;
+    this.#cluster.onClient(link);
+    this.#loop.handle({ kind: 'client-up', client: link, nowMs: this.#loop.nowMs() });
+    return null;
+  }
+
+  #onMessage(link: LinkId, message: Message): void {
+    const nowMs = this.#loop.nowMs();
+    if (this.#cluster.isReplica(link)) return this.#onReplicaMessage(link, message, nowMs);
+    switch (message.kind) {
+      case 'client-update':
+      case 'client-query':
+      case 'client-lookup':
+        return this.#onRequest(link, message, this.#clients.visitorAt(link));
+      case 'status-request':
+        return this.#operators.onStatusRequest(link, message.requestId, message.hash);
+      case 'set-status':
+      case 'change-members':
+      case 'recover':
+      case 'get-backup':
+      case 'get-failed-updates':
+      case 'rebuild':
+      case 'control':
+        return this.#operators.onRequest(link, message);
+      case 'follow':
+        return this.#moves.set(link, message.on);
+      case 'watch':
+        if (message.on && !this.#clients.mayWatch(link)) this.#links.send(link, this.#noLog());
+        else if (message.on) this.#watchers.start(link);
+        else this.#watchers.stop(link);
+        return this.#loop.flushSoon();
+      default:
+        this.#links.reject(
+          link,
+          new HearsayError('INVALID', `${message.kind} is not for a front end`),
+        );
+    }
+  }
+
+  /** The line that a client gets instead of the log if it may not watch. */
+  #noLog(): Message {
+    const event = 'the log needs a token with the role admin';
+    const { name: host } = this.#init;
+    return { kind: 'events', events: [{ at: this.#components.scheduler.wallMs(), host, event }] };
+  }
+
+  #onReplicaMessage(link: LinkId, message: Message, nowMs: number): void {
+    switch (message.kind) {
+      case 'acknowledged':
+      case 'forced-answered':
+      case 'answer':
+      case 'collected':
+      case 'applied':
+        this.#moves.onReplicaMessage(link, message);
+        return this.#loop.handle({ kind: 'replica-message', link, message, nowMs });
+      case 'heartbeat': {
+        this.#moves.onReplicaMessage(link, message);
+        const wallMs = this.#components.scheduler.wallMs();
+        return this.#loop.handle({ kind: 'replica-message', link, message, nowMs, wallMs });
+      }
+      case 'declined':
+        if (this.#operators.onAnswer(message)) return;
+        return this.#loop.handle({ kind: 'replica-message', link, message, nowMs });
+      case 'configuration':
+        return this.#cluster.onConfiguration(link, message);
+      case 'status-report':
+      case 'members-changed':
+      case 'backup-part':
+        this.#operators.onAnswer(message);
+        return;
+      case 'events':
+        for (const event of message.events) this.#watchers.pass(event);
+        return;
+      default:
+        this.#links.reject(
+          link,
+          new HearsayError('INVALID', `${message.kind} is not for a front end`),
+        );
+    }
+  }
+
+  #onRequest(client: LinkId, request: ClientRequest, visitor: Visitor | null): void {
+    const nowMs = this.#loop.nowMs();
+    this.#components.meter?.begin(client, request, nowMs);
+    let operation: OperationDescription;
+    try {
+      const { conflict } = this.#cluster;
+      if (conflict !== null) throw new HearsayError('UNAVAILABLE', conflict);
+      this.#clients.expectRate(client, nowMs);
+      operation = this.#requests.operationOf(request, visitor);
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      return this.#answer(client, refusalOf(request.requestId, error));
+    }
+    switch (request.kind) {
+      case 'client-lookup':
+        return this.#lookups.ask(client, request);
+      case 'client-query':
+        return this.#loop.handle({ kind: 'client-query', client, request, nowMs });
+      case 'client-update': {
+        const { ordering, hasCheck: hasPrecondition } = operation;
+        assert(ordering !== null, `${operation.name} is an update, so it has an ordering`);
+        const kind = 'client-update';
+        return this.#loop.handle({ kind, client, request, ordering, hasPrecondition, nowMs });
+      }
+      default:
+        unreachable(request);
+    }
+  }
+
+  /** Ends a request of a client. */
+  #answer(client: LinkId, message: ClientAnswer): void {
+    this.#components.meter?.end(client, message, this.#loop.nowMs());
+    if (client > 0) return this.#links.send(client, message);
+    this.#components.meter?.forget(client);
+    this.here.answer(client, message);
+  }
+
+  #onDown(link: LinkId): void {
+    if (this.#cluster.onDown(link)) return this.#operators.onReplicaDown(link);
+    this.#clients.delete(link);
+    this.#watchers.stop(link);
+    this.#moves.set(link, false);
+    this.#onClientGone(link);
+  }
+
+  #onClientGone(client: LinkId): void {
+    this.#components.meter?.forget(client);
+    this.#loop.flushSoon();
+    this.#loop.handle({ kind: 'client-down', client, nowMs: this.#loop.nowMs() });
+  }
+
+  #onClusterEvent(event: FrontendEvent): void {
+    this.#loop.handle(event);
+    if (event.kind !== 'cluster-left') return;
+    // The clients know the previous cluster. They reconnect, and the next hello names the new cluster.
+    for (const client of this.#clients) this.#links.reject(client, OTHER_CLUSTER);
+  }
+
+  #perform(effects: readonly FrontendEffect[]): null {
+    for (const effect of effects) {
+      switch (effect.kind) {
+        case 'send':
+          this.#links.send(effect.link, effect.message);
+          break;
+        case 'reply':
+          if (effect.message.kind !== 'restamp') this.#cluster.onReply(effect.message);
+          this.#answer(effect.client, effect.message);
+          break;
+        case 'wake':
+          this.#loop.wakeAt(effect.atMs);
+          break;
+        case 'trace':
+          this.#watchers.note(effect.trace);
+          break;
+        default:
+          unreachable(effect);
+      }
+    }
+    return null;
+  }
+}

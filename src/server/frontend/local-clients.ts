@@ -1,0 +1,91 @@
+/**
+ * Takes requests from the HTTP API in the front end's own process. To the core, each request is a client of its
+ * own. Its link is negative, so that it differs from every connection.
+ */
+
+import { HearsayError } from '../../base/errors.js';
+import { clusterClockMs } from '../../frontend/stamps.js';
+import type { FrontendState } from '../../frontend/state.js';
+import type { Scheduler } from '../../ports/scheduler.js';
+import type { Visitor } from '../../ports/visitor.js';
+import type { LinkId } from '../../runtime/links.js';
+import { Questions } from '../../runtime/questions.js';
+import type { Stamp } from '../../timestamp/stamp.js';
+import type { Moves } from './moves.js';
+import { type ClientAnswer, type ClientRequest, refusalOf } from './admission.js';
+
+export interface LocalClientsInit {
+  readonly scheduler: Scheduler;
+  readonly state: FrontendState;
+  readonly moves: Moves;
+  /** The cluster that is served, as it is known now. */
+  readonly clusterId: () => string;
+  /** `visitor` is the authenticated user; null without tokens. */
+  readonly begin: (link: LinkId, request: ClientRequest, visitor: Visitor | null) => void;
+  /** Called when a request is aborted. */
+  readonly giveUp: (link: LinkId) => void;
+}
+
+export class LocalClients {
+  readonly #init: LocalClientsInit;
+  /** The link of a request is the negated id of its question. */
+  readonly #questions = new Questions<ClientAnswer>();
+  #isClosed = false;
+
+  constructor(init: LocalClientsInit) {
+    this.#init = init;
+  }
+
+  get clusterId(): string {
+    return this.#init.clusterId();
+  }
+
+  /** The stamp that a new stamp must exceed, and the cluster's clock (rule A8). */
+  get stamps(): { readonly latest: Stamp; readonly clockMs: number } {
+    const { scheduler, state } = this.#init;
+    const clockMs = clusterClockMs(state, scheduler.monotonicMs()) ?? scheduler.wallMs();
+    return { latest: state.latest, clockMs };
+  }
+
+  /** Calls back when updates may have changed what a query answers, until the result is called. */
+  follow(onMove: () => void): () => void {
+    return this.#init.moves.follow(onMove);
+  }
+
+  /** Resolves with the answer, which may be `failed`. An aborted request never resolves. */
+  ask(
+    request: ClientRequest,
+    signal: AbortSignal,
+    visitor: Visitor | null = null,
+  ): Promise<ClientAnswer> {
+    return new Promise((resolve) => {
+      if (this.#isClosed) return resolve(stopping(request.requestId));
+      const giveUp = (): void => {
+        if (this.#questions.drop(id)) this.#init.giveUp(-id);
+      };
+      const id = this.#questions.open((outcome) => {
+        signal.removeEventListener('abort', giveUp);
+        resolve(outcome instanceof HearsayError ? stopping(request.requestId) : outcome);
+      });
+      signal.addEventListener('abort', giveUp, { once: true });
+      this.#init.begin(-id, request, visitor);
+    });
+  }
+
+  answer(link: LinkId, message: ClientAnswer): void {
+    this.#questions.end(-link, message);
+  }
+
+  /** Ends all open requests with an unknown outcome. */
+  close(): void {
+    this.#isClosed = true;
+    this.#questions.failAll(STOPPING);
+  }
+}
+
+const STOPPING = 'this front end is stopping';
+
+const stopping = (requestId: number): ClientAnswer => ({
+  ...refusalOf(requestId, new HearsayError('UNAVAILABLE', STOPPING)),
+  definite: false,
+});

@@ -1,0 +1,89 @@
+/**
+ * Looks up the data that updates need from outside the cluster. Each lookup is answered by its deadline, and a
+ * later result is dropped. A lookup counts against the limits until it really ends, so a client cannot evade them
+ * by disconnecting or by a short deadline.
+ */
+
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import type { Outside } from '../../service/contract.js';
+import type { Service } from '../../service/define.js';
+import { checkArguments } from '../../wire/arguments.js';
+import type { ClientLookup, Failed, LookedUp } from '../../wire/messages.js';
+import type { LinkId } from '../../runtime/links.js';
+import { refusalOf } from './admission.js';
+
+export interface FrontendLookupsInit {
+  readonly service: Pick<Service, 'lookUp'>;
+  readonly outside: Outside;
+  readonly scheduler: Scheduler;
+  /** Drops a message for a client that has disconnected. */
+  readonly send: (link: LinkId, message: LookedUp | Failed) => void;
+}
+
+interface Lookup {
+  readonly client: LinkId;
+  readonly timer: TimerHandle;
+  isAnswered: boolean;
+}
+
+export class FrontendLookups {
+  readonly #init: FrontendLookupsInit;
+  readonly #underWay = new Set<Lookup>();
+
+  constructor(init: FrontendLookupsInit) {
+    this.#init = init;
+  }
+
+  /** Starts a lookup. The answer goes to `send`. */
+  ask(client: LinkId, request: ClientLookup): void {
+    const { scheduler, send } = this.#init;
+    const { requestId, operation, timeoutMs } = request;
+    if (!this.#hasRoomFor(client)) {
+      const message = 'too many lookups are under way at this front end; try again in 1 s';
+      return send(client, refusalOf(requestId, new HearsayError('OVERLOADED', message)));
+    }
+    const answer = (message: LookedUp | Failed): void => {
+      if (!lookup.isAnswered) send(client, message);
+      lookup.isAnswered = true;
+    };
+    const timer = scheduler.after(timeoutMs, () => {
+      const message = `what ${operation} needs from outside was not found within ${timeoutMs} ms`;
+      answer(refusalOf(requestId, new HearsayError('TIMEOUT', message)));
+    });
+    const lookup: Lookup = { client, timer, isAnswered: false };
+    this.#underWay.add(lookup);
+    void this.#lookUp(request).then((message) => {
+      timer.cancel();
+      this.#underWay.delete(lookup);
+      answer(message);
+    });
+  }
+
+  /** Drops the results of all open lookups. */
+  close(): void {
+    for (const lookup of this.#underWay) {
+      lookup.isAnswered = true;
+      lookup.timer.cancel();
+    }
+  }
+
+  #hasRoomFor(client: LinkId): boolean {
+    if (this.#underWay.size >= LIMITS.lookups) return false;
+    const own = [...this.#underWay].filter((lookup) => lookup.client === client);
+    return own.length < LIMITS.connectionLookups;
+  }
+
+  async #lookUp({ requestId, operation, args, user }: ClientLookup): Promise<LookedUp | Failed> {
+    const { service, outside } = this.#init;
+    try {
+      const complete = await service.lookUp(operation, args, user, outside);
+      checkArguments(complete);
+      return { kind: 'looked-up', requestId, args: complete };
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      return refusalOf(requestId, error);
+    }
+  }
+}

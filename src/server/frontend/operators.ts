@@ -1,0 +1,277 @@
+/** Routes operators' requests: to all members, to one replica, to the primary, or to the launcher. */
+
+import { ERROR_CODES, HearsayError } from '../../base/errors.js';
+import { compareNames, type Name } from '../../base/ids.js';
+import { primaryOf } from '../../frontend/on-forced.js';
+import type { FrontendState } from '../../frontend/state.js';
+import type { ControlProcess } from '../../ports/disturbance.js';
+import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import type { LinkId, Links } from '../../runtime/links.js';
+import { ABOVE_CORE_IDS, Questions } from '../../runtime/questions.js';
+import type { GetFailedUpdates } from '../../wire/failed-updates.js';
+import type { Rebuild } from '../../wire/membership-messages.js';
+import type {
+  BackupPart,
+  ChangeMembers,
+  Control,
+  Declined,
+  GetBackup,
+  MemberAddress,
+  MembersChanged,
+  Recover,
+  SetStatus,
+  StatusReport,
+} from '../../wire/messages.js';
+import { type ClientAccess, refusalOf } from './admission.js';
+
+/** How long a member may take to report. A state hash reads the whole state, and so takes longer. */
+const HASH_MS = 5000;
+const REPORT_MS = 2000;
+
+type RelayedRequest = SetStatus | ChangeMembers | Recover | Rebuild | GetBackup | GetFailedUpdates;
+type ReplicaAnswer = StatusReport | MembersChanged | BackupPart | Declined;
+
+interface OperatorRequestsInit {
+  readonly state: FrontendState;
+  readonly scheduler: Scheduler;
+  readonly links: Links;
+  readonly cluster: { readonly known: ClusterKnown };
+  readonly access: Pick<ClientAccess, 'objectionTo'>;
+  /** Null: no launcher started this front end. */
+  readonly control: ControlProcess | null;
+}
+
+const ACTIONS = {
+  'set-status': 'setting a status',
+  'change-members': 'changing the members',
+  recover: 'a recovery',
+  rebuild: 'rebuilding a replica',
+  'get-backup': 'a backup',
+  'get-failed-updates': 'listing failed updates',
+  control: 'stopping and starting processes',
+} as const;
+
+export class OperatorRequests {
+  readonly #init: OperatorRequestsInit;
+  readonly #questions = new Questions<ReplicaAnswer>(ABOVE_CORE_IDS);
+  readonly #timers = new Set<TimerHandle>();
+
+  constructor(init: OperatorRequestsInit) {
+    this.#init = init;
+  }
+
+  onRequest(link: LinkId, request: RelayedRequest | Control): void {
+    const { access, links } = this.#init;
+    const objection = access.objectionTo(link, ACTIONS[request.kind]);
+    if (objection !== null) return links.send(link, refusalOf(request.requestId, objection));
+    switch (request.kind) {
+      case 'set-status':
+      case 'get-backup':
+      case 'get-failed-updates':
+      case 'rebuild':
+        return this.#toReplica(link, request);
+      case 'change-members':
+        return this.#changeMembers(link, request);
+      case 'recover':
+        return this.#recover(link, request);
+      case 'control':
+        return void this.#control(link, request);
+    }
+  }
+
+  /** Asks every member for its report. Members that do not answer in time are shown as UNREACHABLE. */
+  onStatusRequest(client: LinkId, requestId: number, hash: boolean): void {
+    const { state, scheduler, links, cluster } = this.#init;
+    const reports = new Map<Name, Report>();
+    const awaited = new Set<number>();
+    const finish = (): void => {
+      timer.cancel();
+      this.#timers.delete(timer);
+      for (const id of awaited) this.#questions.drop(id);
+      links.send(client, {
+        kind: 'status-report',
+        requestId,
+        report: assemble(cluster.known, reports),
+      });
+    };
+    const timer = scheduler.after(hash ? HASH_MS : REPORT_MS, finish);
+    this.#timers.add(timer);
+    for (const { name } of cluster.known.members) {
+      const link = state.replicas.get(name)?.link ?? null;
+      if (link === null) continue;
+      const id = this.#questions.open((outcome) => {
+        if ('report' in outcome && isReport(outcome.report)) reports.set(name, outcome.report);
+        awaited.delete(id);
+        if (awaited.size === 0) finish();
+      }, link);
+      awaited.add(id);
+      links.send(link, { kind: 'status-request', requestId: id, hash });
+    }
+    if (awaited.size === 0) finish();
+  }
+
+  /** Returns whether the answer belongs to an operator's request. */
+  onAnswer(answer: ReplicaAnswer): boolean {
+    return this.#questions.end(answer.requestId, answer);
+  }
+
+  onReplicaDown(link: LinkId): void {
+    this.#questions.failAll('the replica disconnected before it answered', link);
+  }
+
+  close(): void {
+    for (const timer of this.#timers) timer.cancel();
+  }
+
+  /** Sends a request to one replica, and the answer back to the client. */
+  #relay(client: LinkId, replica: LinkId, request: RelayedRequest): void {
+    const { links } = this.#init;
+    const { requestId } = request;
+    const id = this.#questions.open((outcome) => {
+      if (!('code' in outcome)) return links.send(client, { ...outcome, requestId });
+      const { code, message } = outcome;
+      const { definite } = ERROR_CODES[code];
+      links.send(client, { kind: 'failed', requestId, code, message, definite });
+    }, replica);
+    links.send(replica, { ...request, requestId: id });
+  }
+
+  #toReplica(link: LinkId, request: SetStatus | GetBackup | GetFailedUpdates | Rebuild): void {
+    const { requestId, name } = request;
+    const { state, links } = this.#init;
+    const replica = state.replicas.get(name);
+    const target = replica?.link ?? null;
+    if (target !== null) return this.#relay(link, target, request);
+    const names = [...state.replicas.keys()].toSorted(compareNames).join(', ');
+    const [code, message] =
+      replica === undefined
+        ? (['INVALID', `there is no replica ${name}; there are ${names}`] as const)
+        : (['UNAVAILABLE', `${name} cannot be reached`] as const);
+    links.send(link, { kind: 'failed', requestId, code, message, definite: true });
+  }
+
+  /** Only the primary can change the members. */
+  #changeMembers(link: LinkId, request: ChangeMembers): void {
+    const { state, scheduler } = this.#init;
+    const target = primaryOf(state, scheduler.monotonicMs())?.link ?? null;
+    if (target !== null) return this.#relay(link, target, request);
+    const message =
+      'no primary is known, and only it can change the members: it takes a majority of them that ' +
+      'reach each other; see hearsay status';
+    this.#fail(link, request.requestId, message);
+  }
+
+  /** The first reachable survivor runs a recovery. Any replica can abort one. */
+  #recover(link: LinkId, request: Recover): void {
+    const { state } = this.#init;
+    const others = request.abort ? [...state.replicas.keys()].toSorted(compareNames) : [];
+    for (const name of [...request.survivors, ...others]) {
+      const target = state.replicas.get(name)?.link ?? null;
+      if (target !== null) return this.#relay(link, target, request);
+    }
+    const who = request.abort ? 'no replica' : `none of ${request.survivors.join(', ')}`;
+    this.#fail(link, request.requestId, `${who} can be reached from here`);
+  }
+
+  async #control(link: LinkId, { requestId, name, action }: Control): Promise<void> {
+    const { control, links } = this.#init;
+    try {
+      if (control === null) {
+        throw new HearsayError(
+          'INVALID',
+          'only "hearsay up" can stop replicas and start them again, and it did not start this front end',
+        );
+      }
+      links.send(link, { kind: 'status-report', requestId, report: await control(name, action) });
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      links.send(link, refusalOf(requestId, error));
+    }
+  }
+
+  #fail(link: LinkId, requestId: number, message: string): void {
+    const failed = { kind: 'failed', requestId, message } as const;
+    this.#init.links.send(link, { ...failed, code: 'UNAVAILABLE', definite: true });
+  }
+}
+
+/** The cluster as it is known without asking. */
+export interface ClusterKnown {
+  readonly clusterId: string;
+  readonly epoch: number;
+  readonly members: readonly MemberAddress[];
+  readonly frontends: readonly (MemberAddress & { readonly pid: number | null })[];
+}
+
+type Report = Readonly<Record<string, unknown>>;
+
+function assemble(known: ClusterKnown, reports: ReadonlyMap<Name, Report>): unknown {
+  const merged = mergeAll([...reports.values()].map(({ replicaTS }) => replicaTS));
+  return {
+    clusterId: known.clusterId,
+    epoch: known.epoch,
+    view: latestView([...reports.values()]),
+    members: known.members
+      .toSorted((one, other) => compareNames(one.name, other.name))
+      .map(({ name, address }) => {
+        const report = reports.get(name);
+        if (report === undefined) return unreachable(name, address);
+        const lagRecords = lagOf(report['replicaTS'], merged);
+        return { epoch: null, waitsFor: null, failedUpdates: null, ...report, lagRecords };
+      }),
+    frontends: known.frontends,
+  };
+}
+
+/** The primary's view, or null. If two replicas claim to be primary, the later view counts. */
+function latestView(reports: readonly Report[]): unknown {
+  const numberOf = ({ view }: Report): number => (isReport(view) ? Number(view['n']) : 0);
+  const primaries = reports.filter(({ role }) => role === 'primary');
+  return primaries.toSorted((one, other) => numberOf(other) - numberOf(one))[0]?.['view'] ?? null;
+}
+
+function isReport(value: unknown): value is Report {
+  return typeof value === 'object' && value !== null;
+}
+
+function mergeAll(timestamps: readonly unknown[]): Map<string, number> {
+  const merged = new Map<string, number>();
+  for (const timestamp of timestamps) {
+    for (const [origin, count] of Object.entries(isReport(timestamp) ? timestamp : {})) {
+      merged.set(origin, Math.max(merged.get(origin) ?? 0, Number(count)));
+    }
+  }
+  return merged;
+}
+
+/** Counts the records that some member holds and this replica lacks. */
+function lagOf(held: unknown, known: ReadonlyMap<string, number>): number {
+  const own = isReport(held) ? held : {};
+  let lag = 0;
+  for (const [origin, count] of known) lag += count - Number(own[origin] ?? 0);
+  return lag;
+}
+
+function unreachable(name: Name, address: string): Report {
+  return {
+    name,
+    id: null,
+    origin: null,
+    address,
+    pid: null,
+    status: { value: 'UNREACHABLE', source: 'auto' },
+    replicaTS: null,
+    valueTS: null,
+    stateHash: null,
+    logRecords: null,
+    lagRecords: null,
+    failedUpdates: null,
+    counted: null,
+    clockAheadMs: null,
+    role: null,
+    mayVote: null,
+    view: null,
+    epoch: null,
+    waitsFor: null,
+  };
+}

@@ -1,0 +1,111 @@
+/**
+ * Builds a front end out of the real adapters. Nothing of a replica is loaded here, neither its core nor
+ * its database: a front end starts in about half of the time.
+ */
+
+import { HearsayError } from '../../base/errors.js';
+import { RealScheduler, SystemRandom } from '../../runtime/system.js';
+import { settingsOf } from '../../service/settings.js';
+import { Api } from '../http/api.js';
+import { processEndpoints } from '../shared/endpoints.js';
+import { pageFile } from '../http/page-files.js';
+import { FRONTEND_METRICS, OperationMeter } from './metrics.js';
+import { serveMetrics } from '../metrics/serve.js';
+import { announceReadiness } from '../shared/announce.js';
+import type { FrontendOptions, Running } from '../shared/options.js';
+import {
+  discoveryOf,
+  keepConnectedWith,
+  membersOf,
+  nameOf,
+  openSinks,
+  readiness,
+  openNetwork,
+} from '../shared/adapters.js';
+import { FrontendDriver } from './driver.js';
+import { httpOutside } from './outside.js';
+
+/** Starts a front end; resolves once it serves. Rejects with FatalError or HearsayError. */
+export async function runFrontend(options: FrontendOptions): Promise<Running> {
+  const { service, page, metrics } = options;
+  const settings = settingsOf(service, options.settings);
+  const name = nameOf(options.name);
+  const scheduler = new RealScheduler(options.clockOffsetMs);
+  const random = new SystemRandom();
+  const sinks = await openSinks(options);
+  const { listen, transport, gate } = openNetwork(options, {
+    scheduler,
+    sink: sinks.sink,
+    guards: false,
+  });
+  const discovery = discoveryOf(options, {
+    scheduler,
+    random,
+    say: (level, words) => sinks.sink.say(level, words),
+  });
+  if (discovery === null && options.members.length === 0) {
+    throw new HearsayError(
+      'INVALID',
+      'a front end needs members, or addresses of replicas to join',
+    );
+  }
+  const waitsFor = (): string | null => driver.waitsFor;
+  const isReady = readiness(
+    scheduler,
+    () => waitsFor() === null,
+    () => driver.reachableReplicas > 0,
+  );
+  const meter = metrics ? new OperationMeter(service.operations) : null;
+  const answers = processEndpoints(
+    isReady,
+    meter && serveMetrics(name, FRONTEND_METRICS, async () => ({ figures: driver.figures, meter })),
+    waitsFor,
+  );
+  const driver: FrontendDriver = new FrontendDriver(
+    {
+      scheduler,
+      random,
+      transport,
+      keepConnected: keepConnectedWith(transport, scheduler, random),
+      ...(discovery === null ? {} : { discovery }),
+      service,
+      outside: httpOutside(settings),
+      sink: sinks.sink,
+      ...(gate === null ? {} : { visitorAt: (connection) => gate.visitorAt(connection) }),
+      ...(meter === null ? {} : { meter }),
+    },
+    {
+      ...options,
+      name,
+      members: membersOf(options.members),
+      listen,
+      ...(options.tls ? { scheme: 'wss://' } : {}),
+      pid: process.pid,
+      trace: options.gossipLog === 'on',
+      httpService: { path: '/v1', answer: (request) => api.answer(request) },
+      onHttp: async (path) => (await answers(path)) ?? (page ? pageFile(path) : null),
+    },
+  );
+  const api = new Api({ service, scheduler, random, frontend: driver.here });
+  const release = async (): Promise<void> => {
+    await discovery?.close();
+    await sinks.close();
+  };
+  try {
+    await driver.start();
+  } catch (error) {
+    await release();
+    throw error;
+  }
+  const address = options.advertise ?? driver.address;
+  const url = `${options.tls ? 'wss' : 'ws'}://${address}`;
+  discovery?.register({ kind: 'frontend', name, address: options.tls ? url : address });
+  const stopAnnouncing = announceReadiness({ url, isReady, waitsFor }, { scheduler, ...sinks });
+  const close = async (): Promise<void> => {
+    stopAnnouncing();
+    api.close();
+    await driver.close();
+    await release();
+  };
+  return { address: driver.address, isReady, close, kill: close };
+}

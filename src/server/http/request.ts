@@ -1,0 +1,135 @@
+/** Reads an HTTP request: its options, its user and its arguments. The transport has already checked the token. */
+
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import type { HttpRequest } from '../../ports/transport.js';
+import { alternatives, show } from '../../service/messages.js';
+import { readJson } from '../../service/read-json.js';
+import { checkArguments } from '../../wire/arguments.js';
+import type { Arguments, Consistency } from '../../wire/messages.js';
+
+/** The options of the library's client, under the same names. */
+export interface HttpOptions {
+  readonly user: string;
+  readonly consistency: Consistency;
+  readonly timeoutMs: number;
+  readonly minCopies: number;
+  /** The arguments as JSON, for requests without a body. */
+  readonly args: string;
+}
+
+const DEFAULTS = { user: '', consistency: 'auto', timeoutMs: '10000', minCopies: '1', args: '' };
+
+const LEVELS: readonly string[] = ['auto', 'causal', 'fresh'] satisfies Consistency[];
+
+/** Reads `user=42&consistency=fresh`. Throws HearsayError INVALID. */
+export function readOptions(query: string, allowed: readonly (keyof HttpOptions)[]): HttpOptions {
+  const given = new Map<string, string>();
+  for (const pair of query.split('&')) {
+    if (pair === '') continue;
+    const [name = '', ...rest] = pair.split('=');
+    if (!allowed.some((each) => each === name)) {
+      const message = `there is no option ${show(name)} here; ${alternatives(name, allowed)}`;
+      const where = allowed.includes('args') ? 'args, as args={"key":"value"}' : 'the body';
+      throw new HearsayError('INVALID', `${message}; arguments are JSON in ${where}`);
+    }
+    if (given.has(name)) throw new HearsayError('INVALID', `${name} is given twice`);
+    given.set(name, decoded(name, rest.join('=')));
+  }
+  const { user, consistency, timeoutMs, minCopies, args } = {
+    ...DEFAULTS,
+    ...Object.fromEntries(given),
+  };
+  if (user.length > LIMITS.stringLength) {
+    throw new HearsayError('TOO_LARGE', `user is longer than ${LIMITS.stringLength} characters`);
+  }
+  if (!LEVELS.includes(consistency)) {
+    const message = `consistency must be auto, causal or fresh, not ${show(consistency)}`;
+    throw new HearsayError('INVALID', message);
+  }
+  return {
+    user,
+    consistency: consistency as Consistency,
+    timeoutMs: wholeIn('timeoutMs', timeoutMs, LIMITS.timeoutMs),
+    minCopies: wholeIn('minCopies', minCopies, 2),
+    args,
+  };
+}
+
+function decoded(name: string, text: string): string {
+  try {
+    return decodeURIComponent(text.replaceAll('+', ' '));
+  } catch {
+    const message = `${name} must be UTF-8 in percent-encoding (% is %25), not ${show(text)}`;
+    throw new HearsayError('INVALID', message);
+  }
+}
+
+function wholeIn(name: string, text: string, most: number): number {
+  const value = Number(text);
+  if (/^\d+$/.test(text) && value >= 1 && value <= most) return value;
+  const message = `${name} must be a whole number from 1 to ${most}, not ${show(text)}`;
+  throw new HearsayError('INVALID', message);
+}
+
+/** The arguments in a body; an empty one has none. Throws HearsayError INVALID or TOO_LARGE. */
+export async function readArguments(request: HttpRequest): Promise<Arguments> {
+  const bytes = await request.readBody();
+  if (bytes === null) {
+    const message = `the body is larger than the ${LIMITS.httpBodyBytes} bytes that are allowed`;
+    throw new HearsayError('TOO_LARGE', message);
+  }
+  try {
+    return argumentsIn(new TextDecoder('utf-8', { fatal: true }).decode(bytes));
+  } catch (error) {
+    if (error instanceof HearsayError) throw error;
+    throw new HearsayError('INVALID', 'the body must be JSON in UTF-8');
+  }
+}
+
+/** Parses arguments. Refuses any value that would be rounded or dropped. */
+export function argumentsIn(text: string): Arguments {
+  if (text.trim() === '') return {};
+  const reading = readJson(text);
+  if (reading.kind === 'mistake') {
+    throw new HearsayError('INVALID', `the JSON of the arguments ${reading.problem}`);
+  }
+  if (reading.kind === 'text') {
+    const message = `the arguments must be an object in JSON, as {"key": "value"}, not ${show(text)}`;
+    throw new HearsayError('INVALID', message);
+  }
+  checkArguments(reading.value);
+  return reading.value;
+}
+
+/**
+ * Returns the user that the request names, or else the token's user. Throws HearsayError UNAUTHORIZED if the
+ * transport objects. Call this before reading the body.
+ */
+export function userOf({ objection, visitor = null }: HttpRequest, named: string): string {
+  if (objection !== null) throw new HearsayError('UNAUTHORIZED', objection);
+  return named === '' && visitor !== null ? visitor.user : named;
+}
+
+/** Settles like `work`, or rejects with UNAUTHORIZED as soon as the request's token ends. */
+export function whileAuthorized<Result>(
+  { signal }: HttpRequest,
+  work: Promise<Result>,
+  { mayWrite }: { readonly mayWrite: boolean },
+): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    signal.addEventListener('abort', () => {
+      const reason: unknown = signal.reason;
+      if (!(reason instanceof HearsayError)) return;
+      reject(new HearsayError(reason.code, reason.message, { definite: !mayWrite }));
+    });
+    work.then(resolve, reject);
+  });
+}
+
+/** Throws if the token ended, or the client left, while the request was being read. */
+export function expectOpen({ signal }: HttpRequest): void {
+  if (!signal.aborted) return;
+  if (signal.reason instanceof HearsayError) throw signal.reason;
+  throw new HearsayError('UNAVAILABLE', 'the client closed the connection', { definite: true });
+}

@@ -1,0 +1,232 @@
+/**
+ * Sessions over HTTP. The client keeps its session in the header Hearsay-Timestamp:
+ * `CLUSTER/STAMP/LANE/TIMESTAMP`, and a second `/TIMESTAMP` for the alternative form (rule A7). The text is opaque
+ * to clients, and valid at every front end.
+ */
+
+import { HearsayError } from '../../base/errors.js';
+import { isOrigin, isSessionId, type Origin, type SessionId } from '../../base/ids.js';
+import { LIMITS } from '../../base/limits.js';
+import type { Random } from '../../base/random.js';
+import { learn, type Past } from '../../frontend/past.js';
+import type { Scheduler } from '../../ports/scheduler.js';
+import { show } from '../../service/messages.js';
+import {
+  laterStamp,
+  nextStamp,
+  PHYSICAL_MAX_MS,
+  type Stamp,
+  ZERO_STAMP,
+} from '../../timestamp/stamp.js';
+import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
+
+export interface Seen extends Past {
+  /** The greatest stamp that the session was shown. */
+  stamp: Stamp;
+  /** Selects the front end's session that carries the requests, so that they keep going to the same replicas. */
+  lane: number | null;
+}
+
+const FORM = /^([\w.?-]{1,64})\/([\d.]+)\/(\d{1,3})\/([^/]*)(?:\/([^/]*))?$/;
+
+const WHOLE = /^(?:0|[1-9]\d{0,15})$/;
+
+export const nothingSeen = (): Seen => ({
+  prev: VectorTimestamp.zero,
+  alternative: VectorTimestamp.zero,
+  stamp: ZERO_STAMP,
+  lane: null,
+});
+
+export function seenText(clusterId: string, { prev, alternative, stamp, lane }: Seen): string {
+  const forms = alternative === prev ? [prev] : [prev, alternative];
+  return [clusterId, stampText(stamp), lane ?? 0, ...forms.map(timestampText)].join('/');
+}
+
+/**
+ * Parses a header. Several sessions, separated by commas, are merged. Throws HearsayError INVALID for text that no
+ * front end of this cluster issued, and UNAVAILABLE while the cluster is unknown.
+ */
+export function readSeen(clusterId: string, texts: string): Seen {
+  const seen = nothingSeen();
+  for (const text of texts.split(',').map((each) => each.trim())) {
+    if (text === '') continue;
+    const [, cluster = '', stamp = '', lane = '', first, second] = FORM.exec(text) ?? [];
+    if (first === undefined) throw notGiven(text);
+    // Older front ends return this empty timestamp before they know their cluster.
+    if (cluster === UNKNOWN_CLUSTER && first === '') continue;
+    if (clusterId === UNKNOWN_CLUSTER) {
+      const message =
+        'this front end has not reached a replica yet: retry with the same Hearsay-Timestamp';
+      throw new HearsayError('UNAVAILABLE', message, { definite: true });
+    }
+    if (cluster !== clusterId) {
+      const message =
+        `Hearsay-Timestamp belongs to cluster ${cluster}, and ${clusterId} is served here: leave it out to ` +
+        'start a new session';
+      throw new HearsayError('INVALID', message);
+    }
+    const prev = readTimestamp(first, text);
+    learn(seen, prev, second === undefined ? undefined : readTimestamp(second, text));
+    seen.stamp = laterStamp(seen.stamp, readStamp(stamp) ?? refuse(text));
+    seen.lane ??= Number(lane);
+  }
+  if (Math.max(seen.prev.size, seen.alternative.size) > LIMITS.timestampEntries) {
+    const message = `Hearsay-Timestamp has more than ${LIMITS.timestampEntries} entries`;
+    throw new HearsayError('TOO_LARGE', message);
+  }
+  return seen;
+}
+
+const stampText = ({ physicalMs, logical }: Stamp): string => `${physicalMs}.${logical}`;
+
+/** Returns null if the text is not a stamp. */
+function readStamp(text: string): Stamp | null {
+  const [physical = '', logical = '', ...rest] = text.split('.');
+  if (!WHOLE.test(physical) || !WHOLE.test(logical) || rest.length > 0) return null;
+  const stamp = { physicalMs: Number(physical), logical: Number(logical) };
+  return stamp.physicalMs <= PHYSICAL_MAX_MS && stamp.logical < 2 ** 32 ? stamp : null;
+}
+
+const timestampText = (timestamp: VectorTimestamp): string =>
+  [...timestamp.entries()].map(([origin, count]) => `${origin}:${count}`).join('+');
+
+function readTimestamp(text: string, whole: string): VectorTimestamp {
+  const entries = text === '' ? [] : text.split('+');
+  return VectorTimestamp.of(
+    entries.map((entry): [Origin, number] => {
+      const [origin = '', count = '', ...rest] = entry.split(':');
+      const isEntry = isOrigin(origin) && WHOLE.test(count) && rest.length === 0;
+      if (!isEntry || !Number.isSafeInteger(Number(count))) throw notGiven(whole);
+      return [origin, Number(count)];
+    }),
+  );
+}
+
+const refuse = (text: string): never => {
+  throw notGiven(text);
+};
+
+const notGiven = (text: string): HearsayError =>
+  new HearsayError(
+    'INVALID',
+    `Hearsay-Timestamp must be copied from the last response, not ${show(text)}`,
+  );
+
+/** Each session uses one pair of replicas (rule A7), so several sessions spread the load. */
+const LANES = 16;
+
+/** A session ends after this time, because replicas must remember the gaps that unused numbers leave. */
+const SESSION_MS = 3_600_000;
+
+/** The result of a forced update is kept at least this long for a retry, and at most twice as long. */
+const KEPT_MS = 120_000;
+
+const SESSION_LENGTH = 21;
+
+export interface UpdateIdentity {
+  readonly session: SessionId;
+  readonly n: number;
+  readonly stamp: Stamp;
+  /** Results of this session up to here may be freed. */
+  readonly answered: number;
+}
+
+export interface UpdateNumbersInit {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  /** The stamp that a new stamp must exceed, and the cluster's clock. */
+  readonly stamps: () => { readonly latest: Stamp; readonly clockMs: number };
+}
+
+interface Lane {
+  readonly session: SessionId;
+  readonly bornMs: number;
+  n: number;
+  given: Stamp;
+  answered: number;
+  /** Becomes `answered` once it is old enough. */
+  next: { readonly n: number; readonly atMs: number };
+}
+
+/**
+ * Issues the ids of HTTP updates. Replicas remember each session for a day, so all requests share a few sessions.
+ * An idempotency key is an id issued in advance. It includes the stamp, on which two front ends could not agree
+ * afterwards (rule A6).
+ */
+export class UpdateNumbers {
+  readonly #init: UpdateNumbersInit;
+  readonly #lanes = new Map<number, Lane>();
+
+  constructor(init: UpdateNumbersInit) {
+    this.#init = init;
+  }
+
+  /** Returns the given lane if it is valid, and otherwise a random lane. */
+  laneFor(lane: number | null): number {
+    return lane !== null && lane < LANES ? lane : this.#init.random.below(LANES);
+  }
+
+  /** The session that carries the requests of a lane now. */
+  sessionOf(lane: number): SessionId {
+    return this.#laneAt(lane).session;
+  }
+
+  /** Issues an id with a stamp later than `seen`. */
+  next(number: number, seen: Stamp): UpdateIdentity {
+    const lane = this.#laneAt(number);
+    const { latest, clockMs } = this.#init.stamps();
+    const timeMs = Math.max(clockMs, latest.physicalMs);
+    const aheadMs = seen.physicalMs - timeMs;
+    // Other clients of the lane would get stamps as far ahead, and replicas would refuse them.
+    if (aheadMs > LIMITS.stampAheadMs) {
+      const message = `Hearsay-Timestamp is ${Math.round(aheadMs / 1000)} s ahead of the cluster's clock`;
+      throw new HearsayError('INVALID', `${message}: no front end issued it`);
+    }
+    // A stamp by a clock that was ahead would make replicas reject all later updates of the lane.
+    if (lane.given.physicalMs - timeMs > LIMITS.stampAheadMs) lane.given = ZERO_STAMP;
+    lane.n++;
+    lane.given = nextStamp([seen, latest].reduce(laterStamp, lane.given), clockMs);
+    const { session, n, given: stamp, answered } = lane;
+    return { session, n, stamp, answered };
+  }
+
+  #laneAt(number: number): Lane {
+    const nowMs = this.#init.scheduler.monotonicMs();
+    const known = this.#lanes.get(number);
+    if (known !== undefined && nowMs - known.bornMs < SESSION_MS) {
+      if (nowMs - known.next.atMs >= KEPT_MS) {
+        known.answered = known.next.n;
+        known.next = { n: known.n, atMs: nowMs };
+      }
+      return known;
+    }
+    const lane: Lane = {
+      session: this.#init.random.nonce(SESSION_LENGTH) as SessionId,
+      bornMs: nowMs,
+      n: 0,
+      given: ZERO_STAMP,
+      answered: 0,
+      next: { n: 0, atMs: nowMs },
+    };
+    this.#lanes.set(number, lane);
+    return lane;
+  }
+}
+
+export const keyText = ({ session, n, stamp }: UpdateIdentity): string =>
+  `${session}.${n}.${stampText(stamp)}`;
+
+/** Throws HearsayError INVALID for a key that no front end has given. */
+export function readKey(text: string): UpdateIdentity {
+  const [, session = '', n = '', time = ''] = /^([^.]*)\.([1-9]\d{0,14})\.(.*)$/.exec(text) ?? [];
+  const stamp = readStamp(time);
+  if (isSessionId(session) && stamp !== null) {
+    return { session, n: Number(n), stamp, answered: 0 };
+  }
+  const message =
+    `Idempotency-Key must be one that GET /v1/key gave, not ${show(text)}: it says when the update ` +
+    'was made, so that every front end gives it the same place among others';
+  throw new HearsayError('INVALID', message);
+}

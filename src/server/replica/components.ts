@@ -1,0 +1,150 @@
+/** Components and settings of a replica's driver. */
+
+import type { FatalError } from '../../base/errors.js';
+import type { MemberId, Name, Origin } from '../../base/ids.js';
+import type { Random } from '../../base/random.js';
+import type { UpdateBody } from '../../log/record.js';
+import type { StateDatabase } from '../../ports/database.js';
+import type { Discovery } from '../../ports/discovery.js';
+import type { FollowDisturbance } from '../../ports/disturbance.js';
+import type { EventSink } from '../../ports/event-sink.js';
+import type { Journal } from '../../ports/journal.js';
+import type { Scheduler } from '../../ports/scheduler.js';
+import type { HttpAnswer, KeepConnected, Transport } from '../../ports/transport.js';
+import type { ReplicaEffect } from '../../replica/effects.js';
+import type { ReplicaEvent } from '../../replica/events.js';
+import type {
+  ReplicaIdentity,
+  ReplicaState,
+  ReplicaTuning,
+  SnapshotState,
+} from '../../replica/state.js';
+import type { CoreLoop } from '../../runtime/core-loop.js';
+import type { Links } from '../../runtime/links.js';
+import type { Service } from '../../service/define.js';
+import type { Boot } from '../../wire/membership-messages.js';
+import type { ClusterIdentity, Hello, MemberAddress } from '../../wire/messages.js';
+import type { ReplicaFlags } from '../flags.js';
+import type { ReplicaMeter } from './meter.js';
+import { clusterOf, foundedCluster } from '../shared/handshake.js';
+import type { ServiceState } from './state/service-state.js';
+
+export interface ReplicaComponents {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly transport: Transport;
+  readonly keepConnected: KeepConnected;
+  readonly journal: Journal;
+  readonly database: StateDatabase;
+  readonly service: Service;
+  readonly sink: EventSink;
+  /** 99th percentile of the event loop's delay since the last call, ms. */
+  readonly loopDelayMs: () => number;
+  /** Subscribes to faults that the launcher injects. */
+  readonly followDisturbance?: FollowDisturbance;
+  /** Absent if metrics are off. */
+  readonly meter?: ReplicaMeter;
+}
+
+/** The current addresses at which to look for replicas. */
+export type Seeds = Pick<Discovery, 'addresses' | 'refresh'> &
+  Partial<Pick<Discovery, 'firstLook' | 'trouble'>>;
+
+/** Which cluster a replica belongs to, and how it knows the members. */
+export type ReplicaCluster =
+  /** Static membership: `--members` lists all members, this replica included. */
+  | { readonly kind: 'fixed'; readonly members: readonly MemberAddress[] }
+  /** Dynamic membership: the forced log defines the members. */
+  | {
+      readonly kind: 'founded';
+      readonly clusterId: string;
+      readonly generation: number;
+      /** Replicas to ask for the addresses of unreachable members. */
+      readonly seeds: Seeds;
+    };
+
+/** An identity is over. */
+export interface IdentityEnd {
+  readonly reason: Extract<ReplicaEffect, { kind: 'end' }>['reason'];
+  readonly message: string;
+  /** Accepted updates that no other replica has, in order. */
+  readonly bodies: readonly UpdateBody[];
+  /** Forced updates that were committed here, and that a later generation does not have (rules F). */
+  readonly lost: readonly UpdateBody[];
+  /** The other replicas that the identity knew. */
+  readonly others: readonly MemberAddress[];
+}
+
+/** The settings that stay the same for all identities of a replica's process. */
+export interface ReplicaSettings extends Partial<ReplicaFlags> {
+  readonly name: Name;
+  /** The lowest and highest supported cluster version (rules I). */
+  readonly versions: readonly [number, number];
+  readonly listen: string;
+  readonly advertise: string | null;
+  readonly pid: number;
+  /** The settings of the core. */
+  readonly tuning: ReplicaTuning;
+  /** Updates executed between two snapshots. @default 50,000 */
+  readonly snapshotEvery?: number;
+  readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
+}
+
+export interface ReplicaInit extends ReplicaSettings {
+  readonly memberId: MemberId;
+  readonly origin: Origin;
+  /** This start of its process (rules E). */
+  readonly boot: Boot;
+  readonly cluster: ReplicaCluster;
+  readonly initialHash: string;
+  /** Updates of an earlier identity, to resubmit once this identity is a member. */
+  readonly resubmit?: readonly UpdateBody[];
+  /** The donor of a rebuild that an earlier start accepted (rule C6). @default null */
+  readonly rebuildsFrom?: MemberId | null;
+  /** Called when each of those updates is durable here, known to be executed, or stored as unsettled. */
+  readonly onResubmitted?: () => void;
+  /** Stores updates that are too old to be executed, for an operator to inspect. */
+  readonly onUnsettled?: (bodies: readonly UpdateBody[]) => Promise<void>;
+  /** A replica of another cluster came, and was refused. */
+  readonly onStranger?: (hello: Hello) => void;
+  /** Called after a fatal error has stopped the replica. */
+  readonly onHalt: (error: FatalError) => void;
+  /** Called after this identity has ended and closed its journal. Only with dynamic membership. */
+  readonly onEnd?: (end: IdentityEnd, rebuildsFrom: Name | null) => void;
+}
+
+/** The objects that a replica's driver shares with its helpers. */
+export interface ReplicaContext extends Omit<ReplicaComponents, 'service' | 'database'> {
+  readonly init: ReplicaInit;
+  /** The core's state. Helpers read it, and change it only through `loop`. */
+  readonly state: ReplicaState;
+  readonly service: ServiceState;
+  readonly loop: CoreLoop<ReplicaEvent, ReplicaEffect>;
+  readonly links: Links;
+  /** Halts the replica after a failed write to its data directory. */
+  readonly onWriteFailure: (error: unknown) => void;
+}
+
+export function identityOf(init: ReplicaInit, { membership }: SnapshotState): ReplicaIdentity {
+  const { name, memberId, origin, boot, versions, cluster, advertise, listen } = init;
+  const self = { name, memberId, origin, boot, versions, address: advertise ?? listen };
+  if (cluster.kind === 'fixed') {
+    return { ...self, members: cluster.members.map((member) => member.name), joins: null };
+  }
+  // `joins` is ignored once the log makes this replica a member.
+  const members = membership?.configuration.members ?? [];
+  const isReplacing = members.some((member) => member.name === name && member.id !== memberId);
+  return { ...self, members: null, joins: isReplacing ? 'replace' : 'add' };
+}
+
+/** Whether there is no peer from which a damaged journal could be repaired. */
+export const isAlone = (cluster: ReplicaCluster): boolean =>
+  cluster.kind === 'fixed' && cluster.members.length === 1;
+
+export function clusterIdentityOf(service: Service, cluster: ReplicaCluster): ClusterIdentity {
+  if (cluster.kind === 'founded') {
+    return foundedCluster(service, cluster.clusterId, cluster.generation);
+  }
+  const names = cluster.members.map(({ name }) => name);
+  return clusterOf(service, names);
+}

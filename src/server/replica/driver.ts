@@ -1,0 +1,529 @@
+/**
+ * The driver of a replica. `#onMessage` turns messages into events for the core, and `#perform` performs the
+ * core's effects. All input of one turn of the event loop shares one transaction, one group commit and one frame
+ * for each connection.
+ */
+
+import { unreachable } from '../../base/assert.js';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import type { Name } from '../../base/ids.js';
+import type { UpdateBody } from '../../log/record.js';
+import { STARTED } from '../../observe/trace.js';
+import type { TimerHandle } from '../../ports/scheduler.js';
+import type { Listener } from '../../ports/transport.js';
+import type { ReplicaEffect } from '../../replica/effects.js';
+import type { ReplicaEvent } from '../../replica/events.js';
+import { clockAheadMs } from '../../replica/gossip/clocks.js';
+import { isMember } from '../../replica/gossip/label.js';
+import { isBusy, queueLength } from '../../replica/load.js';
+import { waitsFor } from '../../replica/members/operators.js';
+import type { ReplicaState } from '../../replica/state.js';
+import { startReplica, step } from '../../replica/step.js';
+import { CoreLoop } from '../../runtime/core-loop.js';
+import { type LinkId, Links } from '../../runtime/links.js';
+import { pause } from '../../runtime/retry.js';
+import { TroubleLog } from '../../runtime/trouble-log.js';
+import { RESOLUTIONS, RESOLUTIONS_CLUSTER_VERSION } from '../../wire/failed-updates.js';
+import type { Forward } from '../../wire/forced-messages.js';
+import type { GetBackup, GetSnapshot } from '../../wire/membership-messages.js';
+import type { Hello, Message, ReplicaStatus, SetStatus, Update } from '../../wire/messages.js';
+import { Watchers } from '../shared/watchers.js';
+import { MUST_RECOVER, type RecoveredReplica, recoverReplica } from './disk/recovery.js';
+import { ReplicaDisk } from './disk/disk.js';
+import { identityEnd } from './life/own-updates.js';
+import { Rebuilder } from './life/rebuild.js';
+import { Resubmission } from './life/resubmission.js';
+import { type Written, writtenToFounder } from './life/second-cluster.js';
+import { ReplicaMeetings } from './meetings.js';
+import {
+  clusterIdentityOf,
+  identityOf,
+  isAlone,
+  type ReplicaComponents,
+  type ReplicaContext,
+  type ReplicaInit,
+} from './components.js';
+import { isForCore, refusalOfMessage, updateEvent } from './replica-messages.js';
+import { type ReplicaFigures, replicaFigures, replicaReport } from './report.js';
+import { failureNotice } from './state/failed-updates.js';
+import { Quota } from './state/quota.js';
+import { declined, ServiceState } from './state/service-state.js';
+import { StateComparison } from './state/comparison.js';
+import { StateHasher } from './state/hasher.js';
+import { ClockWarning, StatusKeeper } from './health.js';
+
+/** How often the core gets the wall clock, and periodic work runs. */
+const CLOCK_PERIOD_MS = 1000;
+
+/** How long a stopping replica waits for its open requests, and how often it checks them. */
+const DRAIN_MS = 3000;
+const DRAIN_POLL_MS = 10;
+
+export class ReplicaDriver {
+  readonly #components: ReplicaComponents;
+  readonly #init: ReplicaInit;
+  readonly #context: ReplicaContext;
+  readonly #loop: ReplicaContext['loop'];
+  readonly #state: ReplicaState;
+  readonly #service: ServiceState;
+  readonly #disk: ReplicaDisk;
+  readonly #links: Links;
+  readonly #watchers: Watchers;
+  readonly #status: StatusKeeper;
+  readonly #clockWarning: ClockWarning;
+  readonly #troubles: TroubleLog;
+  readonly #meetings: ReplicaMeetings;
+  readonly #quota: Quota;
+  readonly #hasher: StateHasher;
+  readonly #resubmission: Resubmission;
+  readonly #comparison: StateComparison;
+  readonly #rebuilder: Rebuilder;
+  #clockTimer: TimerHandle | null = null;
+  #listener: Listener | null = null;
+  #executed = 0;
+
+  /** Recovers from the journal, then listens and dials. Rejects with FatalError. */
+  static async start(components: ReplicaComponents, init: ReplicaInit): Promise<ReplicaDriver> {
+    const { journal, database } = components;
+    const recovered = await recoverReplica(journal, database, isAlone(init.cluster));
+    components.service.bringForward(database);
+    const identity = identityOf(init, recovered.snapshot);
+    const nowMs = components.scheduler.monotonicMs();
+    const random = components.random.child('core');
+    const { state, effects } = startReplica(identity, init.tuning, recovered, nowMs, random);
+    const driver = new ReplicaDriver(components, init, state, recovered);
+    if (init.tuning.trace) driver.#watchers.note({ event: STARTED });
+    driver.#loop.perform(effects);
+    driver.#loop.flush();
+    if (!driver.#loop.isStopped) await driver.#open();
+    return driver;
+  }
+
+  private constructor(
+    components: ReplicaComponents,
+    init: ReplicaInit,
+    state: ReplicaState,
+    recovered: RecoveredReplica,
+  ) {
+    const { scheduler, sink } = components;
+    this.#components = components;
+    this.#init = init;
+    this.#state = state;
+    this.#troubles = new TroubleLog(scheduler, sink);
+    this.#service = new ServiceState(components.service, components.database, this.#troubles);
+    this.#loop = new CoreLoop<ReplicaEvent, ReplicaEffect>(scheduler, {
+      step: (event) => step(state, event),
+      perform: (effects) => this.#perform(effects),
+      flush: () => this.#flush(),
+      halt: (error) => this.#halt(error),
+    });
+    this.#links = new Links({
+      onHello: (link, hello) => this.#meetings.onHello(link, hello),
+      onMessage: (link, message, from) => {
+        try {
+          this.#onMessage(link, message, from);
+        } catch (error) {
+          this.#loop.fail(error);
+        }
+      },
+      onDown: (link) => this.#onDown(link),
+      onTrouble: (trouble) => this.#troubles.tell(trouble),
+      onDirty: () => this.#loop.flushSoon(),
+    });
+    const members = init.cluster.kind === 'fixed' ? init.cluster.members : null;
+    this.#meetings = new ReplicaMeetings({
+      ...components,
+      links: this.#links,
+      introduction: {
+        state,
+        members,
+        cluster: clusterIdentityOf(components.service, init.cluster),
+        initialHash: init.initialHash,
+        address: () => this.#ownAddress,
+      },
+      seeds: init.cluster.kind === 'fixed' ? null : init.cluster.seeds,
+      onLinkUp: (link, counterpart) =>
+        this.#loop.handle({ kind: 'link-up', link, counterpart, nowMs: this.#loop.nowMs() }),
+      onStranger: init.onStranger,
+    });
+    const context: ReplicaContext = {
+      ...components,
+      init,
+      state,
+      service: this.#service,
+      loop: this.#loop,
+      links: this.#links,
+      onWriteFailure: (error) => this.#onWriteFailure(error),
+    };
+    this.#context = context;
+    this.#disk = new ReplicaDisk(context, recovered);
+    this.#watchers = new Watchers({ ...context, host: init.name });
+    const { schemaHash, visibleStatements } = components.service;
+    const definition = JSON.stringify([schemaHash, visibleStatements]);
+    this.#comparison = new StateComparison({ ...context, definition });
+    this.#hasher = new StateHasher(scheduler, this.#service, () => this.#comparison.position);
+    this.#quota = new Quota({ ...context, name: init.name, bytes: state.tuning.quotaBytes });
+    this.#rebuilder = new Rebuilder(context);
+    this.#resubmission = new Resubmission(context, this.#disk.writer);
+    this.#clockWarning = new ClockWarning(init.name, sink);
+    this.#status = new StatusKeeper({
+      scheduler,
+      random: components.random.child('status'),
+      load: () => ({ loopDelayMs: components.loopDelayMs(), queueLength: queueLength(state) }),
+      onChange: (status) => this.#onStatus(status),
+    });
+    components.followDisturbance?.(({ gossip, delayMs }) => {
+      this.#loop.handle({ kind: 'disturbance', gossip, delayMs, nowMs: this.#loop.nowMs() });
+    });
+  }
+
+  /** The address that peers dial. */
+  get #ownAddress(): string {
+    return this.#init.advertise ?? this.#listener?.address ?? this.#init.listen;
+  }
+
+  /** Whether this replica has caught up since its start, and so counts for fresh queries. */
+  get isCounted(): boolean {
+    return this.#state.counted;
+  }
+
+  /** Whether this identity is in the newest configuration that it knows. */
+  get isMember(): boolean {
+    return isMember(this.#state);
+  }
+
+  /** Whether a majority has granted this start. With static membership no grant is needed. */
+  get isClaimed(): boolean {
+    return this.#state.label.isClaimed;
+  }
+
+  /** Describes what a membership change or this start waits for; null if nothing. */
+  get waitsFor(): string | null {
+    return waitsFor({ state: this.#state });
+  }
+
+  /** All client updates, if this replica founded the cluster and has been alone in it since. */
+  get written(): Written | null {
+    return writtenToFounder(this.#state);
+  }
+
+  /** Figures for /metrics. */
+  get figures(): ReplicaFigures {
+    return replicaFigures(this.#context, this.#disk, this.#comparison, this.#executed);
+  }
+
+  /** Refuses new requests, hands over the primary role, answers open requests, and closes. */
+  async drain(): Promise<void> {
+    if (this.#loop.isStopped) return;
+    this.#status.leave();
+    const endsAtMs = this.#loop.nowMs() + DRAIN_MS;
+    while (!this.#loop.isStopped && isBusy(this.#state) && this.#loop.nowMs() < endsAtMs) {
+      await pause(this.#components.scheduler, DRAIN_POLL_MS);
+    }
+    await this.close();
+  }
+
+  /** Stops serving, writes everything to disk, saves a snapshot, and closes journal and database. */
+  async close(): Promise<void> {
+    if (this.#loop.isStopped) return;
+    await this.#disk.writer.drained();
+    this.#stop('this replica is stopping');
+    await this.#disk.finish(this.#executed);
+    await this.#release();
+  }
+
+  /** Stops at once, like a crash. `keep` may still write to the journal. */
+  async kill(keep?: () => Promise<void>): Promise<void> {
+    this.#stop('killed');
+    await keep?.();
+    await this.#release();
+  }
+
+  async #release(): Promise<void> {
+    await this.#listener?.close();
+    await this.#components.journal.close();
+    this.#service.close();
+  }
+
+  async #open(): Promise<void> {
+    const { transport, sink } = this.#components;
+    const { listen, onHttp } = this.#init;
+    this.#listener = await transport.listen({
+      address: listen,
+      onConnection: (connection) => void this.#links.add(connection),
+      ...(onHttp === undefined ? {} : { onHttp }),
+      onNuisance: (what) => sink.say('warn', what),
+    });
+    this.#meetings.follow();
+    this.#eachSecond();
+    this.#status.start();
+  }
+
+  #eachSecond(): void {
+    const { scheduler } = this.#components;
+    this.#loop.handle({ kind: 'clock', wallMs: scheduler.wallMs(), nowMs: this.#loop.nowMs() });
+    this.#onConfigured();
+    if (this.#loop.isStopped) return;
+    this.#comparison.tick();
+    this.#rebuilder.tick();
+    this.#clockWarning.check(clockAheadMs(this.#state));
+    this.#clockTimer = scheduler.after(CLOCK_PERIOD_MS, () => this.#eachSecond());
+  }
+
+  /** Follows a possible membership change. */
+  #onConfigured(): void {
+    if (this.#loop.isStopped) return;
+    this.#meetings.follow();
+    this.#resubmission.submitIfDue();
+  }
+
+  #onDown(link: LinkId): void {
+    this.#disk.donor.forget(link);
+    this.#watchers.stop(link);
+    this.#comparison.onLinkDown(link);
+    this.#loop.handle({ kind: 'link-down', link, nowMs: this.#loop.nowMs() });
+  }
+
+  #onMessage(link: LinkId, message: Message, from: Hello['role']): void {
+    const { service, links, loop, meter, state } = this.#context;
+    const refusal = refusalOfMessage(message, from, service);
+    if (refusal !== null) return links.reject(link, refusal);
+    switch (message.kind) {
+      case 'update':
+      case 'forward':
+        return this.#onUpdate(link, message);
+      case 'status-request': {
+        const { requestId, hash } = message;
+        const answer = (): void =>
+          links.send(link, { kind: 'status-report', requestId, report: this.report(hash) });
+        return hash ? this.#hasher.ask(answer) : answer();
+      }
+      case 'state-check':
+        return this.#comparison.onCheck(link, message);
+      case 'rebuild':
+        return void this.#rebuilder.onRequest(link, message);
+      case 'get-failed-updates': {
+        const { requestId, after } = message;
+        return links.send(link, {
+          kind: 'status-report',
+          requestId,
+          report: service.failed.page(after),
+        });
+      }
+      case 'set-status':
+        return this.#setStatus(link, message);
+      case 'watch':
+        return message.on ? this.#watchers.start(link) : this.#watchers.stop(link);
+      case 'get-snapshot':
+      case 'get-backup':
+        return this.#onGetSnapshot(link, message);
+      default:
+        // Others were refused above.
+        if (isForCore(message)) {
+          const nowMs = loop.nowMs();
+          meter?.countMessage(link, message, state, nowMs);
+          loop.handle({ kind: 'message', link, message, nowMs });
+        }
+    }
+  }
+
+  #onUpdate(link: LinkId, request: Update | Forward): void {
+    const { service, links, scheduler, loop } = this.#context;
+    const wallMs = scheduler.wallMs();
+    try {
+      if (request.kind === 'update' && RESOLUTIONS.has(request.operation))
+        this.#expectResolutions();
+      const event = updateEvent(service, { link, request, wallMs, nowMs: loop.nowMs() });
+      const overQuota = this.#quota.refusalOf(event.body);
+      loop.handle(overQuota === undefined ? event : { ...event, overQuota });
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      // The forwarding replica ran the same check, so it must run another version of the service.
+      if (request.kind === 'forward') links.reject(link, error);
+      else links.send(link, declined(request.requestId, error));
+    }
+  }
+
+  /** An older member would reject the entry, and with it the rest of the forced log. */
+  #expectResolutions(): void {
+    const { isFixed, configuration } = this.#state.membership;
+    if (isFixed || configuration.version >= RESOLUTIONS_CLUSTER_VERSION) return;
+    throw new HearsayError(
+      'VERSION',
+      'upgrade every replica before you retry or discard a failed update',
+    );
+  }
+
+  #setStatus(link: LinkId, { requestId, value }: SetStatus): void {
+    this.#status.set(value);
+    this.#links.send(link, { kind: 'status-report', requestId, report: this.report(false) });
+  }
+
+  #onGetSnapshot(link: LinkId, message: GetSnapshot | GetBackup): void {
+    const { init, links, service } = this.#context;
+    const why = this.isMember ? service.whyNoDonor : 'is not a member yet';
+    if (why === null) return this.#disk.donor.onRequest(link, message);
+    const error = new HearsayError('UNAVAILABLE', `${init.name} ${why}`);
+    if (message.kind === 'get-snapshot') links.reject(link, error);
+    else links.send(link, declined(message.requestId, error));
+  }
+
+  /** Performs a step's effects. A forced update is executed last, and its result is the core's next event. */
+  #perform(effects: readonly ReplicaEffect[]): ReplicaEvent | null {
+    let forced: UpdateBody | null = null;
+    for (const effect of effects) {
+      switch (effect.kind) {
+        case 'send':
+          this.#send(effect);
+          break;
+        case 'append':
+          this.#disk.writer.append({ kind: 'record', record: effect.record });
+          this.#loop.flushSoon();
+          break;
+        case 'persist':
+          this.#disk.writer.append({ kind: 'transition', transition: effect.transition });
+          this.#loop.flushSoon();
+          break;
+        case 'apply':
+          this.#service.apply(effect.body);
+          this.#onApplied();
+          break;
+        case 'execute':
+          forced = effect.body;
+          break;
+        case 'read':
+          this.#read(effect);
+          break;
+        case 'wake':
+          this.#loop.wakeAt(effect.atMs);
+          break;
+        case 'trace':
+          this.#watchers.note(effect.trace);
+          break;
+        case 'probe':
+          this.#probe(effect.peer);
+          break;
+        case 'repaired':
+          this.#onRepaired();
+          break;
+        case 'configured':
+          this.#components.scheduler.soon(() => this.#onConfigured());
+          break;
+        case 'forget':
+          // Deleting tombstones restarts a hash, so a long one would never end. The next call deletes them.
+          if (!this.#comparison.isHashing) this.#service.forget(effect.beforeMs);
+          break;
+        case 'hang-up':
+          this.#links.flush();
+          this.#links.close(effect.link, { kind: 'normal', message: effect.message });
+          break;
+        case 'unsettled':
+          this.#resubmission.keep(effect.bodies);
+          break;
+        case 'end':
+          void this.#end(effect);
+          return null;
+        case 'halt':
+          this.#loop.fail(new FatalError(effect.message));
+          return null;
+        default:
+          unreachable(effect);
+      }
+    }
+    if (forced === null || this.#loop.isStopped) return null;
+    const result = this.#service.execute(forced);
+    this.#onApplied();
+    return { kind: 'executed', result, nowMs: this.#loop.nowMs() };
+  }
+
+  #probe(peer: Name): void {
+    void this.#meetings.probe(peer, () =>
+      this.#loop.handle({ kind: 'refused', peer, nowMs: this.#loop.nowMs() }),
+    );
+  }
+
+  /** Small queries can have large answers: one frame of them could fill the heap before anything is sent. */
+  #read({ link, query, basis }: Extract<ReplicaEffect, { kind: 'read' }>): void {
+    const links = this.#links;
+    if (!links.isCongested(link)) return links.send(link, this.#service.answer(query, basis));
+    const message = `${this.#init.name} has too many answers waiting to be sent; try again in 1 s`;
+    links.send(link, { kind: 'declined', requestId: query.requestId, code: 'OVERLOADED', message });
+  }
+
+  /** Queues a message. An acknowledgement also reports if the update's `apply` failed (rule A19). */
+  #send({ link, message, update }: Extract<ReplicaEffect, { kind: 'send' }>): void {
+    const links = this.#links;
+    if (update === undefined || message.kind !== 'acknowledged') return links.send(link, message);
+    const error = this.#service.failed.errorOf(update);
+    links.send(
+      link,
+      error === undefined ? message : failureNotice(message, update, error, links.versionOf(link)),
+    );
+  }
+
+  #onApplied(): void {
+    this.#executed++;
+    this.#loop.flushSoon();
+  }
+
+  #onRepaired(): void {
+    const { sink, journal } = this.#components;
+    sink.say('info', 'all records of the damaged journal are restored');
+    journal.writeMeta(MUST_RECOVER, null).catch((error: unknown) => this.#onWriteFailure(error));
+  }
+
+  #flush(): void {
+    this.#service.commit();
+    this.#disk.flush(this.#executed);
+    this.#links.flush();
+  }
+
+  #onStatus({ value, source }: ReplicaStatus): void {
+    this.#components.sink.say('info', `status is now ${value} (${source})`);
+    this.#loop.handle({ kind: 'status', value, source, nowMs: this.#loop.nowMs() });
+  }
+
+  /** The report of this replica for `hearsay status`. */
+  report(withHash: boolean): Record<string, unknown> {
+    return replicaReport(this.#context, {
+      address: this.#ownAddress,
+      status: this.#status.current,
+      comparison: this.#comparison,
+      serviceVersion: this.#components.service.version,
+      rebuildsFrom: this.#rebuilder.donor,
+      withHash,
+    });
+  }
+
+  #onWriteFailure(error: unknown): void {
+    const words = `${this.#init.name} cannot write to its data directory and stops`;
+    this.#loop.fail(new FatalError(`${words}: ${thrownText(error)}`, { cause: error }));
+  }
+
+  #halt(error: FatalError): void {
+    this.#stop(error.message);
+    this.#init.onHalt(error);
+  }
+
+  /** Ends this identity, and passes the updates that only it has to the next identity. */
+  async #end(effect: Extract<ReplicaEffect, { kind: 'end' }>): Promise<void> {
+    if (this.#loop.isStopped) return;
+    const end = identityEnd(this.#state, effect);
+    this.#components.sink.say(end.reason === 'removed' ? 'info' : 'warn', end.message);
+    this.#stop(end.message);
+    await this.#release();
+    this.#init.onEnd?.(end, this.#rebuilder.donor);
+  }
+
+  #stop(message: string): void {
+    this.#loop.stop();
+    this.#meetings.stop();
+    this.#disk.stop();
+    this.#status.stop();
+    this.#clockTimer?.cancel();
+    this.#comparison.stop();
+    this.#watchers.close();
+    this.#troubles.close();
+    this.#links.closeAll(message);
+  }
+}

@@ -1,0 +1,269 @@
+/** The metrics of a replica. docs/monitoring.md has the same table. */
+
+import type { MemberLag, ReplicaFigures } from './report.js';
+import type { MemberComparison } from './state/comparison.js';
+import { type Metric, metricsOf, oldNames, type Sample } from '../metrics/metric.js';
+import type { ReplicaMeter } from './meter.js';
+
+export interface ReplicaReading {
+  readonly figures: ReplicaFigures;
+  readonly meter: ReplicaMeter;
+  /** The file system of the data directory; null without a data directory. */
+  readonly disk: { readonly freeBytes: number; readonly sizeBytes: number } | null;
+}
+
+const { counter, gauge, histogram } = metricsOf<ReplicaReading>();
+
+const ofMembers =
+  (value: (member: MemberLag) => number) =>
+  ({ figures }: ReplicaReading): readonly Sample[] =>
+    figures.members.map((member) => ({ labels: { member: member.name }, value: value(member) }));
+
+const ofComparisons =
+  (value: (member: MemberComparison) => number) =>
+  ({ figures }: ReplicaReading): readonly Sample[] =>
+    figures.comparisons.map((member) => ({
+      labels: { member: member.name },
+      value: value(member),
+    }));
+
+const ofDisk =
+  (key: 'freeBytes' | 'sizeBytes') =>
+  ({ disk }: ReplicaReading): readonly Sample[] =>
+    disk === null ? [] : [{ labels: {}, value: disk[key] }];
+
+export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
+  // The state and the members.
+  counter(
+    'hearsay_updates_executed_total',
+    'Updates executed on the state of the service.',
+    ({ figures }) => figures.updatesExecuted,
+  ),
+  gauge(
+    'hearsay_failed_updates',
+    'Causal updates whose apply failed here, and that wait for a retry or a discard.',
+    ({ figures }) => figures.failedUpdates,
+  ),
+  counter(
+    'hearsay_apply_errors_total',
+    'Errors thrown by apply or forget of the service; each was rolled back.',
+    ({ figures }) => figures.applyErrors,
+  ),
+  gauge(
+    'hearsay_waiting_requests',
+    'Requests waiting for their dependencies.',
+    ({ figures }) => figures.waitingRequests,
+  ),
+  gauge(
+    'hearsay_unacknowledged_updates',
+    'Accepted updates that are not yet on disk.',
+    ({ figures }) => figures.unacknowledgedUpdates,
+  ),
+  gauge(
+    'hearsay_member_reachable',
+    '1 while this process has a connection to that member, else 0.',
+    ofMembers(({ isConnected }) => (isConnected ? 1 : 0)),
+    ['member'],
+  ),
+  gauge(
+    'hearsay_member_lag_records',
+    'Records and forced updates that the member has not confirmed.',
+    ofMembers(({ records }) => records),
+    ['member'],
+  ),
+  gauge(
+    'hearsay_member_lag_seconds',
+    'Age of the oldest update that the member has not confirmed.',
+    ofMembers(({ seconds }) => seconds),
+    ['member'],
+  ),
+  gauge(
+    'hearsay_member_diverged',
+    '1 if the latest comparison found another state at that member after the same updates, else 0.',
+    ofComparisons(({ differs }) => (differs ? 1 : 0)),
+    ['member'],
+  ),
+  gauge(
+    'hearsay_member_uncompared_seconds',
+    'Age of the changes here that have not been compared with the state of that member.',
+    ofComparisons(({ uncomparedMs }) => uncomparedMs / 1000),
+    ['member'],
+  ),
+  gauge(
+    'hearsay_epoch',
+    'Number of the current membership configuration.',
+    ({ figures }) => figures.epoch,
+  ),
+  gauge(
+    'hearsay_clock_ahead_seconds',
+    "How far the clock here is ahead of the median of the members' clocks; negative: behind.",
+    ({ figures }) => figures.clockAheadMs / 1000,
+  ),
+  gauge(
+    'hearsay_floor_ahead_seconds',
+    'How far the oldest write time that this replica accepts is in the future. Above 0, causal updates expire here.',
+    ({ figures }) => figures.floorAheadMs / 1000,
+  ),
+  gauge(
+    'hearsay_stamps_ahead_seconds',
+    'How far the latest write time in the data is ahead of the clocks; 0 up to a minute.',
+    ({ figures }) => figures.stampsAheadMs / 1000,
+  ),
+  // Gossip and fetches.
+  gauge('hearsay_log_records', 'Records in the update log.', ({ figures }) => figures.logRecords),
+  gauge(
+    'hearsay_log_records_max',
+    'Length of the update log at which a member that lacks its records is retired.',
+    ({ figures }) => figures.logLimit,
+  ),
+  gauge(
+    'hearsay_log_bytes',
+    'Size of the arguments in the update log and the forced log.',
+    ({ figures }) => figures.logBytes,
+  ),
+  gauge(
+    'hearsay_log_max_bytes',
+    'Size of the logs at which a member that lacks them is retired.',
+    ({ figures }) => figures.logBytesLimit,
+  ),
+  gauge(
+    'hearsay_state_bytes',
+    'Size of the tables and indexes.',
+    ({ figures }) => figures.stateBytes,
+  ),
+  gauge(
+    'hearsay_state_quota_bytes',
+    'Size of the state at which updates that add data are refused; 0 without a quota.',
+    ({ figures }) => (Number.isFinite(figures.quotaBytes) ? figures.quotaBytes : 0),
+  ),
+  gauge(
+    'hearsay_early_records',
+    'Out-of-order records waiting for their dependencies.',
+    ({ figures }) => figures.earlyRecords,
+  ),
+  counter(
+    'hearsay_gossip_records_total',
+    'Records received by gossip, new or duplicate.',
+    ({ meter }) =>
+      (['new', 'duplicate'] as const).map((use) => ({ labels: { use }, value: meter.gossip[use] })),
+    ['use'],
+  ),
+  counter(
+    'hearsay_fetches_total',
+    'Requests to peers for missing records.',
+    ({ figures }) => figures.fetches,
+  ),
+  histogram(
+    'hearsay_fetch_wait_seconds',
+    'Time until a peer answered a fetch.',
+    ({ meter }) => meter.fetchSeconds,
+  ),
+  gauge(
+    'hearsay_outstanding_fetches',
+    'Origins with an unanswered fetch.',
+    ({ figures }) => figures.outstandingFetches,
+  ),
+  // Forced updates.
+  gauge('hearsay_primary', '1 at the replica that orders forced updates, else 0.', ({ figures }) =>
+    figures.isPrimary ? 1 : 0,
+  ),
+  counter(
+    'hearsay_view_changes_total',
+    'Elections since the cluster was founded, including failed ones.',
+    ({ figures }) => figures.viewNumber,
+  ),
+  counter(
+    'hearsay_forced_committed_total',
+    'Forced log entries committed since the cluster was founded.',
+    ({ figures }) => figures.forcedCommitted,
+  ),
+  gauge(
+    'hearsay_forced_entries',
+    'Number of the newest entry of the forced log here, committed or not.',
+    ({ figures }) => figures.forcedEntries,
+  ),
+  gauge('hearsay_forced_held', 'Entries in the forced log.', ({ figures }) => figures.forcedHeld),
+  gauge(
+    'hearsay_forced_pending',
+    'Forced updates waiting for their result.',
+    ({ figures }) => figures.forcedPending,
+  ),
+  // The disk.
+  histogram(
+    'hearsay_journal_sync_seconds',
+    'Time to write and sync one batch of the write-ahead log.',
+    ({ meter }) => meter.syncSeconds,
+  ),
+  histogram(
+    'hearsay_journal_batch_records',
+    'Records and forced log changes in one batch.',
+    ({ meter }) => meter.batchRecords,
+  ),
+  gauge(
+    'hearsay_journal_waiting_records',
+    'Records and forced log changes that are not yet on disk.',
+    ({ figures }) => figures.journalWaiting,
+  ),
+  counter(
+    'hearsay_journal_records_total',
+    'Records written to the write-ahead log.',
+    ({ figures }) => figures.journalRecords,
+  ),
+  counter(
+    'hearsay_journal_syncs_total',
+    'Synced writes to the data directory, snapshots included.',
+    ({ figures }) => figures.journalSyncs,
+  ),
+  counter(
+    'hearsay_journal_bytes_total',
+    'Bytes written to the data directory, snapshots included.',
+    ({ figures }) => figures.journalBytes,
+  ),
+  gauge(
+    'hearsay_snapshot_pause_seconds',
+    'Longest pause to take a snapshot for a joining replica.',
+    ({ figures }) => figures.snapshotPauseMs / 1000,
+  ),
+  gauge(
+    'hearsay_disk_free_bytes',
+    'Free space on the data disk; absent with --ephemeral.',
+    ofDisk('freeBytes'),
+  ),
+  gauge(
+    'hearsay_disk_size_bytes',
+    'Size of the data disk; absent with --ephemeral.',
+    ofDisk('sizeBytes'),
+  ),
+  // Connections.
+  gauge('hearsay_connections', 'Open connections.', ({ figures }) => figures.connections),
+  counter(
+    'hearsay_sent_bytes_total',
+    'Bytes sent, by receiver role.',
+    ({ figures }) => [
+      { labels: { to: 'frontend' }, value: figures.bytesToFrontends },
+      { labels: { to: 'replica' }, value: figures.bytesToReplicas },
+    ],
+    ['to'],
+  ),
+  counter('hearsay_sent_messages_total', 'Messages sent.', ({ figures }) => figures.messagesSent),
+  counter(
+    'hearsay_sent_frames_total',
+    'Frames sent; a frame can hold many messages.',
+    ({ figures }) => figures.framesSent,
+  ),
+  ...oldNames<ReplicaFigures>({
+    snapshotPauseMs: 'hearsay_snapshot_pause_seconds',
+    updatesExecuted: 'hearsay_updates_executed_total',
+    forcedCommitted: 'hearsay_forced_committed_total',
+    viewNumber: 'hearsay_view_changes_total',
+    clockAheadMs: 'hearsay_clock_ahead_seconds',
+    journalSyncs: 'hearsay_journal_syncs_total',
+    journalBytes: 'hearsay_journal_bytes_total',
+    journalRecords: 'hearsay_journal_records_total',
+    journalGroups: 'hearsay_journal_sync_seconds_count',
+    framesSent: 'hearsay_sent_frames_total',
+    messagesSent: 'hearsay_sent_messages_total',
+    bytesToFrontends: 'hearsay_sent_bytes_total',
+    bytesToReplicas: 'hearsay_sent_bytes_total',
+  }),
+];

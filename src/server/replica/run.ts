@@ -1,0 +1,257 @@
+/**
+ * Builds a replica out of the real adapters: sockets, files, clocks, SQLite. Everything below this file
+ * takes them as ports.
+ */
+
+import { statfs } from 'node:fs/promises';
+import { join } from 'node:path';
+import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
+import { getHeapStatistics } from 'node:v8';
+import type { FatalError, HearsayError } from '../../base/errors.js';
+import type { Name } from '../../base/ids.js';
+import { LIMITS } from '../../base/limits.js';
+import type { Discovery } from '../../ports/discovery.js';
+import type { ReplicaPlace } from '../../ports/replica-place.js';
+import { DEFAULT_TUNING } from '../../replica/state.js';
+import { RealScheduler, SystemRandom } from '../../runtime/system.js';
+import type { Service } from '../../service/define.js';
+import { MemoryPlace } from '../../storage/memory-place.js';
+import { ReplicaDirectory } from '../../storage/replica-directory.js';
+import { openSqlDatabase } from '../../storage/sql-database.js';
+import { processEndpoints } from '../shared/endpoints.js';
+import { ReplicaMeter } from './meter.js';
+import { REPLICA_METRICS, type ReplicaReading } from './metrics.js';
+import { serveMetrics } from '../metrics/serve.js';
+import { announceReadiness } from '../shared/announce.js';
+import type { ReplicaOptions, Running } from '../shared/options.js';
+import {
+  discoveryOf,
+  keepConnectedWith,
+  membersOf,
+  nameOf,
+  openSinks,
+  readiness,
+  openNetwork,
+} from '../shared/adapters.js';
+import { prepareInitialState } from './disk/initial-state.js';
+import { type LifeCluster, type LifeComponents, ReplicaLife } from './life/life.js';
+import { quotaFrom } from './state/quota.js';
+
+/** Cluster versions that this program can run (rules I). */
+const CLUSTER_VERSIONS = [1, 3] as const;
+
+/** Callbacks for a replica that stops by itself. */
+export interface RunInit {
+  /** The caller prints the error, and exits with the error's status. */
+  readonly onHalt: (error: FatalError | HearsayError) => void;
+  /** An operator removed this replica from its cluster: exit status 0. */
+  readonly onRemoved: () => void;
+}
+
+/**
+ * Starts a replica; resolves once it serves, or waits for a cluster that it can join.
+ * Rejects with FatalError or HearsayError INVALID.
+ */
+export async function runReplica(options: ReplicaOptions, init: RunInit): Promise<Running> {
+  const { service, data, importFrom, metrics } = options;
+  const name = nameOf(options.name);
+  const quotaBytes = quotaFrom(options.quotaBytes, options.state === undefined);
+  const random = new SystemRandom();
+  const scheduler = new RealScheduler(options.clockOffsetMs);
+  const sinks = await openSinks(options);
+  for (const warning of service.warnings ?? []) sinks.sink.say('warn', warning);
+  const { listen, transport } = openNetwork(options, { scheduler, sink: sinks.sink, guards: true });
+  const loopDelay = new LoopDelay();
+  const meter = metrics ? new ReplicaMeter(scheduler) : null;
+  let life: ReplicaLife | null = null;
+  let stopAnnouncing = (): void => {};
+  let opened: { readonly waitsFor: string | null } | null = null;
+  const waitsFor = (): string | null => (opened === null ? 'its start' : opened.waitsFor);
+  const isReady = readiness(
+    scheduler,
+    () => waitsFor() === null,
+    () => life?.isOfUse === true,
+  );
+  const discovery = discoveryOf(options, {
+    scheduler,
+    random,
+    say: (level, words) => sinks.sink.say(level, words),
+  });
+  let released: Promise<void> | null = null;
+  const release = (): Promise<void> => {
+    released ??= (async () => {
+      loopDelay.close();
+      await discovery?.close();
+      await sinks.close();
+    })();
+    return released;
+  };
+  const halt = async (error: FatalError | HearsayError): Promise<void> => {
+    stopAnnouncing();
+    sinks.keep('error', error.message);
+    try {
+      // Flush the log first: `onHalt` may exit the process.
+      await sinks.close();
+    } finally {
+      init.onHalt(error);
+      await release();
+    }
+  };
+  try {
+    life = await ReplicaLife.start(
+      {
+        scheduler,
+        random,
+        transport,
+        keepConnected: keepConnectedWith(transport, scheduler, random),
+        place: data === null ? new MemoryPlace() : placeIn(data, service, name),
+        openDatabase: databaseAt(options.state),
+        service,
+        sink: sinks.sink,
+        loopDelayMs: () => loopDelay.sampleMs(),
+        ...(options.followDisturbance === undefined
+          ? {}
+          : { followDisturbance: options.followDisturbance }),
+        ...(meter === null ? {} : { meter }),
+      },
+      {
+        ...options,
+        name,
+        cluster: clusterWanted(options, discovery),
+        versions: options.versions ?? CLUSTER_VERSIONS,
+        listen,
+        pid: process.pid,
+        initial: () => {
+          const say = (words: string): void => sinks.sink.say('info', words);
+          const onProgress = importProgress(say);
+          return prepareInitialState({ service, data, importFrom, onProgress, onNotice: say });
+        },
+        expectsInitial: importFrom !== null,
+        tuning: {
+          ...DEFAULT_TUNING,
+          logBytesLimit: logBytesLimit(),
+          quotaBytes,
+          gossip: options.gossip,
+          gossipIntervalMs: options.gossipIntervalMs,
+          recoversPair: options.ownsAll,
+          trace: options.gossipLog === 'on',
+        },
+        onHttp: processEndpoints(
+          isReady,
+          meter &&
+            serveMetrics(name, REPLICA_METRICS, async () => {
+              const disk = data === null ? null : await spaceIn(data);
+              const figures = life?.driver?.figures;
+              return figures === undefined ? null : { figures, meter, disk };
+            }),
+          waitsFor,
+        ),
+        onOpen: (begun) => {
+          opened = begun;
+        },
+        onRemoved: () => {
+          stopAnnouncing();
+          void release();
+          init.onRemoved();
+        },
+        onHalt: (error) => void halt(error),
+      },
+    );
+  } catch (error) {
+    await release();
+    throw error;
+  }
+  const running = life;
+  const address = options.advertise ?? running.address;
+  discovery?.register({ kind: 'replica', name, address });
+  stopAnnouncing = announceReadiness(
+    { url: `${options.tls ? 'wss' : 'ws'}://${address}`, isReady, waitsFor },
+    { scheduler, ...sinks },
+  );
+  const ending = async (how: Promise<void>): Promise<void> => {
+    stopAnnouncing();
+    await how;
+    await release();
+  };
+  return {
+    address: running.address,
+    isReady,
+    close: () => ending(running.drain()),
+    kill: () => ending(running.kill()),
+  };
+}
+
+/** The logs grow to twice this limit, and a healed partition can bring as much again: half of the heap. */
+const logBytesLimit = (): number =>
+  Math.min(LIMITS.logBytes, Math.floor(getHeapStatistics().heap_size_limit / 8));
+
+/** Opens the database for a member's state. The PostgreSQL code is loaded only if it is used. */
+function databaseAt(state: string | undefined): LifeComponents['openDatabase'] {
+  if (state === undefined) return openSqlDatabase;
+  return async (member) => {
+    const { openPostgresDatabase } = await import('../../storage/pages/postgres-database.js');
+    return openPostgresDatabase({ url: state, schema: member });
+  };
+}
+
+function placeIn(data: string, service: Service, name: Name): ReplicaPlace {
+  return new ReplicaDirectory({ path: join(data, name), service: service.name, name });
+}
+
+function clusterWanted(options: ReplicaOptions, seeds: Discovery | null): LifeCluster {
+  const { members, init, replace, clusterId } = options;
+  if (members.length > 0) return { kind: 'fixed', members: membersOf(members) };
+  return { kind: 'founded', founds: init, seeds, replaces: replace, clusterId };
+}
+
+/** A line at the beginning of an import, and at each quarter of it. */
+function importProgress(say: (words: string) => void): (done: number) => void {
+  let quarters = -1;
+  return (done) => {
+    if (Math.floor(done * 4) <= quarters) return;
+    quarters = Math.floor(done * 4);
+    say(`imports its initial data: ${quarters * 25} %`);
+  };
+}
+
+/** Only delays of 200 ms and more matter. */
+const RESOLUTION_MS = 50;
+
+/** Below this utilization the process counts as idle. */
+const IDLE_SHARE = 0.05;
+
+/** Measures the delay of the event loop. Sampling wakes the process, so it pauses while the process is idle. */
+class LoopDelay {
+  readonly #delays = monitorEventLoopDelay({ resolution: RESOLUTION_MS });
+  #used = performance.eventLoopUtilization();
+
+  constructor() {
+    this.#delays.enable();
+  }
+
+  /** The 99th percentile since the previous call; 0 if the process was idle. */
+  sampleMs(): number {
+    const delayMs = this.#delays.count === 0 ? 0 : this.#delays.percentile(99) / 1e6;
+    const used = performance.eventLoopUtilization();
+    const { utilization } = performance.eventLoopUtilization(used, this.#used);
+    this.#used = used;
+    this.#delays.reset();
+    if (utilization < IDLE_SHARE) this.#delays.disable();
+    else this.#delays.enable();
+    return delayMs;
+  }
+
+  close(): void {
+    this.#delays.disable();
+  }
+}
+
+/** Returns null if the folder cannot be inspected, so that the other metrics are still served. */
+async function spaceIn(folder: string): Promise<ReplicaReading['disk']> {
+  try {
+    const { bsize, bavail, blocks } = await statfs(folder);
+    return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,196 @@
+/** The real adapters that replicas and front ends share: logs, transport and discovery. */
+
+import { join } from 'node:path';
+import { pino } from 'pino';
+import { watchingAuthorities } from '../../access/credential-watch.js';
+import { openKeys, openTokenKeys, placeToListen, tokenKeyOf } from '../../access/key-files.js';
+import { KeyedTransport } from '../../access/keyed-transport.js';
+import { openTls } from '../../access/tls-files.js';
+import { TokenGate } from '../../access/token-gate.js';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import { isName, type Name, NAME_FORM } from '../../base/ids.js';
+import { printable } from '../../base/printable.js';
+import { type OpenComponents, openDiscovery, SeedList } from '../../discovery/open.js';
+import { formatTraceJson } from '../../observe/json.js';
+import type { Discovery } from '../../ports/discovery.js';
+import type { EventSink } from '../../ports/event-sink.js';
+import type { KeepConnected, Transport } from '../../ports/transport.js';
+import type { RealScheduler, SystemRandom } from '../../runtime/system.js';
+import { TroubleLog } from '../../runtime/trouble-log.js';
+import { makeDirectory } from '../../storage/atomic-file.js';
+import { RotatingFile } from '../../storage/rotating-file.js';
+import { keepConnected } from '../../transport/dialer.js';
+import { DisturbedTransport } from '../../transport/disturbed.js';
+import { errorCodeOf, isTlsTrouble } from '../../transport/words.js';
+import { WebSocketTransport } from '../../transport/ws-transport.js';
+import type { MemberAddress } from '../../wire/messages.js';
+import type { Address } from '../flags.js';
+import type { FrontendOptions, ReplicaOptions } from './options.js';
+
+/** A process is ready after this time even if peers are missing. */
+const READY_PATIENCE_MS = 3000;
+
+/** Processes that are started together come up within this time. */
+const EAGER_MS = 5000;
+
+/** A process is ready when nothing is missing. After a grace period, it is also ready if it can serve at all. */
+export function readiness(
+  scheduler: RealScheduler,
+  isComplete: () => boolean,
+  isOfUse: () => boolean = () => true,
+): () => boolean {
+  const contentAtMs = scheduler.monotonicMs() + READY_PATIENCE_MS;
+  return () => isComplete() || (isOfUse() && scheduler.monotonicMs() >= contentAtMs);
+}
+
+/** Returns null with static membership, or without any address to look at. */
+export function discoveryOf(
+  { members, join: seeds, discover }: ReplicaOptions | FrontendOptions,
+  components: OpenComponents,
+): Discovery | null {
+  if (members.length > 0) return null;
+  if (discover !== null) return openDiscovery(discover, 'replica', components);
+  return seeds.length > 0 ? new SeedList(seeds) : null;
+}
+
+export interface Network {
+  /** `HOST:PORT` to listen on. */
+  readonly listen: string;
+  readonly transport: Transport;
+  /** Null without tokens. */
+  readonly gate: TokenGate | null;
+}
+
+/** Builds the transport in layers: WebSockets with TLS, injected faults, the cluster key, and tokens. */
+export function openNetwork(
+  options: ReplicaOptions | FrontendOptions,
+  { scheduler, sink, guards }: TransportComponents,
+): Network {
+  const { name, listen, clusterKey, insecure, tls } = options;
+  const place = placeToListen({ listen, clusterKey, insecure });
+  const onTrouble = (words: string): void => sink.say('warn', words);
+  const identity = tls === null ? null : openTls(tls, onTrouble);
+  const access = identity && { identity, isMutual: guards };
+  const webSockets = new WebSocketTransport({}, access);
+  const trusted = access === null ? webSockets : watchingAuthorities(webSockets, access, scheduler);
+  const inner = disturbable(options, scheduler, withTlsWarnings(trusted, { scheduler, sink }));
+  const keys = clusterKey === null ? null : openKeys(clusterKey, onTrouble);
+  const keyed = keys && new KeyedTransport({ inner, scheduler, name: nameOf(name), keys, guards });
+  const transport = keyed ?? inner;
+  const tokenKey = tokenKeyOf(options);
+  if (tokenKey === null) return { listen: place, transport, gate: null };
+  const tokenKeys = openTokenKeys(tokenKey, onTrouble);
+  const gate = new TokenGate({
+    ...{ inner: transport, scheduler },
+    ...{ keys: tokenKeys, asksConnections: !guards },
+  });
+  return { listen: place, transport: gate, gate };
+}
+
+interface TransportComponents {
+  readonly scheduler: RealScheduler;
+  readonly sink: EventSink;
+  /** Whether incoming connections need the cluster key. False at front ends, because clients have no key. */
+  readonly guards: boolean;
+}
+
+/** Logs certificate errors. Redialling is otherwise silent. */
+function withTlsWarnings(
+  inner: Transport,
+  { scheduler, sink }: Pick<TransportComponents, 'scheduler' | 'sink'>,
+): Transport {
+  const troubles = new TroubleLog(scheduler, sink);
+  return {
+    listen: (init) => inner.listen(init),
+    dial: (address) =>
+      inner.dial(address).catch((error: Error) => {
+        const words = error.message;
+        if (isTlsTrouble(errorCodeOf(error.cause)))
+          troubles.tell({ level: 'warn', place: address, words, line: words });
+        throw error;
+      }),
+  };
+}
+
+/** Lets the launcher cut this process's connections, for demonstrations. */
+function disturbable(
+  { followDisturbance }: ReplicaOptions | FrontendOptions,
+  scheduler: RealScheduler,
+  inner: Transport,
+): Transport {
+  if (followDisturbance === undefined) return inner;
+  const transport = new DisturbedTransport({ inner, scheduler });
+  followDisturbance((disturbance) => transport.disturb(disturbance));
+  return transport;
+}
+
+export function keepConnectedWith(
+  transport: Transport,
+  scheduler: RealScheduler,
+  random: SystemRandom,
+): KeepConnected {
+  return (address, onConnection) =>
+    keepConnected({ transport, address, scheduler, random, onConnection, eagerMs: EAGER_MS });
+}
+
+interface Sinks {
+  readonly sink: EventSink;
+  /** Logs to the file only. */
+  readonly keep: EventSink['say'];
+  close(): Promise<void>;
+}
+
+/** Opens the process log and the gossip log. Without a log directory, warnings go to stderr. */
+export async function openSinks(
+  options: Pick<ReplicaOptions, 'name' | 'logDirectory' | 'gossipLog' | 'speaks'>,
+): Promise<Sinks> {
+  const { name, logDirectory, gossipLog, speaks = false } = options;
+  const print: EventSink['say'] = (level, message) => {
+    if (level === 'detail' || (level === 'info' && !speaks)) return;
+    process.stderr.write(`${name}: ${printable(message)}\n`);
+  };
+  if (logDirectory === null) {
+    return { sink: { trace: () => {}, say: print }, keep: () => {}, close: async () => {} };
+  }
+  await makeDirectory(logDirectory).catch((cause: unknown) => {
+    const why = thrownText(cause);
+    throw new FatalError(`cannot use the log directory ${logDirectory}: ${why}`, { cause });
+  });
+  const onLoss = (message: string): void => {
+    process.stderr.write(`${name}: ${printable(message)}\n`);
+  };
+  const path = (suffix: string): string => join(logDirectory, `${name}${suffix}.jsonl`);
+  const words = new RotatingFile({ path: path(''), onLoss });
+  const gossip = gossipLog === 'on' ? new RotatingFile({ path: path('.gossip'), onLoss }) : null;
+  const logger = pino(
+    { base: { name }, timestamp: pino.stdTimeFunctions.isoTime },
+    {
+      write: (line: string) => words.append(line.trimEnd()),
+    },
+  );
+  const keep: EventSink['say'] = (level, message) =>
+    logger[level === 'detail' ? 'info' : level](message);
+  return {
+    keep,
+    sink: {
+      trace: (trace, atMs) => gossip?.append(formatTraceJson(trace, name, atMs)),
+      say: (level, message) => {
+        keep(level, message);
+        if (speaks) print(level, message);
+      },
+    },
+    close: async () => {
+      await words.close();
+      await gossip?.close();
+    },
+  };
+}
+
+export function membersOf(addresses: readonly Address[]): MemberAddress[] {
+  return addresses.map(({ name, address }) => ({ name: nameOf(name), address }));
+}
+
+export function nameOf(text: string): Name {
+  if (isName(text)) return text;
+  throw new HearsayError('INVALID', `"${text}" is no name: it takes ${NAME_FORM}`);
+}
