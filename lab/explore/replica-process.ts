@@ -9,7 +9,7 @@ import type { Counterpart, LinkId, ReplicaEvent } from '../../src/replica/events
 import { EMPTY_SNAPSHOT, type ReplicaState, type SnapshotState } from '../../src/replica/state.js';
 import type { Forward } from '../../src/wire/forced-messages.js';
 import type { Update } from '../../src/wire/messages.js';
-import { isForCore, updateEvent } from '../../src/server/replica/replica-messages.js';
+import { isForCore, updateEvent } from '../../src/server/replica/messages.js';
 import { Core, type OutsideEffect, type Surroundings, type WithoutTime } from '../cores/core.js';
 import { Disk } from '../cores/disk.js';
 import { fingerprint } from '../cores/fingerprint.js';

@@ -7,7 +7,7 @@ import {
   isForCore,
   refusalOfMessage,
   updateEvent,
-} from '../../src/server/replica/replica-messages.js';
+} from '../../src/server/replica/messages.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Forward } from '../../src/wire/forced-messages.js';
 import type { Hello, Message, MessageKind, Update } from '../../src/wire/messages.js';

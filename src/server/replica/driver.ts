@@ -43,7 +43,7 @@ import {
   type ReplicaContext,
   type ReplicaInit,
 } from './components.js';
-import { isForCore, refusalOfMessage, updateEvent } from './replica-messages.js';
+import { isForCore, refusalOfMessage, updateEvent } from './messages.js';
 import { type ReplicaFigures, replicaFigures, replicaReport } from './report.js';
 import { failureNotice } from './state/failed-updates.js';
 import { Quota } from './state/quota.js';

@@ -15,7 +15,7 @@ import {
   encodeResults,
 } from '../../../wire/snapshot-parts.js';
 
-/** The number of the form below. A change of the form raises it, and the form before is still read then. */
+/** The version of the format. Raise it with any change, and keep reading the previous format. */
 const FORMAT = 3;
 const PARTS = 8;
 
@@ -24,9 +24,9 @@ export const encodeSnapshot = (...taken: Parameters<typeof packSnapshot>): Uint8
   packSnapshot(...taken)();
 
 /**
- * Packs what may change and is small; the bytes themselves are made when the function is called, for copying a large
- * database takes as long as taking it, and nobody is to wait for both at once. `transitions`: how many changes of the
- * forced log the journal had got when it was taken.
+ * Packs the small, mutable part now, and returns a function that builds the bytes. Copying a large database takes
+ * as long as exporting it, so the two pauses are kept apart. `transitions` counts the forced log's changes in the
+ * journal so far.
  */
 export function packSnapshot(
   state: SnapshotState,
@@ -76,13 +76,13 @@ const stampOf = ({ physicalMs, logical }: Stamp) => [physicalMs, logical];
 export interface DecodedSnapshot {
   readonly state: SnapshotState;
   readonly database: Uint8Array;
-  /** The journal's transitions of the forced log that are in it: those after it come on top. */
+  /** How many transitions of the forced log the snapshot reflects. */
   readonly transitions: number;
 }
 
 /** Throws HearsayError INVALID when the bytes are no snapshot of this form. */
 export function decodeSnapshot(bytes: Uint8Array): DecodedSnapshot {
-  // As many values as there are bytes for: it was written by a replica.
+  // A replica wrote these bytes, so the number of values needs no limit.
   const from = new FrameReader(bytes, Number.POSITIVE_INFINITY);
   const parts = from.list('a snapshot is wanted');
   if (from.value() !== FORMAT) throw wrong('of another format');
