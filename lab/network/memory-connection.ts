@@ -13,9 +13,9 @@ import { expectFits, type TransportLimits } from '../../src/transport/limits.js'
 import {
   CLOSE_CODES,
   closeMessage,
-  lostWords,
-  ownCloseWords,
-  peerCloseWords,
+  describeLoss,
+  describeOwnClose,
+  describePeerClose,
   SILENT_PEER_WORDS,
 } from '../../src/transport/words.js';
 
@@ -133,7 +133,7 @@ export class MemoryConnection implements Connection {
     this.#state = 'closing';
     const message = closeMessage(reason.message);
     this.#post({ kind: 'close', code: CLOSE_CODES[reason.kind], message });
-    const words = ownCloseWords(reason);
+    const words = describeOwnClose(reason);
     this.#setTimer(this.#link.weather.drawDelayMs(), () => this.end(words));
   }
 
@@ -261,10 +261,10 @@ export class MemoryConnection implements Connection {
         this.onFrame(parcel.bytes);
         return;
       case 'close':
-        if (this.#state === 'open') this.end(peerCloseWords(parcel.code, parcel.message));
+        if (this.#state === 'open') this.end(describePeerClose(parcel.code, parcel.message));
         return;
       case 'lost':
-        if (this.#state === 'open') this.end(lostWords(null));
+        if (this.#state === 'open') this.end(describeLoss(null));
     }
   }
 }

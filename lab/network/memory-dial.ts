@@ -5,7 +5,7 @@
 
 import type { Connection } from '../../src/ports/transport.js';
 import type { MemoryConnection, MemoryLink } from './memory-connection.js';
-import { dialWords, timeoutWords } from '../../src/transport/words.js';
+import { describeDialError, describeTimeout } from '../../src/transport/words.js';
 
 /** A dial arrives, and finds: the dialling end of a new connection, nobody, or no way there. */
 export type MemoryDialArrival = MemoryConnection | 'refused' | 'unheard';
@@ -40,18 +40,18 @@ export function dialInMemory(init: MemoryDialInit): Promise<Connection> {
     };
     const failAfter = (delayMs: number, words: string, cause?: Error) =>
       link.scheduler.after(delayMs, () => link.at(from.host, () => fail(words, cause)));
-    const deadline = failAfter(dialMs, timeoutWords(address, dialMs));
+    const deadline = failAfter(dialMs, describeTimeout(address, dialMs));
     link.scheduler.after(link.weather.drawDelayMs(), () => {
       if (isSettled || !from.isAlive) return;
       const found = arrive();
       if (found === 'unheard') return;
       if (found === 'refused') {
-        const words = dialWords(address, 'ECONNREFUSED');
+        const words = describeDialError(address, 'ECONNREFUSED');
         failAfter(link.weather.drawDelayMs(), words, refused());
         return;
       }
       dialling = found;
-      dialling.onClose = (words) => fail(words ?? dialWords(address, 'ECONNRESET'));
+      dialling.onClose = (words) => fail(words ?? describeDialError(address, 'ECONNRESET'));
       dialling.onOpen = (connection) => {
         connection.onClose = () => {};
         if (settle()) resolve(connection);

@@ -18,7 +18,7 @@ import {
 } from './memory-connection.js';
 import { dialInMemory, type MemoryDialArrival } from './memory-dial.js';
 import { type TransportLimits, withDefaults } from '../../src/transport/limits.js';
-import { listenWords, lostWords, SILENT_PEER_WORDS } from '../../src/transport/words.js';
+import { describeListenError, describeLoss, SILENT_PEER_WORDS } from '../../src/transport/words.js';
 
 export interface MemoryNetworkComponents {
   readonly scheduler: Scheduler;
@@ -203,7 +203,7 @@ export class MemoryNetwork {
   /** Ends all connections of a host as a broken wire would; both sides hear of it. */
   breakConnectionsOf(host: string): void {
     for (const connection of [...this.#connections]) {
-      if (connection.host === host) this.#break(connection, lostWords('ECONNRESET'));
+      if (connection.host === host) this.#break(connection, describeLoss('ECONNRESET'));
       else if (connection.peerHost === host) this.#resetLater(connection);
     }
   }
@@ -213,11 +213,14 @@ export class MemoryNetwork {
     if (!host.isAlive) throw new FatalError(`${host.host} has crashed: it listens no more`);
     const parsed = parseAddress(init.address);
     if (parsed === null) {
-      throw new FatalError(`"${init.address}" is no address to listen on: give ${ADDRESS_FORM}`);
+      throw new FatalError(
+        `"${init.address}" is not an address to listen on: give ${ADDRESS_FORM}`,
+      );
     }
     const port = parsed.port === 0 ? this.#nextPort++ : parsed.port;
     const address = formatAddress({ host: parsed.host, port });
-    if (this.#listeners.has(address)) throw new FatalError(listenWords(address, 'EADDRINUSE'));
+    if (this.#listeners.has(address))
+      throw new FatalError(describeListenError(address, 'EADDRINUSE'));
     const listener: MemoryListener = { host, init, connections: new Set(), onEmpty: () => {} };
     this.#listeners.set(address, listener);
     let closed: Promise<void> | null = null;
@@ -234,7 +237,9 @@ export class MemoryNetwork {
   dial(from: MemoryTransport, target: string): Promise<Connection> {
     const parsed = parseAddress(target);
     if (parsed === null) {
-      return Promise.reject(new Error(`"${target}" is no address to dial: give ${ADDRESS_FORM}`));
+      return Promise.reject(
+        new Error(`"${target}" is not an address to dial: give ${ADDRESS_FORM}`),
+      );
     }
     const address = formatAddress(parsed);
     const arrive = (): MemoryDialArrival => {
@@ -305,7 +310,7 @@ export class MemoryNetwork {
   #resetLater(connection: MemoryConnection): void {
     const isHeard = this.#link.isPassable(connection.peerHost, connection.host);
     const delayMs = isHeard ? this.#link.weather.drawDelayMs() : this.limits.deadPeerMs;
-    this.scheduler.after(delayMs, () => this.#break(connection, lostWords('ECONNRESET')));
+    this.scheduler.after(delayMs, () => this.#break(connection, describeLoss('ECONNRESET')));
   }
 
   #break(connection: MemoryConnection, words: string): void {

@@ -1,6 +1,6 @@
 /**
- * What some files say now. They are looked at each time somebody asks, and read when one has changed, so that
- * writing them is all it takes to change a running process. Files that are gone or wrong change nothing.
+ * Rereads files when they change, so that writing a file reconfigures a running process. A missing or invalid file
+ * leaves the last good value in force.
  */
 
 import { readFileSync, statSync } from 'node:fs';
@@ -14,7 +14,7 @@ export interface FreshFilesInit<Value> {
   readonly onTrouble: (words: string) => void;
 }
 
-/** Gives what they say, the same value until one changes. Throws what `read` throws, and what the system does. */
+/** Returns a getter, whose value stays the same object until a file changes. Throws if the first read fails. */
 export function freshFiles<Value>({ paths, read, onTrouble }: FreshFilesInit<Value>): () => Value {
   const readAll = (): Value => read(...paths.map((path) => readFileSync(path, 'utf8')));
   let stamp = stampOf(paths);
@@ -26,7 +26,7 @@ export function freshFiles<Value>({ paths, read, onTrouble }: FreshFilesInit<Val
     try {
       value = readAll();
     } catch (error) {
-      onTrouble(`${paths.join(', ')}: what was read before still counts: ${thrownText(error)}`);
+      onTrouble(`${paths.join(', ')}: keeping the previous contents: ${thrownText(error)}`);
     }
     return value;
   };

@@ -1,4 +1,4 @@
-/** The keys of a process: whether it needs one, and their files. */
+/** Decides whether a process needs keys, and opens the key files. */
 
 import { networkInterfaces } from 'node:os';
 import { HearsayError, thrownText } from '../base/errors.js';
@@ -12,7 +12,7 @@ export interface Exposure {
   /** `HOST:PORT`. */
   readonly listen: string;
   readonly clusterKey: string | null;
-  /** Somebody has said that whoever reaches it may do everything. */
+  /** The operator allows every peer full access. */
   readonly insecure: boolean;
 }
 
@@ -20,8 +20,8 @@ export interface Exposure {
 const ANY_HOST = '0.0.0.0';
 
 /**
- * Where a process may listen. Throws HearsayError INVALID where others could reach it, and nobody would be asked
- * who he is. On a machine without a network all its addresses are 127.0.0.1, and stay that once it has one.
+ * Returns the address to listen on. Throws INVALID if other machines could connect without authentication. A machine
+ * without a network listens on 127.0.0.1, also after it gets a network.
  */
 export function placeToListen(
   { listen, clusterKey, insecure }: Exposure,
@@ -40,7 +40,7 @@ export function placeToListen(
   throw new HearsayError('INVALID', message);
 }
 
-/** The file of keys for tokens; null where nobody needs one. */
+/** Returns the key file for tokens, or null if clients need no token. */
 export function tokenKeyOf({
   listen,
   clusterKey = null,
@@ -55,7 +55,7 @@ export function tokenKeyOf({
 
 type OnTrouble = (words: string) => void;
 
-/** The cluster keys of this file, as they are each time. Throws HearsayError INVALID where it has none now. */
+/** Returns a getter for the file's current cluster keys. Throws INVALID if the file has no key. */
 export const openKeys = (path: string, onTrouble: OnTrouble): (() => readonly SharedKey[]) =>
   open(path, onTrouble, readKeys);
 

@@ -1,17 +1,16 @@
 /**
- * Lets only those talk to each other who have a cluster key in common. The proof takes one more exchange
- * when a connection begins; later messages carry nothing extra. A connection ends when its key is removed.
- * A refusal reaches the owner of a dialled connection as the last words of the other side would.
+ * Connects only processes that share a cluster key. The proof adds one exchange at the start, and nothing to later
+ * messages. A connection ends when its key is removed. The caller of `dial` sees a refusal as a `rejected` message.
  */
 
 import { HearsayError } from '../base/errors.js';
 import type { Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
-import { TroubleLog } from '../runtime/trouble-log.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
+import { TroubleLog } from '../runtime/trouble-log.js';
 import { parseAddress } from '../transport/address.js';
-import { timeoutWords } from '../transport/words.js';
+import { describeTimeout } from '../transport/words.js';
 import { decodeFrame, encodeFrames } from '../wire/codec.js';
 import type { Message } from '../wire/messages.js';
 import { CredentialWatch } from './credential-watch.js';
@@ -30,15 +29,14 @@ import type { SharedKey } from './shared-keys.js';
 export interface KeyedTransportInit {
   readonly inner: Transport;
   readonly scheduler: Scheduler;
-  /** Of this process, as its hello has it. */
+  /** The name in this process's hello. */
   readonly name: Name;
-  /** Those that hold now, the preferred one first. */
+  /** The valid keys, the preferred key first. */
   readonly keys: () => readonly SharedKey[];
-  /** Whoever comes has to show a key, too; to a front end come clients, who have none. */
+  /** Incoming connections need a key too. False at a front end, because clients have no key. */
   readonly guards: boolean;
 }
 
-/** What everybody is told to do who has none of the keys. */
 const REMEDY =
   'give all replicas and front ends the same --cluster-key FILE (or HEARSAY_CLUSTER_KEY)';
 
@@ -69,7 +67,7 @@ export class KeyedTransport implements Transport {
     const own = { name, nonce: drawNonce() };
     return new Promise((resolve, reject) => {
       const limit = scheduler.after(LIMITS.dialMs, () => {
-        reject(new Error(timeoutWords(address, LIMITS.dialMs)));
+        reject(new Error(describeTimeout(address, LIMITS.dialMs)));
         connection.close({ kind: 'protocol-error', message: 'no answer to the cluster key' });
       });
       connection.onClose = (error) => {
@@ -85,10 +83,10 @@ export class KeyedTransport implements Transport {
         if (challenge !== null && key !== undefined && isChallengeOf(key, own, challenge)) {
           connection.send(proofFrame(own, challenge, key));
           resolve(this.#boundTo(key, connection));
-          // The owner has set its handlers then, and the answer to its hello is still to come.
+          // By then the owner has set its handlers, and the answer to its hello has not arrived yet.
           return scheduler.soon(() => expectNamed(connection, challenge.name));
         }
-        const refusal = challenge === null ? refusalIn(frame) : unproved('the one that answers');
+        const refusal = challenge === null ? refusalIn(frame) : unproved('the peer');
         connection.close({ kind: 'normal', message: 'refused' });
         resolve(new RefusedConnection(connection.remote, refusal, scheduler));
       };
@@ -138,7 +136,7 @@ export class KeyedTransport implements Transport {
   }
 }
 
-/** What the owner gets in place of one that will not do: it says why, and ends. */
+/** Replaces a connection that failed the proof: delivers the reason, then closes. */
 class RefusedConnection implements Connection {
   onFrame: (frame: Uint8Array) => void = () => {};
   onClose: (error: string | null) => void = () => {};
@@ -163,7 +161,7 @@ class RefusedConnection implements Connection {
   }
 }
 
-/** The hello that comes next must have the name under which the key was shown; who only asks gives none. */
+/** Checks that the next hello has the name used in the proof. Anonymous questions are exempt. */
 function expectNamed(connection: Connection, name: Name): void {
   const { onFrame } = connection;
   connection.onFrame = (frame) => {
@@ -177,16 +175,16 @@ function expectNamed(connection: Connection, name: Name): void {
   };
 }
 
-/** Why the other side will not go on. One without a key takes an opening for a broken frame. */
+/** Returns the peer's reason for refusing. A peer without a key reads the opening as a broken frame. */
 function refusalIn(frame: Uint8Array): HearsayError {
   const message = messageIn(frame);
   if (message?.kind === 'rejected' && message.code !== 'INVALID') {
     return new HearsayError(message.code, message.message);
   }
-  return unauthorized(`this process has a cluster key, and that one asks for none: ${REMEDY}`);
+  return unauthorized(`this process has a cluster key, but the peer has none: ${REMEDY}`);
 }
 
-/** For one that begins without a key. */
+/** The error for a peer that starts without a key. */
 function unasked(name: Name, message: Message | null): HearsayError {
   const isClient = message?.kind === 'hello' && message.role === 'client';
   return unauthorized(
@@ -205,11 +203,11 @@ function messageIn(frame: Uint8Array): Message | null {
   }
 }
 
-/** Only one that repeats what it has overheard names a key and cannot show it. */
+/** A peer that names a key but cannot prove it is replaying an overheard exchange. */
 const unproved = (who: string): HearsayError =>
   unauthorized(
-    `${who} names a cluster key and does not have it, as if it repeated the words of another: look who ` +
-      'that is, and make a new key if somebody else may have the old one',
+    `${who} names a cluster key and does not have it, which suggests a replay: identify ` +
+      'that peer, and replace the key if it may have leaked',
   );
 
 const unauthorized = (message: string): HearsayError => new HearsayError('UNAUTHORIZED', message);

@@ -1,8 +1,7 @@
 /**
- * How two processes show each other that they have a key in common, without saying it. Who dialled opens
- * with its name, a nonce and the names of its keys; the other side answers with the same and a seal under
- * one of them; the first one answers with its own seal. A seal covers both names, both nonces and the side
- * that made it: one that was overheard fits no other connection, and none can be given back to its maker.
+ * Proves that two processes share a key, without revealing the key. The dialler sends its name, a nonce and its key
+ * ids. The listener answers with its name, a nonce and a seal (HMAC). The dialler then sends its own seal. A seal
+ * covers both names, both nonces and its maker's side, so it cannot be replayed or reflected.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -24,7 +23,7 @@ const opening = z.tuple([z.literal(MARK), name, nonce, z.array(keyId).max(KEYS_M
 const challenge = z.tuple([z.literal(MARK), name, nonce, keyId, nonce]);
 const proof = z.tuple([z.literal(MARK), nonce]);
 
-/** One end of a connection, as it opens. */
+/** One end of a connection. */
 export interface End {
   readonly name: Name;
   readonly nonce: string;
@@ -50,7 +49,7 @@ export const challengeFrame = (dialled: End, own: End, key: SharedKey): Uint8Arr
 export const proofFrame = (own: End, answers: End, key: SharedKey): Uint8Array =>
   pack([MARK, seal(key, sealed('dialled', own, answers))]);
 
-/** Each reader gives null for a frame that is something else. */
+/** Each reader returns null for any other frame. */
 export function readOpening(frame: Uint8Array): Opening | null {
   const [, name, nonce, keyIds] = read(opening, frame) ?? [];
   return name === undefined || nonce === undefined || keyIds === undefined
@@ -65,11 +64,11 @@ export function readChallenge(frame: Uint8Array): Challenge | null {
     : { name, nonce, keyId, seal };
 }
 
-/** Whether the one that was dialled has this key. */
+/** True if the challenge proves that the listener has this key. */
 export const isChallengeOf = (key: SharedKey, dialled: End, { seal, ...answers }: Challenge) =>
   isSeal(seal, key, sealed('answers', dialled, answers));
 
-/** Whether this frame shows that the one that dialled has this key. */
+/** True if the frame proves that the dialler has this key. */
 export function isProofOf(key: SharedKey, frame: Uint8Array, dialled: End, own: End): boolean {
   const [, seal] = read(proof, frame) ?? [];
   return seal !== undefined && isSeal(seal, key, sealed('dialled', dialled, own));

@@ -1,18 +1,18 @@
 /**
- * Secrets that processes share, as texts in a file, one a line. Several at once let a new one take the
- * place of an old one while everything runs: whoever has one in common trusts each other.
+ * Shared secrets, one per line of a file. Two processes trust each other if they share any key, so keys can be
+ * rotated without downtime.
  */
 
 import { createHash, createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 import { HearsayError } from '../base/errors.js';
 
 export interface SharedKey {
-  /** Names the key to people and to others who have it, and tells nothing of its secret. */
+  /** Identifies the key without revealing the secret. */
   readonly id: string;
   readonly secret: string;
 }
 
-/** More than an old key, a new one, and those that somebody forgot to take out. */
+/** Enough for an old key, a new key and a few forgotten ones. */
 export const KEYS_MAX = 8;
 
 /** Of 32 drawn bytes as hex or Base64 nothing can be guessed; shorter texts are passwords. */
@@ -22,7 +22,7 @@ const SECRET_BYTES = 32;
 
 export const drawSecret = (): string => randomBytes(SECRET_BYTES).toString('base64url');
 
-/** Keys of a file's text; `place` names it. Throws HearsayError INVALID where there is none, or no secret. */
+/** Parses a key file, which errors call `place`. Throws INVALID if there is no key, or a malformed one. */
 export function readKeys(text: string, place: string): readonly SharedKey[] {
   const lines = text.split(/\r?\n/).map((line) => line.trim());
   // Beside keys for tokens stand those that were revoked.
@@ -32,12 +32,12 @@ export function readKeys(text: string, place: string): readonly SharedKey[] {
   const remedy = 'make one with "hearsay key make FILE"';
   if (secrets.length === 0) throw new HearsayError('INVALID', `${place} has no key: ${remedy}`);
   if (secrets.length > KEYS_MAX) {
-    const words = `${place} has ${secrets.length} keys, and ${KEYS_MAX} at most are read: take old ones out`;
+    const words = `${place} has ${secrets.length} keys, and ${KEYS_MAX} at most are read: remove old keys`;
     throw new HearsayError('INVALID', words);
   }
   const wrong = secrets.findIndex((secret) => !SECRET.test(secret));
   if (wrong >= 0) {
-    const words = `key ${wrong + 1} in ${place} is not of 32 to 512 ASCII characters without blanks: ${remedy}`;
+    const words = `key ${wrong + 1} in ${place} must be 32 to 512 ASCII characters without spaces: ${remedy}`;
     throw new HearsayError('INVALID', words);
   }
   return secrets.map(keyOf);
@@ -48,7 +48,7 @@ export function keyOf(secret: string): SharedKey {
   return { id, secret };
 }
 
-/** What only somebody with this key can say about these texts. */
+/** Computes the HMAC of these texts. */
 export const seal = ({ secret }: SharedKey, texts: readonly string[]): string =>
   createHmac('sha256', secret).update(JSON.stringify(texts)).digest('base64url');
 

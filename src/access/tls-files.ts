@@ -9,11 +9,11 @@ import { freshFiles } from './fresh-files.js';
 export interface TlsFiles {
   readonly cert?: string;
   readonly key?: string;
-  /** Authorities whose certificates the others have. @default those that the system trusts */
+  /** CA certificates to trust. @default the list built into Node.js */
   readonly ca?: string;
 }
 
-/** The files as they are each time. Throws HearsayError INVALID where they do not fit now. */
+/** Returns a getter for the files' current contents. Throws INVALID if TLS cannot use them. */
 export function openTls(
   files: TlsFiles,
   onTrouble: (words: string) => void,
@@ -28,7 +28,7 @@ export function openTls(
   try {
     return freshFiles({ paths, onTrouble, read });
   } catch (cause) {
-    const words = `TLS cannot begin with ${paths.join(', ')}: ${thrownText(cause)}`;
+    const words = `cannot set up TLS with ${paths.join(', ')}: ${thrownText(cause)}`;
     const remedy = 'they must be PEM files, and the key must be that of the certificate';
     throw new HearsayError('INVALID', `${withoutSecretPaths(words, paths)}; ${remedy}`);
   }

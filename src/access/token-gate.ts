@@ -1,6 +1,6 @@
 /**
- * Lets only those speak to a front end who show a token: in their hello, or over HTTP as
- * `Authorization: Bearer TOKEN`. A connection or request ends when its token does.
+ * Admits only clients with a valid token, sent in the hello or as `Authorization: Bearer TOKEN`. A connection or
+ * request ends when its token does.
  */
 
 import { HearsayError } from '../base/errors.js';
@@ -24,7 +24,7 @@ export interface TokenGateInit {
   readonly scheduler: Scheduler;
   /** Those that hold now. */
   readonly keys: () => TokenKeys;
-  /** Whoever connects has to show one; at a replica nobody does who has not shown the cluster key. */
+  /** Connections need a token too. False at a replica, whose peers prove the cluster key. */
   readonly asksConnections: boolean;
 }
 
@@ -42,7 +42,7 @@ export class TokenGate implements Transport {
     return this.#init.inner.dial(address);
   }
 
-  /** Who is at the other end of a connection that was let in. */
+  /** Returns the user of an admitted connection. */
   visitorAt(connection: Connection): Visitor | null {
     return this.#admitted.get(connection) ?? null;
   }
@@ -65,7 +65,7 @@ export class TokenGate implements Transport {
     };
   }
 
-  /** The service hears who asks, or that he may not. */
+  /** Passes the authenticated user, or the refusal, to the service. */
   #introducing(service: HttpService): HttpService {
     return {
       path: service.path,
@@ -83,7 +83,7 @@ export class TokenGate implements Transport {
     };
   }
 
-  /** Who asks with this header, or why he may not. */
+  /** Returns the user that this header authenticates, or the refusal. */
   async #visitorBy(
     authorization: string | readonly string[] | undefined,
   ): Promise<Admitted | HearsayError> {
@@ -96,7 +96,7 @@ export class TokenGate implements Transport {
     }
   }
 
-  /** Holds back what comes until the token in the hello was looked at. */
+  /** Buffers frames until the token in the hello is verified. */
   #ask(connection: Connection, onConnection: ListenInit['onConnection']): void {
     const frames: Uint8Array[] = [];
     let isOver = false;
@@ -142,7 +142,7 @@ export class TokenGate implements Transport {
   }
 }
 
-/** Load balancers show no token, and the page asks for one when it is there. */
+/** Load balancers send no token, and the page must load before it can ask for one. */
 const isOpen = (path: string): boolean => path !== '/metrics';
 
 const refusal = ({ message }: HearsayError) => ({

@@ -1,6 +1,6 @@
 /**
- * Tokens that say who somebody is, as JSON Web Tokens signed with a key that front ends share. The file of
- * that key also has the tokens that were revoked, so that one file is all there is to copy.
+ * Client tokens: JSON Web Tokens signed with a key that the front ends share. The key file also lists revoked tokens,
+ * so operators copy only one file.
  */
 
 import { decodeJwt, errors, jwtVerify, type JWTVerifyResult, SignJWT } from 'jose';
@@ -13,11 +13,11 @@ export type Role = 'user' | 'admin';
 export interface TokenWish {
   readonly user: string;
   readonly role: Role;
-  /** When it ends, ms since 1970. */
+  /** The expiry time, in ms since 1970. */
   readonly untilMs: number;
 }
 
-/** One token, or all that a user had at a time. */
+/** Revokes one token, or all tokens issued to a user up to a time. */
 export type Revocation =
   | { readonly id: string; readonly untilS: number }
   | { readonly user: string; readonly atS: number };
@@ -27,7 +27,7 @@ export interface TokenKeys {
   readonly revoked: readonly Revocation[];
 }
 
-/** A visitor, and how long he is one. */
+/** An authenticated user, with the token's lifetime. */
 export interface Admitted extends Visitor {
   readonly id: string;
   /** The key that signed the token. */
@@ -81,7 +81,7 @@ export function makeToken(
     .sign(secretOf(key));
 }
 
-/** Who shows this token. Rejects with HearsayError UNAUTHORIZED, which says why it does not count. */
+/** Verifies a token and returns its user. Rejects with UNAUTHORIZED and the reason. */
 export async function readToken(
   { keys, revoked }: TokenKeys,
   token: string | undefined,
@@ -96,7 +96,7 @@ export async function readToken(
   return admitted;
 }
 
-/** Why somebody who was admitted is so no more, or null. */
+/** Returns why an admitted token has become invalid, or null. */
 export function endOf(
   admitted: Admitted,
   { keys, revoked }: TokenKeys,
@@ -114,7 +114,9 @@ async function verified(keys: readonly SharedKey[], token: string): Promise<JWTV
   const keyOf = ({ kid }: { readonly kid?: string | undefined }): Uint8Array => {
     const key = keys.find(({ id }) => id === kid);
     if (key !== undefined) return secretOf(key);
-    throw unauthorized(`this token was signed with a key that does not count here: ${REMEDY}`);
+    throw unauthorized(
+      `this token was signed with a key that this cluster does not accept: ${REMEDY}`,
+    );
   };
   try {
     const options = {
@@ -126,7 +128,7 @@ async function verified(keys: readonly SharedKey[], token: string): Promise<JWTV
   } catch (error) {
     if (error instanceof errors.JWTExpired) throw unauthorized(`this token has expired: ${REMEDY}`);
     if (!(error instanceof errors.JOSEError)) throw error;
-    throw unauthorized(`this is no token of this cluster (${error.message}): ${REMEDY}`);
+    throw unauthorized(`this is not a token of this cluster (${error.message}): ${REMEDY}`);
   }
 }
 
@@ -145,8 +147,8 @@ function admittedBy({ payload, protectedHeader: { kid = '' } }: JWTVerifyResult)
 const isMeant = (revoked: Revocation, { id, user, bornS }: Admitted): boolean =>
   'id' in revoked ? revoked.id === id : revoked.user === user && bornS <= revoked.atS;
 
-/** What a token says of itself, for whoever revokes it; null for what is none. */
-export function saidBy(token: string): Pick<Admitted, 'id' | 'untilMs'> | null {
+/** Reads a token's claims without verifying them, for revocation. Returns null for a malformed token. */
+export function unverifiedClaims(token: string): Pick<Admitted, 'id' | 'untilMs'> | null {
   try {
     const { jti, exp } = decodeJwt(token);
     return jti === undefined || exp === undefined ? null : { id: jti, untilMs: exp * 1000 };

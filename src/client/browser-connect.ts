@@ -1,4 +1,4 @@
-/** `connect` in a browser: its WebSocket, its clock, its chance. */
+/** `connect` for browsers, over the browser's own WebSocket. */
 
 import { nanoid } from 'nanoid';
 import { HearsayError } from '../base/errors.js';
@@ -16,8 +16,8 @@ declare const WebSocket: new (url: string) => BrowserWebSocket;
 declare const location: { readonly protocol: string } | undefined;
 
 /**
- * Connects to the first of several front ends that answers and begins a session there; see `connect` of
- * the main entry. A browser finds nobody by itself: `where` are addresses, `ws://HOST:PORT` or `wss://HOST:PORT`.
+ * Connects to the first front end that answers and starts a session; see `connect` of the main entry. Browsers have
+ * no discovery, so `where` must list `ws://HOST:PORT` or `wss://HOST:PORT` addresses.
  */
 export async function connect<Known extends Service = Service>(
   where: string | readonly string[],

@@ -14,14 +14,14 @@ import type { BackupClient, Client, ClientOf, ClientOptions, ConnectOptions } fr
 import { SessionClient } from './driver.js';
 import { withTokenUser } from './checks.js';
 
-/** Who began with TLS goes on with it, whatever address it is told of. */
+/** A client that starts with TLS also uses TLS for every address that it learns. */
 function tlsOf(urls: readonly string[], { ca }: ClientOptions): TlsAccess | null {
   if (ca === undefined && !urls.some((url) => url.startsWith('wss:'))) return null;
   const identity = ca === undefined ? {} : { ca };
   return { identity: () => identity, isMutual: false };
 }
 
-/** One for all sessions of this process that trust the same authority. */
+/** Sessions that trust the same CA share a transport. */
 const transports = new Map<string, SharedTransport>();
 
 function transportFor(urls: readonly string[], options: ClientOptions): SharedTransport {
@@ -32,7 +32,7 @@ function transportFor(urls: readonly string[], options: ClientOptions): SharedTr
   return known;
 }
 
-/** The address of a discovery, which finds front ends, as against that of a front end. */
+/** Matches a discovery source, as opposed to the address of a front end. */
 const PLACE = /^(?!wss?:)[a-z][a-z0-9+.-]*:\/\//i;
 
 /**
@@ -53,7 +53,7 @@ export async function connect<Known extends Service = Service>(
   return client as ClientOf<Known>;
 }
 
-/** The same; the command line asks for more than programs do. */
+/** Like `connect`, but returns the client with the extra methods that the commands use. */
 export async function connectForBackup(
   where: string | readonly string[],
   options: ConnectOptions = {},
@@ -66,7 +66,7 @@ export async function connectForBackup(
     transport: transportFor(urls, options),
   };
   const [place = ''] = urls;
-  // Trouble with finding them is told only where it ends in an error.
+  // Discovery logs nothing. Its trouble appears in the error if connecting fails.
   const discovery = PLACE.test(place)
     ? openDiscovery(urls.join(','), 'frontend', { ...components, say: () => {} })
     : null;

@@ -25,9 +25,9 @@ import type { ReconnectOptions } from './reconnect.js';
 
 export type FrontendMessage = ClientToFrontend;
 
-/** A front end that has not answered a dial or our hello after this long is passed by for the next one. */
+/** The client tries the next front end if a dial or a hello takes longer than this. */
 const PATIENCE_MS = 1000;
-/** The same for the only one there is. */
+/** The limit if there is no other front end. */
 const PATIENCE_ALONE_MS = 5000;
 
 const DONE: CloseReason = { kind: 'normal', message: 'the client is done' };
@@ -36,14 +36,14 @@ interface Components {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly transport: Transport;
-  /** Names front ends, beside those that are given; what it names changes. */
+  /** Finds front ends in addition to the given addresses. */
   readonly discovery?: Discovery;
 }
 
 interface Handlers {
-  /** Why this front end is passed by for another one, in words; null: it is not. */
+  /** Returns the reason to skip this front end, or null to use it. */
   readonly objectionTo: (hello: FrontendHello, address: string) => string | null;
-  /** This client may not, or no longer, speak to the front end: why, in words. */
+  /** The front end has rejected the client's token. */
   readonly onUnauthorized: (why: string) => void;
   readonly onUp: (address: string) => void;
   readonly onDown: (why: string) => void;
@@ -101,7 +101,7 @@ export class FrontendConnection {
     this.#dial();
   }
 
-  /** The hello of the front end last talked to; it stays while the connection is lost. */
+  /** The hello of the latest front end, also while disconnected. */
   get frontend(): FrontendHello | null {
     return this.#frontend;
   }
@@ -111,12 +111,12 @@ export class FrontendConnection {
     return this.#address;
   }
 
-  /** When hello was said last. */
+  /** When the client sent its latest hello. */
   get helloAtMs(): number {
     return this.#helloAtMs;
   }
 
-  /** All there are to go to, without the scheme. */
+  /** All known front ends, without the scheme. */
   get addresses(): readonly string[] {
     return this.#book.addresses().map(withoutScheme);
   }
@@ -263,7 +263,7 @@ export class FrontendConnection {
 
   #accept(hello: FrontendHello, address: string): void {
     this.#frontend = hello;
-    // A front end that was not sure of its cluster says hello again when it is.
+    // A repeated hello only updates the cluster.
     if (this.#address !== null) return;
     this.#address = address;
     this.#backoff.reset();

@@ -1,7 +1,6 @@
 /**
- * A name with several addresses, such as a headless service: all of them, A and AAAA, with one port.
- * The name is looked up again every few seconds. One lookup at a time: the system's resolver cannot be
- * told to give up, and each one that hangs keeps a thread from reading and writing files.
+ * Discovery by a DNS name with several A or AAAA records, such as a headless service. Only one lookup runs at a time:
+ * the system resolver cannot be cancelled, and each hanging lookup blocks a thread that file I/O needs.
  */
 
 import type { Random } from '../base/random.js';
@@ -10,13 +9,10 @@ import type { Scheduler } from '../ports/scheduler.js';
 import { formatAddress, type HostAndPort } from '../transport/address.js';
 import { FirstLook, Pause, type Say, shuffled, Trouble } from './polling.js';
 
-/** Between two lookups that went well. What names resolve to changes within seconds. */
+/** The pause after a successful lookup. Records change within seconds. */
 const LOOKUP_INTERVAL_MS = 5000;
 
-/**
- * All addresses of a host name, none where there is no such name; rejects with an Error in words where
- * nobody could tell.
- */
+/** Returns all addresses of a host, or none if the name does not exist. Rejects if DNS gives no answer. */
 export type Lookup = (host: string) => Promise<readonly string[]>;
 
 export interface DnsComponents {
@@ -73,8 +69,7 @@ export class DnsName implements Discovery {
       try {
         const found = await this.#components.lookup(host);
         if (this.#isClosed) return;
-        // "There is no such name" is an answer. "Nobody could tell" is none: a replica that founded a cluster
-        // because of it would found a second one.
+        // "No such name" counts as an answer. A failed lookup does not, or a replica could found a second cluster.
         this.#first.make();
         if (found.length === 0) throw new Error('there is no host of that name');
         const { random } = this.#components;
@@ -94,6 +89,6 @@ export class DnsName implements Discovery {
 
   get #consequence(): string {
     const known = this.#addresses.length;
-    return known === 0 ? 'trying on' : `going on with the ${known} addresses it had, trying on`;
+    return known === 0 ? 'retrying' : `keeping the ${known} known addresses, retrying`;
   }
 }

@@ -4,11 +4,11 @@ import { lookup } from 'node:dns/promises';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import type { SecureContextOptions } from 'node:tls';
-import { dialWords, errorCodeOf, lostWords } from '../transport/words.js';
+import { describeDialError, describeLoss, errorCodeOf } from '../transport/words.js';
 import type { Lookup } from './dns-name.js';
 import type { PostJson } from './etcd/gateway.js';
 
-/** Asks a resolver; that there is no such name is an answer of it. */
+/** Wraps a resolver so that an unknown name returns an empty list. */
 export const lookupWith =
   (resolve: (host: string) => Promise<readonly { readonly address: string }[]>): Lookup =>
   async (host) => {
@@ -16,11 +16,11 @@ export const lookupWith =
       return (await resolve(host)).map(({ address }) => address);
     } catch (cause) {
       if (errorCodeOf(cause) === 'ENOTFOUND') return [];
-      throw new Error(dialWords(host, errorCodeOf(cause)), { cause });
+      throw new Error(describeDialError(host, errorCodeOf(cause)), { cause });
     }
   };
 
-/** As the system does it for everybody else: hosts file, search domains, A and AAAA. */
+/** Uses the system resolver: hosts file, search domains, A and AAAA. */
 export const lookupHost = lookupWith((host) => lookup(host, { all: true }));
 
 export const postJson: PostJson = async (url, body, signal, more) => {
@@ -30,11 +30,11 @@ export const postJson: PostJson = async (url, body, signal, more) => {
     const response = await fetch(url, { method: 'POST', body, headers, signal });
     return { status: response.status, body: piecesOf(response) };
   } catch (cause) {
-    throw new Error(dialWords(host, codeOf(cause)), { cause });
+    throw new Error(describeDialError(host, codeOf(cause)), { cause });
   }
 };
 
-/** The same over TLS, whatever the URL says. `fetch` can be told of no authority. */
+/** Like `postJson`, but always over TLS. It cannot use `fetch`, which accepts no CA. */
 export const postJsonWith =
   (identity: () => SecureContextOptions): PostJson =>
   async (url, body, signal, more) => {
@@ -48,7 +48,7 @@ export const postJsonWith =
       });
       return { status: answer.statusCode ?? 0, body: answer };
     } catch (cause) {
-      throw new Error(dialWords(host, errorCodeOf(cause)), { cause });
+      throw new Error(describeDialError(host, errorCodeOf(cause)), { cause });
     }
   };
 
@@ -57,10 +57,10 @@ async function* piecesOf(response: Response): AsyncIterable<Uint8Array> {
   try {
     yield* pieces ?? [];
   } catch (cause) {
-    throw new Error(lostWords(codeOf(cause)), { cause });
+    throw new Error(describeLoss(codeOf(cause)), { cause });
   }
 }
 
-/** `fetch` says only that it failed; why, says what it was caused by. */
+/** `fetch` puts the real error in `cause`. */
 const codeOf = (error: unknown): string =>
   errorCodeOf(error instanceof Error ? (error.cause ?? error) : error);

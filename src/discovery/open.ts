@@ -16,7 +16,7 @@ import type { Say } from './polling.js';
 export interface OpenComponents {
   readonly scheduler: Scheduler;
   readonly random: Random;
-  /** Told of what begins to go wrong with finding others, and when it is over. */
+  /** Logs when discovery begins to fail, and when it recovers. */
   readonly say: Say;
 }
 
@@ -46,7 +46,7 @@ export function openDiscovery(
   }
 }
 
-/** How this etcd is asked: plainly or over TLS, by anybody or by an account. */
+/** Adds TLS and login to the calls, if the source asks for them. */
 function postFor(
   { account, tls }: DiscoveryPlace & { readonly kind: 'etcd' },
   { say }: OpenComponents,
@@ -57,7 +57,7 @@ function postFor(
   return postAs(account.user, passwordOf(account), post);
 }
 
-/** Its file is read for each login, so that it may change. */
+/** Reads the password file at each login, so the password can change. */
 function passwordOf({ password }: EtcdAccount): () => string {
   if (typeof password === 'string') return () => password;
   return () => {

@@ -1,7 +1,4 @@
-/**
- * Reads the text that `--discover` and `connect` are given into one closed union: a list of addresses, a DNS name,
- * or etcd. Pure.
- */
+/** Parses the source given to `--discover` or `connect`: a list of addresses, a DNS name, or etcd. */
 
 import type { TlsFiles } from '../access/tls-files.js';
 import { HearsayError } from '../base/errors.js';
@@ -17,32 +14,31 @@ export type DiscoveryPlace =
       readonly hosts: readonly string[];
       /** The beginning of all keys of this cluster; no slash at either end. */
       readonly prefix: string;
-      /** Who asks, where etcd wants to know. */
+      /** The login, if etcd requires one. */
       readonly account?: EtcdAccount;
-      /** It is asked over TLS, with these files. */
+      /** Set if etcd uses TLS. */
       readonly tls?: TlsFiles;
     };
 
 export interface EtcdAccount {
   readonly user: string;
-  /** Itself, or the file that has it, where no list of processes shows it. */
+  /** The password, or a file that keeps it out of the process list. */
   readonly password: string | { readonly file: string };
 }
 
-/** Says what can be given; used in messages about something else. */
+/** The accepted forms, for error messages. */
 export const DISCOVERY_FORM =
   'HOST:PORT,… or dns://NAME:PORT or etcd://HOST:2379,…/PREFIX, such as etcd://127.0.0.1:2379/hearsay';
 
-/** Text that is not an address list names one of these. */
 const SCHEME = /^([a-z][a-z0-9+.-]*):\/\/(.*)$/i;
 
 /** Path segments of what etcd tools print without quoting. */
 const PREFIX = /^[A-Za-z0-9_.-]+(?:\/[A-Za-z0-9_.-]+)*$/;
 
-/** `USER:PASSWORD@`, hosts, prefix, and what is said of TLS. */
+/** Matches `USER:PASSWORD@`, hosts, prefix and query. */
 const ETCD = /^(?:([^/]*)@)?([^/?]*)(?:\/([^?]*?)\/?)?(?:\?(.*))?$/;
 
-/** Reads it. Throws HearsayError INVALID; `what` names the flag or argument in the message. */
+/** Throws INVALID for a malformed source. `what` names the flag or argument in the message. */
 export function readPlace(what: string, text: string): DiscoveryPlace {
   const [, scheme, rest = ''] = SCHEME.exec(text) ?? [];
   switch (scheme?.toLowerCase()) {
@@ -57,7 +53,7 @@ export function readPlace(what: string, text: string): DiscoveryPlace {
     }
     case 'etcd': {
       const [, account, hosts = '', prefix = '', query] = ETCD.exec(rest) ?? [];
-      const said = saidIn(what, text, query ?? '');
+      const said = parseQuery(what, text, query ?? '');
       const tls = tlsOf(said);
       if (!PREFIX.test(prefix)) {
         throw wrong(
@@ -91,8 +87,8 @@ type Said = Readonly<Partial<Record<string, string>>>;
 
 const NAMES: readonly string[] = ['tls', 'ca', 'cert', 'key', 'password'];
 
-/** What stands after the question mark. */
-function saidIn(what: string, text: string, query: string): Said {
+/** Parses the query string. */
+function parseQuery(what: string, text: string, query: string): Said {
   const said = [...new URLSearchParams(query)];
   const stranger = said.find(
     ([name, file]) => !NAMES.includes(name) || (file === '') !== (name === 'tls'),
@@ -102,7 +98,7 @@ function saidIn(what: string, text: string, query: string): Said {
   throw wrong(what, text, words);
 }
 
-/** Files of TLS; undefined where nothing is said of it. */
+/** Returns the TLS files, or undefined if the query does not ask for TLS. */
 function tlsOf({ tls, ca, cert, key }: Said): TlsFiles | undefined {
   if ((tls ?? ca ?? cert ?? key) === undefined) return undefined;
   return {
@@ -119,10 +115,10 @@ function accountIn(what: string, text: string, { password: file }: Said): EtcdAc
     const password = file === undefined ? decodeURIComponent(secret.join(':')) : { file };
     if (isWhole) return { user: decodeURIComponent(user), password };
   } catch {
-    // Said below.
+    // Reported below.
   }
   const words =
-    `${what}: before the @ stands USER:PASSWORD, with %40 for @ and %25 for %; or USER, and at the end ` +
+    `${what}: before the @ write USER:PASSWORD, with %40 for @ and %25 for %; or USER, and at the end ` +
     '?password=FILE';
   throw new HearsayError('INVALID', words);
 }

@@ -42,12 +42,12 @@ export class Pause {
     await this.#wait(usualMs - this.#components.random.below(quarter + 1));
   }
 
-  /** An attempt went well: the next failure's pause is a short one again. */
+  /** Resets the backoff after a success. */
   reset(): void {
     this.#backoff.reset();
   }
 
-  /** Makes the present pause the shortest one: who calls this in a loop makes no storm of attempts. */
+  /** Shortens the current pause to the minimum, so frequent calls cannot cause a storm of attempts. */
   hurry(): void {
     const waiting = this.#waiting;
     if (waiting === null) return;
@@ -94,7 +94,7 @@ export class Trouble {
     return this.#words;
   }
 
-  /** Notes a failure; `consequence` says how things go on. */
+  /** Records a failure. `consequence` describes how the process continues. */
   began(error: unknown, consequence: string): void {
     const isNew = this.#words === null;
     const why = thrownText(error);
@@ -111,9 +111,9 @@ export class Trouble {
 }
 
 export class FirstLook {
-  /** Resolves when somebody has looked. */
+  /** Resolves after the first answer. */
   readonly made: Promise<void>;
-  /** Now; a second time is no other. */
+  /** Resolves `made`. */
   make: () => void = () => {};
 
   constructor() {

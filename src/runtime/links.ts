@@ -40,9 +40,9 @@ interface Link {
   answerBytes: number;
   /** The role of the other end, once its hello was accepted. */
   role: Hello['role'] | null;
-  /** The name that it gives itself, accepted or not; clients have none. */
+  /** The name in the peer's hello, even if rejected. Clients have no name. */
   name: string | null;
-  /** The reason of its end has been told: by the other side, or by this one to it. */
+  /** One side has sent `rejected`, so the reason is already logged. */
   isRejected: boolean;
   version: number;
 }
@@ -53,7 +53,6 @@ const CLOSE_KINDS: Partial<Record<Rejected['code'], CloseReason['kind']>> = {
   OVERLOADED: 'overloaded',
 };
 
-/** For one that shows a cluster key where nobody has asked for it. */
 const KEYLESS = new HearsayError(
   'UNAUTHORIZED',
   'a cluster key was shown to a process that has none: give all replicas and front ends the same ' +
@@ -107,7 +106,7 @@ export class Links {
     return this.#links.get(id)?.version ?? OLDEST_PROTOCOL;
   }
 
-  /** Queues a message; one for a link that is gone is dropped. */
+  /** Queues a message. Drops it if the link has ended. */
   send(id: LinkId, message: Message): void {
     const link = this.#links.get(id);
     if (link === undefined) return;
@@ -124,7 +123,7 @@ export class Links {
     return link.answerBytes + link.connection.bufferedBytes >= LIMITS.queueBytes;
   }
 
-  /** Sends what was queued: one frame a link, or several past the limits. */
+  /** Sends the queued messages: one frame per link, or several if they exceed the frame limits. */
   flush(): void {
     for (const link of this.#dirty) {
       const messages = link.outbox.splice(0);
@@ -144,7 +143,7 @@ export class Links {
     this.#dirty.clear();
   }
 
-  /** Says why, then closes. It is ordinary that one is not needed now, or there is nothing to have yet. */
+  /** Sends the reason, then closes. UNAVAILABLE is routine and is logged as a detail, not as a warning. */
   reject(id: LinkId, error: HearsayError, isRoutine = error.code === 'UNAVAILABLE'): void {
     const link = this.#links.get(id);
     if (link === undefined || link.isRejected) return;
@@ -206,13 +205,13 @@ export class Links {
 
   #onHello(link: Link, hello: Hello): void {
     if (link.role !== null && this.#handlers.allowsRepeatedHello !== true) {
-      const what = 'a second hello came; a connection has one';
+      const what = 'received a second hello; a connection has only one';
       return this.reject(link.id, new HearsayError('INVALID', what));
     }
     link.name = hello.role === 'client' ? null : hello.name;
     link.version = agreedVersion(hello.protocol);
     const refusal = this.#handlers.onHello(link.id, hello);
-    // A joiner of another cluster was given a wrong address: it cannot know, who started it should.
+    // A joiner that wants another cluster was given a wrong address, and the operator should see that.
     const isRoutine = refusal?.code === 'UNAVAILABLE' && hello.role !== 'joiner';
     if (refusal !== null) return this.reject(link.id, refusal, isRoutine);
     link.role = hello.role;

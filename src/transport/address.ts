@@ -1,6 +1,6 @@
 /**
- * Addresses as people write them: `HOST:PORT`, or `ws://HOST:PORT` where one dials, `wss://` with TLS. IPv6
- * hosts stand in brackets. What is no address is refused in words, before any system call sees it.
+ * Parses `HOST:PORT`, `ws://HOST:PORT` and `wss://HOST:PORT`, with IPv6 hosts in brackets. Malformed addresses are
+ * rejected before any system call.
  */
 
 import { withoutSecrets } from '../base/secrets.js';
@@ -10,7 +10,7 @@ export interface HostAndPort {
   readonly port: number;
 }
 
-/** Says what an address looks like; used in messages about a wrong one. */
+/** The accepted form, for error messages. */
 export const ADDRESS_FORM = 'HOST:PORT, such as 127.0.0.1:7100 or [::1]:7100';
 
 const FORM = /^(?:wss?:\/\/)?(?:\[([0-9A-Fa-f:.]+)\]|([A-Za-z0-9_.-]+)):([0-9]{1,5})\/?$/;
@@ -37,4 +37,4 @@ export const schemeOf = (address: string, tlsByDefault: boolean): 'ws' | 'wss' =
   address.startsWith('wss://') || (tlsByDefault && !address.startsWith('ws://')) ? 'wss' : 'ws';
 
 export const undialable = (address: string): Error =>
-  new Error(`"${withoutSecrets(address)}" is no address to dial: give ${ADDRESS_FORM}`);
+  new Error(`"${withoutSecrets(address)}" is not an address to dial: give ${ADDRESS_FORM}`);

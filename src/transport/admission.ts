@@ -9,7 +9,7 @@ export interface AdmissionInit {
   readonly capacity: number;
   /** Places of these that accepted guests never take; at least 1. */
   readonly reserve: number;
-  /** Accepted guests from one place. @default no bound of their own */
+  /** The most accepted guests from one address. @default no limit */
   readonly fromOnePlace?: number;
   /** A guest that is still a newcomer after this many milliseconds is overdue. */
   readonly patienceMs: number;
@@ -22,11 +22,11 @@ export interface AdmissionInit {
  */
 export class Admission<Guest> {
   readonly #init: AdmissionInit;
-  /** Newcomers and when they came, oldest first. */
+  /** Newcomers with their arrival times, oldest first. */
   readonly #newcomers = new Map<Guest, number>();
-  /** Newcomers that wait for an answer: that it takes long is not their fault. */
+  /** Newcomers that wait for an answer have no deadline. */
   readonly #waiting = new Set<Guest>();
-  /** With the place that each came from. */
+  /** Accepted guests with their addresses. */
   readonly #accepted = new Map<Guest, string>();
   readonly #placesTaken = new Map<string, number>();
 
@@ -52,7 +52,7 @@ export class Admission<Guest> {
     return this.#accepted.has(guest);
   }
 
-  /** Lets a guest in; answers the one that has to go for it, if there is one. */
+  /** Adds a newcomer. Returns the guest to evict for it, or null. */
   arrive(guest: Guest, nowMs: number): Guest | null {
     const oldest = this.size < this.#init.capacity ? null : this.#oldestNewcomer();
     if (oldest !== null) this.leave(oldest);
@@ -65,18 +65,18 @@ export class Admission<Guest> {
     if (this.#newcomers.delete(guest)) this.#waiting.add(guest);
   }
 
-  /** The answer is there: from now on it is to be read in time. */
+  /** Restarts the deadline, within which the guest must read the answer. */
   endWait(guest: Guest, nowMs: number): void {
     if (this.#waiting.delete(guest)) this.#newcomers.set(guest, nowMs);
   }
 
-  /** True when nobody more is accepted from there. */
+  /** True if no further guest from this address can be accepted. */
   isFullFor(place: string): boolean {
     const { fromOnePlace = Number.POSITIVE_INFINITY } = this.#init;
     return this.isFull || (this.#placesTaken.get(place) ?? 0) >= fromOnePlace;
   }
 
-  /** Makes a newcomer an accepted guest; false when there is no room for another one, or none from there. */
+  /** Accepts a newcomer. Returns false if the listener or the address has reached its limit. */
   accept(guest: Guest, place = ''): boolean {
     if (this.#accepted.has(guest)) return true;
     if (this.isFullFor(place) || !this.#newcomers.delete(guest)) return false;
@@ -131,7 +131,7 @@ export function foreignPage({ headers, socket }: IncomingMessage): string | null
   return from === here || (isLocal && isLoopbackHost(from)) ? null : origin;
 }
 
-/** The host of `HOST` or `HOST:PORT`, in small letters; null where it is none. */
+/** Returns the lower-case host of `HOST` or `HOST:PORT`, or null if malformed. */
 function hostOf(text: string): string | null {
   const withPort = /:\d+$/.test(text) && !text.endsWith('::1') ? text : `${text}:80`;
   return parseAddress(withPort)?.host.toLowerCase() ?? null;
@@ -144,14 +144,14 @@ const NUISANCES = {
   'foreign-page': 'connections of pages of other hosts',
   'no-tls': 'connections without proper TLS',
   'no-certificate': 'connections without a certificate that is trusted',
-  full: 'connections refused for want of room',
+  full: 'connections refused at the connection limit',
   'not-http': 'connections that sent neither HTTP nor WebSocket',
-  'bad-upgrade': 'WebSocket requests that were none',
+  'bad-upgrade': 'malformed WebSocket requests',
   text: 'text frames',
   'bad-frame': 'broken or too large frames',
-  'long-hello': 'connections that sent much before a hello',
+  'long-hello': 'connections that sent too much before a hello',
   'slow-reader': 'connections closed because they do not read',
-  'accept-failed': 'connections that could not be taken',
+  'accept-failed': 'connections that could not be accepted',
 } as const;
 
 export type Nuisance = keyof typeof NUISANCES;
@@ -165,14 +165,14 @@ export class NuisanceReporter {
     this.#log = log;
   }
 
-  /** Something wrong came; `what` says it in words and names the peer. */
+  /** `what` describes the incident and names the peer. */
   report(kind: Nuisance, what: string): void {
     const before = this.#counts.get(kind) ?? 0;
     this.#counts.set(kind, before + 1);
     if (before === 0) this.#log(what);
   }
 
-  /** Ends a period: tells how many more of each kind there were. */
+  /** Logs how many incidents of each kind were left out. */
   endPeriod(): void {
     for (const [kind, count] of this.#counts) {
       if (count > 1) this.#log(`${count - 1} more ${NUISANCES[kind]}`);

@@ -7,7 +7,13 @@ import { HearsayError } from '../base/errors.js';
 import type { CloseReason, Connection, Listener, Transport } from '../ports/transport.js';
 import { formatAddress, parseAddress, schemeOf, undialable } from './address.js';
 import { expectFits, type TransportLimits, withDefaults } from './limits.js';
-import { CLOSE_CODES, closeMessage, ownCloseWords, peerCloseWords, timeoutWords } from './words.js';
+import {
+  CLOSE_CODES,
+  closeMessage,
+  describeOwnClose,
+  describePeerClose,
+  describeTimeout,
+} from './words.js';
 
 /** The part of a browser's WebSocket that is used here; the `ws` package has the same. */
 export interface BrowserWebSocket {
@@ -25,10 +31,10 @@ export interface BrowserWebSocket {
 
 export type OpenWebSocket = (url: string) => BrowserWebSocket;
 
-/** A page may close with 1000 or with codes from 3000 on; the words say the rest. */
+/** Browsers allow only close code 1000 and codes from 3000. The message carries the reason. */
 const PAGE_CLOSE_CODE = 4000;
 
-/** The browser does not say why a connection failed: no page may find out who listens where. */
+/** Browsers hide why a connection failed, so that pages cannot scan ports. */
 const NO_REASON = 1006;
 
 interface BrowserTls {
@@ -63,10 +69,10 @@ export class BrowserTransport implements Transport {
       const webSocket = this.#open(`${scheme}://${remote}`);
       webSocket.binaryType = 'arraybuffer';
       const deadline = setTimeout(() => {
-        reject(new Error(timeoutWords(remote, dialMs)));
+        reject(new Error(describeTimeout(remote, dialMs)));
         webSocket.close();
       }, dialMs);
-      // After the connection was made, or given up, this says nothing any more.
+      // This has no effect once the promise has settled.
       webSocket.addEventListener('close', () => {
         clearTimeout(deadline);
         reject(new Error(`cannot reach ${remote}`));
@@ -85,7 +91,7 @@ class BrowserConnection implements Connection {
   onClose: (error: string | null) => void = () => {};
   readonly #webSocket: BrowserWebSocket;
   readonly #limits: TransportLimits;
-  /** Why this side ended it, as `onClose` will be told; undefined while it has not. */
+  /** The argument for `onClose` if this side closed first; undefined until then. */
   #verdict: string | null | undefined;
 
   constructor(webSocket: BrowserWebSocket, remote: string, limits: TransportLimits) {
@@ -98,7 +104,9 @@ class BrowserConnection implements Connection {
     });
     webSocket.addEventListener('close', ({ code, reason }) => {
       const words =
-        code === NO_REASON ? `the connection to ${remote} is lost` : peerCloseWords(code, reason);
+        code === NO_REASON
+          ? `the connection to ${remote} is lost`
+          : describePeerClose(code, reason);
       this.onClose(this.#verdict === undefined ? words : this.#verdict);
     });
   }
@@ -117,7 +125,7 @@ class BrowserConnection implements Connection {
 
   close(reason: CloseReason): void {
     if (this.#verdict !== undefined) return;
-    this.#verdict = ownCloseWords(reason);
+    this.#verdict = describeOwnClose(reason);
     const code = reason.kind === 'normal' ? CLOSE_CODES.normal : PAGE_CLOSE_CODE;
     this.#webSocket.close(code, closeMessage(reason.message));
   }

@@ -18,7 +18,7 @@ export interface DialerInit {
   readonly random: Random;
   /** Gets each new connection; sets its handlers at once, as with `dial`. */
   readonly onConnection: (connection: Connection) => void;
-  /** Told in words why a dial failed; how a connection ended is told to its own `onClose`. */
+  /** Receives the reason for each failed dial. */
   readonly onFailure?: (error: string) => void;
   /** Pauses stay short for this long at first, because peers often start together. @default 0 */
   readonly eagerMs?: number;

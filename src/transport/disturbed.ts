@@ -1,8 +1,7 @@
 /**
- * A network that people can watch: messages take their time, and addresses can be cut off. As over a cable
- * that was pulled, nothing passes either way and nobody is told; what was sent arrives if the cut is mended
- * soon, else both sides take each other for dead. All this is done to connections that are dialled here, in
- * both directions: so one side of each is enough, and clients, who only dial front ends, are spared.
+ * Delays messages and cuts addresses off, for demonstrations. A cut is silent, like a pulled cable: messages arrive
+ * if it is repaired soon, and otherwise both sides time out. Only connections dialled here are affected, in both
+ * directions, so clients are spared.
  */
 
 import { LIMITS } from '../base/limits.js';
@@ -15,7 +14,7 @@ import type {
   ListenInit,
   Transport,
 } from '../ports/transport.js';
-import { SILENT_PEER_WORDS, timeoutWords } from './words.js';
+import { describeTimeout, SILENT_PEER_WORDS } from './words.js';
 
 export interface DisturbedTransportInit {
   readonly inner: Transport;
@@ -25,7 +24,7 @@ export interface DisturbedTransportInit {
 export class DisturbedTransport implements Transport {
   readonly #init: DisturbedTransportInit;
   readonly #connections = new Set<DisturbedConnection>();
-  /** Dials to addresses that are cut off: they go on when that is mended in time. */
+  /** Dials to addresses that are cut off. They continue if the cut is repaired in time. */
   readonly #waiting = new Map<() => void, string>();
   #cutOff: ReadonlySet<string> = new Set();
   #delayMs = 0;
@@ -50,7 +49,7 @@ export class DisturbedTransport implements Transport {
     return connection;
   }
 
-  /** Cuts these addresses off and no others, and lets each message that is sent from now on take so long. */
+  /** Replaces the set of cut addresses, and the delay for later messages. */
   disturb({ cutOff, delayMs }: Pick<Disturbance, 'cutOff' | 'delayMs'>): void {
     this.#cutOff = new Set(cutOff);
     this.#delayMs = delayMs;
@@ -69,7 +68,7 @@ export class DisturbedTransport implements Transport {
       };
       const limit = this.#init.scheduler.after(LIMITS.dialMs, () => {
         this.#waiting.delete(goOn);
-        reject(new Error(timeoutWords(address, LIMITS.dialMs)));
+        reject(new Error(describeTimeout(address, LIMITS.dialMs)));
       });
       this.#waiting.set(goOn, address);
     });
@@ -91,7 +90,7 @@ class DisturbedConnection implements Connection {
   readonly #init: DisturbedConnectionInit;
   readonly #out: Line;
   readonly #in: Line;
-  /** Set while it is cut: then the other side will be taken for dead. */
+  /** Runs during a cut, and ends the connection as a dead peer would. */
   #death: TimerHandle | null = null;
   #isOver = false;
 
@@ -152,7 +151,7 @@ class DisturbedConnection implements Connection {
   }
 }
 
-/** One direction of a connection: what passes keeps its order. */
+/** One direction of a connection. It preserves the order of frames. */
 class Line {
   readonly #scheduler: Scheduler;
   readonly #delayMs: () => number;

@@ -1,16 +1,14 @@
 /**
- * Finds dead peers with one timer for all connections. A connection on which nothing came since the
- * last round is pinged; after a number of such rounds in a row its peer counts as dead. Rounds are
- * counted, not clock time: a process that was itself stopped (a debugger, a closed lid) sees one late
- * round when it goes on, and does not take all its peers for dead.
+ * Detects dead peers with one timer for all connections. A connection that was silent for a round is pinged, and
+ * counts as dead after several such rounds. Counting rounds instead of time keeps a suspended process from declaring
+ * all its peers dead when it resumes.
  */
 
 /** A connection, as the heartbeat needs it. */
 export interface Pulse {
-  /** Grows with every byte that came, whatever it was. */
+  /** Counts all received bytes, including pongs. */
   readonly receivedBytes: number;
   ping(): void;
-  /** Nothing came for too long. */
   presumeDead(): void;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The HTTP side of a listener: health checks, metrics and pages, which take GET and HEAD only, and the service that
- * is under a path of its own. One request a connection; every answer ends it.
+ * The HTTP side of a listener. Health checks, metrics and pages accept only GET and HEAD. The service has its own
+ * path, accepts bodies, and may stream its answers. Each connection carries one request, and has a newcomer's
+ * deadline until the body has arrived.
  */
 
 import { once } from 'node:events';
@@ -21,16 +22,16 @@ const NOT_FOUND = plain(404, 'nothing here under this path');
 const ONLY_GET = plain(405, 'only GET and HEAD are answered here');
 const FAILED = plain(500, 'the answer could not be made; the log says why');
 
-/** The HTTP side of a listener: its answers, and who is told where one failed. */
+/** The listener's handlers for HTTP. */
 export interface HttpSide {
   /** Null: nothing is there. */
   readonly onHttp: NonNullable<ListenInit['onHttp']>;
   readonly service: HttpService | null;
-  /** Why whoever sent this may not ask the service; null: he may. */
+  /** Returns the reason to keep this request from the service, or null. */
   readonly objectionTo: (request: IncomingMessage) => string | null;
-  /** The connection no longer counts as a silent one; false: there is no room. */
+  /** Lifts the newcomer's deadline. Returns false if the listener is full. */
   readonly accept: (socket: Duplex) => boolean;
-  /** The one who asked there waits for an answer; to be called once that is made. */
+  /** Suspends the deadline. Call the returned function when the answer is ready. */
   readonly wait: (socket: Duplex) => () => void;
   /** `what` is the method and the path. */
   readonly onFailure: (what: string, error: unknown) => void;
@@ -90,10 +91,7 @@ async function serve(
   }
 }
 
-/**
- * Answers a request that offers to go on in another protocol than WebSocket. Some health checkers offer
- * HTTP/2 with each request, and are content with an answer that does not take it up.
- */
+/** Answers a request for an upgrade other than WebSocket as plain HTTP. Some health checkers always offer HTTP/2. */
 export function declineUpgrade(
   request: IncomingMessage,
   socket: Socket,
@@ -113,7 +111,7 @@ const pathOf = (url: string): string =>
     .replace(/[?#].*$/, '')
     .replace(/(?<!\/)\/+$/, '') || '/';
 
-/** Answers on a bare socket, where no request could be read or an upgrade is refused; then ends it. */
+/** Answers on a bare socket and closes it, after an unreadable request or a refused upgrade. */
 export function answerSocket(socket: Duplex, status: number, words: string): void {
   const answer = plain(status, words);
   const headers = Object.entries(headersOf(answer)).map(([name, value]) => `${name}: ${value}`);
@@ -133,7 +131,7 @@ function headersOf(answer: HttpAnswer): Record<string, string | number> {
   };
 }
 
-/** What came with an offer to go on in another protocol: its body was not read as one. */
+/** The rest of an upgrade request, whose body Node does not parse. */
 export interface Offered {
   readonly socket: Readable;
   readonly head: Uint8Array;
@@ -173,7 +171,7 @@ function readOffered({ socket, head }: Offered, length: number): Promise<Uint8Ar
   return readBytes(socket, length);
 }
 
-/** Reads up to `length` bytes; what is too long is read to its end too, so that the answer can arrive. */
+/** Reads up to `length` bytes. An oversized body is drained, so that the client can receive the answer. */
 function readBytes(source: Readable, length: number): Promise<Uint8Array | null> {
   if (length === 0) return Promise.resolve(new Uint8Array());
   return new Promise((resolve, reject) => {
@@ -197,7 +195,7 @@ function readBytes(source: Readable, length: number): Promise<Uint8Array | null>
 /** Some proxies wait for half a minute. */
 const LIFE_MS = 15_000;
 
-/** Sends pieces as fast as they are read at the other end: none is asked for before. */
+/** Streams pieces with backpressure. */
 export async function sendMore(
   response: ServerResponse,
   { more = NOTHING, lifeSign = '' }: HttpAnswer,

@@ -1,6 +1,6 @@
 /**
- * What a WebSocket with lanes carries: a message is a row of pieces, each of a head and its bytes. The head is the
- * number of the lane (32 bits), the kind of the piece (8 bits) and the length of its bytes (32 bits), big-endian.
+ * The format of a WebSocket with lanes. A message is a sequence of pieces. Each piece begins with a big-endian
+ * header: lane number (32 bits), kind (8 bits) and length (32 bits).
  */
 
 import { closeMessage } from './words.js';
@@ -43,7 +43,7 @@ export function joinPieces(pieces: readonly Piece[], length: number): Uint8Array
   return message;
 }
 
-/** The piece that begins at a place in a message, or null where none does as a whole. */
+/** Returns the piece at this offset, or null if it is truncated. */
 export function pieceAt(message: Uint8Array, at: number): Piece | null {
   const start = at + HEAD_BYTES;
   if (start > message.length) return null;

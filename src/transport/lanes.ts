@@ -1,7 +1,6 @@
 /**
- * Several connections over one: the sessions of a program share a WebSocket to their front end, so what they say at
- * the same time goes in one system call. Each lane is a connection of its own, with its own hello and its own end.
- * Each side ends a lane once, and says nothing on it afterwards; the lane is over when both have.
+ * Multiplexes streams ("lanes") over one WebSocket, so the sessions of a program share system calls. Each lane is a
+ * Connection with its own hello. A lane ends when both sides have closed it.
  */
 
 import type { CloseReason, Connection } from '../ports/transport.js';
@@ -15,9 +14,9 @@ import {
   pieceAt,
 } from './lane-format.js';
 import { expectFits } from './limits.js';
-import { CLOSE_CODES, NO_ROOM, ownCloseWords, peerCloseWords } from './words.js';
+import { CLOSE_CODES, describeOwnClose, describePeerClose, NO_ROOM } from './words.js';
 
-/** Who asks for lanes says so in a header of its request; who has them answers with the same one. */
+/** The client requests lanes with this header, and a server that supports them echoes it. */
 export const LANES_HEADER = 'hearsay-lanes';
 export const LANES_VERSION = '1';
 
@@ -29,7 +28,7 @@ const MESSAGE_BYTES = 64 * 1024;
 
 const NOTHING = new Uint8Array();
 
-/** What is needed of the connection below. */
+/** The underlying connection. */
 export interface Cable extends Connection {
   readonly isOpen: boolean;
 }
@@ -41,14 +40,14 @@ export interface LanesInit {
   readonly most: number;
   /** Calls back once all that is to be sent in this turn has been. */
   readonly later: (run: () => void) => void;
-  /** Nothing can be sent any more. */
+  /** Runs when the underlying connection can no longer send. */
   readonly onEnded?: () => void;
 }
 
 export class Lanes {
   readonly #init: LanesInit;
   readonly #lanes = new Map<number, Lane>();
-  /** Told of the lanes that the other side begins; null: it may begin none. */
+  /** Receives the lanes that the peer opens. Null if the peer may not open lanes. */
   #onLane: ((lane: Lane) => void) | null = null;
   #lastNumber = 0;
   #waiting: Piece[] = [];
@@ -86,12 +85,12 @@ export class Lanes {
     return this.#init.frameBytes;
   }
 
-  /** Of all lanes together: who reads too slowly does so for all of them. */
+  /** Counts all lanes together, because a slow reader delays all of them. */
   get bufferedBytes(): number {
     return this.#init.cable.bufferedBytes + this.#waitingBytes;
   }
 
-  /** From now on the other side begins lanes, and there may be none for a while. */
+  /** Lets the peer open lanes, and keeps the connection open while there is no lane. */
   serve(onLane: (lane: Lane) => void): void {
     this.#onLane = onLane;
   }
@@ -103,7 +102,7 @@ export class Lanes {
     return lane;
   }
 
-  /** Whoever gives up a lane got no answers on it: others that begin anew had better not begin here. */
+  /** A lane was given up because the peer did not answer. Opens no new lanes on this connection. */
   leave(): void {
     this.#isLeft = true;
   }
@@ -120,7 +119,7 @@ export class Lanes {
     if (this.#waitingBytes > MESSAGE_BYTES) this.#flush();
   }
 
-  /** A lane is over. With the last one goes what is below, unless the other side may begin others. */
+  /** Removes an ended lane. The dialling side closes the connection after its last lane. */
   forget(lane: Lane): void {
     this.#lanes.delete(lane.number);
     if (this.#lanes.size > 0 || this.#onLane !== null) return;
@@ -158,7 +157,7 @@ export class Lanes {
     }
   }
 
-  /** Answers what is wrong with it, or null. */
+  /** Returns the protocol error in this piece, or null. */
   #takePiece({ lane: number, kind, bytes }: Piece): string | null {
     const onLane = this.#onLane;
     const { most } = this.#init;
@@ -182,14 +181,14 @@ export class Lane implements Connection {
   readonly number: number;
   onFrame: (frame: Uint8Array) => void = () => {};
   onClose: (error: string | null) => void = () => {};
-  /** Makes room for a lane that the other side began; false when there is none. */
+  /** Admits a lane that the peer opened. Returns false if the listener is full. */
   admit: () => boolean = () => true;
-  /** Told of each frame that comes before the lane was accepted. */
+  /** Receives the size of each frame that arrives before the lane is accepted. */
   onEarly: (bytes: number) => void = () => {};
-  /** Called when the owner was told the end. */
+  /** Runs after `onClose`. */
   onEnded: () => void = () => {};
   readonly #lanes: Lanes;
-  /** Why this side ended it, as `onClose` will be told; undefined while it has not. */
+  /** The argument for `onClose` if this side closed first; undefined until then. */
   #verdict: string | null | undefined;
   #isAccepted = false;
   #isOver = false;
@@ -223,7 +222,7 @@ export class Lane implements Connection {
 
   close(reason: CloseReason): void {
     if (this.#verdict !== undefined || this.#isOver) return;
-    this.#verdict = ownCloseWords(reason);
+    this.#verdict = describeOwnClose(reason);
     if (reason.kind === 'going-away') this.#lanes.leave();
     const end = encodeEnd(CLOSE_CODES[reason.kind], reason.message);
     this.#lanes.send(this.number, PIECE.close, end);
@@ -235,23 +234,23 @@ export class Lane implements Connection {
     this.cut(reason.message);
   }
 
-  /** A frame came. */
+  /** Delivers a received frame. */
   take(frame: Uint8Array): void {
     if (this.#verdict !== undefined || this.#isOver) return;
     if (!this.#isAccepted) this.onEarly(frame.length);
     this.onFrame(frame);
   }
 
-  /** The other side has ended it, first or as well. */
+  /** Handles the peer's close. */
   onEnd(bytes: Uint8Array): void {
     const { code, words } = decodeEnd(bytes);
     if (this.#verdict === undefined)
       this.#lanes.send(this.number, PIECE.close, encodeEnd(code, words));
     this.#lanes.forget(this);
-    this.cut(peerCloseWords(code, words));
+    this.cut(describePeerClose(code, words));
   }
 
-  /** It is over at once; `error` says why, where this side has not ended it. */
+  /** Ends the lane at once. `error` is the reason, unless this side closed first. */
   cut(error: string | null): void {
     if (this.#isOver) return;
     this.#isOver = true;

@@ -1,6 +1,6 @@
 /**
- * Dials for all sessions of a program: those that go to the same address share one WebSocket, as lanes of it. A front
- * end that has no lanes, one of an older version, gets a WebSocket for each.
+ * Lets all sessions of a program share one WebSocket per address. An older front end without lanes gets one WebSocket
+ * per session.
  */
 
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
@@ -9,7 +9,7 @@ import type { WebSocketTransport } from './ws-transport.js';
 
 export class SharedTransport implements Transport {
   readonly #inner: WebSocketTransport;
-  /** What there is at each address, or what a dial under way will come to; null: it has no lanes. */
+  /** The open or pending connection to each address. Null means that the peer has no lanes. */
   readonly #shared = new Map<string, Promise<Lanes | null>>();
 
   constructor(inner: WebSocketTransport) {
@@ -20,7 +20,7 @@ export class SharedTransport implements Transport {
     return this.#inner.listen(init);
   }
 
-  /** Who comes while somebody else dials the same address shares what becomes of that. */
+  /** Concurrent dials to one address share the outcome of the first dial. */
   async dial(address: string): Promise<Connection> {
     for (;;) {
       const known = this.#shared.get(address);

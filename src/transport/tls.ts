@@ -1,6 +1,6 @@
 /**
- * TLS before a server that speaks HTTP: it gets connections once they are encrypted. Those that never come so
- * far hold no place for long, and no more than others before their hello.
+ * Terminates TLS in front of an HTTP server. Unfinished handshakes have the same limits as connections without a
+ * hello.
  */
 
 import type { Server as HttpServer } from 'node:http';
@@ -11,20 +11,20 @@ import type { TransportLimits } from './limits.js';
 export interface TlsAccess {
   /** Certificate, key and authorities, the same object until one of them changes. */
   readonly identity: () => SecureContextOptions;
-  /** Whoever connects has to show a certificate of these authorities, too. */
+  /** Incoming peers need a certificate from these authorities too. */
   readonly isMutual: boolean;
 }
 
-interface SecureDoorInit {
+interface TlsServerInit {
   readonly server: HttpServer;
   readonly tls: TlsAccess;
   readonly limits: TransportLimits;
-  /** Somebody could not agree on an encryption, and has gone. */
+  /** Runs when a handshake fails. */
   readonly onFailure: (remote: string, error: Error) => void;
 }
 
-/** What listens in the place of the server. */
-export function secureDoor({ server, tls, limits, onFailure }: SecureDoorInit): Server {
+/** Returns the TLS server that listens instead of the HTTP server. */
+export function createTlsServer({ server, tls, limits, onFailure }: TlsServerInit): Server {
   let identity = tls.identity();
   const door = createServer({
     ...identity,
@@ -60,9 +60,9 @@ export function secureDoor({ server, tls, limits, onFailure }: SecureDoorInit): 
 
 /** The system forgets the address of a connection that has ended. */
 const peerOf = ({ remoteAddress, remotePort }: Socket): string =>
-  remoteAddress === undefined ? 'somebody who has gone' : `${remoteAddress}:${remotePort}`;
+  remoteAddress === undefined ? 'a disconnected peer' : `${remoteAddress}:${remotePort}`;
 
-/** Why somebody who connected is not let in; null: he showed his certificate, or needs none. */
+/** Returns the reason to reject the peer's certificate, or null if it is valid or not required. */
 export function certificateTrouble(socket: Socket, tls: TlsAccess | null): string | null {
   if (tls?.isMutual !== true || !('authorized' in socket) || socket.authorized === true)
     return null;

@@ -1,7 +1,4 @@
-/**
- * Words for people about trouble between two machines: every transport says the same thing the same way. Text that
- * comes from the peer is data: cut to length and freed of control characters.
- */
+/** Error messages that all transports share. Text from a peer is truncated and stripped of control characters. */
 
 import type { CloseReason } from '../ports/transport.js';
 
@@ -32,19 +29,18 @@ export function closeMessage(text: string): string {
   return shortened;
 }
 
-/** For whoever says hello when all places are taken. */
 export const NO_ROOM: CloseReason = {
   kind: 'overloaded',
   message: 'no room for another connection: try again later or another address',
 };
 
-/** The words for `onClose` at the side that closed: null when the end was an ordinary one. */
-export function ownCloseWords(reason: CloseReason): string | null {
+/** The argument for `onClose` at the side that closed. Null for a normal close. */
+export function describeOwnClose(reason: CloseReason): string | null {
   return isOrdinary(CLOSE_CODES[reason.kind]) ? null : reason.message;
 }
 
-/** The words for `onClose` at the other side, which received this close code and message. */
-export function peerCloseWords(code: number, message: string): string | null {
+/** The argument for `onClose` at the side that received this close code and message. */
+export function describePeerClose(code: number, message: string): string | null {
   if (isOrdinary(code)) return null;
   const said = closeMessage(message);
   return `the peer closed the connection (code ${code})${said === '' ? '' : `: ${said}`}`;
@@ -55,8 +51,8 @@ function isOrdinary(code: number): boolean {
   return code === CLOSE_CODES.normal || code === CLOSE_CODES['going-away'];
 }
 
-/** A connection that ended without goodbye; `errorCode` as the system names it, such as ECONNRESET. */
-export function lostWords(errorCode: string | null): string {
+/** Describes a connection that ended without a close frame. `errorCode` is a system code such as ECONNRESET. */
+export function describeLoss(errorCode: string | null): string {
   if (errorCode === null) return NO_GOODBYE_WORDS;
   return errorCode === 'ECONNRESET' || errorCode === 'EPIPE'
     ? RESET_WORDS
@@ -66,7 +62,7 @@ export function lostWords(errorCode: string | null): string {
 const NO_GOODBYE_WORDS = 'the connection ended without goodbye: the peer died or was cut off';
 const RESET_WORDS = 'the connection was reset by the peer';
 
-/** So a connection ends whose other side was killed or interrupted: nothing that anybody has to see to. */
+/** True if the peer was killed or interrupted, which needs no warning. */
 export const isDeparture = (words: string): boolean =>
   words === NO_GOODBYE_WORDS || words === RESET_WORDS;
 
@@ -74,15 +70,15 @@ export const isDeparture = (words: string): boolean =>
 export const SILENT_PEER_WORDS =
   'the peer gave no sign of life for too long: it is dead or cut off';
 
-/** Whether there is such a host nobody knows: the same question may be answered in a moment. */
-const RESOLVER_WORDS = 'the name could not be looked up, for the DNS gives no answer at present';
+/** A temporary failure: the host may exist. */
+const RESOLVER_WORDS = 'the name could not be looked up because the DNS gives no answer';
 
 export const isUnansweredName = (errorCode: string): boolean =>
   errorCode === 'EAI_AGAIN' || errorCode === 'EAI_FAIL';
 
-const UNKNOWN_AUTHORITY = 'is of no authority that is known here: name that with --tls-ca FILE';
+const UNKNOWN_AUTHORITY = 'is from an unknown authority: name the CA with --tls-ca FILE';
 
-/** What may be wrong with TLS at the other end, by the system's code. */
+/** TLS failures by system error code. */
 const TLS_TROUBLES: Readonly<Record<string, (address: string) => string>> = {
   EPROTO: (address) => `${address} speaks no TLS, or another kind: for a port without, write ws://`,
   CERT_HAS_EXPIRED: (address) => `the certificate of ${address} has expired: renew it`,
@@ -105,11 +101,11 @@ const TLS_TROUBLES: Readonly<Record<string, (address: string) => string>> = {
   ),
 };
 
-/** Waiting mends none of these: somebody has to see to them. */
+/** TLS failures need an operator; retrying does not help. */
 export const isTlsTrouble = (errorCode: string): boolean => errorCode in TLS_TROUBLES;
 
-/** Why nobody could be reached at `address`. */
-export function dialWords(address: string, errorCode: string): string {
+/** Describes a failed dial. */
+export function describeDialError(address: string, errorCode: string): string {
   const tlsTrouble = TLS_TROUBLES[errorCode];
   if (tlsTrouble !== undefined) return tlsTrouble(address);
   switch (errorCode) {
@@ -126,24 +122,24 @@ export function dialWords(address: string, errorCode: string): string {
     case 'ECONNRESET':
       return `${address} broke off while the connection was being made; a port with TLS takes wss:// only`;
     case 'ETIMEDOUT':
-      return timeoutWords(address);
+      return describeTimeout(address);
     default:
       return `cannot reach ${address} (${errorCode})`;
   }
 }
 
-/** Why a dial was given up; `limitMs` in milliseconds, where this process set the limit. */
-export function timeoutWords(address: string, limitMs?: number): string {
+/** Describes a timeout. `limitMs` is given if this process set the limit. */
+export function describeTimeout(address: string, limitMs?: number): string {
   return `${address} did not answer${limitMs === undefined ? ' in time' : ` within ${limitMs} ms`}`;
 }
 
 /** Why `address` cannot be listened on, and what to do. */
-export function listenWords(address: string, errorCode: string): string {
+export function describeListenError(address: string, errorCode: string): string {
   switch (errorCode) {
     case 'EADDRINUSE':
       return `${address} is in use by another process: stop that one or choose another port`;
     case 'EADDRNOTAVAIL':
-      return `${address} is no address of this machine: listen on one of its own, such as 127.0.0.1`;
+      return `${address} is not an address of this machine: listen on one of its own, such as 127.0.0.1`;
     case 'EACCES':
       return `not allowed to listen on ${address}: choose a port from 1024 upward`;
     case 'ENOTFOUND':
@@ -156,7 +152,7 @@ export function listenWords(address: string, errorCode: string): string {
   }
 }
 
-/** The system's name of an error (ECONNREFUSED), or its message where it has none. */
+/** Returns an error's system code, such as ECONNREFUSED, or else its message. */
 export function errorCodeOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   const { code } = error as NodeJS.ErrnoException;

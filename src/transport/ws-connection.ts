@@ -1,7 +1,6 @@
 /**
- * One WebSocket connection, dialled or accepted: binary messages in, binary messages out. All frames
- * that are sent in one turn of the event loop leave in one system call; all that came with one read
- * are delivered in one turn. However it ends, `onClose` is called exactly once, with the first reason.
+ * One WebSocket connection with binary frames. All frames sent in one turn of the event loop leave in one system
+ * call. `onClose` runs exactly once, with the first reason.
  */
 
 import type { Socket } from 'node:net';
@@ -15,11 +14,11 @@ import { expectFits, type TransportLimits } from './limits.js';
 import {
   CLOSE_CODES,
   closeMessage,
+  describeLoss,
+  describeOwnClose,
+  describePeerClose,
   errorCodeOf,
-  lostWords,
   NO_ROOM,
-  ownCloseWords,
-  peerCloseWords,
   SILENT_PEER_WORDS,
 } from './words.js';
 
@@ -29,9 +28,9 @@ export interface WebSocketConnectionComponents {
   readonly socket: Socket;
   readonly remote: string;
   readonly limits: TransportLimits;
-  /** Makes room for an accepted connection; false when there is none. */
+  /** Admits the connection. Returns false if the listener is full. */
   readonly admit: () => boolean;
-  /** Called when the connection has ended and its owner was told. */
+  /** Runs after `onClose`. */
   readonly onEnded: () => void;
   readonly onNuisance: (kind: Nuisance, what: string) => void;
 }
@@ -44,7 +43,7 @@ export class WebSocketConnection implements Connection, Pulse {
   readonly #webSocket: WebSocket;
   readonly #socket: Socket;
   #corked = false;
-  /** Why this side ended the connection, as `onClose` will be told; undefined while it has not. */
+  /** The argument for `onClose` if this side closed first; undefined until then. */
   #verdict: string | null | undefined;
   #socketError: string | null = null;
 
@@ -99,10 +98,10 @@ export class WebSocketConnection implements Connection, Pulse {
   }
 
   close(reason: CloseReason): void {
-    this.#say(CLOSE_CODES[reason.kind], reason.message, ownCloseWords(reason));
+    this.#say(CLOSE_CODES[reason.kind], reason.message, describeOwnClose(reason));
   }
 
-  /** Closes and does not wait for the peer's goodbye: its place is needed, or it is past its time. */
+  /** Closes without waiting for the peer, after an eviction or a missed deadline. */
   turnAway(reason: CloseReason): void {
     this.close(reason);
     this.#cut(reason.message);
@@ -142,7 +141,7 @@ export class WebSocketConnection implements Connection, Pulse {
   #onEnd(code: number, message: string): void {
     const NO_GOODBYE = 1006;
     const words =
-      code === NO_GOODBYE ? lostWords(this.#socketError) : peerCloseWords(code, message);
+      code === NO_GOODBYE ? describeLoss(this.#socketError) : describePeerClose(code, message);
     this.onClose(this.#verdict === undefined ? words : this.#verdict);
     this.#parts.onEnded();
   }
@@ -182,7 +181,7 @@ export const UNSUPPORTED_DATA = 1003;
 /** The smallest pieces, in bytes, in which the reads of one message may come, on average. */
 const CHUNK_BYTES = 256;
 
-/** The ws library closes on broken frames by itself, with a bare code: this adds words to the code. */
+/** Adds a message to the bare close codes that ws sends for broken frames. */
 class ExplainingWebSocket extends WebSocket {
   override close(code?: number, data?: string | Buffer): void {
     super.close(code, data ?? (code === undefined ? undefined : EXPLANATIONS[code]));
@@ -191,9 +190,9 @@ class ExplainingWebSocket extends WebSocket {
 
 const EXPLANATIONS: Readonly<Record<number, string>> = {
   1002: 'broken WebSocket frame (RFC 6455)',
-  1007: 'text that is no UTF-8',
+  1007: 'text that is not UTF-8',
   1008: 'a message in too many pieces',
-  1009: 'the message is larger than what is read here',
+  1009: 'the message exceeds the size limit',
 };
 
 /** Options for both sides. Synchronous events: frames that came with one read share one turn. */

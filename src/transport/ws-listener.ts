@@ -1,8 +1,7 @@
 /**
- * One port that serves WebSocket and HTTP. Every TCP connection is a guest from the moment it is
- * taken: silent sockets, half HTTP requests and WebSockets without hello are newcomers alike, with one
- * deadline and one bound (see admission.ts), so no way of saying nothing holds a place for long.
- * Every socket has an error handler from the first moment: no peer can end this process.
+ * Serves WebSocket and HTTP on one port. Silent sockets, partial HTTP requests and WebSockets without a hello share
+ * one deadline and one limit (admission.ts). Every socket has an error handler from the start, so no peer can crash
+ * the process.
  */
 
 import { createServer, type IncomingMessage, type Server } from 'node:http';
@@ -18,17 +17,17 @@ import type { Heartbeat } from './heartbeat.js';
 import { answerRequest, answerSocket, declineUpgrade, type HttpSide } from './http.js';
 import { type Lane, Lanes, LANES_HEADER, LANES_VERSION } from './lanes.js';
 import type { TransportLimits } from './limits.js';
-import { certificateTrouble, secureDoor, type TlsAccess } from './tls.js';
-import { closeMessage, errorCodeOf, isUnansweredName, listenWords } from './words.js';
+import { certificateTrouble, createTlsServer, type TlsAccess } from './tls.js';
+import { closeMessage, describeListenError, errorCodeOf, isUnansweredName } from './words.js';
 import { serverOptions, WebSocketConnection } from './ws-connection.js';
 
-/** Connections that wait in the kernel to be taken: room for a crowd that comes at once. */
+/** The kernel's accept queue, sized for many clients that connect at once. */
 const BACKLOG = 4096;
 
 /** For the DNS to know the name to listen on. */
 const NAME_PATIENCE = { pauseMs: 500, attempts: 20 };
 
-/** One TCP connection, or a lane of one, and how far it has come. */
+/** One TCP connection or lane. */
 interface Guest {
   readonly socket: Socket;
   readonly remote: string;
@@ -49,18 +48,18 @@ export class WebSocketListener implements Listener {
   readonly #guests = new Map<Duplex, Guest>();
   readonly #server: Server;
   readonly #tls: TlsAccess | null;
-  /** What listens: the server itself, or TLS before it. */
+  /** The HTTP server, or the TLS server in front of it. */
   readonly #door: Door;
   readonly #httpSide: HttpSide;
   readonly #webSocketServer: WebSocketServer;
-  /** Null while there is nobody to wait for, and nothing to count. */
+  /** Null while there are no newcomers and no incidents to count. */
   #sweepTimer: NodeJS.Timeout | null = null;
   #address: string;
   #closed: Promise<void> | null = null;
-  /** Told when the last guest has gone; set by closing. */
+  /** Set by `close`; runs when the last guest has left. */
   #onEmpty: () => void = () => {};
 
-  /** Binds the port; rejects with FatalError, in words, when that is not possible. */
+  /** Binds the port, or rejects with FatalError. */
   static async open(
     init: ListenInit,
     limits: TransportLimits,
@@ -69,18 +68,20 @@ export class WebSocketListener implements Listener {
   ): Promise<WebSocketListener> {
     const parsed = parseAddress(init.address);
     if (parsed === null) {
-      throw new FatalError(`"${init.address}" is no address to listen on: give ${ADDRESS_FORM}`);
+      throw new FatalError(
+        `"${init.address}" is not an address to listen on: give ${ADDRESS_FORM}`,
+      );
     }
     const listener = new WebSocketListener(init, limits, heartbeat, tls);
     try {
-      await withNamePatience(() => listener.#bind(parsed.host, parsed.port), {
+      await retryWhileDnsFails(() => listener.#bind(parsed.host, parsed.port), {
         ...NAME_PATIENCE,
         onWait: (code) =>
-          init.onNuisance?.(`${listenWords(init.address, code)}; trying on for 10 s`),
+          init.onNuisance?.(`${describeListenError(init.address, code)}; retrying for 10 s`),
       });
     } catch (cause) {
       listener.#stopSweeping();
-      throw new FatalError(listenWords(init.address, errorCodeOf(cause)), { cause });
+      throw new FatalError(describeListenError(init.address, errorCodeOf(cause)), { cause });
     }
     return listener;
   }
@@ -120,9 +121,11 @@ export class WebSocketListener implements Listener {
     });
     this.#server.maxRequestsPerSocket = 1;
     const onFailure = (remote: string, error: Error): void =>
-      this.#report('no-tls', `${remote} came without proper TLS (${errorCodeOf(error)})`);
+      this.#report('no-tls', `${remote} connected without proper TLS (${errorCodeOf(error)})`);
     this.#door =
-      tls === null ? this.#server : secureDoor({ server: this.#server, tls, limits, onFailure });
+      tls === null
+        ? this.#server
+        : createTlsServer({ server: this.#server, tls, limits, onFailure });
     this.#server.on('connection', (socket) => this.#onSocket(socket));
     this.#httpSide = {
       onHttp: init.onHttp ?? (async () => null),
@@ -162,7 +165,7 @@ export class WebSocketListener implements Listener {
     return this.#closed;
   }
 
-  /** Takes no more connections and ends all there are; done when every owner has been told. */
+  /** Stops accepting and closes all connections. Resolves after every `onClose`. */
   async #endAll(): Promise<void> {
     const isUnbound = new Promise<void>((resolve) => this.#door.close(() => resolve()));
     const isEmpty = new Promise<void>((resolve) => {
@@ -173,7 +176,7 @@ export class WebSocketListener implements Listener {
       const { connection, socket } = guest;
       if (connection !== null)
         connection.close({ kind: 'going-away', message: 'this process is shutting down' });
-      // Who was accepted over HTTP is being answered, and that ends the connection.
+      // An accepted HTTP request closes its connection after the answer.
       else if (!this.#admission.isAccepted(guest)) socket.destroy();
     }
     const deadline = setTimeout(() => {
@@ -215,14 +218,14 @@ export class WebSocketListener implements Listener {
     this.#arrive(guest);
   }
 
-  /** Somebody is new here, and the oldest of those who have said no hello may have to go. */
+  /** Adds a newcomer, and evicts the oldest newcomer if the listener is full. */
   #arrive(guest: Guest): void {
     const evicted = this.#admission.arrive(guest, performance.now());
     this.#sweepSoon();
     if (evicted === null) return;
     this.#report(
       'evicted',
-      `${this.#limits.connections} connections: ${evicted.remote}, the oldest without hello, had to go`,
+      `${this.#limits.connections} connections: ${evicted.remote}, the oldest without hello, was closed`,
     );
     turnAway(evicted, 'too many connections, and this one was the oldest without hello');
   }
@@ -259,7 +262,9 @@ export class WebSocketListener implements Listener {
       return;
     }
     if (this.#admission.isFullFor(guest.host)) {
-      const why = this.#admission.isFull ? 'all places are taken' : 'that address has its share';
+      const why = this.#admission.isFull
+        ? 'the connection limit is reached'
+        : 'the limit for that address is reached';
       this.#report('full', `no room for ${guest.remote}: ${why}`);
       answerSocket(socket, 503, 'no room for another connection: try again later');
       return;
@@ -289,7 +294,7 @@ export class WebSocketListener implements Listener {
     });
   }
 
-  /** Each lane takes a place like any connection, and the one below takes one from its first hello on. */
+  /** Each lane counts as a connection. The underlying connection also counts, from its first hello. */
   #serveLanes(below: Guest, cable: WebSocketConnection): Lanes {
     const { frameBytes, addressConnections, helloBytes } = this.#limits;
     const onLane = (lane: Lane): void => {
@@ -314,8 +319,8 @@ export class WebSocketListener implements Listener {
   }
 
   /**
-   * A guest that has not said hello must not fill the memory with the beginnings of large frames. `hellos`: so many may
-   * be on their way, for the sessions of a program begin all at once.
+   * Limits the bytes before a hello, so that partial frames cannot fill the memory. `hellos` is the number of hellos
+   * allowed at once, because the sessions of a program start together.
    */
   #boundHello(guest: Guest, connection: WebSocketConnection, hellos: () => number): void {
     const { helloBytes } = this.#limits;
@@ -344,7 +349,7 @@ export class WebSocketListener implements Listener {
 
   #onClientError(error: Error, socket: Duplex): void {
     const code = errorCodeOf(error);
-    // A peer that went away, or one that was already answered, is no news.
+    // Do not log a peer that has left or was already answered.
     if (code === 'ECONNRESET' || !socket.writable) {
       socket.destroy();
       return;
@@ -397,14 +402,14 @@ function turnAway(guest: Guest, message: string): void {
 
 export interface Patience {
   readonly pauseMs: number;
-  /** The first one included. */
+  /** Includes the first attempt. */
   readonly attempts: number;
-  /** Told once, before the first pause. */
+  /** Runs once, before the first pause. */
   readonly onWait: (code: string) => void;
 }
 
 /** Retries `act` while DNS gives no answer: a booting machine has its network before its resolver. */
-export async function withNamePatience(
+export async function retryWhileDnsFails(
   act: () => Promise<void>,
   { pauseMs, attempts, onWait }: Patience,
 ): Promise<void> {

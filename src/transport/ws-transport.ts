@@ -16,7 +16,7 @@ import { formatAddress, parseAddress, schemeOf, undialable } from './address.js'
 import { Heartbeat } from './heartbeat.js';
 import { type TransportLimits, withDefaults } from './limits.js';
 import type { TlsAccess } from './tls.js';
-import { dialWords, errorCodeOf, timeoutWords } from './words.js';
+import { describeDialError, describeTimeout, errorCodeOf } from './words.js';
 import { openWebSocket, WebSocketConnection } from './ws-connection.js';
 import { WebSocketListener } from './ws-listener.js';
 
@@ -25,11 +25,11 @@ export type WebSocketTransportInit = Partial<TransportLimits>;
 
 export interface Dialled {
   readonly connection: WebSocketConnection;
-  /** Of the other side's answer. */
+  /** The headers of the upgrade response. */
   readonly headers: IncomingHttpHeaders;
 }
 
-/** A silent peer is dead after 4 to 5 rounds: between 8 and 10 s as it comes. */
+/** A silent peer counts as dead after 4 to 5 rounds: 8 to 10 s by default. */
 const SILENT_ROUNDS = 4;
 
 export class WebSocketTransport implements Transport {
@@ -51,7 +51,7 @@ export class WebSocketTransport implements Transport {
     return WebSocketListener.open(init, this.limits, this.#heartbeat, this.#tls);
   }
 
-  /** Connects to `HOST:PORT`, `ws://HOST:PORT` or `wss://HOST:PORT`; the message of a rejection says why, in words. */
+  /** Connects to `HOST:PORT`, `ws://HOST:PORT` or `wss://HOST:PORT`. */
   async dial(address: string): Promise<Connection> {
     return (await this.dialWith(address, {})).connection;
   }
@@ -73,7 +73,7 @@ export class WebSocketTransport implements Transport {
       }, dialMs);
       const onError = (cause: Error) => {
         clearTimeout(deadline);
-        const words = late ? timeoutWords(remote, dialMs) : refusalWords(remote, cause);
+        const words = late ? describeTimeout(remote, dialMs) : refusalWords(remote, cause);
         reject(new Error(words, { cause }));
       };
       // Not `once`: a second error after the first must find a listener, too.
@@ -102,8 +102,7 @@ export class WebSocketTransport implements Transport {
       onNuisance: () => {},
     });
     this.#heartbeat.add(connection);
-    // Frames that came together with the handshake wait until the owner, who gets the connection
-    // through a promise, has set its handlers.
+    // Hold frames that arrived with the handshake until the caller has set its handlers.
     webSocket.pause();
     setImmediate(() => webSocket.resume());
     return connection;
@@ -113,7 +112,7 @@ export class WebSocketTransport implements Transport {
 /** Why the handshake failed: the system's error, or an HTTP status instead of a WebSocket. */
 function refusalWords(remote: string, error: Error): string {
   const status = /^Unexpected server response: (\d{3})$/.exec(error.message)?.[1];
-  if (status === undefined) return dialWords(remote, errorCodeOf(error));
+  if (status === undefined) return describeDialError(remote, errorCodeOf(error));
   if (status === '401') return `${remote} asks for a certificate: give --tls-cert and --tls-key`;
   return status === '503'
     ? `${remote} has no room for another connection`

@@ -81,7 +81,7 @@ describe('a key file', () => {
       [old, young],
     ]);
     expect(told).to.have.length(1);
-    expect(told[0]).to.match(/what was read before still counts: key 1 in .* is not of 32/);
+    expect(told[0]).to.match(/keeping the previous contents: key 1 in .* is not of 32/);
     writeFileSync(file, `${young?.secret}\n`);
     expect(keys()).to.deep.equal([young]);
     rmSync(file);
@@ -92,7 +92,7 @@ describe('a key file', () => {
     const full = Array.from({ length: KEYS_MAX }, drawSecret).join('\n');
     expect(readKeys(`# two\r\n\r\n${full}`, 'F')).to.have.length(KEYS_MAX);
     writeFileSync(file, full);
-    expect(await refusalOf(run('add'))).to.match(/8 at most are read: take old ones out/);
+    expect(await refusalOf(run('add'))).to.match(/8 at most are read: remove old keys/);
     expect(() => readKeys('\n# none\n', 'F')).to.throw(/^F has no key: make one with/);
     for (const weak of ['secret', 'correct horse battery staple and so on']) {
       expect(() => readKeys(weak, 'F'), weak).to.throw(/key 1 in F is not of 32/);

@@ -63,7 +63,7 @@ describe('a cluster with TLS', () => {
       '--timeout',
       '300',
     );
-    expect(plain.stderr).to.match(/is of no authority that is known here: .*--tls-ca FILE/);
+    expect(plain.stderr).to.match(/is from an unknown authority: .*--tls-ca FILE/);
   });
 
   it('goes on at SIGHUP, with the certificate that is there now', async () => {
@@ -75,7 +75,7 @@ describe('a cluster with TLS', () => {
     const refused: unknown = await connect(frontend, { ca: ca.cert, timeoutMs: 500 }).catch(
       (error: unknown) => error,
     );
-    expect(String(refused)).to.match(/is of no authority that is known here/);
+    expect(String(refused)).to.match(/is from an unknown authority/);
     expect(readFileSync(file('cert'), 'utf8')).not.to.equal(before);
   });
 });

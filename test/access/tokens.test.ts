@@ -40,10 +40,10 @@ describe('a token', () => {
   it('is refused where another key has signed it, also under the name of a right one', async () => {
     const other = keyOf(drawSecret());
     expect(await refusal(await makeToken(other, wish(), 'a'))).to.match(
-      /a key that does not count/,
+      /a key that this cluster does not accept/,
     );
     const forged = await makeToken({ id: key.id, secret: other.secret }, wish(), 'a');
-    expect(await refusal(forged)).to.match(/is no token of this cluster/);
+    expect(await refusal(forged)).to.match(/is not a token of this cluster/);
   });
 
   it('is refused when it was changed, not signed, or made for something else', async () => {
@@ -65,7 +65,7 @@ describe('a token', () => {
       '',
       elsewhere,
     ]) {
-      expect(await refusal(token)).to.match(/is no token of this cluster|a token is needed/);
+      expect(await refusal(token)).to.match(/is not a token of this cluster|a token is needed/);
     }
   });
 

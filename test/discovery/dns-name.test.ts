@@ -72,7 +72,7 @@ describe('discovery by a DNS name', () => {
     await world.passMs(20 * SECOND_MS);
     expect(name.addresses()).to.have.length(3);
     expect(world.said).to.deep.equal([
-      'warn: cannot look up replicas.example: there is no host of that name; going on with the 3 addresses it had, trying on',
+      'warn: cannot look up replicas.example: there is no host of that name; keeping the 3 known addresses, retrying',
     ]);
     expect(name.trouble).to.contain('the DNS gives no answer');
     answer = async () => ['10.0.0.9'];

@@ -88,7 +88,7 @@ describe('an etcd with TLS and accounts', () => {
   for (const [account, query, words] of [
     ['hearsay:wrong@', 'ca', /does not let hearsay in: .*authentication failed/],
     ['', 'ca', /it answered 4\d\d/],
-    ['hearsay:s%2F3%3At@', 'tls', /is of no authority that is known here/],
+    ['hearsay:s%2F3%3At@', 'tls', /is from an unknown authority/],
   ] as const) {
     it(`says ${words}`, async () => {
       open(account, query === 'ca' ? `ca=${file('ca.pem')}` : query);

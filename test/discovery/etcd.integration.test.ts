@@ -202,7 +202,7 @@ describe('discovery by a real etcd', () => {
     right.register({ kind: 'replica', name: 'rm-1', address: '127.0.0.1:7201' });
     await knows(open('replica', 'opened'), '127.0.0.1:7201');
     expect(words).to.deep.equal([
-      `cannot look up replicas in etcd: ${peer}: ${NO_GATEWAY}; going on with what is known, trying on`,
+      `cannot look up replicas in etcd: ${peer}: ${NO_GATEWAY}; keeping the known addresses, retrying`,
     ]);
   });
 

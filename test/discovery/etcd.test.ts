@@ -135,8 +135,8 @@ describe('discovery by etcd', () => {
     expect(discovery.addresses()).to.deep.equal(['h2:7200']);
     expect(discovery.trouble).to.contain('nothing listens at e1:2379');
     expect(warnings()).to.have.members([
-      'warn: cannot look up replicas in etcd: nothing listens at e1:2379; going on with what is known, trying on',
-      'warn: cannot register rm-1 in etcd: nothing listens at e1:2379; everything else goes on, trying on',
+      'warn: cannot look up replicas in etcd: nothing listens at e1:2379; keeping the known addresses, retrying',
+      'warn: cannot register rm-1 in etcd: nothing listens at e1:2379; serving continues, retrying',
     ]);
     etcd.mood = { kind: 'works' };
     await world.passMs(5 * SECOND_MS);
@@ -285,18 +285,22 @@ describe('discovery by etcd', () => {
     await world.passMs(10);
     expect(discovery.addresses()).to.deep.equal(['h2:7200']);
     expect(warnings()).to.deep.equal([
-      'warn: cannot use all that is in etcd: c/replicas/rm-1 holds "hello", which is no HOST:PORT; the other keys are used',
+      'warn: cannot use all that is in etcd: c/replicas/rm-1 holds "hello", which is not HOST:PORT; the other keys are used',
     ]);
   });
 
   const NONSENSE = [
-    { status: 200, text: '', says: 'no JSON came but ""' },
-    { status: 200, text: '<html>hello</html>', says: 'no JSON came but "<html>hello</html>"' },
-    { status: 200, text: '[]', says: "none of etcd's: []" },
-    { status: 200, text: 'null', says: "none of etcd's: null" },
-    { status: 200, text: '{"header":{"revision":"x"}}', says: "none of etcd's" },
-    { status: 200, text: '{"header":{"revision":"1"},"kvs":7}', says: "none of etcd's" },
-    { status: 200, text: '{"header":{"revision":"1"},"kvs":[{"key":7}]}', says: "none of etcd's" },
+    { status: 200, text: '', says: 'expected JSON, but received ""' },
+    {
+      status: 200,
+      text: '<html>hello</html>',
+      says: 'expected JSON, but received "<html>hello</html>"',
+    },
+    { status: 200, text: '[]', says: 'not from etcd: []' },
+    { status: 200, text: 'null', says: 'not from etcd: null' },
+    { status: 200, text: '{"header":{"revision":"x"}}', says: 'not from etcd' },
+    { status: 200, text: '{"header":{"revision":"1"},"kvs":7}', says: 'not from etcd' },
+    { status: 200, text: '{"header":{"revision":"1"},"kvs":[{"key":7}]}', says: 'not from etcd' },
     { status: 200, text: 'x'.repeat(5 * 1024 * 1024), says: 'the answer is longer than' },
     { status: 404, text: 'Not Found', says: 'no JSON gateway of etcd is there' },
     { status: 503, text: '{"error":"etcdserver: no leader"}', says: '503: etcdserver: no leader' },

@@ -51,7 +51,7 @@ describe('the network that discovery uses', () => {
     expect(await failing('ENOTFOUND')('a.example')).to.deep.equal([]);
     for (const code of ['EAI_AGAIN', 'EAI_FAIL']) {
       expect(await wordsOf(failing(code)('a.example'))).to.equal(
-        'the name could not be looked up, for the DNS gives no answer at present: a.example',
+        'the name could not be looked up because the DNS gives no answer: a.example',
       );
     }
   });

@@ -62,7 +62,7 @@ describe('hostile crowds', function () {
       return crowds.every((crowd) => crowd().ended >= CROWD_SIZE / 2);
     });
     for (const part of parts) {
-      await part.says(/the oldest without hello, had to go|within 5000 ms: closed/);
+      await part.says(/the oldest without hello, was closed|within 5000 ms: closed/);
       await part.says(/\d+ more connections/);
     }
   });

@@ -146,9 +146,9 @@ describe('hellos that are none for here', function () {
     // The real rm-1 is told that it was replaced, dials again, and replaces the impostor.
     expect(await impostor.ended()).to.deep.equal({
       code: 'UNAVAILABLE',
-      message: 'a newer connection of rm-1 takes the place of this one',
+      message: 'a newer connection of rm-1 replaces this one',
     });
-    await cluster.part('rm-2').says(/a newer connection of rm-1 takes the place/, from);
+    await cluster.part('rm-2').says(/a newer connection of rm-1 replaces this one/, from);
     const client = await cluster.connect();
     await client.update('set', { key: 'after', value: 1 });
     // rm-2 holds it, by gossip or by request: it says so to whoever asks for all states.

@@ -8,7 +8,7 @@ import { Links } from '../../src/runtime/links.js';
 import type { LinkTrouble } from '../../src/runtime/trouble-log.js';
 import type { Connection } from '../../src/ports/transport.js';
 import { kv } from '../../src/service/kv/kv.js';
-import { lostWords, SILENT_PEER_WORDS } from '../../src/transport/words.js';
+import { describeLoss, SILENT_PEER_WORDS } from '../../src/transport/words.js';
 import { encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import type { Message } from '../../src/wire/messages.js';
 
@@ -52,8 +52,8 @@ describe('troubles of connections', () => {
   }
 
   it('names who went without goodbye, which is a detail', () => {
-    connected(FRONTEND).onClose(lostWords(null));
-    connected().onClose(lostWords('ECONNRESET'));
+    connected(FRONTEND).onClose(describeLoss(null));
+    connected().onClose(describeLoss('ECONNRESET'));
     expect(told).to.deep.equal([
       'detail fe-1 (h:5001): the connection ended without goodbye: the peer died or was cut off',
       'detail h:5001: the connection was reset by the peer',

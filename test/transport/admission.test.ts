@@ -5,7 +5,7 @@ import { Admission } from '../../src/transport/admission.js';
 describe('Admission', () => {
   const open = () => new Admission<string>({ capacity: 4, reserve: 2, patienceMs: 100 });
 
-  it('lets the oldest newcomer go when all places are taken', () => {
+  it('lets the oldest newcomer go when the connection limit is reached', () => {
     const admission = open();
     for (const guest of ['a', 'b', 'c', 'd']) expect(admission.arrive(guest, 0)).to.equal(null);
     expect(admission.arrive('e', 1)).to.equal('a');

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { withNamePatience } from '../../src/transport/ws-listener.js';
+import { retryWhileDnsFails } from '../../src/transport/ws-listener.js';
 
 const failure = (code: string): Error => Object.assign(new Error(code), { code });
 
@@ -15,7 +15,7 @@ describe('patience with the DNS', () => {
   const ends = (codes: (string | null)[]): Promise<string> => {
     outcomes = codes;
     told.length = 0;
-    return withNamePatience(act, patience).then(
+    return retryWhileDnsFails(act, patience).then(
       () => 'done',
       ({ code }: { code: string }) => code,
     );

@@ -76,7 +76,7 @@ describe('a port with TLS', () => {
   });
 
   it('is not trusted where its authority is unknown, and says how to name it', async () => {
-    expect(await refusalOf({})).to.match(/is of no authority that is known here: .*--tls-ca FILE/);
+    expect(await refusalOf({})).to.match(/is from an unknown authority: .*--tls-ca FILE/);
   });
 
   it('takes a new certificate while it runs, and an old one is called so', async () => {
@@ -99,7 +99,9 @@ describe('a port with TLS', () => {
     const gone = await RawPeer.connect(listener.address);
     gone.socket.resetAndDestroy();
     await eventually(() => nuisances.length > 0, 'a word of it');
-    expect(nuisances).to.deep.equal(['somebody who has gone came without proper TLS (ECONNRESET)']);
+    expect(nuisances).to.deep.equal([
+      'a disconnected peer connected without proper TLS (ECONNRESET)',
+    ]);
   });
 
   it('keeps no connection that begins no encryption, and closes while there is one', async () => {

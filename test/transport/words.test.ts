@@ -4,11 +4,11 @@ import { formatAddress, parseAddress } from '../../src/transport/address.js';
 import { NuisanceReporter } from '../../src/transport/admission.js';
 import {
   closeMessage,
-  dialWords,
+  describeDialError,
   errorCodeOf,
-  listenWords,
-  lostWords,
-  peerCloseWords,
+  describeListenError,
+  describeLoss,
+  describePeerClose,
 } from '../../src/transport/words.js';
 
 describe('addresses', () => {
@@ -59,34 +59,41 @@ describe('words', () => {
   });
 
   it('let no control character of a peer through', () => {
-    expect(peerCloseWords(1002, 'a\nb\u001b[2Jc\u2028d')).to.equal(
+    expect(describePeerClose(1002, 'a\nb\u001b[2Jc\u2028d')).to.equal(
       'the peer closed the connection (code 1002): a b [2Jc d',
     );
   });
 
   it('say nothing of an ordinary end', () => {
-    expect([peerCloseWords(1000, 'bye'), peerCloseWords(1001, 'bye')]).to.deep.equal([null, null]);
-    expect(peerCloseWords(1011, '')).to.equal('the peer closed the connection (code 1011)');
+    expect([describePeerClose(1000, 'bye'), describePeerClose(1001, 'bye')]).to.deep.equal([
+      null,
+      null,
+    ]);
+    expect(describePeerClose(1011, '')).to.equal('the peer closed the connection (code 1011)');
   });
 
   it('name the address and what to do', () => {
-    expect(dialWords('h:1', 'ECONNREFUSED')).to.equal('nothing listens at h:1');
-    expect(dialWords('h:1', 'EWHATEVER')).to.equal('cannot reach h:1 (EWHATEVER)');
-    expect(listenWords('h:1', 'EADDRINUSE')).to.match(/^h:1 is in use .* choose another port$/);
-    expect(listenWords('h:1', 'EADDRNOTAVAIL')).to.contain('no address of this machine');
-    expect(listenWords('h:1', 'EACCES')).to.contain('choose a port from 1024 upward');
-    expect(dialWords('h:1', 'ENOTFOUND')).to.equal('no host of that name: h:1');
-    expect(listenWords('h:1', 'ENOTFOUND')).to.contain('no host of that name');
-    expect(lostWords('ECONNRESET')).to.equal('the connection was reset by the peer');
+    expect(describeDialError('h:1', 'ECONNREFUSED')).to.equal('nothing listens at h:1');
+    expect(describeDialError('h:1', 'EWHATEVER')).to.equal('cannot reach h:1 (EWHATEVER)');
+    expect(describeListenError('h:1', 'EADDRINUSE')).to.match(
+      /^h:1 is in use .* choose another port$/,
+    );
+    expect(describeListenError('h:1', 'EADDRNOTAVAIL')).to.contain(
+      'not an address of this machine',
+    );
+    expect(describeListenError('h:1', 'EACCES')).to.contain('choose a port from 1024 upward');
+    expect(describeDialError('h:1', 'ENOTFOUND')).to.equal('no host of that name: h:1');
+    expect(describeListenError('h:1', 'ENOTFOUND')).to.contain('no host of that name');
+    expect(describeLoss('ECONNRESET')).to.equal('the connection was reset by the peer');
   });
 
   it('tell a resolver that gives no answer from one that knows no such name', () => {
     for (const code of ['EAI_AGAIN', 'EAI_FAIL']) {
-      expect(dialWords('h:1', code)).to.equal(
-        'the name could not be looked up, for the DNS gives no answer at present: h:1',
+      expect(describeDialError('h:1', code)).to.equal(
+        'the name could not be looked up because the DNS gives no answer: h:1',
       );
-      expect(listenWords('h:1', code)).to.match(
-        /^cannot listen on h:1: .* no answer at present; start/,
+      expect(describeListenError('h:1', code)).to.match(
+        /^cannot listen on h:1: .* no answer; start/,
       );
     }
   });

@@ -113,7 +113,7 @@ describe('10,000 connections that say nothing', function () {
       expect(clientEnds).to.deep.equal([]);
       expect(process.memoryUsage().rss - before).to.be.lessThan(400_000_000);
       expect(nuisances.length).to.be.within(1, 200);
-      expect(nuisances[0]).to.contain('the oldest without hello, had to go');
+      expect(nuisances[0]).to.contain('the oldest without hello, was closed');
     });
   }
 

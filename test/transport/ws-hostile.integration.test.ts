@@ -102,7 +102,7 @@ describe('WebSocketTransport under attack', () => {
     it('refuses a 100 MB frame by its header alone', async () => {
       expect(await closeFrameAfter(frameHeader(OPCODE.binary, 100_000_000))).to.deep.equal({
         code: 1009,
-        message: 'the message is larger than what is read here',
+        message: 'the message exceeds the size limit',
       });
       expect(ends).to.deep.equal([`the peer sent a frame larger than ${LIMITS.frameBytes} bytes`]);
       expect(nuisances[0]).to.contain(`sent a frame larger than ${LIMITS.frameBytes} bytes`);
@@ -354,7 +354,7 @@ describe('WebSocketTransport under attack', () => {
       expect(peer.received.length).to.be.lessThan(body.length);
     });
 
-    it('lets the oldest silent one go first when all places are taken', async () => {
+    it('lets the oldest silent one go first when the connection limit is reached', async () => {
       await restart({ connections: 5, newcomers: 2, helloMs: 60_000 });
       acceptsAll = false;
       // With the witness, four peers fill the five places.
@@ -380,7 +380,7 @@ describe('WebSocketTransport under attack', () => {
       expect([fourth, fifth, sixth, seventh].map((peer) => peer.isClosed)).to.deep.equal(
         Array(4).fill(false),
       );
-      expect(nuisances[0]).to.match(/^5 connections: .*, the oldest without hello, had to go$/);
+      expect(nuisances[0]).to.match(/^5 connections: .*, the oldest without hello, was closed$/);
       for (const peer of [fourth, fifth, sixth, seventh]) peer.socket.destroy();
       acceptsAll = true;
     });

@@ -215,7 +215,7 @@ describe('WebSocketTransport', () => {
       transport.listen({ address: '192.0.2.1:7100', onConnection: () => {} }),
     );
     expect(foreign).to.be.instanceOf(FatalError);
-    expect(foreign.message).to.contain('192.0.2.1:7100 is no address of this machine');
+    expect(foreign.message).to.contain('192.0.2.1:7100 is not an address of this machine');
     expect(foreign.cause).to.have.property('code', 'EADDRNOTAVAIL');
   });
 
@@ -265,7 +265,9 @@ describe('WebSocketTransport', () => {
     const health = await fetch(`http://${listener.address}/livez`);
     expect([health.status, await health.text()]).to.deep.equal([200, 'alive']);
     expect(nuisances).to.have.length(1);
-    expect(nuisances[0]).to.match(/^no room for 127\.0\.0\.1:\d+: all places are taken$/);
+    expect(nuisances[0]).to.match(
+      /^no room for 127\.0\.0\.1:\d+: the connection limit is reached$/,
+    );
     held[0]?.close({ kind: 'normal', message: '' });
     await eventually(() => ends.length === 1, 'a place is free');
     await eventually(() => served.length === 2, 'nobody else came in');
@@ -278,7 +280,9 @@ describe('WebSocketTransport', () => {
     expect((await failureOf(transport.dial(listener.address))).message).to.equal(
       `${listener.address} has no room for another connection`,
     );
-    expect(nuisances[0]).to.match(/^no room for 127\.0\.0\.1:\d+: that address has its share$/);
+    expect(nuisances[0]).to.match(
+      /^no room for 127\.0\.0\.1:\d+: the limit for that address is reached$/,
+    );
     held[0]?.close({ kind: 'normal', message: '' });
     await eventually(() => ends.length === 1, 'a place is free');
     await echoes(listener.address);

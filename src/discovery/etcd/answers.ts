@@ -1,16 +1,14 @@
 /**
- * Reads the answers of etcd's JSON gateway with suspicion: whatever listens at the address may have
- * written it. Numbers of 64 bits are texts there, keys and values are base64, and fields that are
- * zero or empty are left out. Everything unexpected is an Error in words.
+ * Validates the answers of etcd's JSON gateway, because any program may listen at the address. The gateway sends
+ * 64-bit numbers as strings, keys and values as base64, and omits zero or empty fields.
  */
 
-/** One key of ours. */
 export interface EtcdEntry {
   readonly key: string;
   readonly value: string;
-  /** The lease that it goes with; `0` for none. */
+  /** The key's lease; `0` for none. */
   readonly lease: string;
-  /** Its last change: what a conditional put compares. */
+  /** The revision of the last change, which a conditional put compares. */
   readonly modRevision: string;
 }
 
@@ -20,14 +18,13 @@ export interface EtcdRange {
   readonly revision: string;
 }
 
-/** A change of a key: its new entry, or that it is gone. */
 export type EtcdChange =
   | { readonly kind: 'put'; readonly entry: EtcdEntry }
   | { readonly kind: 'gone'; readonly key: string };
 
 /** One message of a watch. */
 export interface EtcdWatched {
-  /** The watch has ended at the server: keys have to be read anew. */
+  /** The server has ended the watch, so all keys must be read again. */
   readonly isCanceled: boolean;
   readonly changes: readonly EtcdChange[];
 }
@@ -41,19 +38,21 @@ export function readJson(text: string): Fields {
   try {
     value = JSON.parse(text);
   } catch {
-    throw new Error(`no JSON came but ${JSON.stringify(text.slice(0, 80))}: is this etcd?`);
+    throw new Error(
+      `expected JSON, but received ${JSON.stringify(text.slice(0, 80))}: is this etcd?`,
+    );
   }
   return fieldsOf(value);
 }
 
-/** The reason that an answer with an error status gives. */
+/** Extracts the reason from an error response. */
 export function readErrorText(text: string): string {
   try {
     const { error, message } = readJson(text);
     const words = typeof error === 'string' ? error : message;
     if (typeof words === 'string') return words;
   } catch {
-    // The text itself says it, then.
+    // The body is not JSON, so it is the reason itself.
   }
   return text.trim().slice(0, 200);
 }
@@ -62,7 +61,7 @@ export function readLease(answer: Fields): string {
   return wholeIn(answer, 'ID');
 }
 
-/** Seconds that the lease has left; 0 when there is no such lease any more. */
+/** Returns the lease's remaining seconds; 0 if it has expired. */
 export function readTimeToLive(answer: Fields): number {
   return Number(wholeIn(fieldsOf(answer['result'] ?? {}), 'TTL', '0'));
 }
@@ -127,5 +126,5 @@ function wholeIn(fields: Fields, name: string, ifMissing?: string): string {
 
 function unexpected(value: unknown): Error {
   const shown = JSON.stringify(value)?.slice(0, 80) ?? 'nothing';
-  return new Error(`the answer is none of etcd's: ${shown}`);
+  return new Error(`the answer is not from etcd: ${shown}`);
 }

@@ -1,7 +1,6 @@
 /**
- * Discovery by etcd: processes register under a lease at `PREFIX/replicas/NAME` and
- * `PREFIX/frontends/NAME`, the value being `HOST:PORT`, and watch those they look for. etcd is asked for
- * nothing else: while it is away, everything goes on with what is known.
+ * Discovery by etcd. Each process registers its `HOST:PORT` under a lease at `PREFIX/replicas/NAME` or
+ * `PREFIX/frontends/NAME`, and watches for its peers. While etcd is down, processes use the addresses that they know.
  */
 
 import type { Random } from '../../base/random.js';
@@ -13,7 +12,7 @@ import type { EtcdChange, EtcdEntry } from './answers.js';
 import { EtcdGateway, type PostJson } from './gateway.js';
 import { EtcdRegistration } from './registration.js';
 
-/** A process that died without a word is listed for so long. Restarts of etcd take less. */
+/** A crashed process stays listed this long. A restart of etcd takes less. */
 const LEASE_SECONDS = 10;
 
 const FOLDERS = { replica: 'replicas', frontend: 'frontends' } as const;
@@ -113,14 +112,14 @@ export class EtcdDiscovery implements Discovery {
     if (wrong === null) this.#keyTrouble.ended();
     else {
       const { key, value } = wrong;
-      const why = `${key} holds ${JSON.stringify(value.slice(0, 80))}, which is no HOST:PORT`;
+      const why = `${key} holds ${JSON.stringify(value.slice(0, 80))}, which is not HOST:PORT`;
       this.#keyTrouble.began(new Error(why), 'the other keys are used');
     }
     this.#take(addresses);
     this.#first.make();
   }
 
-  /** Nobody at all is more likely etcd's loss than the end of everybody. */
+  /** Ignores an empty list: it is more likely that etcd lost its data than that all peers stopped. */
   #take(addresses: readonly string[]): void {
     const known = new Set(this.#addresses);
     const isSame = addresses.length === known.size && addresses.every((each) => known.has(each));
@@ -129,7 +128,7 @@ export class EtcdDiscovery implements Discovery {
   }
 }
 
-/** A watch on a connection that is dead and does not know it is found out after this long. */
+/** A watch restarts after this long, in case its connection died silently. */
 const WATCH_MS = 30_000;
 
 /** Between the end of a watch and the next look, so that a server that ends each at once is not stormed. */
@@ -140,7 +139,7 @@ interface EtcdViewInit {
   readonly prefix: string;
   readonly pause: Pause;
   readonly trouble: Trouble;
-  /** Told of all entries, whenever they may have changed. */
+  /** Receives all entries whenever they may have changed. */
   readonly onEntries: (entries: Iterable<EtcdEntry>) => void;
 }
 
@@ -160,7 +159,7 @@ class EtcdView {
     this.#ended = this.#run();
   }
 
-  /** Ends the loop; what it has under way the gateway must give up. Resolves once it has ended. */
+  /** Resolves when the loop has ended. The caller must close the gateway to abort a running call. */
   close(): Promise<void> {
     this.#isClosed = true;
     this.#init.pause.end();
@@ -171,7 +170,7 @@ class EtcdView {
     const { pause, trouble } = this.#init;
     while (!this.#isClosed) {
       const revision = await this.#readAll().catch((error: unknown) => {
-        if (!this.#isClosed) trouble.began(error, 'going on with what is known, trying on');
+        if (!this.#isClosed) trouble.began(error, 'keeping the known addresses, retrying');
         return null;
       });
       const endedCleanly = revision !== null && !this.#isClosed && (await this.#watch(revision));
@@ -185,7 +184,7 @@ class EtcdView {
     }
   }
 
-  /** Answers the revision that was read. */
+  /** Returns the revision that was read. */
   async #readAll(): Promise<string> {
     const { gateway, prefix, trouble } = this.#init;
     const { entries, revision } = await gateway.entriesUnder(prefix);
@@ -196,7 +195,7 @@ class EtcdView {
     return revision;
   }
 
-  /** False when it broke. That is nobody's worry: where etcd is away, the next reading will tell. */
+  /** Returns false if the watch broke. If etcd is down, the next read reports that. */
   async #watch(revision: string): Promise<boolean> {
     const { gateway, prefix } = this.#init;
     const fromRevision = String(BigInt(revision) + 1n);

@@ -1,11 +1,11 @@
 /**
- * Calls to etcd (3.4 or later) by its JSON gateway. Each has a deadline; one that fails rejects with an
- * Error in words, and the next one goes to the next host. No state but whose turn it is.
+ * Calls etcd (3.4 or later) through its JSON gateway. Each call has a deadline. After a failure, the next call goes
+ * to the next host.
  */
 
 import { thrownText } from '../../base/errors.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
-import { timeoutWords } from '../../transport/words.js';
+import { describeTimeout } from '../../transport/words.js';
 import {
   type EtcdChange,
   type EtcdEntry,
@@ -25,10 +25,7 @@ const CALL_MS = 3000;
 /** Leaving is a courtesy: the lease runs out by itself. */
 const REVOKE_MS = 1000;
 
-/**
- * Sends a POST and gives the answer as it comes. Rejects with an Error in words that name the address;
- * an answer that breaks off throws one that need not.
- */
+/** Sends a POST and streams the response. A rejection names the address; an error in the stream need not. */
 export type PostJson = (
   url: string,
   body: string,
@@ -47,7 +44,7 @@ export interface WatchInit {
   readonly prefix: string;
   /** Changes from this revision of the store on. */
   readonly fromRevision: string;
-  /** Ends it after this long: who watches reads everything again then. */
+  /** The watch ends after this long. */
   readonly durationMs: number;
   readonly onChanges: (changes: readonly EtcdChange[]) => void;
 }
@@ -70,12 +67,12 @@ export class EtcdGateway {
     this.#init = init;
   }
 
-  /** A new lease of so many seconds; answers its id. */
+  /** Creates a lease and returns its id. */
   async grant(ttlSeconds: number): Promise<string> {
     return this.#ask('/lease/grant', { TTL: ttlSeconds }, readLease);
   }
 
-  /** Makes a lease last for its full time again; false when it is over or unknown. */
+  /** Renews a lease. Returns false if the lease has expired or is unknown. */
   async keepAlive(lease: string): Promise<boolean> {
     return (await this.#ask('/lease/keepalive', { ID: lease }, readTimeToLive)) > 0;
   }
@@ -96,7 +93,7 @@ export class EtcdGateway {
     return entries[0] ?? null;
   }
 
-  /** Puts a key if its last change is still this one, `0` for none; answers whether it was. */
+  /** Puts a key if its `modRevision` still matches (`0` for a new key). Returns true on success. */
   async putIfUnchanged(entry: EtcdEntry): Promise<boolean> {
     const { value, lease, modRevision } = entry;
     const key = encoded(entry.key);
@@ -107,10 +104,7 @@ export class EtcdGateway {
     return this.#ask('/kv/txn', body, readSucceeded);
   }
 
-  /**
-   * Tells of changes as they happen. Resolves when its time is over or the server has ended it, rejects
-   * when it cannot be had or breaks.
-   */
+  /** Reports changes until the duration is over or the server ends the watch. Rejects if the watch fails. */
   async watch({ prefix, fromRevision, durationMs, onChanges }: WatchInit): Promise<void> {
     const request = { create_request: { ...keysUnder(prefix), start_revision: fromRevision } };
     await this.#callWhileOpen({ path: '/watch', question: request }, async (body, deadline) => {
@@ -119,7 +113,7 @@ export class EtcdGateway {
         for await (const line of linesOf(body)) {
           const { isCanceled, changes } = readWatched(readJson(line));
           if (isCanceled) return;
-          // The first message says that the watch stands. From then on silence is no bad sign.
+          // The first message confirms the watch. After that, silence is normal.
           if (!isStanding) deadline.extend(durationMs);
           isStanding = true;
           if (changes.length > 0) onChanges(changes);
@@ -128,17 +122,16 @@ export class EtcdGateway {
         if (!isStanding || !deadline.isOver) throw error;
         return;
       }
-      throw new Error('the watch ended without a word');
+      throw new Error('the watch ended unexpectedly');
     });
   }
 
-  /** Gives up all that is under way, and refuses everything but `revoke` from now on. */
+  /** Aborts all running calls, and rejects later calls except `revoke`. */
   close(): void {
     this.#isClosed = true;
     for (const deadline of this.#underWay) deadline.end();
   }
 
-  /** One question, one answer. */
   #ask<Answer>(
     path: string,
     question: object,
@@ -153,7 +146,7 @@ export class EtcdGateway {
     call: Omit<Call, 'limitMs'>,
     take: TakeAnswer<Result>,
   ): Promise<Result> {
-    if (this.#isClosed) throw new Error('etcd is no longer asked');
+    if (this.#isClosed) throw new Error('the etcd client is closed');
     return this.#call({ ...call, limitMs: CALL_MS }, take);
   }
 
@@ -178,7 +171,7 @@ export class EtcdGateway {
       return await take(body, deadline);
     } catch (error) {
       if (this.#turn === turn) this.#turn++;
-      if (deadline.isOver) throw new Error(timeoutWords(host, limitMs), { cause: error });
+      if (deadline.isOver) throw new Error(describeTimeout(host, limitMs), { cause: error });
       const words = thrownText(error);
       throw new Error(isAnswered ? `${host}: ${words}` : words, { cause: error });
     } finally {
@@ -188,7 +181,7 @@ export class EtcdGateway {
   }
 }
 
-/** Gives a call up after some time. */
+/** Aborts a call after a time limit. */
 class Deadline {
   readonly #scheduler: Scheduler;
   readonly #controller = new AbortController();
@@ -205,13 +198,13 @@ class Deadline {
     return this.#controller.signal;
   }
 
-  /** Puts it off to so many milliseconds from now. */
+  /** Moves the deadline to `limitMs` from now. */
   extend(limitMs: number): void {
     this.#timer.cancel();
     this.#timer = this.#after(limitMs);
   }
 
-  /** Gives the call up, if it is still under way. */
+  /** Aborts the call if it is still running. */
   end(): void {
     this.#timer.cancel();
     this.#controller.abort();
@@ -247,7 +240,7 @@ async function* linesOf(body: AsyncIterable<Uint8Array>): AsyncIterable<string> 
 
 function statusWords(status: number, text: string): string {
   if (status === 404 && !text.startsWith('{')) {
-    // Its peer port answers so, other programs do, and a client port that has the gateway switched off.
+    // This answer comes from etcd's peer port, from a client port without the gateway, or from another program.
     return (
       'no JSON gateway of etcd is there: it takes the client port of etcd 3.4 or later, and ' +
       '"enable-grpc-gateway: true" in the file where etcd is started with --config-file'
@@ -256,7 +249,7 @@ function statusWords(status: number, text: string): string {
   return `it answered ${status}: ${readErrorText(text)}`;
 }
 
-/** Its token is over, or the members have lost it. */
+/** The token has expired, or etcd has lost it. */
 const UNAUTHENTICATED = 401;
 
 /** Adds a token to each call, and logs in with the password whenever etcd needs a new token. */

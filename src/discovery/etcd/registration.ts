@@ -1,10 +1,8 @@
 /**
- * Keeps one key in etcd under a lease, so that it goes when this process does: `PREFIX/replicas/NAME` with
- * the address as its value. The lease is renewed and the key looked at three times in the lease's time;
- * whatever happened to either, an etcd that lost all its data included, both are there again soon.
- *
- * A key that another process holds is left alone: which of two of one name is right, the cluster
- * decides. Only what an earlier start of this very process left, at the same address, is taken over.
+ * Keeps this process's key in etcd under a lease, so the key disappears with the process. Lease and key are checked
+ * three times per lease period, and restored even if etcd lost all its data. A key that another process holds is left
+ * alone, because the cluster resolves duplicate names. Only a key from an earlier start at the same address is taken
+ * over.
  */
 
 import type { Pause, Trouble } from '../polling.js';
@@ -23,7 +21,7 @@ export interface EtcdRegistrationInit {
 export class EtcdRegistration {
   readonly #init: EtcdRegistrationInit;
   readonly #ended: Promise<void>;
-  /** Null until there is one, and when the last one is over. */
+  /** Null before the first lease, and after a lease has expired. */
   #lease: string | null = null;
   #hasHeldKey = false;
   #isClosed = false;
@@ -35,14 +33,14 @@ export class EtcdRegistration {
   }
 
   /**
-   * Ends the loop, then takes the key back, within a second or not at all. What the loop has under way
-   * the gateway must give up.
+   * Ends the loop, then tries for a second to delete the key. The caller must close the gateway to abort a running
+   * call.
    */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#init.pause.end();
     await this.#ended;
-    // Where etcd is away the lease runs out by itself.
+    // If etcd is down, the lease expires by itself.
     if (this.#lease !== null) await this.#init.gateway.revoke(this.#lease).catch(() => {});
   }
 
@@ -56,13 +54,13 @@ export class EtcdRegistration {
         if (!this.#isClosed) await pause.usual((leaseSeconds * 1000) / 3);
       } catch (error) {
         if (this.#isClosed) return;
-        trouble.began(error, 'everything else goes on, trying on');
+        trouble.began(error, 'serving continues, retrying');
         await pause.afterFailure();
       }
     }
   }
 
-  /** The lease, renewed; another one when it is over. */
+  /** Renews the lease, or creates a new lease if it has expired. */
   async #liveLease(): Promise<string> {
     const { gateway, leaseSeconds } = this.#init;
     if (this.#lease !== null && !(await gateway.keepAlive(this.#lease))) this.#lease = null;
@@ -70,7 +68,7 @@ export class EtcdRegistration {
     return this.#lease;
   }
 
-  /** Makes sure that the key is this process's. Throws an Error in words when it cannot be. */
+  /** Claims the key. Throws if another process holds it. */
   async #holdKey(lease: string): Promise<void> {
     const { gateway, key, address, leaseSeconds } = this.#init;
     const found = await gateway.entryAt(key);

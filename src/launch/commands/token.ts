@@ -5,7 +5,7 @@ import {
   readTokenKeys,
   type Revocation,
   revocationLine,
-  saidBy,
+  unverifiedClaims,
 } from '../../access/tokens.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
@@ -116,7 +116,10 @@ async function revoke(
 }
 
 function ofToken(token: string, nowMs: number): Revocation {
-  const { id, untilMs } = saidBy(token) ?? { id: token, untilMs: nowMs + TOKEN_DAYS_MAX * DAY_MS };
+  const { id, untilMs } = unverifiedClaims(token) ?? {
+    id: token,
+    untilMs: nowMs + TOKEN_DAYS_MAX * DAY_MS,
+  };
   if (/^[a-z0-9]+$/i.test(id)) return { id, untilS: Math.ceil(untilMs / 1000) };
   throw new HearsayError(
     'INVALID',

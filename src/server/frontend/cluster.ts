@@ -1,8 +1,7 @@
 /**
- * The cluster of a front end, beside the core: which one it is, connections to its replicas, and the other front
- * ends. Of several connections to one replica the core is given one, and
- * another when that ends. Its cluster is the front end's for ever, unless that was a second one, empty and
- * given up for the first (rule C1).
+ * A front end's view of its cluster: the cluster's identity, the links to replicas, and the other front ends. The
+ * core gets one link per replica, and further links stand by. A front end changes its cluster only if a lone founder
+ * gave that cluster up (rule C1).
  */
 
 import { assert } from '../../base/assert.js';
@@ -44,9 +43,9 @@ export interface FrontendClusterInit {
   readonly keepConnected: KeepConnected;
   readonly transport: Transport;
   readonly sink: EventSink;
-  /** Where replicas are looked for, unless all members are given. */
+  /** Finds replicas, unless the membership is static. */
   readonly discovery: Discovery | null;
-  /** The only cluster to serve; null: the one that is there. */
+  /** The only cluster to serve, or null for any. */
   readonly clusterId: string | null;
   /** All members, fixed for ever; or empty. */
   readonly members: readonly MemberAddress[];
@@ -57,7 +56,7 @@ export interface FrontendClusterInit {
   /** The first message to a replica. */
   readonly hello: () => FrontendHello;
   readonly self: () => MemberAddress & { readonly pid: number };
-  /** The front ends are others than were told last. */
+  /** Runs when the list of front ends changes. */
   readonly onFrontends: (frontends: readonly MemberAddress[]) => void;
 }
 
@@ -65,22 +64,22 @@ export class FrontendCluster {
   readonly #init: FrontendClusterInit;
   readonly #finder: ReplicaFinder;
   readonly #frontends: KnownFrontends;
-  /** Null once it is known, or given, which cluster is served. */
+  /** Null once the cluster is known. */
   #choice: ClusterChoice | null = null;
-  /** A replica said hello while that was open. */
+  /** A replica sent a hello while the choice was open. */
   #isGreeted = false;
-  /** A replica of another cluster that came last, since one of the own did. */
+  /** The latest replica of another cluster. Cleared when a replica of this cluster connects. */
   #rival: string | null = null;
-  /** Clients that were told no cluster in the hello. */
+  /** Clients whose hello was answered before the cluster was known. */
   readonly #unsure = new Set<LinkId>();
-  /** Clients were told something of this cluster: sessions have seen it. */
+  /** A session has seen data of this cluster. */
   #isSeen = false;
   readonly #replicas = new Map<LinkId, { readonly name: Name; readonly memberId: MemberId }>();
   #identity: ClusterIdentity;
   #announced = '';
-  /** Replicas were told that somebody here watches their events. */
+  /** The replicas were asked to send their events. */
   #isWatching = false;
-  /** Why the last one to answer was turned away, where it was. */
+  /** Why the latest replica was rejected, if it was. */
   #refusal: string | null = null;
 
   constructor(init: FrontendClusterInit) {
@@ -104,7 +103,10 @@ export class FrontendCluster {
       this.#choice = this.#newChoice(discovery);
   }
 
-  /** To a replica. One that is of another cluster would refuse this one without a word of its own. */
+  /**
+   * Hides the cluster id while no replica is connected. Otherwise a replica of another cluster would reject this
+   * front end without identifying itself.
+   */
   #greeting(hello: FrontendHello): FrontendHello {
     const { members, clusterId } = this.#init;
     if (members.length > 0 || clusterId !== null || this.#replicas.size > 0) return hello;
@@ -118,14 +120,14 @@ export class FrontendCluster {
       sink: this.#init.sink,
       onChosen: (clusterId) => {
         if (clusterId !== null) this.#identity = { ...this.#identity, clusterId };
-        // A replica that came, and does not answer when it is asked which cluster it is of, is taken as it is.
+        // Accept a replica that sends hellos even if it did not answer the survey.
         if (clusterId !== null || this.#isGreeted) this.#choice = null;
         this.#finder.start();
       },
     });
   }
 
-  /** In words: it serves nobody, because there are two clusters. */
+  /** Describes the two clusters that keep this front end from serving, or is null. */
   get conflict(): string | null {
     if (this.#choice !== null) return this.#choice.conflict;
     if (this.#rival === null || this.#replicas.size > 0) return null;
@@ -136,7 +138,7 @@ export class FrontendCluster {
     );
   }
 
-  /** Of which cluster replicas must be; the epoch is that of the configuration known here. */
+  /** The cluster that replicas must belong to, with the latest known epoch. */
   get identity(): ClusterIdentity {
     return { ...this.#identity, epoch: this.#init.state.known?.configuration.epoch ?? 0 };
   }
@@ -155,7 +157,7 @@ export class FrontendCluster {
     return { clusterId, epoch, members: this.#members, frontends };
   }
 
-  /** In words, whom it waits for before it can serve as well as it should; null: nobody. */
+  /** Describes the missing replicas, or is null if all members are connected. */
   get waitsFor(): string | null {
     const { discovery, state } = this.#init;
     const members = this.#members;
@@ -186,7 +188,7 @@ export class FrontendCluster {
     this.#finder.stop();
   }
 
-  /** This process dialled it, so a replica is at the other end. */
+  /** A front end dials only replicas. */
   hasDialled(link: LinkId): boolean {
     return this.#finder.hasDialled(link);
   }
@@ -196,7 +198,7 @@ export class FrontendCluster {
     return this.#replicas.has(link);
   }
 
-  /** A replica said hello; answers why it is none of ours, or null. */
+  /** Returns the reason to reject this replica, or null to accept it. */
   onHello(link: LinkId, hello: ReplicaHello): HearsayError | null {
     if (this.#isSupersededBy(hello)) this.#leaveCluster(hello);
     if (this.#choice?.isOpen === true) {
@@ -204,7 +206,7 @@ export class FrontendCluster {
       void this.#choice.look();
       return new HearsayError(
         'UNAVAILABLE',
-        'others are asked first whether they are of this cluster',
+        'the front end is still checking which cluster to serve',
       );
     }
     const refusal = this.#mismatch(link, hello);
@@ -217,14 +219,14 @@ export class FrontendCluster {
       return refusal;
     }
     this.#rival = null;
-    // Whatever addresses are named from now on, this is the cluster.
+    // The choice is final, even if discovery finds other addresses later.
     this.#choice?.stop();
     this.#choice = null;
     const { name, memberId, address, members } = hello;
     const { clusterId } = hello.cluster;
     const generation = Math.max(this.#identity.generation, hello.cluster.generation);
     this.#identity = { ...this.#identity, clusterId, generation };
-    // Before any answer: a session that has seen another cluster must not take one from here.
+    // Name the cluster before any answer: a session of another cluster must not accept answers from this one.
     for (const client of this.#unsure) this.#init.links.send(client, this.#init.hello());
     this.#unsure.clear();
     for (const each of [...members.map((member) => member.address), address]) {
@@ -237,20 +239,20 @@ export class FrontendCluster {
     return null;
   }
 
-  /** A client of the present version came: where the cluster is not known yet, he hears of it later. */
+  /** Remembers a client that needs a second hello once the cluster is known. */
   onClient(link: LinkId): void {
     if (this.#identity.clusterId === UNKNOWN_CLUSTER) this.#unsure.add(link);
   }
 
-  /** A client is told this. */
+  /** Notes whether a reply shows data of this cluster to a client. */
   onReply(message: Updated | Answered | Failed): void {
     const { timestamp } = message;
     if (timestamp?.leq(VectorTimestamp.zero) === false) this.#isSeen = true;
   }
 
   /**
-   * This cluster had one member, and is no more: that one is of another cluster now. Or it is missed in
-   * another one, and has given its own up; but whoever has seen something of that must not be shown the other.
+   * True if the only member of this cluster has moved to the sender's cluster. Also true if the sender's cluster
+   * lists that member, unless a session has already seen data of this cluster.
    */
   #isSupersededBy(hello: ReplicaHello): boolean {
     const { name, cluster } = hello;
@@ -268,7 +270,7 @@ export class FrontendCluster {
     const { discovery, handle, sink } = this.#init;
     if (discovery === null) return;
     const words = `cluster ${this.#identity.clusterId} is gone: ${name} is of ${cluster.clusterId}`;
-    sink.say('warn', `begins anew, for ${words}`);
+    sink.say('warn', `changes its cluster, because ${words}`);
     this.#isSeen = false;
     this.#identity = { ...this.#identity, clusterId: UNKNOWN_CLUSTER, generation: 0 };
     this.#isGreeted = false;
@@ -277,7 +279,7 @@ export class FrontendCluster {
     this.#finder.follow([]);
   }
 
-  /** Called once a turn: replicas hear what has come of it, not of every switch of every client. */
+  /** Called once per turn, so replicas receive only the net effect of all clients. */
   watch(on: boolean): void {
     if (on === this.#isWatching) return;
     this.#isWatching = on;
@@ -296,7 +298,7 @@ export class FrontendCluster {
     this.#announceFrontends();
   }
 
-  /** A connection has ended; answers whether it was a replica's. */
+  /** Returns true if the link belonged to a replica. */
   onDown(link: LinkId): boolean {
     this.#unsure.delete(link);
     if (!this.#replicas.delete(link)) return false;
@@ -308,7 +310,7 @@ export class FrontendCluster {
     return true;
   }
 
-  /** With their addresses: those given at the start have them from there. */
+  /** With static membership, the addresses come from `--members`. */
   get #members(): readonly MemberAddress[] {
     const { members, state } = this.#init;
     return members.length > 0 ? members : (state.known?.configuration.members ?? []);
@@ -331,7 +333,7 @@ export class FrontendCluster {
     return clusterMismatch(own, hello.cluster);
   }
 
-  /** Gives the core connections that stood by, where it has none of that replica, or none of a member. */
+  /** Gives the core a standby link if it has no link to that replica, or only one to a non-member. */
   #promoteStandbys(): void {
     const { state, handle } = this.#init;
     for (const [link, { name, memberId }] of this.#replicas) {
@@ -365,14 +367,13 @@ export class FrontendCluster {
 export class KnownFrontends {
   readonly #self: () => MemberAddress;
   readonly #byReplica = new Map<LinkId, readonly MemberAddress[]>();
-  /** The word of the last replica, while none that tells anything is connected. */
+  /** The last replica's list, while no connected replica has reported one. */
   #leftOver: readonly MemberAddress[] = [];
 
   constructor(self: () => MemberAddress) {
     this.#self = self;
   }
 
-  /** A replica told the front ends that it knows. */
   tell(link: LinkId, frontends: readonly MemberAddress[]): void {
     this.#byReplica.set(link, frontends);
     this.#leftOver = [];
@@ -385,7 +386,7 @@ export class KnownFrontends {
     if (told !== undefined && this.#byReplica.size === 0) this.#leftOver = told;
   }
 
-  /** All of them by name, this one included. */
+  /** Lists all front ends by name, including this process. */
   list(): MemberAddress[] {
     const { name, address } = this.#self();
     const byName = new Map<Name, MemberAddress>([[name, { name, address }]]);

@@ -2,7 +2,7 @@
 
 import { thrownText } from '../../base/errors.js';
 import type { Outside } from '../../service/contract.js';
-import { dialWords, errorCodeOf, lostWords } from '../../transport/words.js';
+import { describeDialError, errorCodeOf, describeLoss } from '../../transport/words.js';
 
 /** A lookup's answers are a few KiB; more is a mistake or an attack. */
 const BODY_BYTES = 64 * 1024;
@@ -53,7 +53,7 @@ async function textOf(response: Response): Promise<string> {
 function describeFailure(error: unknown, url: string): string {
   const reason = error instanceof Error && error.cause !== undefined ? error.cause : error;
   const code = errorCodeOf(reason);
-  if (code === 'ECONNRESET') return lostWords(code);
-  if (SYSTEM_CODE.test(code)) return dialWords(new URL(url).host, code);
+  if (code === 'ECONNRESET') return describeLoss(code);
+  if (SYSTEM_CODE.test(code)) return describeDialError(new URL(url).host, code);
   return thrownText(reason);
 }

@@ -1,7 +1,6 @@
 /**
- * Which replicas a front end dials: the members, wherever the configuration says they are; and while it
- * reaches none of them, also those that discovery names and every address at which it has heard of one,
- * for a whole cluster may have been replaced while this process was cut off.
+ * Chooses the replicas that a front end dials. Normally these are the members. While no member is reachable, it dials
+ * the whole address book, because all members may have been replaced in the meantime.
  */
 
 import type { Name } from '../../base/ids.js';
@@ -12,13 +11,13 @@ import type { LinkId } from '../../runtime/links.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import { Dialled, type DialledInit } from '../shared/dialled.js';
 
-/** How long no member is reached before others are asked where they are; and how often that is looked at. */
+/** How long the members may be unreachable before other addresses are tried. */
 const PATIENCE_MS = 3000;
 const LOOK_AGAIN_MS = 1000;
 
 export interface ReplicaFinderInit extends Omit<DialledInit, 'endsUnwanted'> {
   readonly scheduler: Scheduler;
-  /** Where to begin; null where all members are given, once for all. */
+  /** Null if the membership is static. */
   readonly discovery: Discovery | null;
 }
 
@@ -26,13 +25,13 @@ export class ReplicaFinder {
   readonly #init: ReplicaFinderInit;
   /** By address. */
   readonly #dialled: Dialled<string>;
-  /** Connections to replicas whose hello was accepted, and where those are. */
+  /** The addresses of accepted links. */
   readonly #up = new Map<LinkId, string>();
   /** Names of the members by address. */
   #members = new Map<string, Name>();
   /** The addresses to try while no member is reachable. */
   readonly book: AddressBook;
-  /** Others than members are dialled as well. */
+  /** True while the whole address book is dialled. */
   #isSeeking: boolean;
   #timer: TimerHandle | null = null;
   #isStopped = false;
@@ -44,13 +43,12 @@ export class ReplicaFinder {
     this.#isSeeking = init.discovery !== null;
   }
 
-  /** Begins with what discovery names. */
   start(): void {
     this.#dial();
     this.#lookAgain();
   }
 
-  /** Dials these members from now on, and no longer those that are none any more. */
+  /** Dials these members, and stops dialling former members. */
   follow(members: readonly MemberAddress[]): void {
     this.#members = new Map(members.map(({ name, address }) => [address, name]));
     for (const address of this.#members.keys()) this.book.remember(address);
@@ -58,7 +56,7 @@ export class ReplicaFinder {
     this.#lookAgain();
   }
 
-  /** The member that must be at the other end, where members are given by name; null for any other connection. */
+  /** With static membership, returns the member expected on this link. Otherwise returns null. */
   expectedAt(link: LinkId): Name | null {
     const address = this.#dialled.keyOf(link);
     if (address === null || this.#init.discovery !== null) return null;
@@ -100,7 +98,7 @@ export class ReplicaFinder {
     return [...this.#up.values()].some((address) => this.#members.has(address));
   }
 
-  /** Seeks others while no member is reached, at the earliest after some patience with them. */
+  /** Starts seeking after `PATIENCE_MS` without a member, and stops when a member is reached. */
   #lookAgain(): void {
     const { discovery, scheduler } = this.#init;
     if (discovery === null || this.#isStopped) return;

@@ -19,21 +19,21 @@ import type {
 } from '../../wire/messages.js';
 import { clusterMismatch, serviceMismatch, versionMismatch } from '../shared/handshake.js';
 
-/** One start of a replica, as it introduces itself and judges others. */
+/** What a replica needs to write its hello and to check the hellos of peers. */
 export interface ReplicaIntroduction {
   readonly state: ReplicaState;
-  /** Its epoch is told as it is at that moment. */
+  /** Each hello replaces the epoch with the current one. */
   readonly cluster: ClusterIdentity;
   readonly initialHash: string;
   /** Members that are given once for all, with their addresses; else null. */
   readonly members: readonly MemberAddress[] | null;
-  /** Where others reach it. */
+  /** The advertised address. */
   readonly address: () => string;
-  /** A connection that this replica dialled to that one is there, though perhaps not greeted yet. */
+  /** True if this replica has dialled an open connection to `name`, even before the hellos. */
   readonly hasDialled: (name: Name) => boolean;
 }
 
-/** Begins the refusal of a name that somebody has; a joiner knows by it that this may change. */
+/** Prefixes the refusal of a name in use. Joiners match it, because this refusal can be temporary. */
 export const DUPLICATE_NAME = 'DUPLICATE_NAME';
 
 export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
@@ -54,7 +54,7 @@ export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
   };
 }
 
-/** Members of the newest configuration; it knows better where those are that it has met. */
+/** Lists the current members. An address from a peer's own hello overrides the configuration. */
 const membersOf = ({ membership, peers }: ReplicaState): MemberAddress[] =>
   membership.configuration.members.map(({ name, address }) => ({
     name,
@@ -62,8 +62,7 @@ const membersOf = ({ membership, peers }: ReplicaState): MemberAddress[] =>
   }));
 
 /**
- * Why this replica will not talk to whoever says this hello, or null. `expected` is the member that it
- * dialled; null when it was dialled itself.
+ * Returns the reason to reject this hello, or null. `expected` is the dialled member, or null for an incoming link.
  */
 export function refusalOf(
   own: ReplicaIntroduction,
@@ -95,39 +94,38 @@ export function refusalOf(
   if (isTwin && membership.plan !== hello.plan) {
     return refusal(
       `generation ${membership.generation} was begun twice: by recovery ${hello.plan} at ${hello.name}, ` +
-        `by ${membership.plan} at ${self.name}; put the data directories of one side away, and let it join the other`,
+        `by ${membership.plan} at ${self.name}; move the data directories of one side away, and let it join the other`,
     );
   }
   const stranger =
     own.members === null ? refusalOfRival(own.state, hello) : refusalOfName(own, hello);
   if (stranger !== null) return stranger;
-  // Another start of a process that is connected has to be judged, and told what it is (rules E).
+  // The core must see another incarnation of a connected peer, in order to fence one of the two (rules E).
   const known = own.state.peers.get(hello.name);
   const isOtherStart =
     own.members === null &&
     known?.memberId === hello.memberId &&
     known.boot?.nonce !== hello.boot.nonce;
   const isNeeded =
-    expected !== null || hello.joins !== null || isOtherStart || !isSecond(own, hello.name);
+    expected !== null || hello.joins !== null || isOtherStart || !isRedundantLink(own, hello.name);
   if (isNeeded) return null;
-  // No mistake of anybody's: whoever was away dials before it knows that it is dialled.
+  // This is routine: a returning peer dials before it notices that it is being dialled.
   const message = `${hello.name} does not dial ${self.name}, ${self.name} dials ${hello.name}`;
   return new HearsayError('UNAVAILABLE', message);
 }
 
 /**
- * One connection a pair: whoever comes without need would take the place of the one that is there. Where
- * members are given, the name that comes first dials. Elsewhere either may have to; of two that dial each
- * other at one moment the first name keeps its connection, or both would be refused again and again.
+ * True if the incoming link is redundant. Each pair keeps one link. With static membership the lower name dials.
+ * Otherwise both may dial at once, and the lower name keeps its link, or they would reject each other for ever.
  */
-function isSecond({ state, members, hasDialled }: ReplicaIntroduction, name: Name): boolean {
+function isRedundantLink({ state, members, hasDialled }: ReplicaIntroduction, name: Name): boolean {
   const isFirst = state.self.name < name;
   if (members !== null) return isFirst;
   const isLinked = (state.peers.get(name)?.link ?? null) !== null;
   return hasDialled(name) && (isFirst || isLinked);
 }
 
-/** Where the members are given by name, others are none. */
+/** With static membership, rejects names that are not listed. */
 function refusalOfName(own: ReplicaIntroduction, { name }: ReplicaHello): HearsayError | null {
   const ownName = own.state.self.name;
   const others = (own.members ?? [])
@@ -139,8 +137,8 @@ function refusalOfName(own: ReplicaIntroduction, { name }: ReplicaHello): Hearsa
 }
 
 /**
- * Whoever is of the cluster is heard: a replica that was away does not know who its members are. But of
- * two with one name, the one that is there already stays, unless the other one is the member.
+ * Rejects a duplicate name, unless the newcomer is the member. Unknown replicas of the cluster are accepted, because
+ * this replica's list of members may be stale.
  */
 function refusalOfRival(state: ReplicaState, hello: ReplicaHello): HearsayError | null {
   const { self, peers, membership } = state;
@@ -150,7 +148,7 @@ function refusalOfRival(state: ReplicaState, hello: ReplicaHello): HearsayError 
         `${hello.boot.number}th start at ${hello.address}: a data directory is for one process`,
     );
   }
-  // It is told so, whoever has its name now.
+  // A retired identity must learn of its retirement, even if its name is in use again.
   if (membership.isRetired(hello.memberId)) return null;
   const peer = peers.get(hello.name);
   const isOwn = hello.name === self.name;
@@ -161,7 +159,7 @@ function refusalOfRival(state: ReplicaState, hello: ReplicaHello): HearsayError 
   return duplicate(hello.name, isOwn ? 'this replica' : (peer?.memberId ?? 'another'));
 }
 
-/** Why a process that is no replica yet cannot become one here. */
+/** Returns the reason why this process cannot join, or null. */
 function refusalOfJoiner(own: ReplicaIntroduction, hello: JoinerHello): HearsayError | null {
   const { state, cluster, members, initialHash } = own;
   const { self, peers, membership } = state;
@@ -169,7 +167,7 @@ function refusalOfJoiner(own: ReplicaIntroduction, hello: JoinerHello): HearsayE
     const words = `${self.name} at this address belongs to cluster ${cluster.clusterId}, not to ${hello.clusterId}`;
     return new HearsayError('UNAVAILABLE', words);
   }
-  // In the joiner's words: it ends with them.
+  // Worded from the joiner's side, because the joiner exits with this message.
   const mismatch = serviceMismatch(hello, cluster);
   if (mismatch !== null) {
     const code = mismatch.code === 'VERSION' ? 'VERSION' : 'REFUSED';
@@ -209,8 +207,8 @@ const duplicate = (name: Name, holder: string): HearsayError =>
   );
 
 /**
- * The message for an identity that is a member no more; null for one that is, or may become one. One that waits
- * to leave is heard until nobody can need it (rule C5).
+ * Returns the `retired` message for a former member, else null. A replica that waits to leave stays connected until
+ * no member can need it (rule C5).
  */
 export function retirementOf(
   state: ReplicaState,
@@ -218,20 +216,20 @@ export function retirementOf(
 ): Retired | null {
   const { membership } = state;
   const { memberId: id, cluster, joins } = hello;
-  // Of an earlier generation nobody goes on: whoever is left of it joins this one anew (rules F).
+  // Replicas of an earlier generation must join again (rules F).
   const isOutdated = cluster.generation < membership.generation;
   const isListed = membership.configuration.members.some((member) => member.id === id);
   if (!membership.isRetired(id) && (!isOutdated || isListed)) return null;
   const told = retirement(membership, id);
-  // Whoever does not know of it from the log begins anew, and takes along what only it has (rule D7).
+  // A replica that has not seen its retirement in the log rejoins, and resubmits its unshared updates (rule D7).
   const isWaiting = joins !== null && !isOutdated;
   const mayGo = told.isSettled && (!isWaiting || isDispensable(state, id));
   if (mayGo) return told;
-  // Its report or its records may be needed: unless another has its place.
+  // Its report or its records may still be needed, so it stays unless it was replaced.
   return isReplaced(state, hello) ? { ...told, isSettled: false } : null;
 }
 
-/** Another identity has the name of this one: a member, or somebody who is connected. */
+/** True if a member or a connected peer has the same name under another identity. */
 function isReplaced(
   { membership, peers, self }: ReplicaState,
   { name, memberId }: Pick<ReplicaHello, 'name' | 'memberId'>,
@@ -245,7 +243,7 @@ function isReplaced(
   );
 }
 
-/** The process at the other end, as the core is told of it. */
+/** Describes the peer to the core. */
 export function counterpartOf(hello: FrontendHello | ReplicaHello): Counterpart {
   const { role, name, address } = hello;
   if (role === 'frontend') return { role, name, address, stamps: hello.stamps === true };

@@ -1,7 +1,6 @@
 /**
- * The connections of a replica: it dials members, says hello, and decides whom it talks to. One
- * connection a pair: the name that comes first dials. A replica that is no member yet dials them all; so
- * does one that nobody reaches, for it may have moved.
+ * Dials a replica's peers and checks their hellos. Each pair has one link, which the lower name dials. A learner
+ * dials all members. Any replica also dials a lost peer, which may not know this replica's new address.
  */
 
 import { HearsayError } from '../../base/errors.js';
@@ -26,12 +25,12 @@ import {
 } from './handshake.js';
 
 /**
- * A member that is not connected for so long may have moved, or not know that it should dial, or that
- * there is a cluster: one that would found another waits for this (lookout.ts). By the next look but one.
+ * A member counts as lost after this long, which is the second call of `follow`. It may have moved, or lost its disk:
+ * `Lookout` waits for this dial before it founds a cluster.
  */
 const LOST_MS = 900;
 
-/** Where seeds said that somebody is who is no member: counts for so long, as they may know newer members. */
+/** How long to remember a non-member that a seed named. The seed may know a newer configuration. */
 const FOUND_MS = 60_000;
 
 export interface ReplicaMeetingsInit {
@@ -41,10 +40,10 @@ export interface ReplicaMeetingsInit {
   readonly transport: Transport;
   readonly scheduler: Scheduler;
   readonly service: Service;
-  /** Replicas that are asked where lost members are; null where the members are given. */
+  /** Replicas to ask for the addresses of lost members. Null with static membership. */
   readonly seeds: AddressSource | null;
   readonly onLinkUp: (link: LinkId, counterpart: Counterpart) => void;
-  /** A replica of another cluster came, and was refused. */
+  /** Receives the rejected hello of a replica of another cluster. */
   readonly onStranger?: ((hello: Hello) => void) | undefined;
 }
 
@@ -54,7 +53,7 @@ export class ReplicaMeetings {
   readonly #dialled: Dialled<Name>;
   /** Since when members are not connected. */
   readonly #lostSinceMs = new Map<Name, number>();
-  /** Where seeds and their members are, by the names that they gave, and when they last did. */
+  /** The addresses that seeds reported, and when. */
   readonly #found = new Map<Name, { readonly address: string; readonly atMs: number }>();
   #isAsking = false;
   readonly #seeds: AddressBook;
@@ -72,7 +71,7 @@ export class ReplicaMeetings {
     this.#introduction = { ...init.introduction, hasDialled };
   }
 
-  /** Dials whom it should as things are now: called whenever the members have changed, and each second. */
+  /** Updates the set of dialled peers. Called after each membership change, and every second. */
   follow(): void {
     const { introduction, scheduler } = this.#init;
     const { state, members } = introduction;
@@ -89,7 +88,7 @@ export class ReplicaMeetings {
       if (link !== null) {
         this.#lostSinceMs.delete(name);
         this.#found.delete(name);
-        // The side that dialled the connection goes on dialling, and the other one does not.
+        // Only the side that dialled the link redials it.
         if (this.#dialled.linkTo(name) === link) wanted.push(this.#addressOf(peer));
         continue;
       }
@@ -122,7 +121,7 @@ export class ReplicaMeetings {
       .map(([name, { address }]) => ({ name, address }));
   }
 
-  /** Forgets replicas that have left and are not heard of: they would be dialled as long as anybody is lost. */
+  /** Forgets former members. Otherwise they would be dialled whenever a member is lost. */
   #forgetStrangers(peers: readonly Peer[], nowMs: number): void {
     const members = new Set(peers.map(({ name }) => name));
     for (const name of this.#lostSinceMs.keys()) {
@@ -133,7 +132,7 @@ export class ReplicaMeetings {
     }
   }
 
-  /** Members, as far as they are known; those that are only learners dial by themselves. */
+  /** Peers named in the current, previous or proposed configuration. Learners dial by themselves. */
   #members(): Peer[] {
     const { membership, peers } = this.#init.introduction.state;
     const { configuration, previous, proposed } = membership;
@@ -147,7 +146,7 @@ export class ReplicaMeetings {
     return { name, address: this.#found.get(name)?.address ?? address };
   }
 
-  /** Asks the next seed who it is, and who the members are: what others said may be old. */
+  /** Asks the next seed for the current addresses of the members. */
   async #askSeed(): Promise<void> {
     const { scheduler, introduction } = this.#init;
     // Check before rotating: a silent seed must not use up the turns of the seeds after it.
@@ -164,7 +163,7 @@ export class ReplicaMeetings {
     }
   }
 
-  /** Looks whether anybody is where a member should be; tells only where surely nobody is. */
+  /** Calls `onDead` only if it is certain that nothing listens at the member's address. */
   async probe(name: Name, onDead: () => void): Promise<void> {
     const { transport, introduction } = this.#init;
     const { state, members } = introduction;
@@ -183,7 +182,7 @@ export class ReplicaMeetings {
       if (isStranger) this.#init.onStranger?.(hello);
       return refusal;
     }
-    // The side that dialled has said its hello already.
+    // The side that dialled has already sent its hello.
     if (expected === null) links.send(link, replicaHello(this.#introduction));
     if (hello.role === 'client' || hello.role === 'joiner') return null;
     if (hello.role === 'replica') {
@@ -191,16 +190,16 @@ export class ReplicaMeetings {
       if (retirement !== null) {
         links.send(link, retirement);
         links.flush();
-        links.close(link, { kind: 'normal', message: 'this identity is a member no more' });
+        links.close(link, { kind: 'normal', message: 'this identity is retired' });
         return null;
       }
     }
     const before = hello.role === 'replica' ? state.peers.get(hello.name)?.link : undefined;
     this.#init.onLinkUp(link, counterpartOf(hello));
-    // Not where the core has refused the newer one, which may be of a copied directory.
+    // Keep the old link if the core rejected the new one, which may come from a copied data directory.
     if (before != null && state.peers.get(hello.name)?.link === link) {
-      // Its end may not have been noticed yet; or one of the two is an impostor, and the other dials again.
-      const message = `a newer connection of ${hello.name} takes the place of this one`;
+      // The old link may be dead without notice. If its peer is alive, that peer redials.
+      const message = `a newer connection of ${hello.name} replaces this one`;
       links.reject(before, new HearsayError('UNAVAILABLE', message));
     }
     return null;
@@ -215,11 +214,11 @@ export class ReplicaMeetings {
   }
 }
 
-/** False only where the machine says that nobody listens; silence says nothing. */
+/** False only if the connection is refused. A timeout proves nothing. */
 export async function isListening(transport: Transport, address: string): Promise<boolean> {
   try {
     const connection = await transport.dial(address);
-    connection.close({ kind: 'normal', message: 'only looked whether anybody is there' });
+    connection.close({ kind: 'normal', message: 'liveness probe' });
     return true;
   } catch (error) {
     const cause: unknown = error instanceof Error ? error.cause : undefined;

@@ -1,4 +1,4 @@
-/** A process tells the one who started it what it waits for, and when it is ready. */
+/** Logs what a starting process waits for, and when it is ready. */
 
 import type { EventSink } from '../../ports/event-sink.js';
 import type { Scheduler } from '../../ports/scheduler.js';
@@ -6,7 +6,7 @@ import type { Scheduler } from '../../ports/scheduler.js';
 /** A process that is ready by the first look has waited for nothing worth a line. */
 const LOOK_EVERY_MS = 1000;
 
-/** The reason for waiting may change with each look: one line in so many looks. */
+/** The reason may change with every check, so only every fifth check may log. */
 const LOOKS_A_LINE = 5;
 
 export interface Announced {
@@ -16,7 +16,7 @@ export interface Announced {
   readonly waitsFor: () => string | null;
 }
 
-/** Looks until it is ready; gives a function that ends that. */
+/** Polls until the process is ready. Returns a function that stops polling. */
 export function announceReadiness(
   { url, isReady, waitsFor }: Announced,
   { scheduler, sink }: { readonly scheduler: Scheduler; readonly sink: EventSink },

@@ -117,10 +117,10 @@ export class Conversation {
   readonly #scheduler: Scheduler;
   readonly #arrived: Message[] = [];
   #end: HearsayError | null = null;
-  /** Wakes the one that waits for a message, or for the end. */
+  /** Wakes `hear`. */
   #onArrival: () => void = () => {};
 
-  /** Rejects where nobody answers at the address. */
+  /** Rejects if the address does not answer. */
   static async begin(
     transport: Transport,
     scheduler: Scheduler,

@@ -12,7 +12,7 @@ export interface DialledInit {
   readonly links: Links;
   /** The first message on each connection. */
   readonly hello: () => Hello;
-  /** Whether a connection ends at once when it is not wanted any more; else it is only not dialled again. */
+  /** If true, an unwanted connection closes at once. Otherwise it stays open, but is not redialled. */
   readonly endsUnwanted: boolean;
 }
 
@@ -61,12 +61,11 @@ export class Dialled<Key extends string> {
     return [...this.#kept.keys()];
   }
 
-  /** The connection that stands; null while there is none. */
   linkTo(key: Key): LinkId | null {
     return this.#kept.get(key)?.link ?? null;
   }
 
-  /** The key of a connection; null where somebody else dialled it. */
+  /** Returns null for an incoming connection. */
   keyOf(link: LinkId): Key | null {
     return this.#keys.get(link) ?? null;
   }

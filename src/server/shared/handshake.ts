@@ -1,12 +1,12 @@
-/** Both ends of a connection must agree on this before anything else is said (rules I). */
+/** Checks that both ends of a connection agree on protocol, service and cluster (rules I). */
 
 import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
+import type { Service } from '../../service/define.js';
 import { PROTOCOL_VERSIONS } from '../../wire/codec.js';
-import { pack } from '../../wire/msgpack.js';
 import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
 import type { ClusterIdentity, Hello } from '../../wire/messages.js';
-import type { Service } from '../../service/define.js';
+import { pack } from '../../wire/msgpack.js';
 
 /** The id of a cluster whose members are given at start (`--members`): its service and their names. */
 export const givenClusterId = (service: string, members: readonly string[]): string =>
@@ -18,7 +18,7 @@ export function clusterOf(service: Service, members: readonly string[]): Cluster
   return { ...foundedCluster(service, clusterId, 0), epoch: 1 };
 }
 
-/** A cluster whose founder drew its id; `epoch` is its teller's label, and 0 until it has one. */
+/** The identity of a cluster with dynamic membership. The sender of a hello fills in the epoch. */
 export function foundedCluster(
   service: Service,
   clusterId: string,
@@ -54,7 +54,7 @@ export function serviceMismatch(own: ServiceIdentity, other: ServiceIdentity): H
   if (own.service !== other.service) {
     return new HearsayError(
       'INVALID',
-      `service ${other.service} is served there, ${own.service} here; give all parts the same --service`,
+      `service ${other.service} is served there, ${own.service} here; give all processes the same --service`,
     );
   }
   const [low, high] = other.serviceVersion;
@@ -70,22 +70,22 @@ export function serviceMismatch(own: ServiceIdentity, other: ServiceIdentity): H
     return new HearsayError(
       'VERSION',
       `version ${high} of service ${own.service} has other tables there (schema ${other.schemaHash}) than ` +
-        `here (schema ${own.schemaHash}); run the same one everywhere: other tables take another version`,
+        `here (schema ${own.schemaHash}); run the same one everywhere: changed tables need a new version`,
     );
   }
   return null;
 }
 
-/** Why somebody of this cluster is none of ours, or null. */
+/** Returns the reason why the peer does not belong to this cluster, or null. */
 export function clusterMismatch(own: ClusterIdentity, other: ClusterIdentity): HearsayError | null {
   const mismatch = serviceMismatch(own, other);
   if (mismatch !== null) return mismatch;
   if (other.clusterId === UNKNOWN_CLUSTER) return null;
-  // Replicas of an earlier generation are told that they are of the past; front ends learn the latest.
+  // Generations may differ: an outdated replica must learn that it is retired, and a front end adopts the latest.
   if (own.clusterId !== other.clusterId) {
     return new HearsayError(
       'INVALID',
-      `cluster ${other.clusterId} there, ${own.clusterId} here; join one of them, or give all parts the ` +
+      `cluster ${other.clusterId} there, ${own.clusterId} here; join one of them, or give all processes the ` +
         'same --members',
     );
   }

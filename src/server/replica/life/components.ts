@@ -14,12 +14,12 @@ export interface LifeComponents extends Omit<ReplicaComponents, 'journal' | 'dat
   readonly openDatabase: (member: MemberId) => Promise<StateDatabase>;
 }
 
-/** The cluster says who its members are. */
+/** Dynamic membership: the cluster's log lists the members. */
 export interface WantedCluster {
   readonly kind: 'founded';
   /** Without data: found a cluster, unless a seed answers for one. */
   readonly founds: boolean;
-  /** Where replicas to join may be; null: nowhere. */
+  /** The addresses of replicas to join, if any were given. */
   readonly seeds: AddressSource | null;
   /** Without data: take the place of a dead member of the same name. */
   readonly replaces: boolean;
@@ -32,7 +32,7 @@ export type LifeCluster =
   | { readonly kind: 'fixed'; readonly members: readonly MemberAddress[] }
   | WantedCluster;
 
-/** The state that a cluster begins with; out of a backup also what was executed before. */
+/** A cluster's initial state. A restored backup also records which updates were executed. */
 export interface BeginningState {
   readonly stateHash: string;
   readonly database: Uint8Array;
@@ -41,11 +41,11 @@ export interface BeginningState {
 
 export interface LifeInit extends ReplicaSettings {
   readonly cluster: LifeCluster;
-  /** The state that a new cluster begins with; asked for only where it is needed. */
+  /** Loads the initial state. Called only if that state is needed. */
   readonly initial: () => Promise<BeginningState>;
   /** Data that began otherwise, or a cluster that did, are refused (`--import`). */
   readonly expectsInitial: boolean;
-  /** Its port is open; what it waits for, before it has its data or serves, can be asked for. */
+  /** Runs when the port is open, so that health checks can report what the process waits for. */
   readonly onOpen?: (life: { readonly waitsFor: string | null }) => void;
   /** The process must end, with the error's status; the life is over. */
   readonly onHalt: (error: FatalError | HearsayError) => void;

@@ -1,17 +1,16 @@
 /**
- * The one port of a process, open from its first moment to its last. Identities come and go behind it:
- * connections go to the one that serves, and are turned away with a reason while there is none. Who came
- * is told, for a founder has to know whether somebody misses it.
+ * Keeps a replica's port open while its identities change. Connections go to the current driver, and are rejected
+ * with a reason while there is no driver. Rejected hellos are reported, because they show a founder its old cluster.
  */
 
+import { HearsayError } from '../../../base/errors.js';
 import type {
   Connection,
   HttpAnswer,
-  ListenInit,
   Listener,
+  ListenInit,
   Transport,
 } from '../../../ports/transport.js';
-import { HearsayError } from '../../../base/errors.js';
 import { decodeFrame, encodeFrames } from '../../../wire/codec.js';
 import type { Hello } from '../../../wire/messages.js';
 
@@ -21,9 +20,9 @@ export interface FrontDoorInit {
   readonly address: string;
   readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
   readonly onNuisance: (what: string) => void;
-  /** Why nobody serves now, in words. */
+  /** Explains why no driver serves. */
   readonly reason: () => string;
-  /** Somebody who is turned away has said this. */
+  /** Receives the hello of each rejected peer. */
   readonly onCaller?: (hello: Hello) => void;
 }
 
@@ -59,7 +58,7 @@ export class FrontDoor {
     return this.#listener.address;
   }
 
-  /** A transport whose only listener gets those who come to this door, until it is closed. */
+  /** Returns a transport whose listener receives this port's connections until it closes. */
   transport(): Transport {
     return {
       dial: (address) => this.#init.transport.dial(address),
@@ -82,7 +81,7 @@ export class FrontDoor {
   #onConnection(connection: Connection): void {
     if (this.#within !== null) return this.#within.onConnection(connection);
     connection.onClose = () => {};
-    // The side that dialled speaks first; one that says nothing is shown out by the listener.
+    // Wait for the peer's hello. The listener closes silent connections.
     connection.onFrame = (frame) => {
       connection.onFrame = () => {};
       const hello = helloIn(frame);

@@ -68,7 +68,7 @@ export function makeJoinedIdentity(
   return place.begin({ identity, snapshot, metadata });
 }
 
-/** Clients know by its beginning a cluster that goes on with a backup of theirs. */
+/** The id of a restored cluster derives from the old id, so that clients recognise it. */
 function newClusterId(random: Random, earlier: string | undefined): string {
   const nonce = random.nonce(CLUSTER_NONCE);
   return earlier === undefined ? nonce : clusterIdAfter(earlier, nonce);
@@ -85,7 +85,7 @@ const foundedState = (founder: Member, version: number): SnapshotState => ({
   forced: { ...NO_FORCED, executed: 0, executedView: ZERO_BALLOT, mayVote: true },
 });
 
-/** Rejects with FatalError or HearsayError INVALID where data were made otherwise than is wanted now. */
+/** Rejects with FatalError or INVALID if the existing data contradict `--members` or `--import`. */
 export async function expectSuitable(
   { cluster, expectsInitial, initial }: Pick<LifeInit, 'cluster' | 'expectsInitial' | 'initial'>,
   { initialHash, clusterId }: Identity,
@@ -101,13 +101,13 @@ export async function expectSuitable(
   if (stateHash === initialHash) return;
   const message =
     `${where} began with another initial state (${initialHash}) than the one wanted now ` +
-    `(${stateHash}): choose another --data, or leave --import out to go on with what is there`;
+    `(${stateHash}): choose another --data, or leave --import out to keep the existing data`;
   throw new HearsayError('INVALID', message);
 }
 
 const BOOT = 'boot';
 
-/** Characters that tell two starts with the same number apart, and that make its origin (rule A1). */
+/** Length of the nonce that distinguishes two starts with the same number, and names the origin (rule A1). */
 const START_NONCE = 6;
 
 /**

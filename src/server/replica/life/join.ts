@@ -29,26 +29,24 @@ import { SnapshotDownload } from './snapshot-download.js';
 const PAUSE_MS = 500;
 /** A member makes a snapshot and waits for its disk before the first piece. */
 const PIECE_MS = 30_000;
-/** Told to a replica that is being asked when this process ends. */
 const STOPPING = 'this process ends';
-/** Of what others say, in words of this process's own. */
+/** The longest quote of a peer's reason. */
 const WHY_LENGTH = 200;
-/** A process that died silently is taken for connected so long; who has just started finds the others by then. */
+/** A peer that died silently counts as connected for this long. A restarted member has also reconnected by then. */
 const DUPLICATE_PATIENCE_MS = LIMITS.deadPeerMs + 2000;
 
 export interface JoinInit extends Asker {
-  /** Where replicas of the cluster may be. */
   readonly seeds: AddressSource;
-  /** The process waits also while a dead member has its name: the operator may retire that one. */
+  /** Waits without limit while a dead member has this name, because the operator may retire that member. */
   readonly isPatient: boolean;
   /** The only member whose snapshot will do (rule C6). @default any member */
   readonly donor?: Name | null;
 }
 
 export interface Joined {
-  /** Of the member that gave the snapshot. */
+  /** The hello of the member that sent the snapshot. */
   readonly hello: ReplicaHello;
-  /** As it came: it begins a journal as it is. */
+  /** The encoded snapshot, which the journal stores unchanged. */
   readonly snapshot: Uint8Array;
 }
 
@@ -59,7 +57,7 @@ export class Joiner {
   #isStopped = false;
   #duplicateSinceMs: number | null = null;
 
-  /** In words, for people who wait. */
+  /** Describes the current obstacle, for logs and health checks. */
   waitsFor: string;
 
   constructor(init: JoinInit) {
@@ -68,8 +66,8 @@ export class Joiner {
   }
 
   /**
-   * Resolves with null once it was stopped. Rejects with FatalError, or with HearsayError INVALID for
-   * another initial state, where the cluster will not have it.
+   * Resolves with null after `stop`. Rejects with FatalError if the cluster refuses for good, or with INVALID if the
+   * initial states differ.
    */
   async join(): Promise<Joined | null> {
     while (!this.#isStopped) {
@@ -114,12 +112,12 @@ export class Joiner {
         return { hello, snapshot: await this.#downloadSnapshot(hello, conversation) };
       } finally {
         this.#conversation = null;
-        conversation.close('the snapshot is here, or does not come');
+        conversation.close('the download has ended');
       }
     } catch (error) {
       if (error instanceof FatalError) throw error;
       if (error instanceof Refusal) this.#throwIfFinal(error);
-      // A replica that waits as well says for whom, perhaps for this one: the rest is left out.
+      // Two waiting replicas quote each other's reasons, which would grow without a limit.
       const why = thrownText(error).slice(0, WHY_LENGTH);
       this.waitsFor = `${describeTarget(this.#init)} (${address}: ${why})`;
       return null;
@@ -145,7 +143,7 @@ export class Joiner {
       }
       const whole = this.#download.take(answer);
       if (whole !== null) {
-        // A snapshot of a form that is not known here must not become anybody's beginning.
+        // Throws for an unknown format, before the snapshot is stored.
         decodeSnapshot(whole);
         return whole;
       }

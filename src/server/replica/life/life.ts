@@ -50,26 +50,26 @@ export class ReplicaLife {
   readonly #door: FrontDoor;
   #driver: ReplicaDriver | null = null;
   #joiner: Joiner | null = null;
-  /** While it looks whether it has to found a cluster; else null. */
+  /** Set while a founder looks for an existing cluster. */
   #lookout: Lookout | null = null;
-  /** Taken over from the identity before, and not yet in this one's log. */
+  /** Updates of the previous identity that are not yet in this identity's log. */
   #takenOver: readonly UpdateBody[] = [];
   /** The member that the present identity was rebuilt from; null if any member could give the snapshot. */
   #donor: Name | null = null;
-  /** True while it asks whether another cluster really misses it: once at a time, however many come. */
+  /** Limits `#onStranger` to one check at a time. */
   #isCheckingStranger = false;
   #isOver = false;
 
   /**
-   * Rejects with FatalError where port or data cannot be used, HearsayError INVALID where the data began
-   * otherwise than wanted.
+   * Resolves when the replica serves or has begun to join. Rejects with FatalError if the port or the data are
+   * unusable, and with INVALID if the data have another initial state.
    */
   static async start(components: LifeComponents, init: LifeInit): Promise<ReplicaLife> {
     const { transport, sink, place } = components;
     let life: ReplicaLife | null = null;
     const reason = (): string =>
       `${init.name} does not serve yet: it waits for ${life?.waitsFor ?? 'its start'}`;
-    // Two processes that were given the same data and the same port are told of the data.
+    // Open the data first: if both data and port are in use, the error should name the data.
     const residence = await place.open();
     try {
       const door = await FrontDoor.open({
@@ -103,12 +103,12 @@ export class ReplicaLife {
     return this.#door.address;
   }
 
-  /** The replica that serves now; null while there is none. */
+  /** Null while the process has no identity. */
   get driver(): ReplicaDriver | null {
     return this.#driver;
   }
 
-  /** In words, what it waits for before it serves as a member; null: nothing. */
+  /** Describes what keeps the replica from serving as a member, or is null. */
   get waitsFor(): string | null {
     if (this.#driver === null)
       return this.#joiner?.waitsFor ?? this.#lookout?.waitsFor ?? 'its data';
@@ -116,12 +116,12 @@ export class ReplicaLife {
     return this.#driver.waitsFor ?? (this.#driver.isCounted ? null : 'what the other members have');
   }
 
-  /** Whether it serves, and counts: until its start is granted it may be a copy, which has to end. */
+  /** True for a member whose incarnation is confirmed. Before that, the process may be a copy that has to stop. */
   get isOfUse(): boolean {
     return this.#driver !== null && this.#driver.isMember && this.#driver.isClaimed;
   }
 
-  /** Ends in good order: what is in hand is answered, everything is on the disk. */
+  /** Answers the open requests and writes everything to disk, then stops. */
   async drain(): Promise<void> {
     await this.#finish((driver) => driver.drain());
   }
@@ -201,7 +201,7 @@ export class ReplicaLife {
     return this.#join({ clusterId, addresses, takeOver, isPatient: true });
   }
 
-  /** A replica of another cluster came. If that one misses this replica, it was there first (rule C1). */
+  /** Handles a replica of another cluster. If that cluster lists this replica, it is the older one (rule C1). */
   async #onStranger(hello: Hello, residence: Residence): Promise<void> {
     const { cluster, name } = this.#init;
     const driver = this.#driver;
@@ -232,7 +232,7 @@ export class ReplicaLife {
     return this.#init.advertise ?? this.#door.address;
   }
 
-  /** Whatever ends it before it serves, the next process can open its data. */
+  /** Closes the journal if the driver does not start, so that the next process can open it. */
   async #serve(residence: Residence): Promise<void> {
     try {
       await this.#startDriver(residence);
@@ -273,7 +273,7 @@ export class ReplicaLife {
           },
           onHalt: (error) => this.#halt(error),
           onEnd: (end, donor) => void this.#renew(identity, end, donor),
-          // Later: this one may end by it, and has the caller in hand.
+          // Deferred, because this may kill the driver, which is still handling the hello.
           onStranger: (hello) =>
             this.#components.scheduler.soon(() => void this.#onStranger(hello, residence)),
         },
@@ -282,7 +282,7 @@ export class ReplicaLife {
       database.close();
       throw error;
     }
-    // Ended while it started.
+    // The process was stopped while the driver started.
     if (this.#isOver) await this.#driver.kill();
   }
 
@@ -299,15 +299,15 @@ export class ReplicaLife {
     this.#takenOver = [];
     try {
       await journal.writeMeta(RESUBMIT, null);
-      const what = `${length} updates of the identity before have been taken over`;
+      const what = `${length} updates of the previous identity have been taken over`;
       this.#components.sink.say('info', what);
     } catch (error) {
-      // A driver that has stopped meanwhile has said why; the next start takes them over once more.
+      // A stopped driver has already logged the cause. The next start resubmits the updates.
       if (!this.#isOver && this.#driver !== null) this.#halt(fatal(error));
     }
   }
 
-  /** An identity is over: its data are put away, and another one takes its place. */
+  /** Archives the data of an identity that has ended, and joins as a new identity. */
   async #renew(
     old: Identity,
     { reason, bodies, lost, others }: IdentityEnd,
@@ -322,8 +322,8 @@ export class ReplicaLife {
     try {
       if (lost.length > 0) {
         await place.keep('lost-forced', lost);
-        const what = `${lost.length} forced updates were answered here, and are lost: another generation has gone on without them`;
-        sink.say('error', `${what}; lost-forced.json in the directory that is put away has them`);
+        const what = `${lost.length} forced updates were answered here, and are lost: a newer generation does not have them`;
+        sink.say('error', `${what}; lost-forced.json in the archived directory has them`);
       }
       if (reason === 'removed' && rebuildsFrom === null) {
         const where = await place.putAway();

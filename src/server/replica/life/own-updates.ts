@@ -1,4 +1,4 @@
-/** Updates that a replica accepted and nobody else has, when its identity is over (rule D7). */
+/** Collects the updates that only this replica has when its identity ends (rule D7). */
 
 import { memberOf } from '../../../base/ids.js';
 import type { Final } from '../../../log/membership.js';
@@ -7,7 +7,7 @@ import type { ReplicaEffect } from '../../../replica/effects.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { IdentityEnd } from '../components.js';
 
-/** What is over, and what goes on to the next identity. */
+/** Describes the end of an identity, and what the next identity inherits. */
 export function identityEnd(
   state: ReplicaState,
   { reason, message, finals }: Extract<ReplicaEffect, { kind: 'end' }>,
@@ -17,7 +17,7 @@ export function identityEnd(
   return { reason, message, bodies, lost: lostForcedUpdates(state, finals), others };
 }
 
-/** Bodies of the own records above these finals, in the log's order; an origin that is not named counts 0. */
+/** Returns this replica's updates beyond the end offsets, in log order. An unlisted origin has offset 0. */
 export function unsharedUpdates(
   { log, self }: Pick<ReplicaState, 'log' | 'self'>,
   finals: readonly Final[],
@@ -32,7 +32,7 @@ export function unsharedUpdates(
   return bodies;
 }
 
-/** Forced updates that were committed here above the final of their generation: somebody went on without. */
+/** Returns the forced updates that were committed here, but that the next generation does not have. */
 function lostForcedUpdates(
   { forced, membership }: Pick<ReplicaState, 'forced' | 'membership'>,
   finals: readonly Final[],

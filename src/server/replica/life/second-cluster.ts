@@ -1,7 +1,6 @@
 /**
- * A founder that lost its disk and is started again by the same command would found a second cluster
- * beside the first. The first one tells: its members miss this replica, and dial it (rule C1). What
- * clients have written to a second one by then is kept until a person has said which of the two stays.
+ * Gives up a second cluster. A founder that lost its disk may found one, and learns of the first cluster when its old
+ * peers dial it (rule C1). Data that clients wrote in the meantime are kept until an operator chooses a cluster.
  */
 
 import { FatalError } from '../../../base/errors.js';
@@ -20,11 +19,11 @@ import { encodeUpdates, readUpdates, RESUBMIT } from './resubmission.js';
 export interface Written {
   readonly causal: readonly UpdateBody[];
   readonly forced: readonly UpdateBody[];
-  /** Nothing has left the logs: that is all of it. */
+  /** True if the logs were never compacted, so the lists are complete. */
   readonly isWhole: boolean;
 }
 
-/** Null where others are, or were, members: they have it as well, and no founder gives that up alone. */
+/** Returns null if the cluster ever had another member, because the founder cannot give it up alone. */
 export function writtenToFounder(state: ReplicaState): Written | null {
   const { self, membership, forced, log } = state;
   const { members } = membership.configuration;
@@ -45,18 +44,17 @@ export function writtenToFounder(state: ReplicaState): Written | null {
 const isEmpty = ({ causal, forced, isWhole }: Written): boolean =>
   isWhole && causal.length + forced.length === 0;
 
-/** The journal's metadata that say which cluster was there first, until that is decided. */
+/** The journal's metadata key that stores the first cluster until the operator decides. */
 const FIRST_CLUSTER = 'first-cluster';
 
-/** For log lines: why a founder founds nothing, or does not go on. */
 export const describeFirstCluster = (name: Name, { clusterId, teller }: FirstCluster): string =>
   `cluster ${clusterId} is there already, and ${name} is missing in it, says ${teller}`;
 
 type Founder = Asker & { readonly place: ReplicaPlace; readonly sink: EventSink };
 
 /**
- * Ends the founder of a second cluster. Answers what its next identity takes along. Rejects with
- * FatalError where clients wrote something, and nobody has said that this one is to go.
+ * Stops the founder of a second cluster, and returns the updates to resubmit. Rejects with FatalError if clients
+ * wrote data and `--replace` was not given.
  */
 export async function giveUpSecond(
   driver: { kill(keep: () => Promise<void>): Promise<void> },
@@ -91,8 +89,8 @@ export interface GivenUp {
 }
 
 /**
- * At a start: null where these data are to be served. Rejects with FatalError where they are of a second
- * cluster, and nobody has decided.
+ * Checks at a start whether the data belong to a second cluster. Returns null if they can be served. Rejects with
+ * FatalError while the operator has not decided.
  */
 export async function resolveSecondCluster(
   { identity, journal }: Residence,
@@ -120,9 +118,9 @@ function twoClustersError(
 ): FatalError {
   return new FatalError(
     `there are two clusters: ${name} founded ${second} without its old disk, while ${clusterId}, of which ` +
-      `${teller} is a member, counts ${name} among its own. Clients have written to both, so ${name} serves ` +
-      `neither. To keep ${clusterId}, start ${name} with --replace: it joins, makes the causal updates in its ` +
-      `log again, and puts ${where} away with the rest. To keep ${second}, end all replicas of ` +
+      `${teller} is a member, counts ${name} as a member. Clients have written to both, so ${name} serves ` +
+      `neither. To keep ${clusterId}, start ${name} with --replace: it joins, resubmits the causal updates in its ` +
+      `log, and archives ${where} with the rest. To keep ${second}, end all replicas of ` +
       `${clusterId}, or retire ${name} there, and start ${name} again`,
   );
 }

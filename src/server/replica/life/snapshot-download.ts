@@ -1,11 +1,10 @@
 /**
- * A snapshot on its way to a new replica: pieces are asked for one after the other, from whichever
- * member answers. It resumes where it was with a member that has the same snapshot, and begins again with
- * one that has another. What is whole is believed only if its hash is right.
+ * Downloads a snapshot piece by piece, and verifies its hash. The download resumes with any member that has the same
+ * snapshot, and restarts otherwise.
  */
 
-import { HearsayError } from '../../../base/errors.js';
 import { RunningHash } from '../../../base/digest.js';
+import { HearsayError } from '../../../base/errors.js';
 import type { GetSnapshot, SnapshotPart } from '../../../wire/membership-messages.js';
 
 interface Underway {
@@ -36,11 +35,11 @@ export class SnapshotDownload {
   }
 
   /**
-   * Takes a piece; answers the whole once it is here, else null. Throws HearsayError INVALID, and has
-   * forgotten everything, where a piece does not fit or the whole has another hash.
+   * Adds a piece, and returns the snapshot once it is complete. If the piece does not fit or the hash is wrong,
+   * discards the download and throws INVALID.
    */
   take({ hash, size, offset, bytes }: SnapshotPart): Uint8Array | null {
-    // A member that has not what was begun begins with what it has.
+    // A member that has another snapshot starts at offset 0.
     if (offset === 0) {
       this.#underway = { hash, size, pieces: [], received: 0, running: new RunningHash() };
     }
@@ -48,7 +47,7 @@ export class SnapshotDownload {
     const fits = at !== null && at.hash === hash && at.size === size && at.received === offset;
     if (!fits || bytes.length === 0 || offset + bytes.length > size) {
       this.#underway = null;
-      throw new HearsayError('INVALID', 'a piece of a snapshot came that does not fit');
+      throw new HearsayError('INVALID', 'received a snapshot piece that does not fit');
     }
     at.pieces.push(bytes);
     at.running.update(bytes);
@@ -57,7 +56,10 @@ export class SnapshotDownload {
     this.#underway = null;
     const found = at.running.finish();
     if (found === hash) return joined(at.pieces, size);
-    throw new HearsayError('INVALID', `a snapshot came with hash ${found}, announced as ${hash}`);
+    throw new HearsayError(
+      'INVALID',
+      `received a snapshot with hash ${found}, announced as ${hash}`,
+    );
   }
 }
 
