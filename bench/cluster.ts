@@ -1,7 +1,7 @@
 /** The cluster under test: the program's own launcher starts its parts, each a process of its own. */
 
 import { join } from 'node:path';
-import { connectForBackup } from '../src/client/connect.js';
+import { connectForCommand } from '../src/client/connect.js';
 import {
   checkReadiness,
   spawnChild,
@@ -59,7 +59,7 @@ export async function startBenchCluster(init: BenchClusterInit): Promise<BenchCl
   const cluster = new LocalCluster(
     { frontends: frontendCount, service: kv.name, data, gossipLog, page: false },
     plan,
-    { newRunner, connect: connectForBackup, findFreePorts, scheduler, random },
+    { newRunner, connect: connectForCommand, findFreePorts, scheduler, random },
   );
   return {
     frontends: await cluster.start(),

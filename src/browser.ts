@@ -25,7 +25,7 @@ export type {
   UpdateResult,
 } from './client/api.js';
 export type { ClientEvent, ClientEvents, ClientListener } from './client/events.js';
-export type { ReconnectOptions } from './client/reconnect.js';
+export type { ReconnectOptions } from './client/frontend-connection.js';
 export type { ArgumentDescription, OperationDescription } from './base/operation-description.js';
 export type { TraceEvent } from './wire/messages.js';
 export { connect } from './client/browser-connect.js';

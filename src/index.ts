@@ -30,7 +30,7 @@ export type {
   UpdateResult,
 } from './client/api.js';
 export type { ClientEvent, ClientEvents, ClientListener } from './client/events.js';
-export type { ReconnectOptions } from './client/reconnect.js';
+export type { ReconnectOptions } from './client/frontend-connection.js';
 export type { Database, SqlRow, SqlValue, StateDatabase } from './ports/database.js';
 export type { Source, SourceRow } from './ports/source.js';
 export type { ArgumentDescription, OperationDescription } from './base/operation-description.js';

@@ -26,9 +26,9 @@ const surroundings: Surroundings = {
   launcher: process.send === undefined ? null : new LauncherChannel(process),
   die,
   async connect(urls, options, credentials = {}) {
-    const { connectForBackup } = await import('./client/connect.js');
+    const { connectForCommand } = await import('./client/connect.js');
     const { credentialsFrom } = await import('./launch/secret-files.js');
-    return connectForBackup(urls, {
+    return connectForCommand(urls, {
       ...options,
       ...(await credentialsFrom(credentials, surroundings)),
     });

@@ -15,7 +15,7 @@ import type {
   TraceEvent,
 } from '../wire/messages.js';
 import type { ClientEvent, ClientListener } from './events.js';
-import type { ReconnectOptions } from './reconnect.js';
+import type { ReconnectOptions } from './frontend-connection.js';
 
 export interface ClientOptions {
   /** The user of all requests. @default the token's user, or '' */

@@ -11,8 +11,8 @@ import type { TlsAccess } from '../transport/tls.js';
 import { WebSocketTransport } from '../transport/ws-transport.js';
 import { unlessAborted } from './abortable.js';
 import type { BackupClient, Client, ClientOf, ClientOptions, ConnectOptions } from './api.js';
-import { SessionClient } from './driver.js';
 import { withTokenUser } from './checks.js';
+import { SessionClient } from './driver.js';
 
 /** A client that starts with TLS also uses TLS for every address that it learns. */
 function tlsOf(urls: readonly string[], { ca }: ClientOptions): TlsAccess | null {
@@ -49,12 +49,12 @@ export async function connect<Known extends Service = Service>(
   where: string | readonly string[],
   options: ConnectOptions = {},
 ): Promise<ClientOf<Known>> {
-  const client: Client = await connectForBackup(where, options);
+  const client: Client = await connectForCommand(where, options);
   return client as ClientOf<Known>;
 }
 
 /** Like `connect`, but returns the client with the extra methods that the commands use. */
-export async function connectForBackup(
+export async function connectForCommand(
   where: string | readonly string[],
   options: ConnectOptions = {},
 ): Promise<BackupClient> {

@@ -12,13 +12,16 @@ import type { Random } from '../base/random.js';
 import type { Discovery } from '../ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Transport } from '../ports/transport.js';
+import { withoutScheme } from '../runtime/address-book.js';
 import { CoreLoop } from '../runtime/core-loop.js';
 import { ABOVE_CORE_IDS, Questions } from '../runtime/questions.js';
 import { FAILED_UPDATES_PROTOCOL, type FailedUpdatesPage } from '../wire/failed-updates.js';
 import type {
   BackupPart,
+  ClientToFrontend,
   ControlAction,
   FrontendHello,
+  FrontendToClient,
   GetBackup,
   OperationDescription,
   SetStatus,
@@ -40,10 +43,9 @@ import type {
 } from './api.js';
 import { checkCall, nameOf, namesOf, withDefaults } from './checks.js';
 import { type ClientEvent, type ClientListener, ConnectionEvents } from './events.js';
-import { FrontendConnection, type FrontendMessage, plain } from './frontend-connection.js';
-import { OwnCluster } from './own-cluster.js';
+import { FrontendConnection } from './frontend-connection.js';
 import { type ClusterAccess, rebuildReplica, retireReplica } from './membership.js';
-import { Patience, reconnectOf } from './reconnect.js';
+import { OwnCluster } from './own-cluster.js';
 import type { SessionCall, SessionEffect, SessionEvent } from './session-events.js';
 import { hasPast, newSession, type SessionState } from './session-state.js';
 import { stepSession } from './session.js';
@@ -82,7 +84,6 @@ export class SessionClient implements PageClient, BackupClient {
   });
   #closedWhy = '';
   readonly #events = new ConnectionEvents();
-  readonly #patience: Patience;
 
   /** Starts to connect. See `ready`. */
   constructor(
@@ -91,9 +92,7 @@ export class SessionClient implements PageClient, BackupClient {
     session: SessionId,
     options: ConnectOptions,
   ) {
-    const reconnect = reconnectOf(options.reconnect);
     this.#components = components;
-    this.#patience = new Patience(components.scheduler, reconnect, (why) => void this.#close(why));
     this.#defaults = withDefaults(options);
     this.user = this.#defaults.user;
     this.#state = newSession({
@@ -110,12 +109,13 @@ export class SessionClient implements PageClient, BackupClient {
       },
     });
     this.#watched = new WatchedQueries(components.scheduler, () => this.#connection);
-    const how = { token: this.#defaults.token, reconnect };
+    const how = { token: this.#defaults.token, reconnect: options.reconnect };
     this.#connection = new FrontendConnection(components, addresses, how, {
       objectionTo: (hello, address) => this.#objectionTo(hello, address),
       onUnauthorized: (why) =>
         this.#loop.handle({ kind: 'passed-by', why, nowMs: this.#loop.nowMs() }),
       onUp: (frontend) => this.#onUp(frontend),
+      onGiveUp: (why) => void this.#close(why),
       onDown: (why) => this.#onDown(why),
       onMessage: (message) => this.#onMessage(message),
     });
@@ -270,7 +270,6 @@ export class SessionClient implements PageClient, BackupClient {
     this.#loop.stop();
     this.#closedWhy = why;
     this.#watched.close();
-    this.#patience.found();
     this.#questions.failAll(why);
     this.#events.closed(why);
     await Promise.all([this.#connection.close(), this.#components.discovery?.close() ?? null]);
@@ -307,7 +306,7 @@ export class SessionClient implements PageClient, BackupClient {
   }
 
   #ask<Result>(
-    make: (requestId: number) => FrontendMessage,
+    make: (requestId: number) => ClientToFrontend,
     timeoutMs = this.#defaults.timeoutMs,
   ): Promise<Result> {
     let timer: TimerHandle | undefined;
@@ -337,14 +336,19 @@ export class SessionClient implements PageClient, BackupClient {
   #objectionTo({ cluster }: FrontendHello, address: string): string | null {
     const nowMs = this.#loop.nowMs();
     const known = this.#connection.addresses;
-    const asked = { cluster, address: plain(address), known, hasPast: hasPast(this.#state), nowMs };
+    const asked = {
+      cluster,
+      address: withoutScheme(address),
+      known,
+      hasPast: hasPast(this.#state),
+      nowMs,
+    };
     const why = this.#cluster.objectionTo(asked);
     if (why !== null) this.#loop.handle({ kind: 'passed-by', why, nowMs });
     return why;
   }
 
   #onUp(frontend: string): void {
-    this.#patience.found();
     this.#events.up(frontend);
     this.#log.connected();
     this.#watched.connected();
@@ -356,14 +360,13 @@ export class SessionClient implements PageClient, BackupClient {
   }
 
   #onDown(why: string): void {
-    this.#patience.lost();
     this.#events.down(why);
     this.#questions.failAll('the front end disconnected');
     this.#cluster.lost(this.#loop.nowMs());
     this.#loop.handle({ kind: 'disconnected', nowMs: this.#loop.nowMs() });
   }
 
-  #onMessage(message: Parameters<FrontendConnection['handlers']['onMessage']>[0]): void {
+  #onMessage(message: FrontendToClient): void {
     switch (message.kind) {
       case 'updated':
       case 'answered':

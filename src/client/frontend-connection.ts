@@ -13,17 +13,19 @@ import { AddressBook, withoutScheme } from '../runtime/address-book.js';
 import { type LinkId, Links } from '../runtime/links.js';
 import { Backoff } from '../runtime/retry.js';
 import { PROTOCOL_VERSIONS } from '../wire/codec.js';
-import type {
-  ClientToFrontend,
-  FrontendHello,
-  FrontendToClient,
-  Hello,
-  Message,
-  Rejected,
+import {
+  type ClientToFrontend,
+  type FrontendHello,
+  type FrontendToClient,
+  type Hello,
+  kindsSent,
+  type Message,
+  type Rejected,
 } from '../wire/messages.js';
-import type { ReconnectOptions } from './reconnect.js';
 
-export type FrontendMessage = ClientToFrontend;
+const FOR_CLIENTS = kindsSent('frontend > client');
+const isForClient = (message: Message): message is FrontendToClient =>
+  FOR_CLIENTS.has(message.kind);
 
 /** The client tries the next front end if a dial or a hello takes longer than this. */
 const PATIENCE_MS = 1000;
@@ -47,6 +49,8 @@ interface Handlers {
   readonly onUnauthorized: (why: string) => void;
   readonly onUp: (address: string) => void;
   readonly onDown: (why: string) => void;
+  /** No front end was reached for `giveUpMs`. */
+  readonly onGiveUp: (why: string) => void;
   readonly onMessage: (message: FrontendToClient) => void;
 }
 
@@ -56,15 +60,15 @@ interface Waiter {
   readonly timer: TimerHandle;
 }
 
-export { withoutScheme as plain };
-
 export class FrontendConnection {
-  readonly handlers: Handlers;
+  readonly #handlers: Handlers;
   readonly #components: Components;
   readonly #book: AddressBook;
   readonly #backoff: Backoff;
   readonly #links: Links;
   readonly #token: string;
+  readonly #giveUpMs: number;
+  #giveUpTimer: TimerHandle | null = null;
   /** The address dialled last. */
   #dialled = '';
   #helloAtMs = 0;
@@ -82,13 +86,15 @@ export class FrontendConnection {
   constructor(
     components: Components,
     addresses: readonly string[],
-    { token, reconnect }: { token: string; reconnect: Required<ReconnectOptions> },
+    { token, reconnect }: { token: string; reconnect: ReconnectOptions | undefined },
     handlers: Handlers,
   ) {
+    const { firstPauseMs, longestPauseMs, giveUpMs } = reconnectOf(reconnect);
+    this.#giveUpMs = giveUpMs;
     this.#token = token;
     this.#components = components;
     this.#book = new AddressBook(components.discovery ?? null, addresses);
-    this.#backoff = new Backoff(reconnect.firstPauseMs, reconnect.longestPauseMs);
+    this.#backoff = new Backoff(firstPauseMs, longestPauseMs);
     const flush = (): void => this.#links.flush();
     this.#links = new Links({
       allowsRepeatedHello: true,
@@ -97,7 +103,7 @@ export class FrontendConnection {
       onMessage: (link, message) => this.#onMessage(link, message),
       onDirty: () => components.scheduler.soon(flush),
     });
-    this.handlers = handlers;
+    this.#handlers = handlers;
     this.#dial();
   }
 
@@ -157,6 +163,7 @@ export class FrontendConnection {
 
   close(): Promise<void> {
     this.#timer?.cancel();
+    this.#giveUpTimer?.cancel();
     this.#waiter?.timer.cancel();
     return new Promise((resolve) => {
       this.#onClosed = resolve;
@@ -222,30 +229,16 @@ export class FrontendConnection {
 
   #onRejected({ code, message }: Rejected): void {
     this.#rejection = `${this.#dialled}: ${message}`;
-    if (code === 'UNAUTHORIZED') this.handlers.onUnauthorized(this.#rejection);
+    if (code === 'UNAUTHORIZED') this.#handlers.onUnauthorized(this.#rejection);
     this.#failReady(new HearsayError(code, this.#rejection));
   }
 
   #onMessage(link: LinkId, message: Message): void {
-    switch (message.kind) {
-      case 'updated':
-      case 'answered':
-      case 'looked-up':
-      case 'restamp':
-      case 'failed':
-      case 'status-report':
-      case 'members-changed':
-      case 'backup-part':
-      case 'frontends':
-      case 'moved':
-      case 'events':
-        return this.handlers.onMessage(message);
-      default:
-        this.#links.close(link, {
-          kind: 'protocol-error',
-          message: `${message.kind} is not for a client`,
-        });
-    }
+    if (isForClient(message)) return this.#handlers.onMessage(message);
+    this.#links.close(link, {
+      kind: 'protocol-error',
+      message: `${message.kind} is not for a client`,
+    });
   }
 
   #onHello(hello: Hello): HearsayError | null {
@@ -255,7 +248,7 @@ export class FrontendConnection {
       return error;
     }
     this.#timer?.cancel();
-    const objection = this.handlers.objectionTo(hello, this.#dialled);
+    const objection = this.#handlers.objectionTo(hello, this.#dialled);
     if (objection === null) this.#accept(hello, this.#dialled);
     else this.leave(objection);
     return null;
@@ -267,10 +260,11 @@ export class FrontendConnection {
     if (this.#address !== null) return;
     this.#address = address;
     this.#backoff.reset();
+    this.#giveUpTimer?.cancel();
     this.#waiter?.timer.cancel();
     this.#waiter?.resolve();
     this.#waiter = null;
-    this.handlers.onUp(address);
+    this.#handlers.onUp(address);
   }
 
   #onEnd(why: string): void {
@@ -279,8 +273,18 @@ export class FrontendConnection {
     if (this.#onClosed !== null) return this.#onClosed();
     const wasUp = this.#address !== null;
     this.#address = null;
-    if (wasUp) this.handlers.onDown(why);
+    if (wasUp) {
+      this.#giveUpLater();
+      this.#handlers.onDown(why);
+    }
     this.#retry(why);
+  }
+
+  #giveUpLater(): void {
+    if (this.#giveUpMs === Infinity) return;
+    const why = `the client gave up: for ${this.#giveUpMs} ms it reached no front end`;
+    const giveUp = (): void => this.#handlers.onGiveUp(why);
+    this.#giveUpTimer = this.#components.scheduler.after(this.#giveUpMs, giveUp);
   }
 
   #retry(why: string): void {
@@ -299,4 +303,34 @@ export class FrontendConnection {
     waiter?.timer.cancel();
     waiter?.reject(error);
   }
+}
+
+export interface ReconnectOptions {
+  /**
+   * The pause after the first failed attempt, in ms. It doubles with each failure, and is shortened by up to half at
+   * random so that clients do not all reconnect at once. @default 20
+   */
+  readonly firstPauseMs?: number;
+  /** The longest pause, ms. @default 1000 */
+  readonly longestPauseMs?: number;
+  /** The client closes after so long without a front end, ms. @default it never gives up */
+  readonly giveUpMs?: number;
+}
+
+/** The longest delay that timers support. */
+const LONGEST_MS = 2 ** 31 - 1;
+
+/** Fills in the defaults. Throws INVALID for a time out of range. */
+function reconnectOf(options: ReconnectOptions = {}): Required<ReconnectOptions> {
+  const { firstPauseMs = 20, longestPauseMs = 1000, giveUpMs = Infinity } = options;
+  expectMs('firstPauseMs', firstPauseMs, 1, LONGEST_MS);
+  expectMs('longestPauseMs', longestPauseMs, firstPauseMs, LONGEST_MS);
+  if (giveUpMs !== Infinity) expectMs('giveUpMs', giveUpMs, 1, LONGEST_MS);
+  return { firstPauseMs, longestPauseMs, giveUpMs };
+}
+
+function expectMs(name: string, ms: number, least: number, most: number): void {
+  if (Number.isInteger(ms) && ms >= least && ms <= most) return;
+  const message = `reconnect.${name} must be a whole number from ${least} to ${most}, not ${ms}`;
+  throw new HearsayError('INVALID', message);
 }

@@ -4,8 +4,8 @@ import { HearsayError } from '../base/errors.js';
 import type { Name } from '../base/ids.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import { pause } from '../runtime/retry.js';
+import type { ClientToFrontend } from '../wire/messages.js';
 import type { ClusterStatus, MembersChange, MemberStatus } from './api.js';
-import type { FrontendMessage } from './frontend-connection.js';
 
 /** Long enough to copy a large state. */
 const REBUILD_MS = 600_000;
@@ -19,7 +19,7 @@ export interface ClusterAccess {
   readonly protocol: () => number | undefined;
   readonly status: () => Promise<ClusterStatus>;
   readonly ask: <Result>(
-    make: (requestId: number) => FrontendMessage,
+    make: (requestId: number) => ClientToFrontend,
     timeoutMs?: number,
   ) => Promise<Result>;
   /** The client is open, and still connected to the same cluster. */
@@ -113,7 +113,7 @@ export async function retireReplica(
   { scheduler, ask, mayGoOn }: ClusterAccess,
 ): Promise<MembersChange> {
   const change = { kind: 'change-members', action: 'retire', name, force } as const;
-  const make = (requestId: number): FrontendMessage => ({ ...change, requestId });
+  const make = (requestId: number): ClientToFrontend => ({ ...change, requestId });
   const untilMs = scheduler.monotonicMs() + RETIRE_PATIENCE_MS;
   for (;;) {
     try {

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HearsayError } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
-import { connectForBackup } from '../../client/connect.js';
+import { connectForCommand } from '../../client/connect.js';
 import { withDefaults } from '../../flags/options.js';
 import { RealScheduler, SystemRandom } from '../../runtime/system.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../server/flags.js';
@@ -48,7 +48,7 @@ export async function startInProcess(
       plan,
       {
         newRunner: () => new InProcessRunner(service),
-        connect: connectForBackup,
+        connect: connectForCommand,
         findFreePorts,
         random,
         scheduler: new RealScheduler(),

@@ -10,6 +10,7 @@ import { argument, toggle, usageError } from '../../flags/options.js';
 import { oneOf } from '../../flags/values.js';
 import { command, JSON_OUTPUT } from '../command.js';
 import { CLUSTER, printAnswer } from '../reach.js';
+import { pause } from '../../runtime/retry.js';
 
 /** Characters of arguments and errors on a screen; `--json` has all of them. */
 const SHOWN_LENGTH = 300;
@@ -46,7 +47,6 @@ export const failedCommand = command({
 
   async run({ action, id, cluster, json }, surroundings) {
     const { scheduler, stderr } = surroundings;
-    const pause = (ms: number) => new Promise<void>((resolve) => void scheduler.after(ms, resolve));
     let stillFailed: readonly ListedUpdate[] = [];
     const exitStatus = await printAnswer({ cluster, json }, surroundings, async (client) => {
       const listing = await listFailed(client);
@@ -59,7 +59,7 @@ export const failedCommand = command({
           : listing.updates.map(describe).join('\n\n') || 'no failed updates';
       }
       const chosen = chosenIds(listing, id);
-      const after = await resolveFailed(client, action, [...chosen], pause);
+      const after = await resolveFailed(client, action, [...chosen], (ms) => pause(scheduler, ms));
       stillFailed = after.updates.filter((update) => chosen.has(update.id));
       for (const update of stillFailed) chosen.delete(update.id);
       if (json) return printableJson({ [DONE[action]]: [...chosen], stillFailed });

@@ -5,7 +5,6 @@ import type { MemberId, Name, Origin } from '../../base/ids.js';
 import type { Random } from '../../base/random.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../ports/database.js';
-import type { Discovery } from '../../ports/discovery.js';
 import type { FollowDisturbance } from '../../ports/disturbance.js';
 import type { EventSink } from '../../ports/event-sink.js';
 import type { Journal } from '../../ports/journal.js';
@@ -19,14 +18,15 @@ import type {
   ReplicaTuning,
   SnapshotState,
 } from '../../replica/state.js';
+import type { AddressSource } from '../../runtime/address-book.js';
 import type { CoreLoop } from '../../runtime/core-loop.js';
 import type { Links } from '../../runtime/links.js';
 import type { Service } from '../../service/define.js';
 import type { Boot } from '../../wire/membership-messages.js';
 import type { ClusterIdentity, Hello, MemberAddress } from '../../wire/messages.js';
 import type { ReplicaFlags } from '../flags.js';
-import type { ReplicaMeter } from './meter.js';
 import { clusterOf, foundedCluster } from '../shared/handshake.js';
+import type { ReplicaMeter } from './meter.js';
 import type { ServiceState } from './state/service-state.js';
 
 export interface ReplicaComponents {
@@ -46,10 +46,6 @@ export interface ReplicaComponents {
   readonly meter?: ReplicaMeter;
 }
 
-/** The current addresses at which to look for replicas. */
-export type Seeds = Pick<Discovery, 'addresses' | 'refresh'> &
-  Partial<Pick<Discovery, 'firstLook' | 'trouble'>>;
-
 /** Which cluster a replica belongs to, and how it knows the members. */
 export type ReplicaCluster =
   /** Static membership: `--members` lists all members, this replica included. */
@@ -60,7 +56,7 @@ export type ReplicaCluster =
       readonly clusterId: string;
       readonly generation: number;
       /** Replicas to ask for the addresses of unreachable members. */
-      readonly seeds: Seeds;
+      readonly seeds: AddressSource;
     };
 
 /** An identity is over. */
