@@ -1,0 +1,64 @@
+/** Checks the messages that a replica receives after the handshake. */
+
+import { HearsayError } from '../../base/errors.js';
+import {
+  type CoreMessage,
+  DRIVER_KINDS,
+  type LinkId,
+  type ReplicaEvent,
+} from '../../replica/events.js';
+import type { Forward } from '../../wire/forced-messages.js';
+import { type Hello, kindsSent, type Message, type Update } from '../../wire/messages.js';
+import type { ServiceState } from './state/service-state.js';
+
+const ACCEPTED_FROM = {
+  client: kindsSent('client > replica'),
+  frontend: kindsSent('frontend > replica'),
+  replica: kindsSent('replica > replica'),
+  joiner: kindsSent('joiner > replica'),
+};
+
+const CORE_KINDS = new Set([...ACCEPTED_FROM.frontend, ...ACCEPTED_FROM.replica]);
+for (const kind of DRIVER_KINDS) CORE_KINDS.delete(kind);
+
+export const isForCore = (message: Message): message is CoreMessage => CORE_KINDS.has(message.kind);
+
+/** Checks an update and makes the core's event for it. Throws HearsayError INVALID. */
+export function updateEvent(
+  service: Pick<ServiceState, 'bodyOf' | 'orderingOf'>,
+  came: {
+    readonly link: LinkId;
+    readonly request: Update | Forward;
+    readonly wallMs: number;
+    readonly nowMs: number;
+  },
+): Extract<ReplicaEvent, { kind: 'update' | 'forward' }> {
+  const { link, request, wallMs, nowMs } = came;
+  const body = service.bodyOf(request);
+  const ordering = service.orderingOf(request.operation) ?? 'causal';
+  if (request.kind === 'update') {
+    return { kind: 'update', link, request, body, ordering, wallMs, nowMs };
+  }
+  if (ordering === 'forced') return { kind: 'forward', link, request, body, wallMs, nowMs };
+  throw new HearsayError('INVALID', `${request.operation} is not forced: no primary orders it`);
+}
+
+/** Returns an error if the role may not send the message or its records are invalid, and null otherwise. */
+export function refusalOfMessage(
+  message: Message,
+  from: Hello['role'],
+  service: Pick<ServiceState, 'checkRecords' | 'checkEntries'>,
+): HearsayError | null {
+  if (!ACCEPTED_FROM[from].has(message.kind)) {
+    const sender = from === 'frontend' ? 'a front end' : `a ${from}`;
+    return new HearsayError('INVALID', `${message.kind} is not for ${sender} to send to a replica`);
+  }
+  try {
+    if ('records' in message) service.checkRecords(message.records);
+    if ('entries' in message) service.checkEntries(message.entries);
+    return null;
+  } catch (error) {
+    if (error instanceof HearsayError) return error;
+    throw error;
+  }
+}
