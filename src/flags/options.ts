@@ -91,7 +91,8 @@ export class Single<Value, Fallback> implements Option<Value | Fallback> {
   required(): Single<Value, never> {
     const syntax = { ...this.#syntax, isRequired: true };
     return new Single(syntax, this.#type, () => {
-      throw usageError(`${syntax.kind === 'flag' ? usageOf(syntax) : syntax.about} is missing`);
+      const [noun] = syntax.about.split(',');
+      throw usageError(`${syntax.kind === 'flag' ? usageOf(syntax) : noun} is missing`);
     });
   }
 
@@ -159,7 +160,7 @@ export function toggle(name: `--${string}`, about: string): Option<boolean> {
   };
 }
 
-/** Declares a positional argument. `about` is a noun phrase, as in "the file to write is missing". */
+/** Declares a positional argument. Up to its first comma, `about` completes "… is missing". */
 export function argument<Value = string>(
   name: string,
   about: string,

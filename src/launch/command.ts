@@ -23,8 +23,7 @@ export interface Command<T extends Table = Table> {
 export type Commands = Readonly<Record<string, () => Promise<Command>>>;
 
 /** Declares a command. The type of the options that `check` and `run` receive follows from the table. */
-export const command = <T extends Table>(declared: Command<T>): Command =>
-  declared as unknown as Command;
+export const command = <T extends Table>(declared: Command<T>): Command => declared;
 
 export const JSON_OUTPUT = toggle('--json', 'print the result as one JSON object');
 
