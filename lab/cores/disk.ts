@@ -14,7 +14,7 @@ import {
 import type { Configuration } from '../../src/log/membership.js';
 import { idOf, numberOf, type TravellingRecord } from '../../src/log/record.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../src/replica/state.js';
-import { TimestampBuilder, VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
+import { TimestampBuilder, type VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 
 export type DiskItem =
   | { readonly kind: 'record'; readonly record: TravellingRecord }
@@ -153,12 +153,12 @@ export class Disk {
   }
 
   /** Updates (`session:n`) that are on this disk, in either log, with the causal records of each. */
-  updates(): Map<string, readonly VectorTimestamp[]> {
-    const updates = new Map<string, VectorTimestamp[]>();
+  updates(): Map<string, readonly TravellingRecord[]> {
+    const updates = new Map<string, TravellingRecord[]>();
     for (const record of this.#records) {
       const name = numberOf(idOf(record));
       const named = updates.get(name) ?? [];
-      updates.set(name, [...named, VectorTimestamp.of([[record.origin, record.seq]])]);
+      updates.set(name, [...named, record]);
     }
     for (const entry of this.#forced.slice(1, this.#forced.op)) {
       if (entry.kind === 'update') updates.set(numberOf(entry.body), []);

@@ -104,7 +104,7 @@ export class FoundedCluster extends Cluster {
     const member = this.#newMember(node.name);
     const snapshot = foundation([{ name: node.name, id: member, address: name }]);
     node.directory = newDirectory(node.name, member, snapshot);
-    this.watch.founded(snapshot.membership.configuration);
+    this.watch.book.found(snapshot.membership);
     this.start(name);
     return node;
   }

@@ -2,6 +2,7 @@
 
 import { assert } from '../../src/base/assert.js';
 import type { MemberId, Name } from '../../src/base/ids.js';
+import { founded } from '../../src/log/membership.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
 import { Cluster, type ClusterInit, type Ending } from './cluster.js';
 import { copyOf, newDirectory, Node } from './node.js';
@@ -24,6 +25,8 @@ export class GivenCluster extends Cluster {
       this.nodes.push(node);
     }
     this.given = this.nodes.map(({ name }) => name);
+    const anonymous = this.given.map((name) => ({ name, id: null, address: name }));
+    this.watch.book.found(founded(anonymous, 1));
     if (down) return;
     for (const name of this.given) this.start(name);
     this.links.connect();

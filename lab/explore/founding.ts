@@ -7,12 +7,7 @@
 import type { Name } from '../../src/base/ids.js';
 import { collectionIn } from '../../src/log/membership.js';
 import type { LinkId } from '../../src/replica/events.js';
-import {
-  type ReplicaIdentity,
-  type ReplicaState,
-  type ReplicaTuning,
-  type SnapshotState,
-} from '../../src/replica/state.js';
+import type { ReplicaIdentity, ReplicaState, ReplicaTuning } from '../../src/replica/state.js';
 import { foundation } from '../cores/identities.js';
 import type { Cores } from './cores.js';
 import { memberOfName, originOfLife } from './process.js';
@@ -36,7 +31,7 @@ export interface WantedChange {
 }
 
 /** What a replica has in its directory at the beginning. */
-export const beginningOf = (founders: readonly Name[]): SnapshotState =>
+export const beginningOf = (founders: readonly Name[]): ReturnType<typeof foundation> =>
   foundation(founders.map((name) => ({ name, id: memberOfName(name), address: '' })));
 
 /**

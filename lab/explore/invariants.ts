@@ -1,5 +1,7 @@
 /** Invariants that compare several processes, looked at in every state of the world. */
 
+import { type CountHolders, firstViolation, type InvariantBook } from '../invariants/book.js';
+import { isSameEntry, type Violation } from '../invariants/names.js';
 import { at } from './lists.js';
 import { EMPTY_ORDER, type OrderTable } from './order.js';
 import type { ProcessView, ReplicaView } from './process.js';
@@ -15,11 +17,10 @@ export function faultsOfWorld(
 ): string[] {
   const faults = faultsOfAcknowledged(topology, state, views);
   if (state.order !== EMPTY_ORDER) {
-    const disks = new Map(
-      views.map(({ disk }, process) => [at(topology.members, process).name, disk]),
-    );
-    faults.push(...orders.faultsOfDisks(state.order, topology.founders, disks));
-    faults.push(...faultsOfCuts(topology, orders, state, views));
+    const book = orders.bookOf(state.order);
+    const violation =
+      book.checkAllMajorities(holdersIn(topology, views)) ?? checkCuts(topology, book, state, views);
+    if (violation !== null) faults.push(violation);
   }
   for (const [index, { replica: one }] of views.entries()) {
     if (one === null) continue;
@@ -49,27 +50,25 @@ function faultsOfAcknowledged(
   return faults;
 }
 
-/** I22: what was acknowledged with w copies of an epoch is in the cuts of all that follow. */
-function faultsOfCuts(
+function holdersIn(topology: Topology, views: readonly ProcessView[]): CountHolders {
+  const disks = new Map(views.map(({ disk }, process) => [at(topology.members, process).name, disk]));
+  return (entry, members) =>
+    members.filter(({ name }) => isSameEntry(entry, disks.get(name)?.entries[entry.seq - 1])).length;
+}
+
+function checkCuts(
   { bits }: Topology,
-  orders: OrderTable,
-  { order, acknowledgedIn }: WorldState,
+  book: InvariantBook,
+  { acknowledgedIn }: WorldState,
   views: readonly ProcessView[],
-): string[] {
-  const faults: string[] = [];
-  for (const { epoch, cut } of orders.activations(order)) {
-    for (const [update, place] of bits) {
-      const acknowledged = at(acknowledgedIn, place);
-      if (acknowledged === 0 || acknowledged >= epoch) continue;
-      const records = views.flatMap(({ durableUpdates }) => durableUpdates.get(update) ?? []);
-      // A forced one has none: the order itself goes on through all epochs.
-      if (records.length === 0 || records.some((record) => record.leq(cut))) continue;
-      faults.push(
-        `I22: ${update} was acknowledged in epoch ${acknowledged}, and is not in the cut of ${epoch}`,
-      );
-    }
-  }
-  return faults;
+): Violation {
+  return firstViolation(bits, ([update, index]) => {
+    const epoch = at(acknowledgedIn, index);
+    if (epoch === 0) return null;
+    const records = views.flatMap(({ durableUpdates }) => durableUpdates.get(update) ?? []);
+    // A forced update has no records: the forced log continues through all epochs.
+    return records.length === 0 ? null : book.checkCuts(update, epoch, records);
+  });
 }
 
 /** Views are made once for each state of a process: what was compared is not compared again. */
@@ -85,18 +84,11 @@ function compared(one: ReplicaView, other: ReplicaView): readonly string[] {
 
 function compare(one: ReplicaView, other: ReplicaView): string[] {
   const faults: string[] = [];
-  for (const [name, text] of one.records) {
-    const same = other.records.get(name);
-    if (same !== undefined && same !== text) faults.push(`I1: ${name} names two records`);
-  }
+  const conflict = one.names.conflictWith(other.names);
+  if (conflict !== null) faults.push(conflict);
   if (one.value.equals(other.value) && one.service !== other.service) {
     faults.push(`I9: equal valueTS and two states: ${one.service} and ${other.service}`);
   }
-  one.forced.births.forEach((birth, index) => {
-    if (birth !== other.forced.births[index]) return;
-    if (one.forced.entries[index] === other.forced.entries[index]) return;
-    faults.push(`I21: two entries ${index + 1} were born in one view`);
-  });
   for (const [seq, text] of one.forcedStates) {
     const same = other.forcedStates.get(seq) ?? text;
     if (same !== text)

@@ -7,9 +7,11 @@ import type { MemberId, Name, Origin } from '../../src/base/ids.js';
 import type { LinkId } from '../../src/replica/events.js';
 import { type Ballot, ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { MembershipChange } from '../../src/log/membership.js';
+import type { ForcedEntry } from '../../src/log/forced-log.js';
 import type { Travelling } from '../cores/greeting.js';
 import type { ToldResult } from '../cores/told-checks.js';
+import type { RecordName } from '../invariants/book.js';
+import type { Names } from '../invariants/names.js';
 
 /** What can happen to a process. */
 export type LocalEvent = {
@@ -91,20 +93,15 @@ export interface StandingView {
 export interface ForcedView {
   readonly lnv: Ballot;
   readonly commit: number;
-  /** Each entry as text, the view that ordered it, and the update in it, `session:n`; null for a no-op. */
-  readonly entries: readonly string[];
-  readonly births: readonly string[];
-  readonly updates: readonly (string | null)[];
-  /** What each entry changes of the members; null for others. */
-  readonly changes: readonly (MembershipChange | null)[];
+  readonly entries: readonly ForcedEntry[];
 }
 
 /** What a replica shows to checks that compare several of them. */
 export interface ReplicaView {
   readonly value: VectorTimestamp;
   readonly durable: VectorTimestamp;
-  /** What each record of the log is, by its name. */
-  readonly records: ReadonlyMap<string, string>;
+  /** The records and entries in its logs. */
+  readonly names: Names;
   readonly applied: ReadonlySet<string>;
   /** The service's state as text. */
   readonly service: string;
@@ -134,7 +131,7 @@ export interface ProcessView {
    * Updates (`session:n`) that are on disk, with the causal records of each; and the forced log as it is
    * there.
    */
-  readonly durableUpdates: ReadonlyMap<string, readonly VectorTimestamp[]>;
+  readonly durableUpdates: ReadonlyMap<string, readonly RecordName[]>;
   readonly disk: ForcedView;
   /** A client that has a call to make and none under way. */
   readonly mayCall: boolean;
@@ -164,7 +161,7 @@ export const PLAIN_VIEW: ProcessView = {
   probed: new Set(),
   unsynced: 0,
   durableUpdates: new Map(),
-  disk: { lnv: ZERO_BALLOT, commit: 0, entries: [], births: [], updates: [], changes: [] },
+  disk: { lnv: ZERO_BALLOT, commit: 0, entries: [] },
   mayCall: false,
   isFinished: true,
   nextFrontend: -1,

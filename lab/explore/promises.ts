@@ -70,7 +70,7 @@ function takeResult(
   const known = at(state.told, index);
   if (known === text) return state;
   if (known !== '') faults.push(`I16: ${update} came to "${known}" and to "${text}"`);
-  if (orders.updateAt(state.order, seq) !== update) {
+  if (orders.bookOf(state.order).updateAt(seq) !== update) {
     faults.push(`I20: the result of ${update} is told, and it is not committed at ${seq}`);
   }
   if (result === TOOK_IT && state.told.some((other) => other.startsWith(TOOK_IT))) {

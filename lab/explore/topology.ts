@@ -49,7 +49,7 @@ export interface Topology {
   /** The members can change. */
   readonly isFounded: boolean;
   /** The members at the beginning. */
-  readonly founders: readonly string[];
+  readonly founders: readonly Name[];
 }
 
 const UPDATES: ReadonlySet<string> = new Set(['put', 'create', 'add', 'take', 'set']);

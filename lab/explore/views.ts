@@ -4,7 +4,7 @@ import type { ForcedLog } from '../../src/log/forced-log.js';
 import { isMember } from '../../src/replica/gossip/label.js';
 import { RECENT_MS } from '../../src/replica/order/timing.js';
 import type { ReplicaState } from '../../src/replica/state.js';
-import { fingerprint } from '../cores/fingerprint.js';
+import { Names } from '../invariants/names.js';
 import type { ForcedView, ReplicaView } from './process.js';
 import type { ServiceModel } from './service-model.js';
 
@@ -13,21 +13,19 @@ export function viewOf(
   service: ServiceModel,
   forcedStates: ReadonlyMap<number, string>,
 ): ReplicaView {
-  const records = new Map<string, string>();
+  const forced = forcedViewOf(state.forced.log);
+  const names = new Names();
   for (let position = 0; position < state.log.length; position++) {
-    const { origin, seq, prev, body } = state.log.at(position);
-    records.set(
-      `${origin}:${seq}`,
-      `${body.session}:${body.n} ${body.digest} ${fingerprint(prev)}`,
-    );
+    names.addRecord(state.log.at(position));
   }
+  for (const entry of forced.entries) names.addEntry(entry);
   return {
     value: state.value.value(),
     durable: state.durable.value(),
-    records,
+    names,
     applied: new Set(service.applied),
     service: service.text(),
-    forced: forcedViewOf(state.forced.log),
+    forced,
     standing: {
       epoch: state.membership.configuration.epoch,
       label: state.label.epoch,
@@ -40,17 +38,7 @@ export function viewOf(
 }
 
 export function forcedViewOf(log: ForcedLog): ForcedView {
-  const entries = log.slice(1, log.op);
-  return {
-    lnv: log.lnv,
-    commit: log.commit,
-    entries: entries.map((entry) => fingerprint(entry)),
-    births: entries.map(({ born }) => `${born.n} ${born.owner}`),
-    updates: entries.map((entry) =>
-      entry.kind === 'update' ? `${entry.body.session}:${entry.body.n}` : null,
-    ),
-    changes: entries.map((entry) => (entry.kind === 'change' ? entry.change : null)),
-  };
+  return { lnv: log.lnv, commit: log.commit, entries: log.slice(1, log.op) };
 }
 
 /** It has heard of a primary lately that it is not itself. */

@@ -23,6 +23,7 @@ import { changed, connectionAt, cut, cutAll, linkOf, placeOf, sever } from './co
 import type { WithoutTime } from '../cores/core.js';
 import type { Travelling } from '../cores/greeting.js';
 import type { Cores } from './cores.js';
+import { beginningOf } from './founding.js';
 import { faultsOfWorld } from './invariants.js';
 import { at, withItem } from './lists.js';
 import { EMPTY_ORDER, OrderTable } from './order.js';
@@ -52,13 +53,14 @@ export class World {
   readonly topology: Topology;
   readonly messages = new MessageTable();
   readonly queues = new QueueTable();
-  readonly orders = new OrderTable();
+  readonly orders: OrderTable;
   readonly #locals: readonly LocalStates[];
   readonly #description: WorldDescription;
 
   constructor(description: WorldDescription, cores: Cores) {
     this.#description = description;
     this.topology = topologyOf(description, cores);
+    this.orders = new OrderTable(beginningOf(this.topology.founders).membership);
     this.#locals = this.topology.members.map(({ make }) => new LocalStates(make, this.messages));
   }
 
@@ -331,8 +333,8 @@ export class World {
     if (isOver) after = this.#disconnect(after, process);
     if (replica !== null && this.topology.isForced) {
       const { name } = at(this.topology.members, process);
-      const { order, faults: found } = this.orders.take(after.order, name, replica.forced);
-      faults.push(...found);
+      const { order, violation } = this.orders.extend(after.order, name, replica.forced);
+      if (violation !== null) faults.push(violation);
       after = { ...after, order };
     }
     for (const note of local.notes) {

@@ -24,7 +24,7 @@ import {
 } from '../network/memory-transport.js';
 import type { MemoryResidence } from '../../src/storage/memory-place.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
-import type { MembershipCounts } from './audit/cluster-book.js';
+import type { MembershipCounts } from '../invariants/book.js';
 import { LogAudit } from './audit/log-audit.js';
 import { WireAudit } from './audit/wire-audit.js';
 import { FrontendHost } from './frontend-host.js';

@@ -100,17 +100,31 @@ async function main(): Promise<number> {
   console.log(row(['mutant', 'rule', 'what is broken', 'found by', 'seed', 's']));
   console.log(row(['---', '---', '---', '---', '---', '---']));
   let missed = 0;
+  const seedsToRecord: string[] = [];
   try {
     for (const mutant of options.mutants) {
       const beganMs = performance.now();
-      const { isFound, by, seed } = await tryMutant(mutant, options, interruption.signal);
+      const { isFound, by, seed } = await tryMutant(mutant, options, interruption.signal).catch(
+        (error: unknown) => {
+          interruption.signal.throwIfAborted();
+          // One outdated mutant must not hide the results of the rest.
+          console.error(error);
+          return { isFound: false, by: 'CANNOT BE RUN', seed: null };
+        });
       if (!isFound) missed++;
+      else if (mutant.test === undefined && seed !== mutant.seed) {
+        seedsToRecord.push(`  ${mutant.id}: seed: ${seed}`);
+      }
       const seconds = ((performance.now() - beganMs) / 1000).toFixed(0);
       console.log(row([mutant.id, mutant.rule, mutant.about, by, String(seed ?? '-'), seconds]));
     }
   } catch (error) {
     if (!interruption.signal.aborted) throw error;
     return 130;
+  } finally {
+    if (seedsToRecord.length > 0) {
+      console.log(['Record these seeds in test/mutants:', ...seedsToRecord].join('\n'));
+    }
   }
   console.log(`${options.mutants.length - missed} of ${options.mutants.length} found`);
   return missed === 0 ? 0 : 1;

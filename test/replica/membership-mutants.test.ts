@@ -115,7 +115,7 @@ describe('labels and configurations', () => {
     cluster.links.heal();
     cluster.until('it is settled', () => cluster.core(away).membership.isActivated);
     atRest(cluster);
-    expect([...cluster.watch.durable.keys()]).to.deep.equal(['session-1:1']);
+    expect([...cluster.watch.book.durable.keys()]).to.deep.equal(['session-1:1']);
     expect([...cluster.node(others[2] ?? '').service.applied]).to.deep.equal(['session-1:1']);
   }).timeout(60_000);
 });

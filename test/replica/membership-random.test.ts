@@ -9,7 +9,7 @@ describe('membership under a random scheduler', () => {
     const sum = (of: (report: MembershipReport) => number): number =>
       reports.reduce((total, report) => total + of(report), 0);
     expect(sum(({ activations }) => activations)).to.be.above(100);
-    expect(sum(({ drops }) => drops)).to.be.above(50);
+    expect(sum(({ dropped }) => dropped)).to.be.above(50);
     expect(sum(({ ends }) => ends)).to.be.above(50);
     expect(sum(({ lostDisks }) => lostDisks)).to.be.above(5);
     expect(sum(({ putBack }) => putBack)).to.be.above(2);

@@ -18,9 +18,9 @@ const MOST_PLACES = 6;
 export interface MembershipReport {
   readonly configurations: number;
   readonly activations: number;
-  readonly drops: number;
+  readonly dropped: number;
   readonly views: number;
-  readonly closed: number;
+  readonly settled: number;
   readonly durable: number;
   readonly answered: number;
   readonly fresh: number;
@@ -85,6 +85,8 @@ export class MembershipRun {
     this.#rest();
     return {
       ...cluster.watch.counts,
+...cluster.watch.book.counts,
+durable: cluster.watch.book.durable.size,
       ...this.#counts,
       answered: this.#clients.reduce((sum, { answered }) => sum + answered, 0),
       ends: cluster.ends.length,
@@ -232,8 +234,8 @@ export class MembershipRun {
         return false;
       if (state.label.epoch !== configuration.epoch || !state.membership.isActivated) return false;
     }
-    return [...watch.durable.keys()].every((id) =>
-      states.some((state) => state !== null && watch.isCovered(id, state.durable.value())),
+    return [...watch.book.durable.keys()].every((id) =>
+      states.some((state) => state !== null && watch.book.isCovered(id, state.durable.value())),
     );
   }
 
@@ -357,7 +359,7 @@ export class MembershipRun {
       cluster.run(100);
     }
     const [first] = cluster.running;
-    for (const [id, label] of cluster.watch.durable) {
+    for (const [id, label] of cluster.watch.book.durable) {
       const isThere = first?.service.applied.has(id) === true;
       assert(isThere, `${id}, acknowledged under ${label}, is lost`);
     }

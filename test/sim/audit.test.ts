@@ -12,7 +12,7 @@ import { type ForcedEntry, type ForcedTransition, NO_FORCED } from '../../src/lo
 import { type Configuration, founded, type MembershipChange } from '../../src/log/membership.js';
 import type { TravellingRecord } from '../../src/log/record.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../src/replica/state.js';
-import { ClusterBook } from '../../lab/sim/audit/cluster-book.js';
+import { InvariantBook } from '../../lab/invariants/book.js';
 import { DiskAudit } from '../../lab/sim/audit/disk-audit.js';
 import { type Ballot, ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -40,7 +40,7 @@ const BEGIN = { records: 0, transitions: 0 };
 const member = (number: number): MemberId => memberIdOf(`rm-${number}` as Name, 'aa');
 
 const trouble = (...logs: TravellingRecord[][]): string | null => {
-  const book = new ClusterBook();
+  const book = new InvariantBook();
   return logs.reduce<string | null>((found, records, index) => {
     const audit = DiskAudit.of(book, member(index + 1), EMPTY_SNAPSHOT);
     return found ?? audit.take(encodeGroup({ records, transitions: [] }));
@@ -80,7 +80,7 @@ describe('the audit of logs', () => {
 
 /** Three members of a founded cluster and their disks, one write after the other. */
 class Cluster {
-  readonly book = new ClusterBook();
+  readonly book = new InvariantBook();
   readonly #disks = new Map<number, DiskAudit>();
   /** What was found, in words. */
   readonly found: string[] = [];
@@ -164,14 +164,14 @@ describe('the audit of a founded cluster', () => {
   it('finds an entry that is committed without a majority', () => {
     const cluster = new Cluster().begun().write(1, configure(1, configurationOf(2, 1, 2)));
     expect(cluster.write(1, { commit: 1 }).found[0]).to.match(
-      /^I13: entry 1 .* 1 of the 3 members/,
+      /^I13: entry 1 .* on 1 disks of rm-1, rm-2, rm-3 \(/,
     );
   });
 
   it('finds a configuration that its own members have not', () => {
     const cluster = new Cluster().begun();
     cluster.writeAll([1, 2], configure(1, configurationOf(2, 1, 2, 3, 4)));
-    expect(cluster.write(1, { commit: 1 }).found[0]).to.match(/^I13: .* 2 of the 4 members/);
+    expect(cluster.write(1, { commit: 1 }).found[0]).to.match(/^I13: .* on 2 disks of rm-1, rm-2, rm-3, rm-4 \(/);
   });
 
   it('finds a configuration that follows one which is not in force', () => {
@@ -193,7 +193,7 @@ describe('the audit of a founded cluster', () => {
     for (const number of [1, 2]) cluster.book.acknowledge('session-1:1', member(number), 1);
     cluster.writeAll([1, 2, 3], configure(1, configurationOf(2, 1, 2)));
     cluster.writeAll([1, 2, 3], activate(2, 2, past([B, 1])));
-    expect(cluster.write(1, { commit: 2 }).found[0]).to.match(/^I22: session-1:1 \(rm-1.aa~11:1\)/);
+    expect(cluster.write(1, { commit: 2 }).found[0]).to.match(/^I22: session-1:1 .* lacks rm-1.aa~11:1$/);
   });
 
   it('takes no offence at one copy, nor at what the cut holds', () => {

@@ -1,10 +1,10 @@
 /**
  * What must hold for the log on one disk, after every write to it:
- * - I2, I3: it has no gaps and is causally closed at every length: whoever holds a record can serve its
- *   whole past. A4: an alias stands after a record with its body.
+ * - I2, I3: it has no gaps and is causally closed at every length: a disk with a record also has its
+ *   dependencies. A4: an alias stands after a record with its body.
  * - I12: the promised view, the last normal view and the commit number never go back.
  * - I15: an entry depends on nothing that is not on the same disk.
- * What disks must agree on: see cluster-book.ts.
+ * Each write is also reported to the book of invariants, which compares the disks.
  */
 
 import { InvariantError } from '../../../src/base/assert.js';
@@ -22,10 +22,11 @@ import type { SnapshotState } from '../../../src/replica/state.js';
 import { isSameBallot } from '../../../src/timestamp/ballot.js';
 import { TimestampBuilder } from '../../../src/timestamp/vector-timestamp.js';
 import { decodeGroup } from '../../../src/wire/journal-group.js';
-import { type ClusterBook, placeOf } from './cluster-book.js';
+import { firstViolation, type InvariantBook } from '../../invariants/book.js';
+import { nameOfEntry, type Violation } from '../../invariants/names.js';
 
 export class DiskAudit {
-  readonly #book: ClusterBook;
+  readonly #book: InvariantBook;
   /** Whose directory it is. */
   readonly #member: MemberId;
   readonly #received: TimestampBuilder;
@@ -37,7 +38,7 @@ export class DiskAudit {
   readonly #first: Configuration | null;
 
   /** Begins with what a directory is made with. */
-  static of(book: ClusterBook, member: MemberId, snapshot: SnapshotState): DiskAudit {
+  static of(book: InvariantBook, member: MemberId, snapshot: SnapshotState): DiskAudit {
     const { log, forced, membership } = snapshot;
     if (membership !== null) book.found(membership);
     const received = new TimestampBuilder(log.collected);
@@ -47,7 +48,7 @@ export class DiskAudit {
   }
 
   private constructor(
-    book: ClusterBook,
+    book: InvariantBook,
     member: MemberId,
     held: {
       readonly received: TimestampBuilder;
@@ -76,20 +77,13 @@ export class DiskAudit {
     return copy;
   }
 
-  /** A group has reached the disk. Answers what is wrong with it, in words, or null. */
-  take(bytes: Uint8Array): string | null {
+  /** Checks a journal group that has reached the disk. */
+  take(bytes: Uint8Array): Violation {
     const { records, transitions } = decodeGroup(bytes);
-    // What a group brings is there as a whole.
+    // A group is atomic, so its records may depend on its commits.
     this.#received.advance(FORCED_ORIGIN, this.#commitAfter(transitions));
-    for (const record of records) {
-      const trouble = this.#takeRecord(record);
-      if (trouble !== null) return trouble;
-    }
-    for (const transition of transitions) {
-      const trouble = this.#takeTransition(transition);
-      if (trouble !== null) return trouble;
-    }
-    return null;
+    return firstViolation(records, (record) => this.#takeRecord(record)) ??
+      firstViolation(transitions, (transition) => this.#takeTransition(transition));
   }
 
   /** Entries that it knows to be committed. */
@@ -110,13 +104,13 @@ export class DiskAudit {
     return Math.max(this.#forced.commit, ...transitions.map(({ commit = 0 }) => commit));
   }
 
-  #takeRecord(record: TravellingRecord): string | null {
+  #takeRecord(record: TravellingRecord): Violation {
     const { origin, seq, prev } = record;
     const name = `${origin}:${seq}`;
     if (seq !== this.#received.get(origin) + 1) {
       return `I2: ${this.#member} holds ${name} with a gap before`;
     }
-    const missing = this.#book.missing(prev, this.#received);
+    const missing = this.#book.missingOrigin(prev, this.#received);
     if (missing !== null) return `I3: ${this.#member} holds ${name} without its ${missing}`;
     const key = keyOf(idOf(record));
     if (!isAlias(record)) this.#bodies.add(key);
@@ -124,11 +118,11 @@ export class DiskAudit {
       return `A4: ${this.#member} holds the alias ${name} without its body`;
     }
     this.#received.advance(origin, seq);
-    const trouble = this.#book.record(record);
+    const trouble = this.#book.storeRecord(record);
     return trouble === null ? null : `${trouble} (at ${this.#member})`;
   }
 
-  #takeTransition(transition: ForcedTransition): string | null {
+  #takeTransition(transition: ForcedTransition): Violation {
     const before = this.#forced.commit;
     const { keep = Number.POSITIVE_INFINITY } = transition;
     this.#configurations = this.#configurations.filter(({ seq }) => seq <= keep);
@@ -140,33 +134,33 @@ export class DiskAudit {
     }
     const trouble = this.#entriesTrouble(transition.entries ?? []) ?? this.#viewTrouble(transition);
     if (trouble !== null) return `${trouble} (at ${this.#member})`;
-    for (const entry of this.#forced.slice(before + 1, this.#forced.commit)) {
-      const wrong = this.#book.commit(entry);
-      if (wrong !== null) return `${wrong} (at ${this.#member})`;
-    }
-    return null;
+    return firstViolation(this.#forced.slice(before + 1, this.#forced.commit), (entry) =>
+      this.#book.commit(this.#member, entry, this.#forced.lnv, this.#book.countPastHolders));
   }
 
-  #entriesTrouble(entries: readonly ForcedEntry[]): string | null {
+  #entriesTrouble(entries: readonly ForcedEntry[]): Violation {
     for (const entry of entries) {
-      const trouble = this.#book.entry(entry, this.#member);
+      const trouble = this.#book.storeEntry(entry, this.#member);
       if (trouble !== null) return trouble;
       if (entry.kind === 'change' && entry.change.kind === 'configure') {
         const { configuration: brought } = entry.change;
         this.#configurations = [...this.#configurations, { seq: entry.seq, brought }];
       }
-      const origin = this.#book.missing(entry.prev, this.#received);
+      const origin = this.#book.missingOrigin(entry.prev, this.#received);
       if (origin === null || origin === FORCED_ORIGIN) continue;
-      return `I15: entry ${placeOf(entry)} is in a log without its ${origin}`;
+      return `I15: entry ${nameOfEntry(entry)} is in a log without its ${origin}`;
     }
     return null;
   }
 
-  #viewTrouble({ view, lnv }: ForcedTransition): string | null {
-    if (view !== undefined) this.#book.promise(view, this.#member);
+  #viewTrouble({ view, lnv }: ForcedTransition): Violation {
+    if (view !== undefined) this.#book.promiseView(view, this.#member);
     if (lnv === undefined || lnv.owner !== this.#member) return null;
-    // Who comes back to its own view, from what others have of it, has not begun it now.
-    if (!isSameBallot(lnv, this.#forced.view)) return null;
-    return this.#book.begin(lnv, this.#configuration);
+    // A replica that restores its own view from its peers does not begin the view again.
+    if (!isSameBallot(lnv, this.#forced.view) || this.#book.hasBegun(lnv)) return null;
+    const configuration = this.#configuration;
+    // With static membership, the configuration names no identities to count.
+    if (configuration === null || configuration.members.some(({ id }) => id === null)) return null;
+    return this.#book.beginView(lnv, this.#member) ?? this.#book.checkPromises(lnv, configuration);
   }
 }

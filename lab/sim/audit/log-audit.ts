@@ -8,7 +8,8 @@ import { decodeSnapshot } from '../../../src/server/replica/disk/snapshot.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../src/replica/state.js';
 import type { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 import type { MemoryDisk } from '../../../src/storage/memory-journal.js';
-import { ClusterBook } from './cluster-book.js';
+import { InvariantBook } from '../../invariants/book.js';
+import type { Violation } from '../../invariants/names.js';
 import { DiskAudit } from './disk-audit.js';
 
 interface Watched {
@@ -20,7 +21,7 @@ interface Watched {
 }
 
 export class LogAudit {
-  readonly book = new ClusterBook();
+  readonly book = new InvariantBook();
   /** What was wrong, in words, each once. */
   readonly troubles = new Set<string>();
   readonly #watched = new WeakMap<MemoryDisk, Watched>();
@@ -60,13 +61,14 @@ export class LogAudit {
       const isMember = members.some(({ id }) => id === watched?.member);
       return watched !== undefined && isMember ? [watched.audit] : [];
     });
-    return this.book.isHeld((origin, seq) => audits.some((audit) => audit.holds(origin, seq)));
+    return [...this.book.durable.keys()].every((update) =>
+      this.book.recordsOf(update).some(({ origin, seq }) => audits.some((audit) => audit.holds(origin, seq))));
   }
 
-  /** What a member shows that it knows to be void, in words, or null. */
-  voidShown(member: MemberId, timestamp: VectorTimestamp): string | null {
+  /** Checks an answer against the commits that every copy of the member's disk has stored. */
+  checkAnswer(member: MemberId, timestamp: VectorTimestamp): Violation {
     const commits = (this.#disks.get(member) ?? []).map(({ audit }) => audit.commit);
-    return this.book.voidPart(timestamp, Math.min(...commits));
+    return this.book.checkAnswer(member, timestamp, Math.min(...commits));
   }
 
   #follow(disk: MemoryDisk, watched: Watched): void {

@@ -1,11 +1,8 @@
 /**
- * What replicas must not say, looked at as they say it, in clusters whose members change:
- * - I25: nobody counts but a member whose claim is granted: a label is that of a configuration that is
- *   committed and has its teller among its members, and a start tells none that is below those before it.
- * - I26: of one identity one process counts at any time: once a later start has told a label, no earlier
- *   one does, nor another one of the same number.
- * - I23: whoever knows that records are void shows none of them.
- * - I22 by way of cluster-book.ts: who acknowledged which update in which epoch.
+ * Checks the messages that replicas send in a cluster with dynamic membership:
+ * - I25: a message's epoch is committed, has the sender as a member, and is not below that of an earlier start.
+ * - I26: once a start of an identity has sent an epoch, no earlier or cloned start sends one.
+ * Answers and acknowledgements go to the book of invariants (I22, I23).
  */
 
 import type { MemberId } from '../../../src/base/ids.js';
@@ -74,12 +71,11 @@ export class WireAudit {
 
   #voidTrouble(member: MemberId, message: Message): string | null {
     if (message.kind !== 'answer') return null;
-    const shown = this.#disks.voidShown(member, message.valueTimestamp);
-    return shown === null ? null : `I23: ${member} shows ${shown}`;
+    return this.#disks.checkAnswer(member, message.valueTimestamp);
   }
 
   #labelTrouble(member: MemberId, boot: Boot, epoch: number): string | null {
-    const configuration = this.#disks.book.configuration(epoch);
+    const configuration = this.#disks.book.configurations.get(epoch);
     if (configuration === undefined) {
       return `I25: ${member} tells epoch ${epoch}, which nobody knows to be committed`;
     }
