@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../src/base/random.js';
 import type { History } from '../check/history.js';
 import { serviceByName } from '../../src/service/registry.js';
+import { Nemesis } from '../faults/nemesis.js';
 import { HistoryRecorder } from '../sim/recorder.js';
 import { WORKLOADS } from '../sim/workloads/all.js';
 import type { Play } from '../sim/workloads/workload.js';
@@ -16,14 +17,13 @@ import { FAULT_KINDS } from './faults.js';
 import { type ChaosFigures, forcedFigures, requestFigures, spreadOf } from './figures.js';
 import { namedFrontends } from './history.js';
 import { judge, type Verdict } from './judge.js';
-import { Nemesis } from './nemesis.js';
 import { untilAtRest } from './observer.js';
 import type { ChaosOptions } from './options.js';
 import { requestsPerSecond, thinkMs } from './pace.js';
 import { ChaosPlayer } from './player.js';
 import { clock, type ProgressLine } from './progress.js';
 import { QuietRequests } from './quiet-requests.js';
-import { RestartBudget } from './restart-budget.js';
+import { ChaosScene } from './scene.js';
 import { CHAOS_SERVICES } from './services.js';
 import type { Story } from './story.js';
 import { Watcher } from './watcher.js';
@@ -44,7 +44,10 @@ export interface ChaosResult extends Verdict {
   readonly history: History;
 }
 
-const RESTARTS_PER_MINUTE = 10;
+const FAULTS_AT_ONCE = 2;
+
+/** The longest pause before a fault. */
+const CALM_MS = 2000;
 
 /** Deadlines of requests are drawn up to this, ms. */
 const TIMEOUT_MS = 8000;
@@ -64,7 +67,8 @@ export class Campaign {
   readonly #recorder: HistoryRecorder;
   readonly #plays: readonly Play[];
   readonly #players: readonly ChaosPlayer[];
-  readonly #nemesis: Nemesis;
+  readonly #scene: ChaosScene;
+  readonly #nemesis: Nemesis<ChaosScene>;
   readonly #watcher: Watcher;
   readonly #quiet: QuietRequests;
   /** Faults and clients stop when it is over. */
@@ -88,7 +92,7 @@ export class Campaign {
     setMaxListeners(0, this.#over.signal);
     const isOver = (): boolean => this.#over.signal.aborted;
     const pause = (ms: number): Promise<void> => this.#pause(ms);
-    const maySeeLosses = (): boolean => this.#nemesis.hasLostDisks;
+    const maySeeLosses = (): boolean => this.#scene.hasLostDisks;
     this.#players = Array.from({ length: clients }, (_, index) => {
       const number = index + 1;
       return new ChaosPlayer({
@@ -101,14 +105,17 @@ export class Campaign {
       });
     });
     this.#watcher = new Watcher(cluster.entrance);
-    this.#nemesis = new Nemesis({
+    this.#scene = new ChaosScene({
       ...{ cluster, isOver, pause },
       random: random.child('nemesis'),
       players: this.#players,
-      faults: FAULT_KINDS.filter(({ name }) => faults.includes(name)),
       watcher: this.#watcher,
-      budget: new RestartBudget(RESTARTS_PER_MINUTE, () => performance.now()),
       note: (what) => story.note(what),
+    });
+    this.#nemesis = new Nemesis(this.#scene, {
+      faults: FAULT_KINDS.filter(({ name }) => faults.includes(name)),
+      faultsAtOnce: FAULTS_AT_ONCE,
+      calmMs: CALM_MS,
     });
     this.#quiet = new QuietRequests({
       service: CHAOS_SERVICES[service],
@@ -126,12 +133,13 @@ export class Campaign {
     this.#watcher.start();
     this.#beganMs = performance.now();
     const load = this.#players.map((player) => player.play());
-    const work = [...load, this.#nemesis.strikeUntilOver(), this.#keepTime()];
+    const faults = this.#nemesis.strikeUntil(() => this.#over.signal.aborted);
+    const work = [...load, faults, this.#keepTime()];
     this.#work = Promise.allSettled(work);
     await Promise.all(work);
     this.#init.story.note('all is mended');
     this.#convergenceMs = await this.#rest('after all faults');
-    await this.#quiet.serveEverybody(this.#nemesis);
+    await this.#quiet.serveEverybody(this.#scene);
     await this.#rest('after everybody was served');
     await this.#quiet.readEverything();
     await this.#watcher.stop();
@@ -149,7 +157,7 @@ export class Campaign {
 
   result(problems: readonly string[]): ChaosResult {
     const { options } = this.#init;
-    const leastCopies = this.#nemesis.hasLostDisks ? 2 : 1;
+    const leastCopies = this.#scene.hasLostDisks ? 2 : 1;
     const history = namedFrontends(
       this.#recorder.history({ leastCopies, finalHashes: this.#hashes }),
       this.#cluster.frontendNames(),
@@ -161,7 +169,7 @@ export class Campaign {
       ...requestFigures(history.operations),
       forced: forcedFigures(history.operations, isForced),
       lastView: this.#lastView,
-      strikes: this.#nemesis.strikes,
+      strikes: new Map(options.faults.map((name) => [name, this.#nemesis.strikes.get(name) ?? 0])),
       abandoned: this.#players.reduce((sum, { abandoned }) => sum + abandoned, 0),
       restarts: this.#cluster.parts.reduce((sum, { restarts }) => sum + restarts, 0),
       recoveries: spreadOf(this.#watcher.recoveriesMs),

@@ -13,7 +13,6 @@ import type { HistoryRecorder, RecordingClient } from '../sim/recorder.js';
 import { userOf } from '../sim/workloads/movies.js';
 import type { Step } from '../sim/workloads/workload.js';
 import { clientName } from './cluster.js';
-import type { Movable } from './faults/fault.js';
 
 /** Where a client finds front ends. */
 export interface Reachable {
@@ -50,7 +49,7 @@ const PATIENCE_REQUESTS = 3;
 /** For one try to reach any front end, ms. */
 const CONNECT_MS = 3000;
 
-export class ChaosPlayer implements Movable {
+export class ChaosPlayer {
   readonly name: string;
   readonly #init: ChaosPlayerInit;
   #lives = 0;

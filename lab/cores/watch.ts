@@ -89,7 +89,10 @@ export class Watch {
   made({ state }: Node, record: TravellingRecord): void {
     const { origin, seq } = record;
     const isKnown = this.book.names.hasRecord(record);
-    assert(isKnown || origin === state?.self.origin, `I1: ${origin}:${seq} was seen first elsewhere`);
+    assert(
+      isKnown || origin === state?.self.origin,
+      `I1: ${origin}:${seq} was seen first elsewhere`,
+    );
     failOn(this.book.storeRecord(record));
   }
 
@@ -107,7 +110,8 @@ export class Watch {
     assert(state !== null, `${place} is down, and sent a message`);
     if (message.kind === 'acknowledged') {
       const update = this.#updatesByRequest.get(message.requestId);
-      if (update !== undefined) failOn(book.acknowledge(update, state.self.memberId, message.epoch));
+      if (update !== undefined)
+        failOn(book.acknowledge(update, state.self.memberId, message.epoch));
     }
     // After a recovery, timestamps count forced updates under another origin.
     if (state.membership.generation > 0) return;

@@ -19,7 +19,8 @@ export function faultsOfWorld(
   if (state.order !== EMPTY_ORDER) {
     const book = orders.bookOf(state.order);
     const violation =
-      book.checkAllMajorities(holdersIn(topology, views)) ?? checkCuts(topology, book, state, views);
+      book.checkAllMajorities(holdersIn(topology, views)) ??
+      checkCuts(topology, book, state, views);
     if (violation !== null) faults.push(violation);
   }
   for (const [index, { replica: one }] of views.entries()) {
@@ -51,9 +52,12 @@ function faultsOfAcknowledged(
 }
 
 function holdersIn(topology: Topology, views: readonly ProcessView[]): CountHolders {
-  const disks = new Map(views.map(({ disk }, process) => [at(topology.members, process).name, disk]));
+  const disks = new Map(
+    views.map(({ disk }, process) => [at(topology.members, process).name, disk]),
+  );
   return (entry, members) =>
-    members.filter(({ name }) => isSameEntry(entry, disks.get(name)?.entries[entry.seq - 1])).length;
+    members.filter(({ name }) => isSameEntry(entry, disks.get(name)?.entries[entry.seq - 1]))
+      .length;
 }
 
 function checkCuts(

@@ -17,7 +17,15 @@ import {
 import { idOf, numberOf, type TravellingRecord } from '../../src/log/record.js';
 import { type Ballot, isLater } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import { describeEntry, describeTimestamp, isSameEntry, nameOfEntry, nameOfView, Names, type Violation } from './names.js';
+import {
+  describeEntry,
+  describeTimestamp,
+  isSameEntry,
+  nameOfEntry,
+  nameOfView,
+  Names,
+  type Violation,
+} from './names.js';
 
 export type RecordName = Pick<TravellingRecord, 'origin' | 'seq'>;
 
@@ -200,7 +208,12 @@ export class InvariantBook {
    * I11, I13: `replica` regards `entry` as committed. A caller that omits `countHolders` checks I13 with
    * `checkAllMajorities`.
    */
-  commit(replica: string, entry: ForcedEntry, view: Ballot, countHolders?: CountHolders): Violation {
+  commit(
+    replica: string,
+    entry: ForcedEntry,
+    view: Ballot,
+    countHolders?: CountHolders,
+  ): Violation {
     const { seq } = entry;
     const known = this.committed[seq - 1]?.entry;
     if (known !== undefined) {
@@ -208,7 +221,8 @@ export class InvariantBook {
       return `I11: ${replica} has another entry ${seq} committed: ${describeEntry(entry)}, not ${describeEntry(known)}`;
     }
     const next = this.committed.length + 1;
-    if (seq !== next) return `I11: ${replica} commits entry ${seq} before entry ${next} is committed`;
+    if (seq !== next)
+      return `I11: ${replica} commits entry ${seq} before entry ${next} is committed`;
     const electorates = this.#electoratesOf(entry);
     this.committed.push({ entry, view, electorates });
     const minority = countHolders && checkMajorities(entry, electorates, countHolders);
@@ -300,7 +314,10 @@ export class InvariantBook {
   }
 }
 
-export function firstViolation<Item>(items: Iterable<Item>, check: (item: Item) => Violation): Violation {
+export function firstViolation<Item>(
+  items: Iterable<Item>,
+  check: (item: Item) => Violation,
+): Violation {
   for (const item of items) {
     const violation = check(item);
     if (violation !== null) return violation;
@@ -308,7 +325,11 @@ export function firstViolation<Item>(items: Iterable<Item>, check: (item: Item) 
   return null;
 }
 
-function checkMajorities(entry: ForcedEntry, electorates: readonly Configuration[], countHolders: CountHolders): Violation {
+function checkMajorities(
+  entry: ForcedEntry,
+  electorates: readonly Configuration[],
+  countHolders: CountHolders,
+): Violation {
   return firstViolation(electorates, ({ members, epoch }) => {
     const holders = countHolders(entry, members);
     if (2 * holders > members.length) return null;

@@ -8,7 +8,7 @@ import type { Random } from '../../src/base/random.js';
 import type { RandomUpdate } from '../../src/service/convergence/kit.js';
 import type { Service } from '../../src/service/define.js';
 import type { ClientHost } from '../sim/client-host.js';
-import type { Movable } from '../sim/faults/fault.js';
+import type { Movable } from '../sim/scene.js';
 import type { World } from '../sim/world.js';
 
 export interface PersonInit {

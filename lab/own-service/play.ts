@@ -9,13 +9,14 @@ import type { RandomUpdate } from '../../src/service/convergence/kit.js';
 import type { Service } from '../../src/service/define.js';
 import type { Promises } from '../../src/service/convergence/trial.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import { Nemesis } from '../faults/nemesis.js';
 import { clockFaults } from '../sim/faults/clocks.js';
 import type { FaultKind } from '../sim/faults/fault.js';
 import { networkFaults } from '../sim/faults/network.js';
 import { processFaults } from '../sim/faults/processes.js';
 import { viewFaults } from '../sim/faults/views.js';
 import { converge } from '../sim/liveness.js';
-import { Nemesis } from '../sim/nemesis.js';
+import { SimulatedScene } from '../sim/scene.js';
 import { World } from '../sim/world.js';
 import { type Counts, Person } from './people.js';
 import { type Happening, storyOf } from './story.js';
@@ -142,21 +143,20 @@ class Run {
         counts: this.#counts,
       });
     });
-    const nemesis = new Nemesis({
-      ...{ world, players: people, random: random.child('nemesis') },
-      plan: {
-        ...{ members: 'fixed', faultsAtOnce: 1, calmMs: CALM_MS },
-        faults: FAULTS.filter(({ replicasAtLeast }) => world.replicas.length >= replicasAtLeast)
-          .filter(() => random.chance(1, 3))
-          .map((kind) => this.#remembered(kind)),
-      },
+    const faults = FAULTS.filter(({ replicasAtLeast }) => world.replicas.length >= replicasAtLeast)
+      .filter(() => random.chance(1, 3))
+      .map((kind) => this.#remembered(kind));
+    const scene = new SimulatedScene({
+      world,
+      members: 'fixed',
+      players: people,
+      random: random.child('nemesis'),
       operator: world.newClient().client,
-      isOver,
-      isOvertime: () => false,
       note: (words) => this.#happenings.push({ words, fromMs: this.#nowMs(), toMs: null }),
     });
-    await Promise.all([nemesis.strikeUntilOver(), ...people.map((person) => person.play())]);
-    await nemesis.mendAll(null);
+    const nemesis = new Nemesis(scene, { faults, faultsAtOnce: 1, calmMs: CALM_MS });
+    await Promise.all([nemesis.strikeUntil(isOver), ...people.map((person) => person.play())]);
+    await scene.mendAll(null);
     const whole = { hasLostDisks: false, isWhole: true };
     const { trouble } = await converge(world, world.replicas, whole);
     const [wrong] = [

@@ -1,7 +1,4 @@
-/**
- * The kinds of faults there are. Each strikes once when it is asked to, lasts for a while, and cures
- * itself; what others did to the same host meanwhile it leaves alone.
- */
+/** The simulator's faults. Plans draw from this list, so its order decides what every seed plays. */
 
 import { clockFaults, farClockJump } from './faults/clocks.js';
 import { diskFaults } from './faults/disks.js';

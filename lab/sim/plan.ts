@@ -99,10 +99,13 @@ function drawFaults(
       inOneSeedOf !== undefined && random.child(name).chance(1, inOneSeedOf),
   );
   const pool = possible.filter(({ inOneSeedOf }) => inOneSeedOf === undefined);
-  const ofMembers = pool.filter(({ isOfMembers }) => isOfMembers === true);
-  const others = pool.filter(({ isOfMembers }) => isOfMembers !== true);
+  const ofMembers = pool.filter(({ needsDynamicMembers }) => needsDynamicMembers === true);
+  const others = pool.filter(({ needsDynamicMembers }) => needsDynamicMembers !== true);
   if (members === 'fixed') {
-    return [...someOf(random, others, 6), ...added.filter((kind) => kind.isOfMembers !== true)];
+    return [
+      ...someOf(random, others, 6),
+      ...added.filter((kind) => kind.needsDynamicMembers !== true),
+    ];
   }
   return [...someOf(random, ofMembers, 2), ...someOf(random, others, 3), ...added];
 }

@@ -6,16 +6,18 @@
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { HistoryOperation } from '../check/history.js';
 import type { Client } from '../../src/client/api.js';
+import { Nemesis } from '../faults/nemesis.js';
 import { killUnderLoad } from './dead-replica.js';
 import { canElect, converge, shrinks } from './liveness.js';
 import { failingApply, trapProblems } from './faults/failing-apply.js';
+import { leastReplicas } from './faults/fault.js';
 import { judge, type PlayReport } from './judge.js';
 import { awaitSmallLogs, LOG_BYTES_LIMIT, VALUE_BYTES_MAX, watchLogBytes } from './log-bytes.js';
-import { Nemesis } from './nemesis.js';
 import { drawPlan, type Plan } from './plan.js';
 import { SimulatedPlayer } from './players.js';
 import { HistoryRecorder } from './recorder.js';
 import type { ReplicaHost } from './replica-host.js';
+import { SimulatedScene } from './scene.js';
 import type { Play, Step } from './workloads/workload.js';
 import type { Outside } from '../../src/service/contract.js';
 import type { Service } from '../../src/service/define.js';
@@ -79,7 +81,8 @@ class Run {
   readonly #steps: readonly Step[];
   readonly #problems: string[] = [];
   #players: readonly SimulatedPlayer[] = [];
-  #nemesis: Nemesis | null = null;
+  #scene: SimulatedScene | null = null;
+  #strikes: ReadonlyMap<string, number> = new Map();
   #convergenceMs = 0;
   #endMs = 0;
 
@@ -132,9 +135,9 @@ class Run {
       plan: this.#plan,
       world,
       recorder: this.#recorder,
-      strikes: this.#nemesis?.strikes ?? new Map(),
-      hasLostDisks: this.#nemesis?.hasLostDisks ?? false,
-      hasRetired: this.#nemesis?.hasRetired ?? false,
+      strikes: this.#strikes,
+      hasLostDisks: this.#scene?.hasLostDisks ?? false,
+      hasRetired: this.#scene?.hasRetired ?? false,
       convergenceMs: this.#convergenceMs,
       problems: this.#problems,
     });
@@ -165,28 +168,38 @@ class Run {
 
   /** Where members are given for ever, what only a lost disk held is waited for (known gaps). */
   #mayBeStuck(): boolean {
-    return this.#plan.members === 'fixed' && this.#nemesis?.hasLostDisks === true;
+    return this.#plan.members === 'fixed' && this.#scene?.hasLostDisks === true;
   }
 
   /** Clients play and faults strike. */
   async #sufferFaults(operator: Client): Promise<void> {
     const world = this.#world;
     this.#endMs = world.scheduler.monotonicMs() + this.#plan.loadMs;
-    const isOver = (): boolean => this.#isOver();
-    const nemesis = new Nemesis({
+    const { members, faults } = this.#plan;
+    const scene = new SimulatedScene({
       world,
-      plan: this.#plan,
+      members,
+      leastReplicas: Math.max(...faults.map((kind) => leastReplicas(kind, members))),
       random: this.#random.child('nemesis'),
       players: this.#players,
       operator,
-      isOver,
-      isOvertime: () => this.#isOvertime(),
       note: (what) => world.note(what),
     });
-    this.#nemesis = nemesis;
-    world.expectsHalt = (host) => nemesis.onHalt(host);
+    this.#scene = scene;
+    world.expectsHalt = (host) => scene.onHalt(host);
     const load = this.#players.map((player) => player.play());
-    await world.until(Promise.all([...load, nemesis.strikeUntilOver(), this.#watchLogs()]));
+    await world.until(Promise.all([...load, this.#strike(scene), this.#watchLogs()]));
+  }
+
+  async #strike(scene: SimulatedScene): Promise<void> {
+    const nemesis = new Nemesis(scene, this.#plan);
+    this.#strikes = nemesis.strikes;
+    await nemesis.strikeUntil(() => this.#isOvertime());
+    // Other faults may have blocked the missing kinds, so each now gets a healthy cluster.
+    while (!this.#isOver()) {
+      await scene.rest();
+      await nemesis.strikeOneOf(nemesis.missing);
+    }
   }
 
   async #watchLogs(): Promise<void> {
@@ -209,18 +222,18 @@ class Run {
     if (answered < ANSWERED_AT_LEAST) return false;
     if (workloads.some(({ isForced }) => isForced) && ordered < ORDERED_AT_LEAST) return false;
     if (frontends > 1 && travelled === 0) return false;
-    return this.#nemesis?.strikes.size === faults.length;
+    return this.#strikes.size === faults.length;
   }
 
   /** Everything is mended; where the plan says so, all but one replica first, or without one again. */
   async #heal(): Promise<void> {
-    const nemesis = this.#nemesis;
-    if (nemesis === null) return;
+    const scene = this.#scene;
+    if (scene === null) return;
     const { members, healsInTwoSteps } = this.#plan;
     if (healsInTwoSteps && members === 'fixed') {
-      await this.#healAllButOne(nemesis, this.#random.pick(this.#world.replicas));
+      await this.#healAllButOne(scene, this.#random.pick(this.#world.replicas));
     }
-    await this.#healAll(nemesis);
+    await this.#healAll(scene);
     if (members === 'fixed' || this.#problems.length > 0) return;
     if (healsInTwoSteps && this.#world.replicas.length >= 3) {
       // Who the members are must be clear before: of two that are left, one alone decides nothing.
@@ -228,8 +241,8 @@ class Run {
       this.#problems.push(
         ...(await killUnderLoad(this.#world, victim, this.#players, this.#steps, this.#random)),
       );
-      await this.#healAllButOne(nemesis, victim);
-      await this.#healAll(nemesis);
+      await this.#healAllButOne(scene, victim);
+      await this.#healAll(scene);
     }
     const { trouble, tookMs } = await shrinks(this.#world);
     if (trouble !== null) this.#problems.push(`nothing shrinks in ${tookMs} ms: ${trouble}`);
@@ -237,10 +250,10 @@ class Run {
     if (excess !== null) this.#problems.push(`at rest: ${excess}`);
   }
 
-  async #healAllButOne(nemesis: Nemesis, last: ReplicaHost): Promise<void> {
+  async #healAllButOne(scene: SimulatedScene, last: ReplicaHost): Promise<void> {
     const world = this.#world;
     world.note(`all is mended, but ${last.name} stays away`);
-    await nemesis.mendAll(last);
+    await scene.mendAll(last);
     if (last.isUp) await last.crash();
     const rest = world.replicas.filter((host) => host !== last);
     const circumstances = { hasLostDisks: this.#mayBeStuck(), isWhole: true };
@@ -249,10 +262,10 @@ class Run {
     await this.#workWithoutOne(last.name);
   }
 
-  async #healAll(nemesis: Nemesis): Promise<void> {
+  async #healAll(scene: SimulatedScene): Promise<void> {
     const world = this.#world;
     world.note('all is mended');
-    await nemesis.mendAll(null);
+    await scene.mendAll(null);
     const circumstances = { hasLostDisks: this.#mayBeStuck(), isWhole: true };
     const { trouble, tookMs } = await converge(world, world.replicas, circumstances);
     this.#convergenceMs = Math.max(this.#convergenceMs, tookMs);

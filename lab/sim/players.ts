@@ -7,7 +7,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Random } from '../../src/base/random.js';
 import type { ClientHost } from './client-host.js';
-import type { Movable } from './faults/fault.js';
+import type { Movable } from './scene.js';
 import type { HistoryRecorder } from './recorder.js';
 import type { Player, Step } from './workloads/workload.js';
 import { userOf } from './workloads/movies.js';

@@ -110,7 +110,8 @@ async function main(): Promise<number> {
           // One outdated mutant must not hide the results of the rest.
           console.error(error);
           return { isFound: false, by: 'CANNOT BE RUN', seed: null };
-        });
+        },
+      );
       if (!isFound) missed++;
       else if (mutant.test === undefined && seed !== mutant.seed) {
         seedsToRecord.push(`  ${mutant.id}: seed: ${seed}`);

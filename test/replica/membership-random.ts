@@ -85,8 +85,8 @@ export class MembershipRun {
     this.#rest();
     return {
       ...cluster.watch.counts,
-...cluster.watch.book.counts,
-durable: cluster.watch.book.durable.size,
+      ...cluster.watch.book.counts,
+      durable: cluster.watch.book.durable.size,
       ...this.#counts,
       answered: this.#clients.reduce((sum, { answered }) => sum + answered, 0),
       ends: cluster.ends.length,

@@ -171,7 +171,9 @@ describe('the audit of a founded cluster', () => {
   it('finds a configuration that its own members have not', () => {
     const cluster = new Cluster().begun();
     cluster.writeAll([1, 2], configure(1, configurationOf(2, 1, 2, 3, 4)));
-    expect(cluster.write(1, { commit: 1 }).found[0]).to.match(/^I13: .* on 2 disks of rm-1, rm-2, rm-3, rm-4 \(/);
+    expect(cluster.write(1, { commit: 1 }).found[0]).to.match(
+      /^I13: .* on 2 disks of rm-1, rm-2, rm-3, rm-4 \(/,
+    );
   });
 
   it('finds a configuration that follows one which is not in force', () => {
@@ -193,7 +195,9 @@ describe('the audit of a founded cluster', () => {
     for (const number of [1, 2]) cluster.book.acknowledge('session-1:1', member(number), 1);
     cluster.writeAll([1, 2, 3], configure(1, configurationOf(2, 1, 2)));
     cluster.writeAll([1, 2, 3], activate(2, 2, past([B, 1])));
-    expect(cluster.write(1, { commit: 2 }).found[0]).to.match(/^I22: session-1:1 .* lacks rm-1.aa~11:1$/);
+    expect(cluster.write(1, { commit: 2 }).found[0]).to.match(
+      /^I22: session-1:1 .* lacks rm-1.aa~11:1$/,
+    );
   });
 
   it('takes no offence at one copy, nor at what the cut holds', () => {

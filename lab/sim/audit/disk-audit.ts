@@ -32,12 +32,12 @@ export class DiskAudit {
   readonly #received: TimestampBuilder;
   readonly #bodies: Set<string>;
   readonly #forced: ForcedLog;
-  /** Configurations that entries of the log bring, with their places; one that is cut away counts no more. */
+  /** The configurations in the log. A truncation removes them. */
   #configurations: readonly { readonly seq: number; readonly brought: Configuration }[] = [];
-  /** That of the snapshot, before all of them; null where there is none. */
+  /** The snapshot's configuration; null with static membership. */
   readonly #first: Configuration | null;
 
-  /** Begins with what a directory is made with. */
+  /** Audits a directory that was created from `snapshot`. */
   static of(book: InvariantBook, member: MemberId, snapshot: SnapshotState): DiskAudit {
     const { log, forced, membership } = snapshot;
     if (membership !== null) book.found(membership);
@@ -65,7 +65,7 @@ export class DiskAudit {
     this.#first = held.configuration;
   }
 
-  /** For a disk that is copied: what either is written from now on does not concern the other. */
+  /** Returns an independent audit for a copy of the disk. */
   copy(): DiskAudit {
     const copy = new DiskAudit(this.#book, this.#member, {
       received: new TimestampBuilder(this.#received.value()),
@@ -82,8 +82,10 @@ export class DiskAudit {
     const { records, transitions } = decodeGroup(bytes);
     // A group is atomic, so its records may depend on its commits.
     this.#received.advance(FORCED_ORIGIN, this.#commitAfter(transitions));
-    return firstViolation(records, (record) => this.#takeRecord(record)) ??
-      firstViolation(transitions, (transition) => this.#takeTransition(transition));
+    return (
+      firstViolation(records, (record) => this.#takeRecord(record)) ??
+      firstViolation(transitions, (transition) => this.#takeTransition(transition))
+    );
   }
 
   /** Entries that it knows to be committed. */
@@ -135,7 +137,8 @@ export class DiskAudit {
     const trouble = this.#entriesTrouble(transition.entries ?? []) ?? this.#viewTrouble(transition);
     if (trouble !== null) return `${trouble} (at ${this.#member})`;
     return firstViolation(this.#forced.slice(before + 1, this.#forced.commit), (entry) =>
-      this.#book.commit(this.#member, entry, this.#forced.lnv, this.#book.countPastHolders));
+      this.#book.commit(this.#member, entry, this.#forced.lnv, this.#book.countPastHolders),
+    );
   }
 
   #entriesTrouble(entries: readonly ForcedEntry[]): Violation {

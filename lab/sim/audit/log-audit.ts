@@ -1,6 +1,6 @@
 /**
- * Looks at every write to every disk of a world, as it happens. Clients would notice most of what it
- * finds in the end, where several disks are lost in the right order; here it shows at once.
+ * Audits every write to every disk of a world. Clients would notice most violations only after several
+ * disks are lost in the right order.
  */
 
 import type { MemberId } from '../../../src/base/ids.js';
@@ -15,7 +15,7 @@ import { DiskAudit } from './disk-audit.js';
 interface Watched {
   readonly member: MemberId;
   readonly initial: SnapshotState;
-  /** All groups since the directory was made, also those that it has let go of. */
+  /** All groups since the directory was created, including trimmed groups. */
   readonly groups: Uint8Array[];
   audit: DiskAudit;
 }
@@ -25,10 +25,10 @@ export class LogAudit {
   /** What was wrong, in words, each once. */
   readonly troubles = new Set<string>();
   readonly #watched = new WeakMap<MemoryDisk, Watched>();
-  /** All disks that there were of an identity. */
+  /** Every disk that an identity has had, including copies. */
   readonly #disks = new Map<MemberId, Watched[]>();
 
-  /** From now on every write to this disk is looked at; it is as it was made. */
+  /** Starts to audit a new disk. */
   watch(disk: MemoryDisk, member: MemberId): void {
     if (this.#watched.has(disk)) return;
     const bytes = disk.snapshots.get(0);
@@ -53,7 +53,7 @@ export class LogAudit {
     for (const bytes of known.groups) known.audit.take(bytes);
   }
 
-  /** Whether these disks, as far as they are members', hold all that was acknowledged with enough copies. */
+  /** Whether the members' disks among `disks` hold every durable update. */
   holdsAll(disks: readonly MemoryDisk[]): boolean {
     const members = this.book.membership?.configuration.members ?? [];
     const audits = disks.flatMap((disk) => {
@@ -62,7 +62,10 @@ export class LogAudit {
       return watched !== undefined && isMember ? [watched.audit] : [];
     });
     return [...this.book.durable.keys()].every((update) =>
-      this.book.recordsOf(update).some(({ origin, seq }) => audits.some((audit) => audit.holds(origin, seq))));
+      this.book
+        .recordsOf(update)
+        .some(({ origin, seq }) => audits.some((audit) => audit.holds(origin, seq))),
+    );
   }
 
   /** Checks an answer against the commits that every copy of the member's disk has stored. */

@@ -1,8 +1,10 @@
 /** Wall clocks that jump and drift, at clients, front ends and replicas. */
 
+import { between } from '../../faults/partitions.js';
+import { drawMs } from '../../faults/scene.js';
 import type { Host } from '../host.js';
-import { drawMs, type FaultKind, type Scene, someReplica } from './fault.js';
-import { between, cutFor } from './network.js';
+import type { SimulatedScene } from '../scene.js';
+import type { FaultKind } from './fault.js';
 
 const SECOND_MS = 1000;
 const HOUR_MS = 3600 * SECOND_MS;
@@ -11,8 +13,8 @@ const DAY_MS = 24 * HOUR_MS;
 /** A clock that was set right before has been read, and heard in heartbeats, after this long. */
 const HEARD_MS = 2 * SECOND_MS;
 
-/** Somebody with a clock. */
-const someClock = ({ world, random, players }: Scene): Host =>
+/** Picks the machine of a replica, front end or client. */
+const someClock = ({ world, random, players }: SimulatedScene): Host =>
   random.pick([...world.replicas, ...world.frontends, ...players.map(({ host }) => host)]);
 
 const jump: FaultKind = {
@@ -43,7 +45,7 @@ export const farClockJump: FaultKind = {
   inOneSeedOf: 11,
   async strike(scene) {
     const { world, random } = scene;
-    const replica = someReplica(scene);
+    const replica = scene.pickReplicaHost();
     // A replica without data or peers has nothing to check its clock against.
     if (replica?.driver?.isCounted !== true || replica.driver.figures.members.length === 0)
       return false;
@@ -61,11 +63,7 @@ export const farClockJump: FaultKind = {
       `the clock of ${inside.join(' and ')} jumps by ${days} days${isCutOff ? ', cut off' : ''}`,
     );
     for (const host of machine) host.stepClock(days * DAY_MS);
-    const lasting = cutFor(
-      scene,
-      isCutOff ? between(inside, outside) : [],
-      drawMs(random, 1500, 4000),
-    );
+    const lasting = scene.cut(isCutOff ? between(inside, outside) : [], drawMs(random, 1500, 4000));
     if (random.chance(1, 2)) {
       await replica.crash();
       await scene.bringUp(replica);

@@ -1,9 +1,11 @@
 /** Disks that are full, slow, unreadable, damaged, or gone. */
 
+import { lostDisk } from '../../faults/processes.js';
+import { drawMs } from '../../faults/scene.js';
 import type { ReplicaHost } from '../replica-host.js';
-import { drawMs, type FaultKind, type Scene, someReplica } from './fault.js';
+import type { FaultKind } from './fault.js';
 
-/** A replica whose next write fails ends; one that has nothing to write in this time is left alone, ms. */
+/** A replica that writes nothing for this long never notices its full disk. */
 const WRITE_PATIENCE_MS = 2000;
 
 const diskFull: FaultKind = {
@@ -11,13 +13,11 @@ const diskFull: FaultKind = {
   replicasAtLeast: 1,
   async strike(scene) {
     const { world, random } = scene;
-    const host = someReplica(scene);
+    const host = scene.pickReplicaHost();
     if (host === undefined) return false;
     scene.note(`the disk of ${host.name} is full`);
     host.writeFault = 'ENOSPC: no space left on device';
-    const endMs = world.scheduler.monotonicMs() + WRITE_PATIENCE_MS;
-    while (host.isUp && world.scheduler.monotonicMs() < endMs) await world.pause(20);
-    const hasStruck = !host.isUp;
+    const hasStruck = await scene.waitFor(() => !host.isUp, WRITE_PATIENCE_MS, 20);
     await world.pause(drawMs(random, 0, 800));
     host.writeFault = null;
     await scene.bringUp(host);
@@ -45,7 +45,7 @@ const readErrors: FaultKind = {
   replicasAtLeast: 1,
   async strike(scene) {
     const { world, random } = scene;
-    const host = someReplica(scene);
+    const host = scene.pickReplicaHost();
     if (host === undefined) return false;
     scene.note(`the disk of ${host.name} cannot be read when it starts`);
     await host.crash();
@@ -58,41 +58,17 @@ const readErrors: FaultKind = {
   },
 };
 
-/** A replica that is stopped, which this fault is allowed to rob of what its disk holds. */
-async function stopForLoss(scene: Scene): Promise<ReplicaHost | null> {
-  const host = someReplica(scene);
-  if (host === undefined || !scene.takeDiskLoss(host)) return null;
-  await host.stop();
-  return host;
-}
-
-const diskLoss: FaultKind = {
-  name: 'lost disk',
-  replicasAtLeast: 2,
-  robs: true,
-  async strike(scene) {
-    const host = await stopForLoss(scene);
-    if (host === null) return false;
-    scene.note(`${host.name} loses its disk and comes back under its name`);
-    host.loseDisk();
-    await scene.world.pause(drawMs(scene.random, 0, 1000));
-    await scene.bringUp(host);
-    return true;
-  },
-};
-
 /**
- * What one lost, another may not have got yet: the replica that comes back without its disk sees only
- * one that was cut off from the others before, or whose disk is slow. Two that know nothing of an update must
- * not be taken for proof that there is none (rule A10).
+ * A replica restarts with an empty disk, and reaches only a peer that has fallen behind. Both lack an
+ * update, which must not count as proof that the update does not exist (rule A10).
  */
 const diskLossBesideLaggard: FaultKind = {
   name: 'lost disk beside a laggard',
   replicasAtLeast: 3,
-  robs: true,
+  losesDisk: true,
   async strike(scene) {
     const { world, random } = scene;
-    const host = someReplica(scene);
+    const host = scene.pickReplicaHost();
     if (host === undefined) return false;
     const laggard = random.pick(world.replicas.filter((other) => other !== host));
     const others = world.replicas.filter((other) => other !== host && other !== laggard);
@@ -130,10 +106,11 @@ const diskLossBesideLaggard: FaultKind = {
 const damagedJournal: FaultKind = {
   name: 'damaged journal',
   replicasAtLeast: 2,
-  robs: true,
+  losesDisk: true,
   async strike(scene) {
-    const host = await stopForLoss(scene);
-    if (host === null) return false;
+    const host = scene.pickReplicaHost();
+    if (host === undefined || !scene.takeDiskLoss(host)) return false;
+    await host.stop();
     const { groups = [], trimmed = 0, lastGroup = 0 } = host.disk ?? {};
     if (groups.length > 0) {
       const group = trimmed + 1 + scene.random.below(groups.length);
@@ -149,7 +126,7 @@ export const diskFaults: readonly FaultKind[] = [
   diskFull,
   slowDisk,
   readErrors,
-  diskLoss,
+  { ...lostDisk, losesDisk: true },
   diskLossBesideLaggard,
   damagedJournal,
 ];

@@ -1,31 +1,33 @@
-/** What could end with a second cluster beside the first: founders without their disks, names that nobody can look up. */
+/** Faults that could found a second cluster: a founder without its disk, and a DNS outage. */
 
-import { becomes, drawMs, type FaultKind, type Scene, someReplica } from './fault.js';
+import { drawMs } from '../../faults/scene.js';
+import type { SimulatedScene } from '../scene.js';
+import type { FaultKind } from './fault.js';
 
 /** A replica is a member again within this long, ms. */
 const RETURN_PATIENCE_MS = 15_000;
 
-/** One that was cut off may not have heard that it was retired: nobody would reach it any more. */
-const isWhole = ({ world }: Scene): boolean =>
+/** A replica that was cut off may not know that it is retired. No member would connect to it. */
+const isWhole = ({ world }: SimulatedScene): boolean =>
   world.replicas.length >= 3 &&
   world.replicas.every(
     ({ isMember, memberId }) => isMember && memberId !== null && world.isMember(memberId),
   );
 
 /**
- * Its service starts it again by the command that founded the cluster, which may name no other address, and
- * the DNS may be away meanwhile. Members reach it: of a cluster that nobody tells of nobody can know (C1).
+ * A supervisor restarts the founder with `--init`, perhaps without other addresses or DNS. The members
+ * still connect to the founder; otherwise it could not learn of its cluster (rule C1).
  */
 const founderWithoutDisk: FaultKind = {
   name: 'founder without its disk',
   replicasAtLeast: 3,
-  isOfMembers: true,
-  robs: true,
+  needsDynamicMembers: true,
+  losesDisk: true,
   isAlone: true,
   async strike(scene) {
     const { world, random } = scene;
-    if (!(await becomes(scene, () => isWhole(scene), RETURN_PATIENCE_MS))) return false;
-    const host = someReplica(scene);
+    if (!(await scene.waitFor(() => isWhole(scene), RETURN_PATIENCE_MS))) return false;
+    const host = scene.pickReplicaHost();
     if (host === undefined || !scene.takeDiskLoss(host)) return false;
     const isTold = random.chance(1, 2);
     world.dns.isAway = random.chance(2, 3);
@@ -42,7 +44,7 @@ const founderWithoutDisk: FaultKind = {
     await world.pause(drawMs(random, 0, 6000));
     world.dns.isAway = false;
     await start;
-    await becomes(scene, () => host.isMember, RETURN_PATIENCE_MS);
+    await scene.waitFor(() => host.isMember, RETURN_PATIENCE_MS);
     return true;
   },
 };
@@ -50,7 +52,7 @@ const founderWithoutDisk: FaultKind = {
 const resolverAway: FaultKind = {
   name: 'DNS away',
   replicasAtLeast: 1,
-  isOfMembers: true,
+  needsDynamicMembers: true,
   async strike(scene) {
     const { world, random } = scene;
     scene.note('the DNS gives no answer');

@@ -1,8 +1,10 @@
-/** Disks that are put back as they were, or copied: an identity that is there a second time. */
+/** Faults that duplicate an identity: disks that are rolled back or cloned. */
 
 import type { MemoryDisk } from '../../../src/storage/memory-journal.js';
+import { drawMs } from '../../faults/scene.js';
 import type { ReplicaHost } from '../replica-host.js';
-import { becomes, drawMs, type FaultKind, type Scene, someReplica } from './fault.js';
+import type { SimulatedScene } from '../scene.js';
+import type { FaultKind } from './fault.js';
 
 /** Connections that were lost are there again after this long, ms. */
 const CALM_MS = 3000;
@@ -10,69 +12,66 @@ const CALM_MS = 3000;
 /** Until a replica is a member again under another identity, ms. */
 const RENEWAL_PATIENCE_MS = 15_000;
 
-/** Whether of these two, which have one identity, at most one goes on: it takes a while to be settled, ms. */
+/** The cluster stops a clone or its original within this time. */
 const CLONE_PATIENCE_MS = 15_000;
 
-/** A replica that holds what it was told to keep, and whose disk may be robbed of it. */
-function victimOf(scene: Scene): ReplicaHost | null {
-  const host = someReplica(scene);
+/** Picks a member whose disk may be lost. */
+function victimOf(scene: SimulatedScene): ReplicaHost | null {
+  const host = scene.pickReplicaHost();
   if (host === undefined || !host.isMember) return null;
   return scene.takeDiskLoss(host) ? host : null;
 }
 
-/** Until something is written, by the slowest of clients, ms. */
+/** Even the slowest clients cause a write within this time. */
 const WRITTEN_PATIENCE_MS = 5000;
 
 const groupsOf = ({ groups, trimmed }: MemoryDisk): number => trimmed + groups.length;
 
-/** By its own log it is the only member there is. */
+/** Whether the replica's own log names no other member. */
 const isAloneAt = ({ driver }: ReplicaHost): boolean =>
   driver === null || (driver.report(false)['members'] as readonly unknown[]).length < 2;
 
-/**
- * The others are there, and have had time to write down what they know of it: copies of all directories
- * that are put back at once cannot be noticed (rules E).
- */
+/** Only peers can detect a rollback, so they stay up and get time to store what they know (rules E). */
 const diskPutBack: FaultKind = {
   name: 'disk put back',
   replicasAtLeast: 3,
-  isOfMembers: true,
+  needsDynamicMembers: true,
   changesMembers: true,
-  robs: true,
+  losesDisk: true,
   isAlone: true,
   async strike(scene) {
     const { world, random } = scene;
     const host = victimOf(scene);
     if (host === null) return false;
-    // A copy from when its founder was alone is a whole cluster: that nobody can notice (rules E).
+    // A copy of a lone founder is a whole cluster, and cannot be detected (rules E).
     const copy = isAloneAt(host) ? null : host.copyDisk();
     if (copy === null) return false;
     await world.pause(drawMs(random, 100, random.pick([500, 4000])));
-    // Where nothing was written since, it is no older copy.
+    // The copy is outdated only after another write.
     const isOlder = (): boolean => host.disk !== null && groupsOf(copy.disk) < groupsOf(host.disk);
-    if (!(await becomes(scene, isOlder, WRITTEN_PATIENCE_MS)) || !host.isMember) return false;
+    if (!(await scene.waitFor(isOlder, WRITTEN_PATIENCE_MS)) || !host.isMember) return false;
     scene.note(`${host.name} is killed, and its disk put back as it was`);
     const { memberId } = host;
     await host.stop();
     host.putBack(copy);
     await world.pause(drawMs(random, 1000, 2000));
     await scene.bringUp(host);
-    await becomes(scene, () => host.isMember && host.memberId !== memberId, RENEWAL_PATIENCE_MS);
-    // Nobody may have been told what it lacks.
+    await scene.waitFor(() => host.isMember && host.memberId !== memberId, RENEWAL_PATIENCE_MS);
+    // The replica keeps its identity if no peer saw the lost writes.
     return host.memberId !== memberId;
   },
 };
 
-/** Beside the one that runs, or while it is restarted. All links stand: the rest is for operators (E). */
+/** Starts a clone while the original runs or restarts. */
 const clonedDisk: FaultKind = {
   name: 'cloned disk',
   replicasAtLeast: 3,
-  isOfMembers: true,
-  robs: true,
+  needsDynamicMembers: true,
+  losesDisk: true,
   isAlone: true,
   async strike(scene) {
     const { world, random } = scene;
-    // Everybody hears everybody: a copy that is started where nobody hears the original is for operators.
+    // If no peer reaches the original, only an operator can recognise the clone (rules E).
     if (!world.replicas.every(({ isMember }) => isMember)) return false;
     await world.pause(CALM_MS);
     const host = victimOf(scene);
@@ -90,8 +89,8 @@ const clonedDisk: FaultKind = {
     await clone.crash();
     await starting;
     world.forget(clone);
-    // The copy has taken the original's place: that one leaves, and is started anew.
-    if (isReplaced) await becomes(scene, () => !world.isWanted(host), CLONE_PATIENCE_MS);
+    // A replaced original leaves the cluster, and then joins again.
+    if (isReplaced) await scene.waitFor(() => !world.isWanted(host), CLONE_PATIENCE_MS);
     world.readmit(host);
     await scene.bringUp(host);
     return true;

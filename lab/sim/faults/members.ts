@@ -3,23 +3,24 @@
  * retired while they are away or cut off, and primaries that die in the middle of it.
  */
 
+import { between, drawCutMs, split } from '../../faults/partitions.js';
+import { drawMs, processNames } from '../../faults/scene.js';
 import type { ReplicaHost } from '../replica-host.js';
-import { becomes, drawMs, type FaultKind, type Scene, someReplica } from './fault.js';
-import { between, cutFor, drawCutMs } from './network.js';
-import { primaryOf } from './views.js';
+import type { SimulatedScene } from '../scene.js';
+import type { FaultKind } from './fault.js';
 
-/** Clusters grow to so many, and shrink to one; by changes that go wrong, not beyond seven. */
+/** The largest clusters that plain joins and disturbed joins create. */
 const MEMBERS_MOST = 9;
 const MEMBERS_MANY = 7;
 
-/** A change that has not come about by then goes on by itself, ms. */
+/** A fault waits this long for its change. The change may complete later. */
 const CHANGE_PATIENCE_MS = 12_000;
 
 /** Frames and writes after which a primary dies in the middle of a change. */
 const ACTIONS_MOST = 60;
 
-/** Starts a replica that was not there before; it goes on joining after this. */
-async function add(scene: Scene): Promise<ReplicaHost | null> {
+/** Starts a new replica, without waiting until it is a member. */
+async function add(scene: SimulatedScene): Promise<ReplicaHost | null> {
   const { world } = scene;
   if (world.replicas.length >= MEMBERS_MOST) return null;
   const host = world.addReplica();
@@ -31,12 +32,12 @@ async function add(scene: Scene): Promise<ReplicaHost | null> {
 const join: FaultKind = {
   name: 'replica joins',
   replicasAtLeast: 1,
-  isOfMembers: true,
+  needsDynamicMembers: true,
   changesMembers: true,
   async strike(scene) {
     const host = await add(scene);
     if (host === null) return false;
-    await becomes(scene, () => host.isMember, CHANGE_PATIENCE_MS);
+    await scene.waitFor(() => host.isMember, CHANGE_PATIENCE_MS);
     return true;
   },
 };
@@ -44,34 +45,34 @@ const join: FaultKind = {
 const leave: FaultKind = {
   name: 'replica leaves',
   replicasAtLeast: 2,
-  isOfMembers: true,
+  needsDynamicMembers: true,
   changesMembers: true,
   async strike(scene) {
     const { world } = scene;
-    const host = someReplica(scene);
+    const host = scene.pickReplicaHost();
     if (host === undefined || !host.isMember) return false;
     if (world.replicas.length <= scene.leastReplicas) {
       const newcomer = await add(scene);
       if (newcomer === null) return false;
-      await becomes(scene, () => newcomer.isMember, CHANGE_PATIENCE_MS);
+      await scene.waitFor(() => newcomer.isMember, CHANGE_PATIENCE_MS);
       if (!newcomer.isMember || !host.isMember) return false;
     }
     scene.note(`${host.name} is to leave`);
     if (!(await scene.retire(host, false))) return false;
-    await becomes(scene, () => !host.isUp, CHANGE_PATIENCE_MS);
+    await scene.waitFor(() => !host.isUp, CHANGE_PATIENCE_MS);
     return true;
   },
 };
 
-/** It is gone when its operator gives it up, and comes back all the same. */
+/** The operator retires a dead replica, which then restarts. */
 const retiredWhileAway: FaultKind = {
   name: 'retired while away',
   replicasAtLeast: 3,
-  isOfMembers: true,
+  needsDynamicMembers: true,
   changesMembers: true,
   async strike(scene) {
     const { world, random } = scene;
-    const host = someReplica(scene);
+    const host = scene.pickReplicaHost();
     if (host === undefined || !host.isMember || !scene.mayRetire) return false;
     scene.note(`${host.name} is killed, and retired`);
     await host.crash();
@@ -83,19 +84,19 @@ const retiredWhileAway: FaultKind = {
   },
 };
 
-/** Front ends still reach it, and it does not know: what it acknowledges counts as one copy at most. */
+/** Front ends still reach the retired replica. Its acknowledgement counts as one copy at most. */
 const retiredWhileCutOff: FaultKind = {
   name: 'retired while cut off',
   replicasAtLeast: 3,
-  isOfMembers: true,
+  needsDynamicMembers: true,
   changesMembers: true,
   async strike(scene) {
     const { world, random } = scene;
-    const host = someReplica(scene);
+    const host = scene.pickReplicaHost();
     if (host === undefined || !host.isMember || !scene.mayRetire) return false;
     const others = world.replicas.filter((other) => other !== host).map(({ name }) => name);
     scene.note(`${host.name} sees front ends only, and is retired`);
-    const cutting = cutFor(scene, between([host.name], others), drawMs(random, 2000, 9000));
+    const cutting = scene.cut(between([host.name], others), drawMs(random, 2000, 9000));
     await world.pause(drawMs(random, 0, 2500));
     const isRetired = await scene.retire(host, false);
     await cutting;
@@ -103,10 +104,10 @@ const retiredWhileCutOff: FaultKind = {
   },
 };
 
-/** Somebody joins or leaves; resolves when that is over. Null when nobody may. */
-function beginChange(scene: Scene): Promise<unknown> | null {
+/** Starts a join or a retirement. Returns null if neither is possible. */
+function beginChange(scene: SimulatedScene): Promise<unknown> | null {
   const { world, random } = scene;
-  const leaver = someReplica(scene);
+  const leaver = scene.pickReplicaHost();
   const joins = world.replicas.length <= scene.leastReplicas || random.chance(1, 2);
   if (leaver === undefined || (joins && world.replicas.length >= MEMBERS_MANY)) return null;
   return joins ? add(scene) : scene.retire(leaver, false);
@@ -116,18 +117,18 @@ function beginChange(scene: Scene): Promise<unknown> | null {
 const primaryDiesInChange: FaultKind = {
   name: 'primary dies in a change',
   replicasAtLeast: 2,
-  isOfMembers: true,
+  needsDynamicMembers: true,
   changesMembers: true,
   async strike(scene) {
     const { world, random } = scene;
-    const primary = primaryOf(scene);
+    const primary = scene.primaryHost;
     const change = primary === undefined ? null : beginChange(scene);
     if (primary === undefined || change === null) return false;
     await world.pause(drawMs(random, 0, random.pick([50, 500])));
     primary.crashAfter(1 + random.below(ACTIONS_MOST));
-    await becomes(scene, () => !primary.isUp, 1500);
+    await scene.waitFor(() => !primary.isUp, 1500);
     if (primary.isUp) await primary.crash();
-    // Another fault may have been the quicker one: its next start is not meant.
+    // If another fault killed the primary first, the countdown must not hit its next start.
     primary.crashAfter(Number.POSITIVE_INFINITY);
     scene.note(`${primary.name}, the primary, died between two effects of a change`);
     await world.pause(drawMs(random, 0, random.pick([200, 4000])));
@@ -137,22 +138,20 @@ const primaryDiesInChange: FaultKind = {
   },
 };
 
-/** The cluster is cut in two during a change, the one who joins or leaves on either side. */
+/** The joining or leaving replica may be on either side. */
 const partitionInChange: FaultKind = {
   name: 'partition in a change',
   replicasAtLeast: 2,
-  isOfMembers: true,
+  needsDynamicMembers: true,
   changesMembers: true,
   async strike(scene) {
     const { world, random } = scene;
     const change = beginChange(scene);
     if (change === null) return false;
     await world.pause(drawMs(random, 0, random.pick([50, 600])));
-    const names = [...world.replicas, ...world.frontends].map(({ name }) => name);
-    const left = names.filter(() => random.chance(1, 2));
-    const right = names.filter((name) => !left.includes(name));
+    const [left, right] = split(random, processNames(scene));
     scene.note(`partition in a change: ${left.join(' ')} | ${right.join(' ')}`);
-    await cutFor(scene, between(left, right), drawCutMs(random));
+    await scene.cut(between(left, right), drawCutMs(scene));
     await change;
     return true;
   },
@@ -162,10 +161,10 @@ const partitionInChange: FaultKind = {
 const manyRestarts: FaultKind = {
   name: 'many restarts',
   replicasAtLeast: 1,
-  isOfMembers: true,
+  needsDynamicMembers: true,
   async strike(scene) {
     const { world, random } = scene;
-    const host = someReplica(scene);
+    const host = scene.pickReplicaHost();
     if (host === undefined) return false;
     const starts = 2 + random.below(5);
     scene.note(`${host.name} is restarted ${starts} times`);
@@ -179,14 +178,14 @@ const manyRestarts: FaultKind = {
   },
 };
 
-/** It is away while the others' logs grow past what they keep for it. */
+/** A replica stays down while the logs of its peers grow past their limit. */
 const longAbsence: FaultKind = {
   name: 'long absence',
   replicasAtLeast: 3,
-  isOfMembers: true,
+  needsDynamicMembers: true,
   async strike(scene) {
     const { world, random } = scene;
-    const host = someReplica(scene);
+    const host = scene.pickReplicaHost();
     if (host === undefined || world.replicas.length < 3 || !host.isMember) return false;
     scene.note(`${host.name} is away for long`);
     await host.crash();

@@ -1,25 +1,28 @@
-/** Processes that die, end, freeze, or are told to stay away from clients. */
+/** Process faults of the simulator: the shared ones, precisely timed crashes, and status changes. */
 
-import { drawMs, type FaultKind, someReplica } from './fault.js';
+import {
+  clientMoves,
+  clientVanishes,
+  crashOfAll,
+  killAndStart,
+  pause,
+  shutDownAndStart,
+} from '../../faults/processes.js';
+import { drawMs } from '../../faults/scene.js';
+import type { FaultKind } from './fault.js';
 
-/** Frames and writes after which a replica dies: the first few of what a request brings about. */
+/** A replica dies after at most this many frames and writes. */
 const ACTIONS_MOST = 30;
 
-/** A replica that does not get to so many actions, ms, is left alone. */
+/** An idle replica is killed after this time instead. */
 const ACTION_PATIENCE_MS = 1000;
 
 const crash: FaultKind = {
   name: 'crash',
   replicasAtLeast: 1,
   async strike(scene) {
-    const { world, random } = scene;
-    const host = someReplica(scene);
-    if (host === undefined) return false;
-    scene.note(`${host.name} is killed`);
-    await host.crash();
-    await world.pause(drawMs(random, 0, 1200));
-    await scene.bringUp(host);
-    return true;
+    const name = scene.pickReplica();
+    return name !== undefined && killAndStart(scene, name, 1200);
   },
 };
 
@@ -28,11 +31,10 @@ const crashBetweenEffects: FaultKind = {
   replicasAtLeast: 1,
   async strike(scene) {
     const { world, random } = scene;
-    const host = someReplica(scene);
+    const host = scene.pickReplicaHost();
     if (host === undefined) return false;
     host.crashAfter(1 + random.below(ACTIONS_MOST));
-    const endMs = world.scheduler.monotonicMs() + ACTION_PATIENCE_MS;
-    while (host.isUp && world.scheduler.monotonicMs() < endMs) await world.pause(10);
+    await scene.waitFor(() => !host.isUp, ACTION_PATIENCE_MS, 10);
     if (host.isUp) await host.crash();
     scene.note(`${host.name} died between two effects`);
     await world.pause(drawMs(random, 0, 500));
@@ -46,7 +48,7 @@ const crashWhileStarting: FaultKind = {
   replicasAtLeast: 1,
   async strike(scene) {
     const { world, random } = scene;
-    const host = someReplica(scene);
+    const host = scene.pickReplicaHost();
     if (host === undefined) return false;
     for (let starts = 1 + random.below(4); starts > 0; starts--) {
       scene.note(`${host.name} is killed soon after its start`);
@@ -59,34 +61,13 @@ const crashWhileStarting: FaultKind = {
   },
 };
 
-const crashOfAll: FaultKind = {
-  name: 'crash of all',
-  replicasAtLeast: 1,
-  async strike(scene) {
-    const { world, random } = scene;
-    const running = world.replicas.filter(({ isUp }) => isUp);
-    if (running.length === 0) return false;
-    scene.note('all replicas are killed at once');
-    for (const host of running) await host.crash();
-    for (const host of running) {
-      await world.pause(drawMs(random, 0, 300));
-      await scene.bringUp(host);
-    }
-    return true;
-  },
-};
-
 const rollingRestart: FaultKind = {
   name: 'rolling restart',
   replicasAtLeast: 2,
   async strike(scene) {
-    const { world, random } = scene;
     scene.note('all replicas are restarted, one after the other');
-    for (const host of world.replicas) {
-      if (host.driver === null || host.isFrozen) continue;
-      await host.shutDown();
-      await world.pause(drawMs(random, 0, 200));
-      await scene.bringUp(host);
+    for (const { name, driver, isFrozen } of scene.world.replicas) {
+      if (driver !== null && !isFrozen) await shutDownAndStart(scene, name, 200);
     }
     return true;
   },
@@ -98,34 +79,13 @@ const crashOfFrontend: FaultKind = {
   async strike(scene) {
     const { world, random } = scene;
     const host = random.pick(world.frontends);
-    // Where the only front end never lives, nobody gets through.
+    // A single front end must live long enough to serve some requests.
     await world.pause(drawMs(random, 200, 1500));
-    if (!host.isUp) return false;
-    scene.note(`${host.name} is killed`);
-    host.crash();
-    await world.pause(drawMs(random, 0, 800));
-    if (!host.isUp) await host.start();
-    return true;
+    return host.isUp && killAndStart(scene, host.name, 800);
   },
 };
 
-const pause: FaultKind = {
-  name: 'pause',
-  replicasAtLeast: 1,
-  async strike(scene) {
-    const { world, random } = scene;
-    const host = random.pick([...world.replicas, ...world.frontends]);
-    if (!host.isUp || host.isFrozen) return false;
-    const forMs = drawMs(random, 200, random.pick([1000, 4000, 12_000]));
-    scene.note(`${host.name} is frozen for ${forMs} ms`);
-    host.freeze();
-    await world.pause(forMs);
-    host.thaw();
-    return true;
-  },
-};
-
-/** A client that is frozen itself is late. */
+/** A frozen client misses its own timeouts, so the judge does not check them. */
 export const clientPause: FaultKind = {
   name: 'pause of a client',
   replicasAtLeast: 1,
@@ -134,29 +94,6 @@ export const clientPause: FaultKind = {
     host.freeze();
     await world.pause(drawMs(random, 100, 3000));
     host.thaw();
-    return true;
-  },
-};
-
-const move: FaultKind = {
-  name: 'client moves',
-  replicasAtLeast: 1,
-  async strike({ world, random, players }) {
-    for (let times = 1 + random.below(8); times > 0; times--) {
-      random.pick(players).host.breakConnection();
-      await world.pause(drawMs(random, 1, 150));
-    }
-    return true;
-  },
-};
-
-const vanish: FaultKind = {
-  name: 'client vanishes',
-  replicasAtLeast: 1,
-  async strike({ world, random, players }) {
-    // A session that never gets far shows nothing.
-    await world.pause(drawMs(random, 500, 2000));
-    random.pick(players).vanish();
     return true;
   },
 };
@@ -185,7 +122,7 @@ export const processFaults: readonly FaultKind[] = [
   crashOfFrontend,
   pause,
   clientPause,
-  move,
-  vanish,
+  clientMoves,
+  clientVanishes,
   status,
 ];

@@ -1,7 +1,8 @@
 /** An operator rebuilds a replica from a peer under load, and often a process crashes meanwhile (rule C6). */
 
 import { HearsayError } from '../../../src/base/errors.js';
-import { becomes, drawMs, type FaultKind, someReplica } from './fault.js';
+import { drawMs } from '../../faults/scene.js';
+import type { FaultKind } from './fault.js';
 
 /** An accepted rebuild that takes longer is stuck. */
 const REBUILD_MS = 60_000;
@@ -11,13 +12,13 @@ const REQUEST_MS = 3000;
 export const rebuild: FaultKind = {
   name: 'replica is rebuilt',
   replicasAtLeast: 2,
-  isOfMembers: true,
+  needsDynamicMembers: true,
   // Another fault could retire the donor, and then the rebuild needs its operator.
   isAlone: true,
   inOneSeedOf: 8,
   async strike(scene) {
     const { world, random } = scene;
-    const host = someReplica(scene);
+    const host = scene.pickReplicaHost();
     const others = world.replicas.filter((other) => other !== host);
     if (host === undefined || others.length === 0) return false;
     if (!world.replicas.every(({ isMember, driver }) => isMember && driver?.isCounted === true))
@@ -35,7 +36,7 @@ export const rebuild: FaultKind = {
       .catch((error: unknown) => {
         if (!(error instanceof HearsayError)) throw error;
       });
-    const hasBegun = await becomes(scene, isAccepted, REQUEST_MS);
+    const hasBegun = await scene.waitFor(isAccepted, REQUEST_MS);
     await client.close();
     if (!hasBegun) return false;
     await world.pause(drawMs(random, 0, random.pick([30, 800])));
@@ -50,7 +51,7 @@ export const rebuild: FaultKind = {
     const isOver = (): boolean =>
       host.isMember &&
       (host.memberId !== memberId || host.driver?.report(false)['rebuildsFrom'] === null);
-    if (await becomes(scene, isOver, REBUILD_MS)) return true;
+    if (await scene.waitFor(isOver, REBUILD_MS)) return true;
     throw new Error(`the rebuild of ${host.name} from ${donor.name} never ended`);
   },
 };
