@@ -177,6 +177,8 @@ const TABLE = {
   browser: { may: ['base', 'client', 'client/browser-connect', 'type:wire/messages'] },
   // What is promised, judged by what clients saw: it knows nothing of how it comes about.
   'lab/check': { may: ['base', 'zod'] },
+  'lab/invariants': { may: ['base', 'timestamp', 'log'] },
+  'lab/faults': { may: ['base'] },
   // Replica cores without drivers: what a step wants done, on plain disks, and what must hold after it.
   'lab/cores': {
     may: [
@@ -188,6 +190,8 @@ const TABLE = {
       ...LAYERS,
       'server/replica',
       'server/shared',
+      ,
+      'lab/invariants',
     ],
   },
   'lab/explore': {
@@ -204,7 +208,7 @@ const TABLE = {
         'server/replica',
         'server/shared',
       ],
-      ...['client/session', 'lab/cores'],
+      ...['client/session', 'lab/cores', 'lab/invariants'],
     ],
     main: ['node:*'],
   },
@@ -270,7 +274,7 @@ const TABLE = {
         'lab/check',
         'discovery/dns-name',
       ],
-      ...['storage/memory', 'lab/network', 'transport/dialer'],
+      ...['storage/memory', 'lab/network', 'lab/faults', 'lab/invariants', 'transport/dialer'],
     ],
     main: ['lab/sim', 'lab/sim/components', 'lab/sim/crew', 'node:*'],
   },
@@ -282,7 +286,7 @@ const TABLE = {
   'lab/sim/crew': { may: ['lab/sim', 'node:worker_threads'] },
   // The simulator's world around somebody's own service.
   'lab/own-service': {
-    may: [...['base', 'ports', 'service', 'storage', 'lab/sim']],
+    may: [...['base', 'ports', 'service', 'storage', 'lab/faults', 'lab/sim']],
   },
   // Real processes, as the launcher would start them.
   'lab/processes': {
