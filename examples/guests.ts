@@ -1,6 +1,6 @@
 /**
- * A service of one's own: a guest list. Names are added and struck out; of two writes of one name the
- * one with the greater stamp stays, so that all replicas agree whatever order they came in.
+ * A custom service: a guest list. Of two writes to the same name, the one with the greater stamp wins. All
+ * replicas therefore agree, whatever order the writes arrive in.
  *
  *     hearsay up --service dist/examples/guests.js
  */
@@ -10,7 +10,7 @@ import { z } from 'zod';
 
 const GUEST = z.string().min(1).max(80).describe('1 to 80 characters');
 
-/** A name that was struck out stays as a tombstone (`comes` = 0): an older write must not get past it. */
+/** A removed name stays as a tombstone (`comes` = 0), so that an older write cannot bring it back. */
 const WRITE = `
   INSERT INTO guests (guest, comes, stamp) VALUES (?, ?, ?)
   ON CONFLICT DO UPDATE SET comes = excluded.comes, stamp = excluded.stamp

@@ -4,8 +4,8 @@
     client.update("rate", {"movieId": 1, "rating": 4.5})
     client.query("average", {"movieId": 1})
 
-It reads its own writes and nothing older than it has seen, at whatever front end. Where one does not answer it goes
-to the next, and an update that was sent before takes effect once. A client is for one thread.
+The client has read-your-writes and monotonic reads at every front end. If a front end does not answer, the client
+tries the next one. A retried update takes effect only once. Use one client per thread.
 
     python3 examples/hearsay.py 127.0.0.1:7100,127.0.0.1:7101 42 query average '{"movieId": 1}'
 """
@@ -45,14 +45,14 @@ class Client:
         return self._ask("POST", f"/v1/query/{name}", options, arguments)["value"]
 
     def update(self, name, arguments=None):
-        """What a forced update came to; None for all others."""
-        # The key names the update: every front end knows by it what was done before.
+        """Returns the result of a forced update, or None for a causal update."""
+        # The key identifies the update, so a retry at any front end is recognised.
         key = self._ask("GET", "/v1/key", {"user": self.user})
         options = {"user": self.user}
         return self._ask("POST", f"/v1/update/{name}", options, arguments, key)["result"]
 
     def watch(self, name, arguments=None, consistency="auto"):
-        """Each new answer of a query, the present one first, until the loop is left."""
+        """Yields the query's current answer, then each new answer."""
         last = object()
         while True:
             for value in self._events(name, arguments, consistency):
@@ -61,11 +61,11 @@ class Client:
                     yield value
 
     def look_up(self, name, arguments=None):
-        """The complete arguments of an update that needs something from outside, a postcode's place for one."""
+        """Completes an update's arguments with outside data, such as a postcode's location."""
         return self._ask("POST", f"/v1/lookup/{name}", {"user": self.user}, arguments)
 
     def _ask(self, method, path, options, arguments=None, key=None):
-        """Sends one request until it is answered, the same each time: headers too."""
+        """Retries a request, with the same body and headers, until it is answered."""
         deadline = time.monotonic() + self._timeout
         headers = {"Hearsay-Timestamp": self._timestamp}
         if key is not None:
@@ -75,7 +75,7 @@ class Client:
         definite = True
         while True:
             left = max(deadline - time.monotonic(), 0.001)
-            # A front end that says nothing is left for another one.
+            # Move on to another front end if this one stays silent.
             patience = left if len(self._frontends) == 1 else min(left, 3.0)
             limit = {} if method == "GET" else {"timeoutMs": int(patience * 1000) + 1}
             address = f"{path}?{urllib.parse.urlencode({**options, **limit})}"
@@ -88,7 +88,7 @@ class Client:
                 words = f"{self._frontends[0]} does not answer: {error or type(error).__name__}"
                 trouble = HearsayError("UNAVAILABLE", words, isinstance(error, ConnectionRefusedError))
                 is_final = False
-            # What an earlier attempt has done, the last one does not know.
+            # An earlier attempt may have taken effect.
             definite = trouble.definite = trouble.definite and definite
             if is_final or time.monotonic() + pause >= deadline:
                 raise trouble
@@ -111,10 +111,10 @@ class Client:
         return json.loads(text) if is_json else text.strip()
 
     def _events(self, name, arguments, consistency):
-        """What one front end tells, until it goes away: then the next one is to be asked."""
+        """Yields one front end's answers until the connection ends."""
         options = {"user": self.user, "consistency": consistency, "args": json.dumps(arguments or {})}
         address = f"/v1/watch/{name}?{urllib.parse.urlencode(options)}"
-        # Something comes every 15 seconds, if only a sign of life.
+        # The front end sends a keep-alive at least every 15 seconds.
         connection = http.client.HTTPConnection(self._frontends[0], timeout=40)
         kind = "message"
         try:

@@ -1,7 +1,6 @@
 /**
- * A service with forced updates: tickets that are sold once. All replicas execute `open` and `buy` in one
- * order, each with the same result, so the last ticket has one buyer though two ask for it at the same
- * moment, at two front ends. Applause is causal: it may be counted in any order, and always goes on.
+ * Forced (totally ordered) updates sell each ticket once. Two buyers ask for the last ticket at two front ends,
+ * and only one gets it. Applause is causal: it can be counted in any order, and needs no primary.
  *
  *     node dist/examples/last-ticket.js
  */
@@ -99,7 +98,7 @@ const tickets = defineService({
   },
 });
 
-// The kit keeps the one order of forced updates, and moves causal ones around them.
+// The test keeps the forced updates in order, and shuffles the causal updates around them.
 const tried = await checkConvergence(tickets, {
   makeUpdate(random) {
     const operation = random.pick(['open', 'buy', 'buy', 'clap']);
@@ -123,7 +122,7 @@ for (const outcome of await Promise.allSettled(buyers)) {
 }
 console.log(told.sort().join('; '));
 
-// The primary dies. Applause does not notice; `open` waits for the next primary, which knows all.
+// The primary stops. Applause continues, while `open` waits for the next primary.
 const { view } = await ann.status();
 await cluster.kill(view?.owner.split('.')[0] ?? 'rm-1');
 await bob.update('clap', { show: 'Hamlet' });

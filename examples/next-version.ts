@@ -1,6 +1,6 @@
 /**
- * The next version of guests.ts: guests say now how many they are. Its tables are made of those of version 1.
- * own-service.ts tries that replicas of both agree while one after the other is upgraded.
+ * Version 2 of guests.ts adds the size of each party, and migrates the tables of version 1. own-service.ts tests
+ * that both versions agree during a rolling upgrade.
  *
  *     hearsay up --service dist/examples/next-version.js
  */
@@ -54,7 +54,7 @@ export const guests = defineService({
       about: 'Put a name on the list',
       anonymous: true,
       ordering: 'causal',
-      // Optional, without a default: version 1 reads what an update says, too.
+      // Optional and without a default, because version 1 must be able to read the update too.
       args: z.object({ guest: GUEST, party: PARTY.optional() }),
       apply: (db, { guest, party = 1 }, { stamp }) => void db.run(WRITE, [guest, 1, stamp, party]),
     },

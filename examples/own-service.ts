@@ -1,6 +1,6 @@
 /**
- * The guest list of guests.ts under test, before it is run: the convergence kit tries to prove that its
- * replicas could disagree, and the simulator runs clusters of it under faults.
+ * Tests the guest list of guests.ts. `checkConvergence` searches for updates on which replicas disagree, and
+ * `simulate` runs whole clusters under faults.
  *
  *     node dist/examples/own-service.js
  */
@@ -18,13 +18,13 @@ const workload: Workload<typeof guests> = {
   promises: { 'nobody comes twice': (ask) => new Set(ask('list')).size === ask('list').length },
 };
 
-// Both reject with a counterexample in words.
+// On failure, both reject with a readable counterexample.
 const tried = await checkConvergence(guests, workload);
 const played = await simulate(guests, workload, { seeds: 1 });
 console.log(`${played.updates} updates under ${played.faults} faults: every promise held`);
 console.log(`${tried.updates} updates in ${tried.reorderings} other orders: always the same state`);
 
-// Its next version takes over the tables: the same updates before the migration, and after it.
+// Test the migration: the same updates must give the same state before it and after it.
 const migrated = await checkConvergence(nextGuests, { ...workload, earlier: guests });
 console.log(`${migrated.updates} updates by both versions: always the same state`);
 

@@ -1,5 +1,5 @@
 /**
- * A cluster in this process, a client, and a replica that dies without anybody noticing:
+ * Starts a cluster in this process, connects a client, and shows that the client survives the loss of a replica.
  *
  *     node dist/examples/quick-start.js
  */

@@ -1,5 +1,5 @@
 /**
- * What a client does when its front end dies, and what a program can say about it:
+ * Shows how a client reconnects when its front end fails, and how a program can report that.
  *
  *     node dist/examples/staying-connected.js
  */

@@ -1,7 +1,7 @@
 /**
- * Two people at two front ends, with gossip switched off: what one was told is written, the other reads
- * at once, because a replica that lacks it fetches it. The second half shows that a session keeps what
- * it has seen when its front end dies.
+ * Two clients use two front ends, with gossip off. The second client reads the first one's acknowledged write at
+ * once, because a replica fetches the updates it lacks. A session also keeps its guarantees when its front end
+ * fails.
  *
  *     node dist/examples/two-front-ends.js
  */

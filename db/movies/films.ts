@@ -65,7 +65,7 @@ export function parseFilms(text: string): Film[] {
     const film = parseFilm(films.length + 1, line, complain);
     for (const key of [film.title, `imdb ${film.imdbId}`, `tmdb ${film.tmdbId}`]) {
       if (key.endsWith(' ')) continue;
-      if (seen.has(key)) complain(`${key} is listed twice, take one away`);
+      if (seen.has(key)) complain(`${key} is listed twice: remove one`);
       seen.add(key);
     }
     films.push(film);

@@ -1,6 +1,6 @@
 /**
- * A shopping list that several people write, also while they cannot reach each other. Of two writes of one
- * item the one with the greater stamp stays, whichever a replica hears of first: so all end with one list.
+ * A shared shopping list that stays writable during a network partition. Of two writes to the same item, the one
+ * with the greater stamp wins, in any order of arrival. All replicas therefore end with the same list.
  */
 
 import { defineService } from 'hearsay';
@@ -9,7 +9,7 @@ import { z } from 'zod';
 const ITEM = z.string().min(1).max(80).describe('1 to 80 characters');
 const COUNT = z.int().min(1).max(100).default(1).describe('1 to 100');
 
-/** An item that was struck out stays, with a count of 0: an older write must not bring it back. */
+/** A removed item stays with a count of 0, so that an older write cannot bring it back. */
 const WRITE = `
   INSERT INTO items (item, count, stamp) VALUES (?, ?, ?)
   ON CONFLICT DO UPDATE SET count = excluded.count, stamp = excluded.stamp
@@ -30,7 +30,7 @@ export const service = defineService({
   visibleState: [LIST],
   queries: {
     list: {
-      about: 'What is to be bought',
+      about: 'The items to buy',
       anonymous: true,
       args: z.object({}),
       run: (db) => db.all(LIST),
@@ -52,6 +52,6 @@ export const service = defineService({
       apply: (db, { item }, { stamp }) => db.run(WRITE, [item, 0, stamp]),
     },
   },
-  // Called from time to time: no write with a stamp less than `before` will come any more.
+  // Called periodically. No write with a stamp less than `before` can still arrive.
   forget: (db, before) => db.run('DELETE FROM items WHERE count = 0 AND stamp < ?', [before]),
 });

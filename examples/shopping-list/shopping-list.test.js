@@ -2,7 +2,7 @@ import { test } from 'node:test';
 import { checkConvergence, simulate } from 'hearsay/testing';
 import { service } from './shopping-list.js';
 
-/** How people use it. There are few items, so that they get in each other's way. */
+/** Random updates on only a few items, so that they conflict. */
 const workload = {
   makeUpdate(random) {
     const item = random.pick(['milk', 'bread', 'tea']);

@@ -14,14 +14,23 @@ interface ErrorRule {
 }
 
 export const ERROR_CODES = {
+  /** The request or its arguments are malformed. */
   INVALID: { definite: true, retriable: false, exitStatus: 2 },
+  /** The request is valid, but the current state does not allow it. */
   REFUSED: { definite: true, retriable: false, exitStatus: 1 },
+  /** Too few processes could be reached. */
   UNAVAILABLE: { definite: false, retriable: true, exitStatus: 3 },
+  /** The deadline passed without an answer. */
   TIMEOUT: { definite: false, retriable: true, exitStatus: 3 },
+  /** Credentials are missing or invalid, or the user lacks the right. */
   UNAUTHORIZED: { definite: true, retriable: false, exitStatus: 1 },
+  /** A request, an answer or the state exceeds a limit. */
   TOO_LARGE: { definite: true, retriable: false, exitStatus: 2 },
+  /** A queue is full or a rate limit is reached. Retry later. */
   OVERLOADED: { definite: false, retriable: true, exitStatus: 3 },
+  /** The update is too old to tell whether it was executed. */
   EXPIRED: { definite: false, retriable: false, exitStatus: 1 },
+  /** The two sides have incompatible versions. */
   VERSION: { definite: true, retriable: false, exitStatus: 3 },
 } as const satisfies Record<string, ErrorRule>;
 

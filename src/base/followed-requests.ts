@@ -75,7 +75,7 @@ export class FollowedRequests {
     if (this.#untold === 0) return null;
     const event = `${this.#untold} lines left out`;
     this.#untold = 0;
-    return { event, detail: 'under load a part of the requests is followed' };
+    return { event, detail: 'under load, only a sample of the requests is logged' };
   }
 
   #beginPeriod(nowMs: number): void {

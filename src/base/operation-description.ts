@@ -35,7 +35,7 @@ export interface OperationDescription {
 export const NOW: OperationDescription = {
   name: '!now',
   kind: 'query',
-  about: 'says by its timestamp what an answer reflects now',
+  about: 'returns the timestamp of the current state',
   arguments: [],
   anonymous: true,
   hasCheck: false,

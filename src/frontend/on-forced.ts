@@ -100,7 +100,7 @@ export function onForcedAnswered(
       turn,
       pending,
       'EXPIRED',
-      'the update is too old to know whether it was executed; look, and send a new one',
+      'the update is too old to know whether it was executed; check the data, then send a new update if needed',
     );
   }
   if (outcome.kind === 'refused') {

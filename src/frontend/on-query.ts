@@ -203,7 +203,7 @@ function secondRound(turn: Turn, pending: PendingQuery): void {
   const { prev, alternative = prev } = messageOf(turn, pending);
   if (Math.max(prev.size, alternative.size) > LIMITS.timestampEntries) {
     const message =
-      `what the request depends on and what the replicas hold have more than ` +
+      `the timestamps of the request and of the replicas have more than ` +
       `${LIMITS.timestampEntries} entries together; begin a new session`;
     return fail(turn, pending, 'TOO_LARGE', message, true);
   }
@@ -396,7 +396,7 @@ function expireQuery(turn: Turn, pending: PendingQuery): void {
   const reach = describeReach(turn);
   const why =
     pending.level === 'fresh' && turn.state.known !== null
-      ? `a fresh answer needs ${collectionWords(turn)} that hold all that was told; `
+      ? `a fresh answer needs ${collectionWords(turn)} that are in sync; `
       : 'no replica answered in time; ';
   fail(turn, pending, 'UNAVAILABLE', why + reach, true);
 }

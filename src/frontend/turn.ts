@@ -195,7 +195,7 @@ export function noteAnswer(turn: Turn, pending: Pending, name: Name): void {
 /** How many recent latencies are kept: enough for a 99th percentile. */
 const LATENCIES = 512;
 
-/** Of the replica that answered last. */
+/** Latency of the most recent answer, in ms. */
 export const lastLatencyMs = ({ latenciesMs, latencyIndex }: FrontendState): number =>
   latenciesMs.at(latencyIndex - 1) ?? 0;
 
@@ -209,7 +209,7 @@ export function hedgeAfterMs(state: FrontendState): number {
 
 /** Names the replicas that cannot be reached, or that say nothing, for messages. */
 export function describeReach({ state, nowMs }: Turn): string {
-  if (state.known === null) return 'no replica has said yet who the members are';
+  if (state.known === null) return 'no replica has reported the members yet';
   const all = [...state.replicas.values()].filter((replica) => isListed(state, replica));
   all.sort((one, other) => compareNames(one.name, other.name));
   const away = all.flatMap((replica) => {

@@ -133,7 +133,7 @@ export function wayLines(
     `done         ${way.doneMs === null ? 'not yet, as far as is known' : after(way.doneMs)}`,
     `taken by     ${steps(way.taken)}`,
     `executed at  ${steps(way.executed)}`,
-    `knew of      ${past.length === 0 ? 'no other update of late' : more + known.join(', ')}`,
+    `knew of      ${past.length === 0 ? 'no other recent update' : more + known.join(', ')}`,
     '',
     ...events.map(
       (event) => `${after(event.at).padStart(9)}  ${event.host}  ${describeEvent(event)}`,

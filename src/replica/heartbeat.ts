@@ -70,7 +70,7 @@ export function endQuiet(turn: ReplicaTurn): void {
   wakeBy(turn, soonMs);
 }
 
-/** Grows with all that a heartbeat tells, but for what is told at once and what only time changes. */
+/** A counter that rises when the next heartbeat would carry news. It ignores time, and news that is sent at once. */
 const newsOf = ({ durableLength, forced }: ReplicaState): number =>
   durableLength + forced.durable.promises + forced.log.commit;
 

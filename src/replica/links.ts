@@ -38,7 +38,7 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
   // A newer connection takes the place of one whose end has not been noticed yet, never the reverse.
   if (peer.link !== null && link < peer.link) {
     // The other side may have taken it for the newer one: neither must be left with one that nobody hears.
-    const message = `a newer connection of ${peer.name} is there`;
+    const message = `a newer connection of ${peer.name} replaces this one`;
     turn.effects.push({ kind: 'hang-up', link, message });
     return;
   }

@@ -48,10 +48,13 @@ function refusalOf(
 ): { readonly code: ErrorCode; readonly message: string } | null {
   const { self, status } = state;
   if (!isMember(state)) {
-    return { code: 'UNAVAILABLE', message: `${self.name} is no member of the cluster, or not yet` };
+    return {
+      code: 'UNAVAILABLE',
+      message: `${self.name} is not a member of the cluster, or is still joining`,
+    };
   }
   if (state.forced.log.halted !== '') {
-    const message = `${self.name} stands still for the recovery ${state.forced.log.halted}`;
+    const message = `${self.name} is paused for the recovery ${state.forced.log.halted}`;
     return { code: 'UNAVAILABLE', message };
   }
   const { value } = status;
@@ -59,6 +62,6 @@ function refusalOf(
   if (value !== 'OVERLOADED' || what !== 'query') return null;
   const queue = queueLength(state);
   if (queue <= LIMITS.queueForQueries) return null;
-  const message = `${self.name} is OVERLOADED, with ${queue} requests in hand, and takes no query; try again in 1 s`;
+  const message = `${self.name} is OVERLOADED, with ${queue} requests in progress, and rejects queries; try again in 1 s`;
   return { code: 'OVERLOADED', message };
 }

@@ -38,9 +38,9 @@ export function snapshotOf(state: ReplicaState): SnapshotState {
 }
 
 /**
- * Another replica begins with this snapshot: its logs begin above what this state reflects, and it gets the bodies
- * of all updates that may have a second record. Promises bind only the replica that made them. The floor goes
- * along: nobody may make a record of an update that is forgotten here.
+ * Makes the snapshot for a replica that joins. The joiner's logs begin above this state, and it gets the body of
+ * every update that may have a second record. Promises are left out, since they bind only this replica. The floor
+ * is included, so that the joiner makes no record of a forgotten update.
  */
 export function donationOf(state: ReplicaState): SnapshotState {
   const { log, value, forced } = state;

@@ -89,7 +89,7 @@ function haltWhereAlone({ state, effects }: ReplicaTurn): void {
   if (membership.isFixed || membership.configuration.members.length > 1) return;
   const message =
     `the journal of ${self.name} is damaged, and what is left of it knows of no other member: put the data ` +
-    'directory back from a copy if there never was one, or move it away, and it joins the others anew';
+    'directory back from a copy if there never was one, or move it away, so that the replica rejoins the cluster';
   effects.push({ kind: 'halt', message });
 }
 

@@ -56,7 +56,7 @@ export function unknownArgument(
   argument: string,
   names: readonly string[],
 ): string {
-  if (names.length === 0) return `${operation} takes no arguments, so no ${show(argument)}`;
+  if (names.length === 0) return `${operation} takes no arguments, but got ${show(argument)}`;
   return `${operation} takes no argument ${show(argument)}; ${alternatives(argument, names)}`;
 }
 
@@ -81,5 +81,5 @@ function readText(
 function asText(part: string, whole: string, write: Writing): string {
   if (part.length > QUOTED_LENGTH) return '';
   const quoted = JSON.stringify(part);
-  return `; as text it is written ${part === whole ? write(quoted) : quoted}`;
+  return `; to pass it as text, write ${part === whole ? write(quoted) : quoted}`;
 }

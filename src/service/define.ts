@@ -226,7 +226,7 @@ export function defineService<
       expectSynchronous(operation, answer);
       if (isRefusal(answer)) throw new HearsayError('REFUSED', answer.refused);
       if (!isJson(answer)) {
-        const message = `${operation} of ${name} answered what is no JSON, and cannot travel`;
+        const message = `${operation} of ${name} returned a value that is not JSON`;
         throw new HearsayError('INVALID', message);
       }
       return answer;
@@ -256,11 +256,11 @@ export function defineService<
       );
       expectSynchronous(operation, result);
       if (isRefusal(result)) return { kind: 'refused', message: failureText(result) };
-      assert(isJson(result), `${operation} of ${name} gave a result that is no JSON`);
+      assert(isJson(result), `${operation} of ${name} returned a result that is not JSON`);
       const { length } = JSON.stringify(result);
       assert(
         length <= LIMITS.resultLength,
-        `${operation} of ${name} gave a result of ${length} characters: ${LIMITS.resultLength} can travel`,
+        `${operation} of ${name} gave a result of ${length} characters: ${LIMITS.resultLength} is the limit`,
       );
       return { kind: 'value', value: result };
     },

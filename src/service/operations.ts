@@ -136,6 +136,6 @@ function definiteError(operation: string, cause: unknown): HearsayError {
       : new HearsayError(cause.code, cause.message, { cause, definite: true });
   }
   const why = failureText(cause);
-  const message = `${operation} has to ask outside the cluster, which failed: ${why}; try again`;
+  const message = `${operation} needs a lookup outside the cluster, which failed: ${why}; try again`;
   return new HearsayError('UNAVAILABLE', message, { cause, definite: true });
 }

@@ -123,10 +123,10 @@ const WELL_KNOWN: readonly (readonly [RegExp, (found: string) => string])[] = [
     new RegExp(`^(?:[“”„‟«»][^“”„‟«»]*[“”„‟«»]|[‘’‚‛][^‘’‚‛]*[‘’‚‛])(?=${END})`),
     (text) => `needs straight double quotes around ${text}`,
   ],
-  [/^\/[/*]/, () => 'has a comment, which JSON does not know'],
+  [/^\/[/*]/, () => 'has a comment, which JSON does not allow'],
   [
     new RegExp(`^(?:NaN|[+-]?Infinity|undefined|None|True|False)(?=${END})`),
-    (word) => `has ${word}, which JSON does not know`,
+    (word) => `has ${word}, which JSON does not allow`,
   ],
 ];
 
@@ -143,11 +143,11 @@ const OTHERS: Readonly<Record<string, string>> = {
   CommaExpected: 'lacks a comma',
   CloseBraceExpected: 'lacks its closing }',
   CloseBracketExpected: 'lacks its closing ]',
-  EndOfFileExpected: 'goes on after its end',
+  EndOfFileExpected: 'has extra text after its end',
   UnexpectedEndOfString: 'has a text without its closing "',
   UnexpectedEndOfNumber: 'has a number that is cut short',
   InvalidUnicode: 'has a \\u without four hexadecimal digits',
-  InvalidEscapeCharacter: 'has a \\ that JSON does not know; one in a text is written \\\\',
+  InvalidEscapeCharacter: 'has a \\ that starts no JSON escape; write a backslash as \\\\',
   InvalidCharacter: 'has a control character, which JSON writes as an escape like \\n',
 };
 
@@ -157,7 +157,7 @@ function mistakeAt(text: string, code: ParseErrorCode, at: number): JsonMistake 
   const rest = text.slice(at);
   const previous = text.slice(0, at).trimEnd().at(-1) ?? '';
   if (previous === ',' && /^[}\]]/.test(rest)) {
-    return { problem: `has a comma too many before ${rest.charAt(0)}`, at };
+    return { problem: `has an extra comma before ${rest.charAt(0)}`, at };
   }
   for (const [form, tell] of WELL_KNOWN) {
     const [found] = form.exec(rest) ?? [];
@@ -172,7 +172,7 @@ function mistakeAt(text: string, code: ParseErrorCode, at: number): JsonMistake 
   if (known !== undefined) return { problem: known, at };
   const [word = ''] = /^[^\s,:\]}]*/.exec(rest) ?? [];
   const isComplete = !'{[,:'.includes(previous);
-  return { problem: isComplete ? 'lacks a comma' : `has ${word}, which JSON does not know`, at };
+  return { problem: isComplete ? 'lacks a comma' : `has ${word}, which JSON does not allow`, at };
 }
 
 // Numbers that parsing would round.

@@ -16,7 +16,7 @@ export function settingsOf(
   for (const [name, value] of Object.entries(given)) {
     const setting = Object.hasOwn(settings, name) ? settings[name] : undefined;
     if (setting === undefined) {
-      throw new HearsayError('INVALID', `service ${service} has no use for ${wordFor(name)}`);
+      throw new HearsayError('INVALID', `service ${service} does not use ${wordFor(name)}`);
     }
     if (isWebAddress(setting.default) && !isWebAddress(value)) {
       const message = `${wordFor(name)} must be an address such as ${setting.default}, not ${show(value)}`;

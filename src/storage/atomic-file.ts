@@ -104,7 +104,7 @@ export async function readCheckedFile(path: string, label: string): Promise<Chec
     throw error;
   }
   if (content.length < HEADER_BYTES || !content.subarray(0, MAGIC.length).equals(MAGIC)) {
-    return { kind: 'damaged', reason: 'it does not begin like a file of this program' };
+    return { kind: 'damaged', reason: 'it has no hearsay file header' };
   }
   const bytes = content.subarray(HEADER_BYTES);
   if (content.readUInt32BE(MAGIC.length) !== (await checksum(label, [bytes]))) {
@@ -141,7 +141,7 @@ async function isDirectory(path: string): Promise<boolean> {
     if (hasCode(error, 'ENOENT', 'ENOTDIR')) return false;
     throw error;
   }
-  throw new Error(`${path} is no directory`);
+  throw new Error(`${path} is not a directory`);
 }
 
 /** Creates `path` if it is missing, and deletes temporary files left by a crash. */

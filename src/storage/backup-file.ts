@@ -68,8 +68,8 @@ export async function expectReplaceable(path: string): Promise<void> {
   // `mktemp` makes an empty file.
   if (found === null || (found.isFile() && found.size === 0)) return;
   if (found.isFile() && firstLineOf(await beginningOf(path)) !== null) return;
-  const what = found.isFile() ? 'a file that is no backup' : 'no file';
-  throw wrong(`${path} is ${what}, and stays as it is: choose another name`);
+  const what = found.isFile() ? 'not a backup' : 'not a regular file';
+  throw wrong(`${path} is ${what}, so it was not overwritten: choose another name`);
 }
 
 /** Reads and checks all of it. Throws HearsayError INVALID, with words that say what is wrong. */
@@ -85,9 +85,9 @@ export async function readBackup(path: string): Promise<Backup> {
 /** Checks the bytes of a backup like `readBackup`. `path` names them in errors. */
 export function decodeBackup(bytes: Uint8Array, path: string): Backup {
   const first = firstLineOf(bytes);
-  if (first === null) throw wrong(`${path} is no backup of hearsay: it does not begin like one`);
+  if (first === null) throw wrong(`${path} is not a hearsay backup: it has no backup header`);
   if (first.format !== FORMAT) {
-    throw wrong(`${path} has format ${first.format}: a newer version of hearsay reads it`);
+    throw wrong(`${path} has format ${first.format}: upgrade hearsay to read it`);
   }
   const rest = bytes.subarray(first.length);
   const headerEnd = rest.indexOf(LINE_FEED);
@@ -97,12 +97,12 @@ export function decodeBackup(bytes: Uint8Array, path: string): Backup {
   if (headerEnd < 0 || missing > 0) {
     const words =
       missing > 0 ? `its last ${missing} of ${header?.bytes} bytes` : 'nearly all of it';
-    throw wrong(`${path} is cut off, ${words} are missing: copy it anew, or take another backup`);
+    throw wrong(`${path} is cut off, ${words} are missing: copy it again, or use another backup`);
   }
   const hash = hashOf(rest);
   if (hash === first.hash && header !== null) return { header, snapshot, hash };
   throw wrong(
-    `${path} is damaged: its hash is ${hash}, and was ${first.hash}; copy it anew, or take another backup`,
+    `${path} is damaged: its hash is ${hash}, and was ${first.hash}; copy it again, or use another backup`,
   );
 }
 

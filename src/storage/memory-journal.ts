@@ -69,7 +69,7 @@ export class MemoryJournal implements Journal {
 
   async trim(throughGroup: number): Promise<void> {
     const disk = this.#disk;
-    assert(throughGroup <= disk.lastGroup, `no group ${throughGroup} to let go of`);
+    assert(throughGroup <= disk.lastGroup, `no group ${throughGroup} to trim`);
     await this.#writeFile({ kind: 'trim', take: () => disk.trim(throughGroup), tear: nothing }, 0);
   }
 

@@ -1,10 +1,7 @@
 /** Explains errors of the operating system and LevelDB, and suggests remedies. */
 
 const REMEDIES: readonly (readonly [error: RegExp, remedy: string])[] = [
-  [
-    /\b(EACCES|EPERM)\b|Permission denied/i,
-    'give this user the right to it, or choose another directory',
-  ],
+  [/\b(EACCES|EPERM)\b|Permission denied/i, 'give this user access, or choose another directory'],
   [/\bEROFS\b|Read-only file system/i, 'choose a directory that can be written to'],
   [/\bENOSPC\b|No space left/i, 'make room on that disk'],
   [/\bEDQUOT\b|quota exceeded/i, "make room within this user's quota"],
@@ -12,8 +9,8 @@ const REMEDIES: readonly (readonly [error: RegExp, remedy: string])[] = [
   [/\b(EMFILE|ENFILE)\b|Too many open files/i, 'raise the limit on open files (ulimit -n)'],
   [/\bENOTDIR\b|Not a directory/i, 'a part of that path is a file: choose another directory'],
   [/\bENAMETOOLONG\b|File name too long/i, 'choose a shorter path'],
-  [/\bELOOP\b/i, 'its links lead in a circle'],
-  [/\bEIO\b|Input\/output error/i, 'the disk may be failing: look into the log of the system'],
+  [/\bELOOP\b/i, 'its symbolic links form a loop'],
+  [/\bEIO\b|Input\/output error/i, 'the disk may be failing: check the system log'],
 ];
 
 /** Appends a remedy, if one is known. */

@@ -232,7 +232,7 @@ async function checkContents(path: string): Promise<void> {
   if (foreign.length === 0) return;
   const shown = foreign.slice(0, 5).join(', ') + (foreign.length > 5 ? ', …' : '');
   throw new FatalError(
-    `${path} is no data directory of hearsay, and not empty (${shown}): nothing in it was changed; ` +
+    `${path} is not a hearsay data directory, and not empty (${shown}): nothing in it was changed; ` +
       'choose another --data',
   );
 }
@@ -282,7 +282,7 @@ function parseIdentity(file: string, text: string): IdentityFile {
   } catch {
     // Invalid JSON is reported below, like a wrong checksum.
   }
-  throw new FatalError(`${file} is damaged: put it back from a copy, or ${MOVE_AWAY}`);
+  throw new FatalError(`${file} is damaged: restore it from a copy, or ${MOVE_AWAY}`);
 }
 
 /** Without a checksum, a flipped bit in the nonce would turn this replica into another member. */

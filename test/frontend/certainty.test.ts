@@ -26,7 +26,7 @@ describe('a forced update at a replica that heard of no result', () => {
     const frontend = new TestFrontend({ up: [2] });
     frontend.forced({ timeoutMs: 10_500 });
     frontend.wait(9460);
-    frontend.declines(2, 'UNAVAILABLE', 'rm-2 heard of no result in time');
+    frontend.declines(2, 'UNAVAILABLE', 'rm-2 received no result in time');
     frontend.down(2);
     frontend.hushed.add(2);
     expect(reply(frontend.wait(1100), 'failed').definite).to.equal(false);
@@ -36,7 +36,7 @@ describe('a forced update at a replica that heard of no result', () => {
     const frontend = new TestFrontend({ up: [2] });
     frontend.forced({ timeoutMs: 10_500 });
     frontend.wait(9460);
-    frontend.declines(2, 'UNAVAILABLE', 'rm-2 heard of no result in time');
+    frontend.declines(2, 'UNAVAILABLE', 'rm-2 received no result in time');
     frontend.status(2, 'OFFLINE');
     expect(reply(frontend.wait(1100), 'failed').definite).to.equal(false);
   });

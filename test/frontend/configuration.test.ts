@@ -52,7 +52,7 @@ describe('a front end that knows no member yet', () => {
     frontend.update({ timeoutMs: 500 });
     const failed = reply(frontend.wait(600), 'failed');
     expect(failed).to.deep.include({ code: 'UNAVAILABLE', definite: true });
-    expect(failed.message).to.match(/no replica has said yet who the members are/);
+    expect(failed.message).to.match(/no replica has reported the members yet/);
   });
 
   it('names the members that it cannot reach in their order', () => {

@@ -98,7 +98,7 @@ describe('members that come back as others', function () {
     await load.answers(100);
     const retired = await hearsay('retire', 'rm-3', '--frontend', cluster.urls.join(','));
     expect(retired).to.include({ status: 0 });
-    expect(retired.stdout).to.match(/rm-3 is a member no more/);
+    expect(retired.stdout).to.match(/rm-3 is no longer a member/);
     await cluster.agreed('rm-1', 'rm-2');
     await cluster.start('rm-3');
     await load.answers(50);

@@ -67,7 +67,7 @@ describe('a replica on data that it cannot use', function () {
     mkdirSync(join(folder, 'rm-1'));
     const file = join(folder, 'rm-1', 'notes.txt');
     writeFileSync(file, 'mine');
-    const pattern = /is no data directory of hearsay, and not empty \(notes\.txt\)/;
+    const pattern = /is not a hearsay data directory, and not empty \(notes\.txt\)/;
     expectRefusal(await hearsay(...words(folder)), pattern);
     expect(readFileSync(file, 'utf8')).to.equal('mine');
   });
@@ -78,7 +78,7 @@ describe('a replica on data that it cannot use', function () {
     for (const data of [file, join(file, 'a', 'b')]) {
       expectRefusal(
         await hearsay(...words(data)),
-        /cannot use the log directory .* is no directory/,
+        /cannot use the log directory .* is not a directory/,
       );
     }
   });

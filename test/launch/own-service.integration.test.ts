@@ -66,7 +66,7 @@ describe('a service of one’s own', function () {
     const stale = await hearsay('up', '--service', changed, '--data', join(folder, 'data'));
     expect(stale.status).to.equal(4);
     expect(stale.stderr).to.match(
-      /^error: cannot go on with .*: these data are of version 1 of the service tickets, and no step .*\n$/,
+      /^error: cannot go on with .*: these data are of version 1 of the service tickets, and no migration .*\n$/,
     );
 
     const none = await hearsay('status', '--service', FILE);

@@ -44,10 +44,10 @@ describe('reading a wrong command line', () => {
       '--state must be a URL such as postgres://user@host:5432/database, not "mysql://h/d"',
     'up --no-client=yes': '--no-client takes no value, not "yes"',
     'up --gossip-log maybe': '--gossip-log must be on or off, not "maybe"',
-    'up --getthedata http://h:1': 'service movies has no use for --getthedata',
+    'up --getthedata http://h:1': 'service movies does not use --getthedata',
     'up --service films --getthedata http://h:1': 'there is no service "films"',
     [`${FRONTEND} --join h:1 --postcodes-io http://h:1`]:
-      'service kv has no use for --postcodes-io',
+      'service kv does not use --postcodes-io',
     [`${HUNGRY} --join h:1 --postcodes-io nowhere`]:
       '--postcodes-io must be an address such as https://api.postcodes.io, not "nowhere"',
     [`${REPLICA} rm-1=h:1 --ephemeral --admin boss`]: 'replica has no flag --admin',

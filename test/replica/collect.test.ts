@@ -213,8 +213,8 @@ describe('collecting the update log (A13)', () => {
     const { code, message } = sent(replica.update(body(5)), 'declined');
     expect(code).to.equal('OVERLOADED');
     expect(message).to.equal(
-      'rm-1 holds 4 updates and takes no more: members given with --members keep all; ' +
-        'go on with a new cluster, by "hearsay backup" here and "hearsay restore" there',
+      'rm-1 holds 4 updates and takes no more: a cluster with --members never compacts its log; ' +
+        'move to a new cluster with "hearsay backup" here and "hearsay restore" there',
     );
   });
 });

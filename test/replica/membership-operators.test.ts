@@ -38,8 +38,8 @@ describe('an operator', () => {
     expect(cluster.answer(asked, 'declined')).to.include({
       code: 'TIMEOUT',
       message:
-        'rm-3 was not retired in time, which waited for a majority of those that are left to answer: ' +
-        'not rm-4, rm-5. It is given up: nothing is done later',
+        'rm-3 was not retired in time; the primary waited for a majority of the remaining members to answer: ' +
+        'not rm-4, rm-5. The request is cancelled and will have no effect',
     });
     for (const name of ['rm-4', 'rm-5']) cluster.start(name);
     cluster.run(10_000);
@@ -86,7 +86,7 @@ describe('an operator', () => {
     const cluster = clusterOf(3);
     const first = cluster.answer(cluster.retire('rm-2'), 'members-changed');
     const again = cluster.answer(cluster.retire('rm-2'), 'members-changed');
-    expect(again.message).to.equal('rm-2 is a member no more; there are rm-1, rm-3');
+    expect(again.message).to.equal('rm-2 is no longer a member; the members are rm-1, rm-3');
     expect([again.epoch, again.message]).to.deep.equal([first.epoch, first.message]);
   });
 

@@ -98,7 +98,7 @@ describe('a recovery', () => {
     const replica = survivor(3);
     const [first] = sends([...recover(replica, ['rm-1']), ...settle(replica)], 'members-changed');
     const [again] = sends([...recover(replica, ['rm-1']), ...settle(replica)], 'members-changed');
-    expect(first?.message).to.match(/^rm-1 goes on alone as generation 1/);
+    expect(first?.message).to.match(/^rm-1 continues alone as generation 1/);
     expect(again).to.deep.equal(first);
     const abort = { kind: 'recover', requestId: 2, plan: 'plan', abort: true } as const;
     const told = replica.message(FRONTEND, { ...abort, survivors: [], lost: [] });

@@ -70,8 +70,8 @@ describe('a recovery that is ended', () => {
       const { message } = cluster.answer(901, 'members-changed');
       expect(message).to.equal(
         at === 'rm-2'
-          ? 'rm-2 and those it reaches stand still for plan no more'
-          : 'rm-1 does not stand still for plan; rm-2 may, and will no more',
+          ? 'rm-2 and the replicas it reaches are no longer paused for plan'
+          : 'rm-1 is not paused for plan; rm-2 may be, and will resume',
       );
       cluster.run(1000);
       expect(halted()).to.deep.equal(['', '']);
@@ -109,7 +109,7 @@ describe('a recovery that is ended', () => {
     ask('rm-1', 'unknown', 900, true);
     expect(cluster.answer(900, 'declined')).to.include({
       code: 'INVALID',
-      message: 'nobody that rm-1 reaches stands still for unknown',
+      message: 'no replica that rm-1 reaches is paused for unknown',
     });
   });
 });

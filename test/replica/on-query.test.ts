@@ -58,7 +58,7 @@ describe('a replica that is OVERLOADED', () => {
     fill(replica, LIMITS.queueForQueries + 1);
     const { code, message } = sent(replica.query({ requestId: 2, collect: true }), 'declined');
     expect(code).to.equal('OVERLOADED');
-    expect(message).to.contain('2001 requests in hand');
+    expect(message).to.contain('2001 requests in progress');
     const precondition = { session: 'session-1' as SessionId, n: 1 };
     expect(effectsOf(replica.query({ requestId: 3, precondition }), 'read')).to.have.length(1);
     replica.update(body(1));

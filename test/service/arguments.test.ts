@@ -55,20 +55,20 @@ describe('key=value arguments', () => {
     const cases: [text: string, message: string][] = [
       [
         '{"a":1,}',
-        'value has a comma too many before }, at character 8, after {"a":1,; as text it is written <"{\\"a\\":1,}">',
+        'value has an extra comma before }, at character 8, after {"a":1,; to pass it as text, write <"{\\"a\\":1,}">',
       ],
       [
         '1e400',
-        'value holds 1e400, but the greatest number is 1.8e308; as text it is written <"1e400">',
+        'value holds 1e400, but the greatest number is 1.8e308; to pass it as text, write <"1e400">',
       ],
       [
         '[1e400]',
-        'value holds 1e400, but the greatest number is 1.8e308, at character 2, after [; as text it is written "1e400"',
+        'value holds 1e400, but the greatest number is 1.8e308, at character 2, after [; to pass it as text, write "1e400"',
       ],
       ['{"a":1,"a":2}', 'value has the name "a" twice, at character 8, after {"a":1,'],
       [
         `["${'a'.repeat(100)}",]`,
-        `value has a comma too many before ], at character 105, after …${'a'.repeat(22)}",`,
+        `value has an extra comma before ], at character 105, after …${'a'.repeat(22)}",`,
       ],
     ];
     for (const [text, message] of cases) {
@@ -140,7 +140,7 @@ describe('key=value arguments', () => {
     }
     expect(() => readArguments({ name: 'ping', arguments: [] }, [['a', '1']])).to.throw(
       HearsayError,
-      'ping takes no arguments, so no "a"',
+      'ping takes no arguments, but got "a"',
     );
   });
 });

@@ -188,12 +188,12 @@ describe('convergence kit, forced updates', () => {
     [
       'a result that depends on causal updates, read behind the back of the guard',
       () => shop({ sell: (db) => noteIn(unguarded(db)) }),
-      /^shop does not converge: .* give other results(?:\n {2}#\d+ (?:forced sell|note) .*){2,3}\nexecuted as (?:#\d+ ?)+; only there:\n {2}#\d+ gives \d\nexecuted as (?:#\d+ ?)+; only there:\n {2}#\d+ gives \d$/,
+      /^shop does not converge: .* give different results(?:\n {2}#\d+ (?:forced sell|note) .*){2,3}\nexecuted as (?:#\d+ ?)+; only there:\n {2}#\d+ gives \d\nexecuted as (?:#\d+ ?)+; only there:\n {2}#\d+ gives \d$/,
     ],
     [
       'a refusal that depends on causal updates',
       () => shop({ sell: (db) => refuse(`the note is ${noteIn(unguarded(db))}`) }),
-      /^shop does not converge: .* give other results(?:\n.*)*\n {2}#\d+ refuses: the note is \d/,
+      /^shop does not converge: .* give different results(?:\n.*)*\n {2}#\d+ refuses: the note is \d/,
     ],
     [
       'a causal update that depends on how far the sequence is',
@@ -202,7 +202,7 @@ describe('convergence kit, forced updates', () => {
           note: (db, value, context) => writeNote(db, value + soldSoFar(unguarded(db)), context),
           sell: sellAll,
         }),
-      /^shop does not converge: .* end in another state\n/,
+      /^shop does not converge: .* end in a different state\n/,
     ],
     [
       'a refusal after a write',
@@ -214,7 +214,7 @@ describe('convergence kit, forced updates', () => {
             return sold > 20 ? refuse('sold out') : sold;
           },
         }),
-      /^shop: apply of #(\d+) refuses \("sold out"\) after it has written, and it must refuse before(?:\n {2}#\d+ forced sell .*)+\nexecuted as (#\d+ )*#\1$/,
+      /^shop: apply of #(\d+) refuses \("sold out"\) after it has written, but must refuse before any write(?:\n {2}#\d+ forced sell .*)+\nexecuted as (#\d+ )*#\1$/,
     ],
     [
       'a refusal after a write that was taken back',
@@ -253,7 +253,7 @@ describe('convergence kit, forced updates', () => {
     [
       'no result that can travel',
       () => shop({ sell: () => Number.NaN }),
-      /apply of #\d+ throws, .*sell of shop gave a result that is no JSON/,
+      /apply of #\d+ throws, .*sell of shop returned a result that is not JSON/,
     ],
   ];
   for (const [mistake, make, counterexample] of broken) {

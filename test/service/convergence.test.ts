@@ -166,7 +166,7 @@ describe('convergence kit, on forget', () => {
     const run = await runWith('DELETE FROM register WHERE stamp < ?');
     expect(run).to.throw(
       ConvergenceError,
-      /^register forgets too much: .* end in another state\n {2}#(\d+) set .*\nexecuted as #\1; only there:\n.*\nexecuted as #\1, with `forget` after each; only there:\n {2}none$/,
+      /^register forgets too much: .* end in a different state\n {2}#(\d+) set .*\nexecuted as #\1; only there:\n.*\nexecuted as #\1, with `forget` after each; only there:\n {2}none$/,
     );
   });
 });

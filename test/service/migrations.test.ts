@@ -137,31 +137,31 @@ describe('the tables of a service', () => {
       'a version without steps',
       tables(1, FACTS),
       tables(3, WIDER),
-      /are of version 1 .*, and no step leads on from there: give the service `migrations` to 2, 3/,
+      /are of version 1 .*, and no migration starts from that version: give the service `migrations` to 2, 3/,
     ],
     [
       'steps that end elsewhere',
       tables(1, FACTS),
       tables(2, WIDER, { 2: 'ALTER TABLE facts ADD COLUMN king TEXT' }),
-      /from version 1 to 2 do not end in the tables of its schema; .*\n.* king text .*\n.* kind text /,
+      /from version 1 to 2 do not produce the tables of its schema; .*\n.* king text .*\n.* kind text /,
     ],
     [
       'a step that fails',
       tables(1, FACTS),
       tables(2, WIDER, { 2: 'ALTER TABLE fakts ADD COLUMN kind TEXT' }),
-      /migration of sample to version 2 failed: no such table: fakts.*; the data are as they were/,
+      /migration of sample to version 2 failed: no such table: fakts.*; the data are unchanged/,
     ],
     [
       'a step that differs from replica to replica',
       tables(1, FACTS),
       tables(2, FACTS, { 2: 'UPDATE facts SET name = random()' }),
-      /calls random, whose answer may differ between replicas/,
+      /calls random, whose result may differ between replicas/,
     ],
     [
       'data of a later version',
       tables(2, FACTS, { 2: '' }),
       tables(1, FACTS),
-      /are of version 2 .*, and this is version 1: go on with version 2 or a later one/,
+      /are of version 2 .*, and this is version 1: use version 2 or a later one/,
     ],
   ];
   for (const [what, from, to, message] of refused) {
@@ -183,7 +183,7 @@ describe('the tables of a service', () => {
 
   it('need a step to each version, and steps that only change tables', () => {
     for (const [migrations, message] of [
-      [{ 2: '' }, 'the migrations of sample lead to 2: they have to lead to each version'],
+      [{ 2: '' }, 'the migrations of sample lead to 2: they must cover every version'],
       [{ 1: '', 2: '', 3: '' }, 'the migrations of sample lead to 1, 2, 3'],
       [{ 3: 'PRAGMA foreign_keys = ON' }, 'may change tables and rows, not: PRAGMA'],
     ] as const) {
@@ -221,7 +221,7 @@ describe('the convergence kit on two versions', () => {
     [
       'rows that a migration forgets',
       versionTwo(`${ADDED}; ${KEPT}`, z.number().optional()),
-      /^guests does not migrate from version 1: updates before the migration end in another state than after it\n {2}#(\d+) note .*\nexecuted as #\1 before the migration; only there:\n.*,"length":0\}\nexecuted as #\1 after it; only there:\n/,
+      /^guests does not migrate from version 1: updates before the migration end in a different state than after it\n {2}#(\d+) note .*\nexecuted as #\1 before the migration; only there:\n.*,"length":0\}\nexecuted as #\1 after it; only there:\n/,
     ],
     [
       'an argument that the earlier version does not know',

@@ -61,7 +61,7 @@ describe('numbers in text', () => {
       '04.05.2024',
       '2024-05-04 00:00:00',
     ]) {
-      expect(lossIn(date)).to.include('made a date');
+      expect(lossIn(date)).to.include('turned into a date');
     }
     for (const error of ['#NAME?', '#N/A', '########']) expect(lossIn(error)).to.include('error');
     for (const text of [

@@ -35,16 +35,16 @@ describe('reading JSON that somebody typed', () => {
 
   it('says what is wrong with JSON, and where', () => {
     const cases: Readonly<Record<string, string>> = {
-      '{"a":1,}': 'has a comma too many before }, at character 8, after {"a":1,',
-      '[1,2,]': 'has a comma too many before ], at character 6, after [1,2,',
+      '{"a":1,}': 'has an extra comma before }, at character 8, after {"a":1,',
+      '[1,2,]': 'has an extra comma before ], at character 6, after [1,2,',
       "{'a':1}": "needs double quotes around 'a', at character 2, after {",
       '{“a”:1}': 'needs straight double quotes around “a”, at character 2, after {',
       '{a:1}': 'needs double quotes around the name a, at character 2, after {',
-      '{"a":NaN}': 'has NaN, which JSON does not know, at character 6, after {"a":',
-      '[-Infinity]': 'has -Infinity, which JSON does not know, at character 2, after [',
-      '{"a":None}': 'has None, which JSON does not know, at character 6, after {"a":',
-      '{"a":1 /* b */}': 'has a comment, which JSON does not know, at character 8, after {"a":1',
-      '[1, // one': 'has a comment, which JSON does not know, at character 5, after [1,',
+      '{"a":NaN}': 'has NaN, which JSON does not allow, at character 6, after {"a":',
+      '[-Infinity]': 'has -Infinity, which JSON does not allow, at character 2, after [',
+      '{"a":None}': 'has None, which JSON does not allow, at character 6, after {"a":',
+      '{"a":1 /* b */}': 'has a comment, which JSON does not allow, at character 8, after {"a":1',
+      '[1, // one': 'has a comment, which JSON does not allow, at character 5, after [1,',
       '{"a":1 "b":2}': 'lacks a comma, at character 8, after {"a":1',
       '{"a":1 b:2}': 'lacks a comma, at character 8, after {"a":1',
       '{"a" 1}': 'lacks a colon, at character 6, after {"a"',
@@ -52,7 +52,7 @@ describe('reading JSON that somebody typed', () => {
       '{"a":[1,2}': 'lacks a comma, at character 10, after {"a":[1,2',
       '{"a":1': 'lacks its closing }, at character 7, after {"a":1',
       '["a': 'has a text without its closing ", at character 2, after [',
-      '{"a":1}}': 'goes on after its end, at character 8, after {"a":1}',
+      '{"a":1}}': 'has extra text after its end, at character 8, after {"a":1}',
       '{"a":1,"b":{"a":1,"a":1}}':
         'has the name "a" twice, at character 19, after {"a":1,"b":{"a":1,',
     };

@@ -70,7 +70,7 @@ describe('statement guard', () => {
     [
       'read',
       "WITH n AS (SELECT 1) INSERT INTO facts VALUES ('a', 1)",
-      'writes facts, where it may only read',
+      'writes facts, but may only read',
     ],
     ['read', 'WITH n AS (SELECT 1) DELETE FROM facts', 'writes facts'],
     ['read', "WITH n AS (SELECT 1) UPDATE rows SET name = 'b'", 'writes rows'],
@@ -79,7 +79,7 @@ describe('statement guard', () => {
         [
           access,
           'SELECT secret FROM hearsay_own',
-          'reads hearsay_own, which is no table of the service',
+          'reads hearsay_own, which is not a table of the service',
         ],
         [
           access,
@@ -87,7 +87,7 @@ describe('statement guard', () => {
           'hearsay_own',
         ],
         [access, 'SELECT name FROM sqlite_schema', 'reads the schema'],
-        [access, 'SELECT random()', 'calls random, whose answer may differ between replicas'],
+        [access, 'SELECT random()', 'calls random, whose result may differ between replicas'],
         [access, 'SELECT column1 FROM (VALUES (1), (2)) ORDER BY random()', 'calls random'],
         [access, "SELECT date('now')", 'calls date'],
         [access, 'SELECT CURRENT_TIMESTAMP', 'calls current_timestamp'],
@@ -112,7 +112,7 @@ describe('statement guard', () => {
     [
       'apply-causal',
       'INSERT INTO hearsay_own VALUES (1)',
-      'writes hearsay_own, which is no table of the service',
+      'writes hearsay_own, which is not a table of the service',
     ],
     ['apply-causal', 'DELETE FROM hearsay_own', 'writes hearsay_own'],
     ['apply-causal', "INSERT INTO facts SELECT 'a', random()", 'calls random'],
@@ -145,7 +145,7 @@ describe('statement guard', () => {
     ]),
     ['apply-forced', "REPLACE INTO facts VALUES ('a', 1)", 'writes facts, a causal table'],
     ['apply-forced', 'DELETE FROM facts', 'writes facts, a causal table'],
-    ['apply-forced', 'INSERT INTO hearsay_own VALUES (1)', 'writes hearsay_own, which is no table'],
+    ['apply-forced', 'INSERT INTO hearsay_own VALUES (1)', 'writes hearsay_own, which is not a table'],
     ['apply-forced', "INSERT INTO orders SELECT 'a', random()", 'calls random'],
     ['apply-forced', "INSERT INTO numbered VALUES ('a')", 'declare it WITHOUT ROWID'],
     ['seed', "INSERT INTO rows (name) VALUES ('a')", 'calls current_timestamp'],

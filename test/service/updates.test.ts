@@ -133,7 +133,7 @@ describe('updates of a service', () => {
     [
       'give what is no JSON',
       forcing(() => Number.NaN),
-      'force of sample gave a result that is no JSON',
+      'force of sample returned a result that is not JSON',
     ],
   ];
   for (const [what, service, message] of wrong) {
@@ -283,7 +283,7 @@ describe('lookups', () => {
   it('are UNAVAILABLE when nobody answers, and certainly had no effect', async () => {
     const nobody = await errorOf(lookUp({ key: 'a' }, NO_OUTSIDE));
     expect(nobody.message).to.equal(
-      'register has to ask outside the cluster, which failed: nobody is there; try again',
+      'register needs a lookup outside the cluster, which failed: nobody is there; try again',
     );
     const busy = await errorOf(lookUp({ key: 'busy' }));
     expect(busy.message).to.equal('ask later');

@@ -58,15 +58,15 @@ describe('a backup file', () => {
       expect(await refusal(readBackup(copy)), `${length} bytes`).to.contain('is cut off');
     }
     writeFileSync(copy, '');
-    expect(await refusal(readBackup(copy))).to.contain('is no backup of hearsay');
+    expect(await refusal(readBackup(copy))).to.contain('is not a hearsay backup');
     expect(await refusal(readBackup(folder))).to.contain('is a folder');
     expect(await refusal(readBackup(join(folder, 'none')))).to.contain('there is no file');
   });
 
   it('takes the place of nothing else', async () => {
     writeFileSync(file, 'notes of mine');
-    expect(await refusal(writeBackup(file, HEADER, SNAPSHOT))).to.contain('stays as it is');
-    expect(await refusal(writeBackup(folder, HEADER, SNAPSHOT))).to.contain('stays as it is');
+    expect(await refusal(writeBackup(file, HEADER, SNAPSHOT))).to.contain('was not overwritten');
+    expect(await refusal(writeBackup(folder, HEADER, SNAPSHOT))).to.contain('was not overwritten');
     expect(readFileSync(file, 'utf8')).to.equal('notes of mine');
   });
 });

@@ -174,10 +174,10 @@ describe('a data directory', () => {
   it('says what stands in the way of making it', async () => {
     const regular = join(parent, 'regular');
     writeFileSync(regular, '');
-    expect(await fatalMessage(open({ path: regular }))).to.include(`${regular} is no directory`);
+    expect(await fatalMessage(open({ path: regular }))).to.include(`${regular} is not a directory`);
     const below = join(regular, 'movies', 'rm-1');
     const message = await fatalMessage(open({ path: below }));
-    expect(message).to.include(below).and.include(`${regular} is no directory`);
+    expect(message).to.include(below).and.include(`${regular} is not a directory`);
   });
 
   it('does not hang where nothing can be made', async function () {

@@ -124,7 +124,7 @@ describe('finding the files of an import', () => {
   it('says what to name instead of a file, or of nothing', async () => {
     write({ 'ratings.csv': RATINGS });
     const file = await refusal(() => findImportFiles(join(folder, 'ratings.csv')));
-    expect(file).to.contain('is no folder and no zip');
+    expect(file).to.contain('is neither a folder nor a zip file');
     expect(await refusal(() => findImportFiles(join(folder, 'ml')))).to.contain('there is none');
   });
 
@@ -138,7 +138,7 @@ describe('finding the files of an import', () => {
       return bytes;
     };
     for (const [what, bytes, words] of [
-      ['cut off', whole.subarray(0, 100), 'is damaged or no zip'],
+      ['cut off', whole.subarray(0, 100), 'is damaged or not a zip file'],
       ['damaged within', changed((zipped) => zipped.fill(7, 60, 70)), 'is damaged'],
       [
         'of another checksum',
@@ -193,7 +193,7 @@ describe('finding the files of an import', () => {
     ] as const) {
       const found = new FoundFiles('here', [file(bytes)], most);
       const words = await refusal(() => textOf(found, 'ratings.csv'));
-      expect(words).to.contain('TOO_LARGE').and.to.contain('take a part of its lines');
+      expect(words).to.contain('TOO_LARGE').and.to.contain('copy some of its lines');
     }
   });
 

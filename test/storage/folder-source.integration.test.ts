@@ -54,6 +54,6 @@ describe('a folder as source', () => {
   it('says what is wrong with the folder', () => {
     expectInvalid(() => openFolderSource(join(folder, 'absent')), 'absent', 'there is none');
     writeFileSync(join(folder, 'file'), '');
-    expectInvalid(() => openFolderSource(join(folder, 'file')), 'file is no folder');
+    expectInvalid(() => openFolderSource(join(folder, 'file')), 'file is not a folder');
   });
 });

@@ -56,7 +56,7 @@ describe('the initial state of a data directory', () => {
   it('is refused when it is something else, or of another format', async () => {
     await writeInitialState(directory, state(''));
     writeFileSync(file(), 'userId,movieId,rating,timestamp\n1,1,4.0,964982703\n');
-    expect(await fatalMessage(read())).to.include('does not begin like a file of this program');
+    expect(await fatalMessage(read())).to.include('has no hearsay file header');
     await writeCheckedFile(file(), 'snapshot 1', bytesOf('{"format":1}\n'));
     expect(await fatalMessage(read())).to.include('checksum');
     await writeCheckedFile(file(), 'initial state', bytesOf('{"format":3}\n'));
@@ -68,6 +68,6 @@ describe('the initial state of a data directory', () => {
     const message = await fatalMessage(writeInitialState(directory, state('')));
     expect(message)
       .to.include(directory)
-      .and.include(`${join(parent, 'data')} is no directory`);
+      .and.include(`${join(parent, 'data')} is not a directory`);
   });
 });

@@ -27,7 +27,7 @@ describe('a lock that cannot be had', () => {
 describe('errors of the system', () => {
   it('come with what to do', () => {
     for (const [reason, remedy] of [
-      ["EACCES: permission denied, mkdir '/srv/x'", /right to it, or choose another directory/],
+      ["EACCES: permission denied, mkdir '/srv/x'", /user access, or choose another directory/],
       ['IO error: /data/000004.log: No space left on device', /make room/],
       ["EROFS: read-only file system, open '/x'", /can be written to/],
       ['IO error: /data/000004.log: Too many open files', /ulimit -n/],

@@ -179,7 +179,7 @@ describe('rows of a table', () => {
       [7, '6', 'Singin’'],
     ]);
     expect(told).to.deep.equal([
-      'data.csv in the folder is no UTF-8 text and was read as windows-1252, as in "Cité"',
+      'data.csv in the folder is not UTF-8 text and was read as windows-1252, as in "Cité"',
     ]);
   });
 
@@ -188,17 +188,17 @@ describe('rows of a table', () => {
     const refuse = (text: string, ...parts: string[]) =>
       expectInvalid(() => read(bytes(`id,title\n1,"two\nlines"\n${text}`)), 'data.csv', ...parts);
     const both = 'it may say "Père" (windows-1252) or "Pčre" (windows-1250)';
-    refuse('2,Père\n', 'line 4: is no UTF-8 text', both, 'save the file as UTF-8');
+    refuse('2,Père\n', 'line 4: is not UTF-8 text', both, 'save the file as UTF-8');
     refuse('2,Cit\x8e\n', 'line 4', 'it may say "Cité" (macintosh)');
     refuse('2,\xd1\xf2\xe0\xeb\xea\xe5\xf0\n', 'line 4', '"Сталкер" (windows-1251)');
-    refuse('2,Cit\x82\n', 'line 4: is no UTF-8 text; save');
+    refuse('2,Cit\x82\n', 'line 4: is not UTF-8 text; save');
   });
 
   it('names the line with a letter of a code page in UTF-8', () => {
     const mixed = Buffer.concat([Buffer.from('a\nCité\nPél'), Buffer.from([0xe9, 0x0a])]);
-    expectInvalid(() => read(mixed), 'line 3: is no UTF-8 text');
+    expectInvalid(() => read(mixed), 'line 3: is not UTF-8 text');
     const long = Buffer.concat([Buffer.from(`a\n${'Cité\n'.repeat(20_000)}`), mixed]);
-    expectInvalid(() => read(long, undefined, 1000), 'line 20004: is no UTF-8 text');
+    expectInvalid(() => read(long, undefined, 1000), 'line 20004: is not UTF-8 text');
   });
 
   it('names files that are no text', () => {

@@ -58,7 +58,7 @@ describe('a clock that is wrong', function () {
         expect(refused)
           .to.have.property('message')
           .that.matches(/3600 s ahead of rm-\d's clock/);
-        expect(refused).to.have.property('message').that.includes("set the client's clock right");
+        expect(refused).to.have.property('message').that.includes("correct the client's clock");
       }
       // It reads on meanwhile.
       expect(await sumAt(world, caller), what).to.equal(2);
@@ -287,7 +287,7 @@ async function playWith(choose: (world: World, worker: Host) => Host): Promise<v
       const { session, calledMs, returnedMs, outcome } = operation;
       // Refused; not for certain where the one that stands still was asked as well.
       if (session === host.name && calledMs < rightMs && 'code' in outcome) {
-        expect(outcome.message, what).to.match(/set the client's clock right/);
+        expect(outcome.message, what).to.match(/correct the client's clock/);
         continue;
       }
       const text = `${what}: ${JSON.stringify(operation)}`;

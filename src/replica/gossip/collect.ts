@@ -82,8 +82,8 @@ export function whyLogIsFull(state: GossipState, count: number): string | null {
   if (!isTooLong && bytes < 2 * tuning.logBytesLimit) return whyPeerIsFull(state);
   const held = isTooLong ? `${count} updates` : `${describeBytes(bytes)} of updates`;
   if (keepsAll(state)) {
-    const remedy = 'go on with a new cluster, by "hearsay backup" here and "hearsay restore" there';
-    return `${self.name} holds ${held} and takes no more: members given with --members keep all; ${remedy}`;
+    const remedy = 'move to a new cluster with "hearsay backup" here and "hearsay restore" there';
+    return `${self.name} holds ${held} and takes no more: a cluster with --members never compacts its log; ${remedy}`;
   }
   const names = [...collection.laggards.keys()];
   const lacking = names.length === 0 ? 'have to be saved' : `${names.join(' and ')} lack`;

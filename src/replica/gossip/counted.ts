@@ -40,7 +40,7 @@ export function updateCounted(turn: Turn): void {
         kind: 'halt',
         message:
           `the journal of ${state.self.name} was damaged, and no member has ${describeRanges(nowhere)}, ` +
-          'which it held; move its data directory away to accept the loss: it begins anew with what the others have',
+          'which it held; move its data directory away to accept the loss: it then rejoins with the data of the other members',
       });
       return;
     }

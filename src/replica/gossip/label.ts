@@ -26,7 +26,7 @@ export function isCountedNow({ counted, label, membership }: GossipState): boole
   return counted && label.isClaimed && proposed === null && label.epoch === configuration.epoch;
 }
 
-/** Its own identity is a member of the newest committed configuration. */
+/** Whether this replica is a member of the newest committed configuration. */
 export const isMember = (state: GossipState): boolean =>
   isMemberIn(state, state.membership.configuration, state.self.name);
 

@@ -44,7 +44,7 @@ export function onUpdate(turn: Turn, update: UpdateRequest): void {
   }
   if (state.executed.has(body.session, body.n)) return answerExecuted(turn, update);
   if (!isMember(state)) {
-    const message = `${state.self.name} is a member no more: it makes no records`;
+    const message = `${state.self.name} is no longer a member and accepts no updates`;
     return decline(turn, update, 'UNAVAILABLE', message);
   }
   const prev = coveredPast(turn, request);
@@ -201,7 +201,7 @@ export function stampAhead(
   const isAhead = physicalMs > timeMs + LIMITS.stampAheadMs;
   if (!isAhead || physicalMs <= stampToExceed(state).physicalMs) return null;
   const ahead = Math.round((physicalMs - timeMs) / 1000);
-  return `the update's stamp is ${ahead} s ahead of ${state.self.name}'s clock; set the client's clock right`;
+  return `the update's stamp is ${ahead} s ahead of ${state.self.name}'s clock; correct the client's clock`;
 }
 
 /** The stamp is below this replica's floor: what such an update would undo may be forgotten (rule A8). */

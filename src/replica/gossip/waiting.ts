@@ -108,7 +108,7 @@ export function waitFor(turn: Turn, waiting: WaitingRequest): void {
   wakeBy(turn, onGrid(waiting.deadlineMs));
 }
 
-/** Only the forced log is not far enough: it is looked at again with each entry that is executed. */
+/** Parks a query whose causal dependencies are met, until the forced log reaches its tip. */
 function awaitTip(turn: Turn, waiting: WaitingRequest): Ticket {
   const { state } = turn;
   const tip = waiting.kind === 'query' ? waiting.request.tip : undefined;
@@ -187,7 +187,7 @@ const traceIdOf = (waiting: WaitingRequest): string =>
 export function lacking(turn: Turn, told: VectorTimestamp): string {
   const { self, value, membership } = turn.state;
   const prev = membership.normalise(told).timestamp;
-  if (prev.leq(value)) return `${self.name} does not know in time what was ordered last`;
+  if (prev.leq(value)) return `${self.name} did not learn the latest forced update in time`;
   const missing = prev.missingFrom(value);
   return `${self.name} still lacks ${describeRanges(missing)}, which the request depends on${remedy(turn, missing)}`;
 }

@@ -78,7 +78,7 @@ function forgottenBy(
   for (const [origin, count] of known.timestamp.entries()) {
     const has = counterpart.replicaTimestamp.get(origin);
     if (has >= count || state.membership.finalOf(origin) !== null) continue;
-    return `${counterpart.memberId} had told that it held ${count} records of ${origin}, this disk has ${has}`;
+    return `${counterpart.memberId} had reported that it held ${count} records of ${origin}, this disk has ${has}`;
   }
   return null;
 }
@@ -174,7 +174,7 @@ export function onClaimRefused(turn: MembersTurn, message: ClaimRefused): void {
   if (state.label.isClaimed && reason !== 'rolled-back') {
     // Somebody has not noticed yet that the process before this one ended, which a majority has.
     if (reason === 'duplicate') return;
-    const words = `another process runs as ${self.memberId} (${detail}): this one stops; each data directory is for one process, and a copy of one is for none`;
+    const words = `another process runs as ${self.memberId} (${detail}): this one stops; run one process per data directory, and never run a copy`;
     return void turn.effects.push({ kind: 'halt', message: words });
   }
   if (reason === 'duplicate') {
@@ -185,7 +185,7 @@ export function onClaimRefused(turn: MembersTurn, message: ClaimRefused): void {
     return void turn.effects.push({ kind: 'halt', message: words });
   }
   const finals = finalsKnownTo(state);
-  const words = `the data directory of ${self.name} is an older copy (${detail}); this replica begins anew as another member, and takes over what only it has`;
+  const words = `the data directory of ${self.name} is an older copy (${detail}); this replica rejoins as a new member, and resubmits the updates that only it holds`;
   turn.effects.push({ kind: 'end', reason: 'rolled-back', message: words, finals });
 }
 

@@ -37,7 +37,7 @@ export function leave(turn: MembersTurn): void {
   const { membership, self, forced, ending } = state;
   const cut = membership.settledWith(self.memberId);
   if (cut === null) return;
-  if (forced.role !== 'backup') stepBack(turn, 'it is no member any more');
+  if (forced.role !== 'backup') stepBack(turn, 'it is no longer a member');
   if (ending.hasLeft || !isHeldElsewhere(state, cut)) return;
   ending.hasLeft = true;
   const message = `was retired in epoch ${membership.configuration.epoch}`;
@@ -106,7 +106,7 @@ export function onRetired(turn: MembersTurn, { id, epoch, isSettled, finals }: R
     turn.effects.push({ kind: 'end', reason: 'removed', message, finals });
     return;
   }
-  const message = `${self.name} was retired in epoch ${epoch} while it was away; it begins anew as another member, and takes over what only it has`;
+  const message = `${self.name} was retired in epoch ${epoch} while it was away; it rejoins as a new member, and resubmits the updates that only it holds`;
   turn.effects.push({ kind: 'end', reason: 'retired', message, finals });
 }
 
@@ -135,7 +135,7 @@ export function beginAnewWhenBehind(turn: MembersTurn): void {
   }
   if (nowMs - ending.progressAtMs < (isLearner ? BEHIND_MS : MEMBER_BEHIND_MS)) return;
   const what = isLearner ? 'took its snapshot too long ago' : 'runs on an older copy of its disk';
-  const message = `${self.name} ${what}: what it lacks is collected; it begins anew`;
+  const message = `${self.name} ${what}: the records it lacks were compacted; it rejoins as a new member`;
   turn.effects.push({ kind: 'end', reason: 'behind', message, finals: finalsKnownTo(state) });
 }
 

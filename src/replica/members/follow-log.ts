@@ -59,7 +59,7 @@ function wordsOf(change: MembershipChange): string {
     case 'drop':
       return `timestamps lose ${change.origins.join(' ')}`;
     case 'recover':
-      return `generation ${change.generation}: ${change.configuration.members.map(({ name }) => name).join(' ')} goes on alone`;
+      return `generation ${change.generation}: ${change.configuration.members.map(({ name }) => name).join(' ')} continues alone`;
   }
 }
 

@@ -42,7 +42,7 @@ export function onChangeMembers(turn: MembersTurn, link: LinkId, message: Change
     return decline('INVALID', `there is no member ${name}; there are ${names}`);
   }
   if (found !== undefined && members.length === 1) {
-    return decline('INVALID', `${name} is the last member: a cluster without members cannot be`);
+    return decline('INVALID', `${name} is the last member and cannot be retired`);
   }
   // An activation that waits for somebody who is gone blocks every later change: force ends that.
   if (force) activation.isForced = true;
@@ -68,10 +68,10 @@ export function answerOperators(turn: MembersTurn): void {
     const isGone = !configuration.members.some((each) => each.id === id);
     if (isGone && isActivated) {
       const { epoch } = configuration;
-      const message = `${name} is a member no more; there are ${namesOf(configuration)}`;
+      const message = `${name} is no longer a member; the members are ${namesOf(configuration)}`;
       send(turn, link, { kind: 'members-changed', requestId, epoch, message });
     } else if (forced.role !== 'primary') {
-      const message = `${self.name} is the primary no more; ask again`;
+      const message = `${self.name} is no longer the primary; try again`;
       send(turn, link, { kind: 'declined', requestId, code: 'UNAVAILABLE', message });
     } else if (turn.nowMs >= operator.deadlineMs) {
       const message = tooLate(turn, operator);
@@ -88,11 +88,12 @@ function tooLate(turn: MembersTurn, { name, id }: Operator): string {
   const waited = proposed === null ? waitsFor(turn) : `epoch ${newest.epoch} to be committed`;
   if (!newest.members.some((each) => each.id === id)) {
     const what = waited ?? 'nobody';
-    return `${name} leaves, which is not in force yet; it waits for ${what}. This goes on: ask again, or with --force`;
+    return `${name} is being retired, which is not in force yet; it waits for ${what}. The retirement continues: repeat the command, or add --force`;
   }
   const silent = silentIn(turn, without(state, id)).join(', ');
-  const what = waited ?? `a majority of those that are left to answer: not ${silent || 'in time'}`;
-  return `${name} was not retired in time, which waited for ${what}. It is given up: nothing is done later`;
+  const what =
+    waited ?? `a majority of the remaining members to answer: not ${silent || 'in time'}`;
+  return `${name} was not retired in time; the primary waited for ${what}. The request is cancelled and will have no effect`;
 }
 
 export function dropOperatorsOf({ state }: MembersTurn, link: LinkId): void {

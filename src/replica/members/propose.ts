@@ -85,7 +85,7 @@ function retirement(turn: MembersTurn): Configuration | null {
     const next = ifAnswered(turn, without(state, id));
     if (next === null) continue;
     // A primary that is to leave hands over first; the operator asks the next one.
-    if (id === state.self.memberId && handOver(turn, 'it is to leave')) return null;
+    if (id === state.self.memberId && handOver(turn, 'it is being retired')) return null;
     return next;
   }
   return null;

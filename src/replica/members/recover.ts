@@ -116,14 +116,17 @@ function objectionTo(
   if (named.length !== members.length || members.some((name) => !named.includes(name))) {
     return [
       'INVALID',
-      `each member is named once, as survivor or as lost; there are ${members.toSorted(compareNames).join(', ')}`,
+      `name each member once, as a survivor or as lost; the members are ${members.toSorted(compareNames).join(', ')}`,
     ];
   }
   if (!survivors.includes(self.name))
-    return ['INVALID', `${self.name} is asked, and is not named as a survivor`];
+    return ['INVALID', `${self.name} received the request, but is not named as a survivor`];
   const answering = lost.filter((name) => isReached(state, name));
   if (answering.length > 0)
-    return ['INVALID', `${answering.join(' and ')} can be reached: what is alive is not lost`];
+    return [
+      'INVALID',
+      `${answering.join(' and ')} can be reached: a running member cannot be named as lost`,
+    ];
   const away = survivors.filter((name) => name !== self.name && !isReached(state, name));
   if (away.length > 0)
     return ['UNAVAILABLE', `${away.join(' and ')} cannot be reached; all survivors are needed`];
@@ -135,7 +138,7 @@ function objectionTo(
   }
   // Others may be told only now that it is over; whoever is alone needs nobody.
   if (survivors.length > 1 && recoveries.givenUp.includes(plan)) {
-    return ['INVALID', `the recovery ${plan} was given up; begin another one`];
+    return ['INVALID', `the recovery ${plan} was aborted; start a new one`];
   }
   if (recoveries.recovery !== null) return ['OVERLOADED', 'another recovery is under way here'];
   if (forced.log.halted !== '' && forced.log.halted !== plan) {
@@ -158,7 +161,7 @@ function halt(turn: MembersTurn, plan: string): void {
   stepBack(turn, 'a recovery has begun');
   writeLog(turn, { halted: plan });
   // A request that waits for its past would make a record after this replica has told what it holds.
-  declineWaiting(turn, 'UNAVAILABLE', `${state.self.name} stands still for the recovery ${plan}`);
+  declineWaiting(turn, 'UNAVAILABLE', `${state.self.name} is paused for the recovery ${plan}`);
   trace(turn, () => ({ event: 'stands still', detail: `recovery ${plan}` }));
 }
 
@@ -226,8 +229,8 @@ function tellRecovered(turn: MembersTurn): void {
   const names = members.map(({ name }) => name).toSorted(compareNames);
   const message =
     names.join() === self.name
-      ? `${self.name} goes on alone as generation ${membership.generation}; the other survivors join it anew`
-      : `generation ${membership.generation} is there; its members are ${names.join(', ')}`;
+      ? `${self.name} continues alone as generation ${membership.generation}; the other survivors rejoin it`
+      : `generation ${membership.generation} exists; its members are ${names.join(', ')}`;
   send(turn, recovered.link, {
     kind: 'members-changed',
     requestId: recovered.requestId,

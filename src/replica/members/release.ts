@@ -56,18 +56,18 @@ export function abortRecovery(turn: MembersTurn, link: LinkId, { requestId, plan
   const decline = (code: ErrorCode, message: string): void =>
     send(turn, link, { kind: 'declined', requestId, code, message });
   if (isCompleted(state, plan)) {
-    return decline('INVALID', `the recovery ${plan} is completed: nothing can end it any more`);
+    return decline('INVALID', `the recovery ${plan} is completed and cannot be aborted`);
   }
   const isKnown = forced.log.halted === plan || recoveries.givenUp.includes(plan);
   const still = countForNothing(state);
   if (!isKnown && still.length === 0) {
-    return decline('INVALID', `nobody that ${self.name} reaches stands still for ${plan}`);
+    return decline('INVALID', `no replica that ${self.name} reaches is paused for ${plan}`);
   }
   release(turn, plan, `the recovery ${plan} was ended by --abort; nothing was changed`);
   const { epoch } = membership.configuration;
   const message = isKnown
-    ? `${self.name} and those it reaches stand still for ${plan} no more`
-    : `${self.name} does not stand still for ${plan}; ${still.join(', ')} may, and will no more`;
+    ? `${self.name} and the replicas it reaches are no longer paused for ${plan}`
+    : `${self.name} is not paused for ${plan}; ${still.join(', ')} may be, and will resume`;
   send(turn, link, { kind: 'members-changed', requestId, epoch, message });
 }
 

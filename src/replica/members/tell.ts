@@ -95,6 +95,6 @@ export function dismissRetired(turn: MembersTurn): void {
   for (const { memberId, link } of peers.values()) {
     if (memberId === null || link === null || !isDispensable(state, memberId)) continue;
     send(turn, link, retirement(membership, memberId));
-    turn.effects.push({ kind: 'hang-up', link, message: 'a member no more' });
+    turn.effects.push({ kind: 'hang-up', link, message: 'no longer a member' });
   }
 }

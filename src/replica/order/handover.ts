@@ -66,7 +66,10 @@ export function advanceHandover(turn: OrderTurn): void {
   }
   if (nowMs >= handover.endsAtMs) {
     forced.handover = null;
-    trace(turn, () => ({ event: 'goes on as primary', detail: 'nobody else led in time' }));
+    trace(turn, () => ({
+      event: 'goes on as primary',
+      detail: 'no other replica took over in time',
+    }));
     return readyAll(turn);
   }
   if (handover.to !== null || durable.op < log.op) return;

@@ -59,7 +59,7 @@ function park(turn: OrderTurn, pending: PendingForced): void {
   const { forced, self, value, received } = turn.state;
   unpark(turn, pending);
   if (forced.parkedRequests.size >= LIMITS.parkedForced) {
-    const message = `${self.name} has ${LIMITS.parkedForced} forced updates waiting for what they depend on; try again in 1 s`;
+    const message = `${self.name} has ${LIMITS.parkedForced} forced updates waiting for their dependencies; try again in 1 s`;
     return declineAll(turn, pending, 'OVERLOADED', message);
   }
   forced.parkedRequests.add(pending);

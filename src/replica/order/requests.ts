@@ -134,6 +134,6 @@ function expire(turn: OrderTurn, pending: PendingForced): void {
   if (pending.tickets.length > 0) {
     return declineAll(turn, pending, 'TIMEOUT', lacking(turn, pending.prev));
   }
-  const message = `${state.self.name} heard of no result in time`;
+  const message = `${state.self.name} received no result in time`;
   declineAll(turn, pending, 'UNAVAILABLE', message);
 }

@@ -103,7 +103,9 @@ function checked(
   const { name, version } = service;
   const what = `${operation} of ${name} is not the same in versions ${earlier.version} and ${version}`;
   if (service.orderingOf(operation) !== ordering) {
-    throw new ConvergenceError(`${what}: it was ${ordering}; give what differs another name`);
+    throw new ConvergenceError(
+      `${what}: it was ${ordering}; give the changed operation a new name`,
+    );
   }
   const [before, now] = [parsed, service.parse('update', operation, parsed, user)].map((each) =>
     JSON.stringify(each),

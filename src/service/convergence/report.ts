@@ -45,10 +45,10 @@ export function describeFailure(
   const linesOfOne = [...one.rows, ...one.results];
   const linesOfOther = [...other.rows, ...other.results];
   const same = one.rows.join('\n') === other.rows.join('\n');
-  const ends = same ? 'give other results' : 'end in another state';
+  const ends = same ? 'give different results' : 'end in a different state';
   const [heading, before = '', after = ''] = forgets
     ? [
-        `forgets too much: where \`forget\` deletes what is old, the same updates ${ends}`,
+        `forgets too much: when \`forget\` deletes old tombstones, the same updates ${ends}`,
         ...['', ', with `forget` after each'],
       ]
     : earlier === null
@@ -70,7 +70,7 @@ export function describeFailure(
 const headingOf = (isSameOrder: boolean, same: boolean): string =>
   isSameOrder
     ? `is not deterministic: the same updates in the same order ${same ? 'give different results' : 'end in different states'}`
-    : `does not converge: the same updates in another order ${same ? 'give other results' : 'end in another state'}`;
+    : `does not converge: the same updates in another order ${same ? 'give different results' : 'end in a different state'}`;
 
 /** `#3 gives {"taken":1}`. */
 export function describeResult(number: number, outcome: Decision): string {
@@ -95,9 +95,9 @@ export function mistakeWords(mistake: Mistake): string {
   const name = nameOf(mistake.number);
   switch (mistake.kind) {
     case 'threw':
-      return `apply of ${name} throws, and it must not on any state: ${String(mistake.error)}`;
+      return `apply of ${name} throws, but must succeed in every state: ${String(mistake.error)}`;
     case 'wrote':
-      return `apply of ${name} refuses ("${mistake.refusal}") after it has written, and it must refuse before`;
+      return `apply of ${name} refuses ("${mistake.refusal}") after it has written, but must refuse before any write`;
     case 'broke':
       return `after ${name} a promise is broken: ${mistake.promise}`;
   }

@@ -198,7 +198,7 @@ export function brokenPromise(service: Service, db: Database, promises: Promises
       return !holds(ask as never);
     } catch (cause) {
       if (!(cause instanceof HearsayError)) throw cause;
-      const why = `nobody can tell whether "${words}" holds: ${cause.message}`;
+      const why = `cannot check whether "${words}" holds: ${cause.message}`;
       throw new HearsayError('INVALID', why, { cause });
     }
   });

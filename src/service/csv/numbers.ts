@@ -15,11 +15,14 @@ const MONTH =
 const LOSSES: readonly (readonly [RegExp, string])[] = [
   [SCIENTIFIC, 'has lost digits'],
   // As in 14-Nov, Nov-95, 4. Mai, 04/05/2024 and 2024-05-04 00:00:00.
-  [new RegExp(`^[0-9]{1,2}(?:-|\\. )${MONTH}[a-zû]?\\.?$`, 'i'), 'a spreadsheet made a date'],
-  [new RegExp(`^${MONTH}-[0-9]{2}$`, 'i'), 'a spreadsheet made a date'],
-  [/^[0-9]{1,2}([-./])[0-9]{1,2}\1[0-9]{4}$/, 'a spreadsheet made a date'],
-  [/^[0-9]{4}-[0-9]{2}-[0-9]{2}(?:[ T][0-9:.]+)?$/, 'a spreadsheet made a date'],
-  [/^#(?:NAME|REF|VALUE|NUM|NULL|DIV\/0|N\/A)[!?]?$|^#{3,}$/, 'is an error of a spreadsheet'],
+  [
+    new RegExp(`^[0-9]{1,2}(?:-|\\. )${MONTH}[a-zû]?\\.?$`, 'i'),
+    'a spreadsheet turned into a date',
+  ],
+  [new RegExp(`^${MONTH}-[0-9]{2}$`, 'i'), 'a spreadsheet turned into a date'],
+  [/^[0-9]{1,2}([-./])[0-9]{1,2}\1[0-9]{4}$/, 'a spreadsheet turned into a date'],
+  [/^[0-9]{4}-[0-9]{2}-[0-9]{2}(?:[ T][0-9:.]+)?$/, 'a spreadsheet turned into a date'],
+  [/^#(?:NAME|REF|VALUE|NUM|NULL|DIV\/0|N\/A)[!?]?$|^#{3,}$/, 'is a spreadsheet error'],
 ];
 
 /** R writes 100000 as `1e+05`. From `1e+06` on, other programs write so too, and round. */
@@ -45,7 +48,7 @@ export function numbersIn(text: string): readonly number[] {
 export function doubtAbout(text: string, isRight: (number: number) => boolean): string {
   const numbers = numbersIn(text).filter(isRight);
   if (numbers.length > 1) {
-    return `, which may be ${numbers.join(' or ')}: save numbers without signs between thousands`;
+    return `, which may be ${numbers.join(' or ')}: save numbers without thousands separators`;
   }
   return lossIn(text);
 }

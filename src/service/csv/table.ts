@@ -131,7 +131,7 @@ export class CsvTable {
     return this.#columns.map((column) => {
       const place = keys.indexOf(keyOf(column));
       if (keys.indexOf(keyOf(column), place + 1) < 0) return place;
-      throw this.wrong(header, `the header has two columns ${column}: leave one of them out`);
+      throw this.wrong(header, `the header has two columns ${column}: remove one of them`);
     });
   }
 }

@@ -79,7 +79,7 @@ const text = (length: number, title: string, between = ' ') =>
 export const FIRST = text(NAME_LENGTH, 'your first name');
 export const LAST = text(NAME_LENGTH, 'your last name');
 export const ADDRESS = text(ADDRESS_LENGTH, 'house, street and town', ', ');
-export const MOTD = text(MOTD_LENGTH, 'what everybody reads first');
+export const MOTD = text(MOTD_LENGTH, 'the message to show');
 export const DISH_NAME = text(NAME_LENGTH, 'what the dish is called');
 
 /** Deliberately loose: the menu decides whether the dish exists. */
@@ -87,7 +87,7 @@ const ORDERED_ITEM = z
   .string()
   .min(1)
   .max(64)
-  .describe('the short name of a dish, as menu gives it');
+  .describe('the short name of a dish, as listed by menu');
 
 const LINES_MAX = 50;
 
@@ -105,7 +105,9 @@ export const ITEMS = z
     title: 'what to order',
   });
 
-export const DELIVERY = z.enum(DELIVERY_NAMES).meta({ title: 'deliveries gives price and time' });
+export const DELIVERY = z
+  .enum(DELIVERY_NAMES)
+  .meta({ title: 'see deliveries for prices and times' });
 
 export const TIP = z
   .int()
@@ -123,7 +125,7 @@ export const PRICE = z
   .int()
   .min(0)
   .max(PRICE_MAX)
-  .meta({ description: PRICE_FORM, title: 'of one' });
+  .meta({ description: PRICE_FORM, title: 'per portion' });
 
 export const STOCK = z
   .int()
@@ -134,7 +136,7 @@ export const STOCK = z
 export const ORDER_ID = z
   .int()
   .min(1)
-  .meta({ description: 'a whole number from 1', title: 'the number of an order of yours' });
+  .meta({ description: 'a whole number from 1', title: 'your order number' });
 
 // Phone numbers and postcodes are normalised, and normalising twice changes nothing. Replicas of every version
 // must accept the result: digits with single hyphens, and a postcode like SW1A 2AA.
@@ -174,7 +176,7 @@ function phoneProblem(phone: string): string | null {
   const must = `must be ${PHONE_FORM}, not ${show(phone)}`;
   if (!PHONE_TEXT.test(phone)) {
     const [other] = /[^0-9\s().+\p{Dash}]+/u.exec(plain(phone)) ?? [];
-    return other === undefined ? must : `${must}: ${show(other)} is no part of a number`;
+    return other === undefined ? must : `${must}: ${show(other)} is not allowed in a phone number`;
   }
   const digits = phone.replaceAll('-', '').length;
   if (digits >= PHONE_DIGITS.least && digits <= PHONE_DIGITS.most) return null;
@@ -189,7 +191,7 @@ export const PHONE = z
     const message = phoneProblem(phone);
     if (message !== null) context.addIssue({ code: 'custom', message });
   })
-  .meta({ description: PHONE_FORM, title: 'blanks, brackets and +44 do not matter' });
+  .meta({ description: PHONE_FORM, title: 'spaces, brackets and +44 do not matter' });
 
 const POSTCODE_FORM = 'a postcode of the United Kingdom, like SW1A 2AA';
 
@@ -218,4 +220,4 @@ export const POSTCODE = z
     const message = `must be ${POSTCODE_FORM}, not ${show(postcode)}${why}`;
     context.addIssue({ code: 'custom', message });
   })
-  .meta({ description: POSTCODE_FORM, title: 'blanks, hyphens and capitals do not matter' });
+  .meta({ description: POSTCODE_FORM, title: 'spaces, hyphens and case do not matter' });

@@ -18,11 +18,11 @@ export const hungry = defineService({
   settings: {
     postcodesIo: {
       default: 'https://api.postcodes.io',
-      about: 'address of postcodes.io, which is asked where a postcode is',
+      about: 'address of postcodes.io, which locates postcodes',
     },
     getthedata: {
       default: 'http://api.getthedata.com',
-      about: 'address of getthedata.com, which is asked when postcodes.io gives no answer',
+      about: 'address of getthedata.com, the fallback if postcodes.io does not answer',
     },
   },
   seed: seedHungry,

@@ -120,7 +120,7 @@ const GETTHEDATA: PostcodeService = {
       return { kind: 'found', location: { latitude, longitude } };
     }
     if (!GETTHEDATA_MISSING.safeParse(value).success) return unclear(status);
-    return { kind: 'unclear', why: 'it does not know it, and knows no newer ones' };
+    return { kind: 'unclear', why: 'not found, but its list is out of date' };
   },
 };
 
@@ -165,7 +165,7 @@ const invalid = (message: string): HearsayError => new HearsayError('INVALID', m
 
 const unclear = (status: number): Finding => ({
   kind: 'unclear',
-  why: `its answer (${status}) is none that it should give`,
+  why: `its answer (${status}) was not understood`,
 });
 
 /** Undefined for what is no JSON. */

@@ -53,7 +53,7 @@ export const deliveries = defineQuery({
 });
 
 export const cost = defineQuery({
-  about: 'What an order would cost, and in short the dishes of which there are not enough',
+  about: 'What an order would cost, and which dishes are short of stock',
   anonymous: true,
   args: z.object({ items: ITEMS, delivery: DELIVERY, tip: TIP }),
   run(db, cart) {
@@ -129,7 +129,7 @@ const PAGE = z.object({
 });
 
 export const orders = defineQuery({
-  about: 'Your orders, newest first; before gives the older ones of a long list',
+  about: 'Your orders, newest first; use before to get the next page',
   args: PAGE,
   run: (db, { limit, before = null }, { user }) =>
     ordersOf(db, { user, status: null, limit, before }),
@@ -153,7 +153,7 @@ type Details = {
 };
 
 export const details = defineQuery({
-  about: 'What you registered and where that is, or null',
+  about: 'Your saved details and their location, or null',
   args: z.object({}),
   run: (db, _args, { user }) =>
     db.get<Details>(

@@ -107,7 +107,7 @@ function seedMenu(db: Database, table: CsvTable): void {
        VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO NOTHING`,
       [item, place, course, name, about, price, stock],
     );
-    if (changed === 0) throw table.wrong(row, `item ${item} stands on an earlier line too`);
+    if (changed === 0) throw table.wrong(row, `item ${item} also appears on an earlier line`);
   }
 }
 

@@ -25,7 +25,7 @@ import {
 import { locate, LOCATION } from './postcode-lookup.js';
 
 export const register = defineUpdate({
-  about: 'Say who you are and where; again to change it',
+  about: 'Save or change your name and address',
   ordering: 'causal',
   args: z.object({ first: FIRST, last: LAST, phone: PHONE, postcode: POSTCODE, address: ADDRESS }),
   lookup: { found: LOCATION, look: ({ postcode }, outside) => locate(postcode, outside) },
@@ -68,7 +68,7 @@ export const setMotd = defineUpdate({
 const NEW_COURSE = 'Specials';
 
 export const order = defineUpdate({
-  about: 'Order dishes, all or nothing; gives the order number and the total in pence',
+  about: 'Order dishes, all or nothing; returns the order number and the total in pence',
   ordering: 'forced',
   args: z.object({ items: ITEMS, delivery: DELIVERY, tip: TIP }),
   /** Takes from stock only when there is enough of everything, so stock is never negative. */
@@ -101,7 +101,7 @@ const shortageWords = ({ item, left, wanted }: Shortage): string =>
   left === 0 ? `${item} is sold out` : `${item} has ${left} left, not ${wanted}`;
 
 export const cancel = defineUpdate({
-  about: 'Cancel an order of yours; gives the refund in pence',
+  about: 'Cancel one of your orders; returns the refund in pence',
   ordering: 'forced',
   args: z.object({ orderId: ORDER_ID }),
   /** Returns the order's dishes to stock. The status prevents a second refund. */

@@ -54,7 +54,7 @@ export const get = defineQuery({
 });
 
 export const scan = defineQuery({
-  about: 'Keys that begin with a prefix and their values, by the bytes of the key',
+  about: 'Keys that begin with a prefix and their values, in byte order of the key',
   anonymous: true,
   args: z.object({
     prefix: PREFIX,
@@ -64,7 +64,7 @@ export const scan = defineQuery({
       .max(1000)
       .default(100)
       .meta({ description: 'a whole number from 1 to 1000', title: 'how many at most' }),
-    after: PREFIX.default('').meta({ title: 'the last key of the answer before, to go on' }),
+    after: PREFIX.default('').meta({ title: 'the last key of the previous page' }),
   }),
   run(db, { prefix, limit, after }) {
     const range = [prefix, firstAfter(prefix), limit, after];

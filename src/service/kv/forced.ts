@@ -87,7 +87,7 @@ export const cas = defineUpdate({
 });
 
 export const stock = defineUpdate({
-  about: 'Set how much there is of something',
+  about: 'Set the amount of a stock',
   ordering: 'forced',
   anonymous: true,
   args: z.object({ key: KEY, amount: AMOUNT }),

@@ -20,7 +20,7 @@ export const USER_ID = z
   .int()
   .min(1)
   .max(USER_ID_MAX)
-  .meta({ description: USER_FORM, title: 'whose; your own when left out' });
+  .meta({ description: USER_FORM, title: 'the user; you by default' });
 
 export const MOVIE_ID = z.int().min(1).meta({
   description: 'a whole number from 1',
@@ -49,7 +49,7 @@ export const TAG = z
   .refine(isTag)
   .meta({
     description: `1 to ${TAG_LENGTH} printable characters`,
-    title: 'capitals and small letters differ',
+    title: 'case-sensitive',
   });
 
 export const isPrintable = (text: string): boolean => text !== '' && !UNPRINTABLE.test(text);

@@ -42,7 +42,7 @@ const withGenres = ({ movieId, title, genres }: MovieRow) => ({
 });
 
 export const average = defineQuery({
-  about: 'Mean of all ratings of a movie, and how many there are; the mean of none is null',
+  about: 'Mean of all ratings of a movie, and how many there are; null if there are none',
   anonymous: true,
   args: z.object({ movieId: MOVIE_ID }),
   run(db, { movieId }) {
@@ -69,7 +69,7 @@ export const ratings = defineQuery({
   args: z.object({ userId: USER_ID.optional() }),
   run(db, { userId }, { user }) {
     if (userId === undefined && !isUser(user)) {
-      return refuse('whose ratings? Give a userId, or say who you are');
+      return refuse('whose ratings? Give a userId, or set a user');
     }
     return db.all<{ movieId: number; title: string; rating: number }>(
       `SELECT movie_id AS movieId, title, half_stars / 2.0 AS rating
@@ -81,7 +81,7 @@ export const ratings = defineQuery({
 });
 
 export const movie = defineQuery({
-  about: 'Title, genres and the numbers in other databases (null where unknown) of a movie',
+  about: 'Title, genres and IMDb and TMDB ids (null if unknown) of a movie',
   anonymous: true,
   args: z.object({ movieId: MOVIE_ID }),
   run(db, { movieId }) {
@@ -96,12 +96,12 @@ export const movie = defineQuery({
 });
 
 export const search = defineQuery({
-  about: 'Movies by title and genre: those named whole first, then by movie number',
+  about: 'Movies by title and genre: exact titles first, then by movie number',
   anonymous: true,
   args: z.object({
     title: z.string().min(1).max(255).optional().meta({
       description: '1 to 255 characters',
-      title: 'the title or a part of it; capitals, accents and signs do not matter',
+      title: 'the title or a part of it; case, accents and punctuation do not matter',
     }),
     genre: z
       .string()

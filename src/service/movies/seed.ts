@@ -75,7 +75,7 @@ function seedTitles(db: Database, table: CsvTable, { totals }: Movies, step: () 
     const allowed = 'names of genres with | between them';
     const genres = table.field(row, 2, isPrintable, allowed, genresOf);
     if (totals.has(movieId)) {
-      throw table.wrong(row, `movie ${movieId} stands on an earlier line too`);
+      throw table.wrong(row, `movie ${movieId} also appears on an earlier line`);
     }
     totals.set(movieId, { halfStars: 0, ratings: 0 });
     db.run('INSERT INTO movies (movie_id, title, folded_title, genres) VALUES (?, ?, ?, ?)', [
@@ -102,7 +102,7 @@ function seedLinks(db: Database, table: CsvTable, movies: Movies, step: () => vo
       'INSERT INTO links (movie_id, imdb_id, tmdb_id) VALUES (?, ?, ?) ON CONFLICT DO NOTHING',
       [movieId, imdbId === null ? null : imdbIdOf(imdbId), tmdbId],
     );
-    if (changed === 0) throw table.wrong(row, `movie ${movieId} stands on an earlier line too`);
+    if (changed === 0) throw table.wrong(row, `movie ${movieId} also appears on an earlier line`);
     step();
   }
 }

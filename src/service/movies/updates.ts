@@ -126,7 +126,7 @@ export const tag = defineUpdate({
 });
 
 export const untag = defineUpdate({
-  about: 'Take your tag from a movie',
+  about: 'Remove your tag from a movie',
   ordering: 'causal',
   args: TAGGED,
   check: (db, { movieId }) => refuseUnknownMovie(db, movieId),

@@ -55,8 +55,8 @@ export class Migrations {
     for (let to = this.oldest + 1; to <= version; to++) {
       assert(
         to > 1 && this.#steps.has(to),
-        `the migrations of ${name} lead to ${[...this.#steps.keys()].join(', ')}: they have to lead to each ` +
-          `version from one on up to ${version}, with an empty text where the tables stay as they are`,
+        `the migrations of ${name} lead to ${[...this.#steps.keys()].join(', ')}: they must cover every ` +
+          `version from the first one listed up to ${version}, with an empty string if the tables do not change`,
       );
     }
     for (const statement of [...this.#steps.values()].flat()) {
@@ -80,14 +80,14 @@ export class Migrations {
     if (written > this.#version) {
       throw new FatalError(
         `these data are of version ${written} of the service ${this.#service}, and this is version ` +
-          `${this.#version}: go on with version ${written} or a later one`,
+          `${this.#version}: use version ${written} or a later one`,
       );
     }
     if (written < this.oldest) {
       const wanted = Array.from({ length: this.oldest - written }, (_, at) => written + 1 + at);
       throw new FatalError(
-        `these data are of version ${written} of the service ${this.#service}, and no step leads on from there: ` +
-          `give the service \`migrations\` to ${wanted.join(', ')}, or go on with version ${written}`,
+        `these data are of version ${written} of the service ${this.#service}, and no migration starts from that version: ` +
+          `give the service \`migrations\` to ${wanted.join(', ')}, or use version ${written}`,
       );
     }
     this.#foreignKeys.expectUnchanged(db);
@@ -112,8 +112,8 @@ export class Migrations {
         db.exec(statement);
       } catch (cause) {
         throw new FatalError(
-          `the migration of ${this.#service} to version ${to} failed: ${thrownText(cause)}; the data are as ` +
-            'they were: mend the step, then start again',
+          `the migration of ${this.#service} to version ${to} failed: ${thrownText(cause)}; the data are ` +
+            'unchanged: fix the migration, then start again',
           { cause },
         );
       }
@@ -135,8 +135,8 @@ export class Migrations {
       written === version
         ? `these data have other tables than version ${version} of the service ${this.#service}: a change of ` +
             `tables takes \`version: ${version + 1}\` and \`migrations: { ${version + 1}: 'ALTER TABLE …' }\`\n${differences}`
-        : `the migrations of ${this.#service} from version ${written} to ${version} do not end in the tables of ` +
-            `its schema; the data are as they were: mend the steps, then start again\n${differences}`,
+        : `the migrations of ${this.#service} from version ${written} to ${version} do not produce the tables of ` +
+            `its schema; the data are unchanged: fix the migrations, then start again\n${differences}`,
     );
   }
 

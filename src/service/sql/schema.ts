@@ -18,16 +18,13 @@ const QUOTED_OR_COMMENT =
 const CREATE_TABLE = /^CREATE TABLE (?:IF NOT EXISTS )?([A-Za-z]\w*) ?\((.*)$/i;
 const CREATE_INDEX = /^CREATE (?:UNIQUE )?INDEX (?:IF NOT EXISTS )?[A-Za-z]\w* ON [A-Za-z]\w* ?\(/i;
 
-/** Tables of SQLite, and of whoever runs the service, in the same database, begin so. */
+/** SQLite and the replica keep their own tables under these prefixes. */
 const RESERVED_PREFIX = /^(?:sqlite|hearsay)_/i;
 
-/**
- * The tables that a schema makes. Throws InvariantError when it makes none, one twice, or does anything
- * else.
- */
+/** Returns a schema's tables. Throws InvariantError for an empty schema, a repeated table or a forbidden statement. */
 export function tablesOf(service: string, schema: Schema): ServiceTables {
   const tables = new Map<string, Ordering>();
-  // SQLite does not tell names in capitals from others.
+  // Table names are case-insensitive in SQLite.
   const taken = new Set<string>();
   for (const owner of ['causal', 'forced'] as const) {
     for (const table of tableNamesIn(service, schema[owner] ?? '')) {

@@ -187,7 +187,7 @@ export class StatementGuard {
   #readViolation(table: string | undefined, access: Access): string | undefined {
     const kind = table === undefined ? undefined : this.#tables.get(table);
     if (kind === undefined) {
-      return `reads ${table ?? 'the schema'}, which is no table of the service`;
+      return `reads ${table ?? 'the schema'}, which is not a table of the service`;
     }
     const { owner } = RULES[access];
     if (owner === null || owner === kind) return undefined;
@@ -197,7 +197,7 @@ export class StatementGuard {
   #writeViolation(table: string | undefined, access: Access): string | undefined {
     const violation = this.#readViolation(table, access);
     if (violation !== undefined) return violation.replace('reads', 'writes');
-    return RULES[access].writes ? undefined : `writes ${table}, where it may only read`;
+    return RULES[access].writes ? undefined : `writes ${table}, but may only read`;
   }
 }
 
@@ -276,5 +276,5 @@ function explain(db: Database, sql: string, params: readonly SqlValue[]): Instru
 function forbiddenFunction(p4: string | null): string | undefined {
   const name = p4?.replace(/\(.*$/, '').toLowerCase() ?? '';
   if (!FORBIDDEN_FUNCTIONS.has(name)) return undefined;
-  return `calls ${name}, whose answer may differ between replicas: pass it as an argument`;
+  return `calls ${name}, whose result may differ between replicas: pass it as an argument`;
 }

@@ -120,11 +120,12 @@ export class FoundFiles {
   }
 
   #tooLarge({ name, bytes }: StoredFile): HearsayError {
-    const size = bytes > this.#bytesMax ? `has ${inMebibytes(bytes)}` : 'is larger than it says';
+    const size =
+      bytes > this.#bytesMax ? `has ${inMebibytes(bytes)}` : 'is larger than its declared size';
     return new HearsayError(
       'TOO_LARGE',
       `${name} in ${this.label} ${size}; at most ${inMebibytes(this.#bytesMax)} can be imported: ` +
-        'take a part of its lines, such as the first 20 million, into a folder of its own',
+        'copy some of its lines, such as the first 20 million, into a folder of its own',
     );
   }
 }

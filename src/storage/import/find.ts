@@ -43,7 +43,7 @@ export async function findImportFiles(path: string): Promise<FoundFiles> {
 /** Returns a folder's files, without subfolders. Throws HearsayError INVALID if the folder does not exist. */
 export function filesOfFolder(path: string, label: string): FoundFiles {
   if (!isFolder(path, label)) {
-    throw invalid(`${label} is no folder: name the folder that holds the files`);
+    throw invalid(`${label} is not a folder: name the folder that holds the files`);
   }
   return new FoundFiles(label, folderAt(path, label, { left: NAMES_MAX }).files);
 }
@@ -67,7 +67,7 @@ function folderAt(path: string, label: string, names: { left: number }): ImportF
   const zips: string[] = [];
   for (const name of namesIn(path, label)) {
     if (names.left-- === 0)
-      throw invalid(`${label} holds too much to look through: name the folder of the import`);
+      throw invalid(`${label} holds too many files to search: name the folder of the import`);
     const found = statSync(join(path, name), { throwIfNoEntry: false });
     if (found?.isDirectory()) folders.push(name);
     if (!found?.isFile()) continue;
@@ -117,7 +117,7 @@ function* readable(
 async function zipAt(path: string): Promise<ImportFolder> {
   if (startsLikeZip(path) || ZIP.test(path)) return readZip(path, path);
   throw invalid(
-    `${path} is no folder and no zip: name the folder that holds the files, or that it was unpacked into`,
+    `${path} is neither a folder nor a zip file: name the folder that holds the files, or that it was unpacked into`,
   );
 }
 
@@ -196,7 +196,7 @@ async function readZip(path: string, label: string): Promise<ImportFolder> {
     }
   } catch (cause) {
     const reason = thrownText(cause);
-    const message = `${label} is damaged or no zip (${reason}): get it again, or name the folder it was unpacked into`;
+    const message = `${label} is damaged or not a zip file (${reason}): get it again, or name the folder it was unpacked into`;
     throw new HearsayError('INVALID', message, { cause });
   }
   return toImportFolder(top, label);
@@ -238,7 +238,7 @@ function fileIn(
       if (entry.isEncrypted()) throw wrong(`is protected by a password: ${wayOut}`);
       if (compressionMethod === STORED) return stored;
       if (compressionMethod !== DEFLATED) {
-        throw wrong(`is packed in a way (${compressionMethod}) that is not known here: ${wayOut}`);
+        throw wrong(`uses an unsupported compression method (${compressionMethod}): ${wayOut}`);
       }
       const damaged = (reason: string) => wrong(`is damaged (${reason}): get the zip again`);
       return inflated(stored, { crc, bytes: uncompressedSize }, damaged);

@@ -161,7 +161,7 @@ const withoutQuotes = (field: string): string => field.trim().replace(/^"(.*)"$/
 
 const QUOTE = '"';
 
-const REMEDY = 'a value with quotes in it stands in quotes, and has each of its own twice';
+const REMEDY = 'put a value that contains quotes in quotes, and double each quote inside it';
 
 const hasQuotes = (text: string): boolean => text.includes(QUOTE);
 
@@ -170,7 +170,7 @@ const UNCLOSED_QUOTE = `a quote opens in this row and never closes; ${REMEDY}`;
 const WORDS: Readonly<Record<string, string>> = {
   CSV_QUOTE_NOT_CLOSED: UNCLOSED_QUOTE,
   CSV_INVALID_CLOSING_QUOTE: `a quote closes before its value ends; ${REMEDY}`,
-  INVALID_OPENING_QUOTE: `a quote stands in the middle of a value; ${REMEDY}`,
+  INVALID_OPENING_QUOTE: `a quote appears in the middle of a value; ${REMEDY}`,
 };
 
 /** R and Spark put a backslash before a quote in a value, where CSV has the quote twice. */

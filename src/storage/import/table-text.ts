@@ -100,7 +100,7 @@ function* westernText(start: Buffer, pieces: Pieces, place: TablePlace): Generat
     throw notUtf8(all, telling.some((line) => isUtf8(line)) ? isUtf8 : isWestern, place);
   }
   const example = accentedWords(readWestern(telling[0] ?? all))[0] ?? '';
-  place.notice(`is no UTF-8 text and was read as ${WESTERN}, as in "${example}"`);
+  place.notice(`is not UTF-8 text and was read as ${WESTERN}, as in "${example}"`);
   for (const bytes of evidence) yield readWestern(bytes);
   for (const bytes of pieces) {
     const text = readWestern(bytes);
@@ -118,7 +118,7 @@ function notUtf8(
   const index = lines.findIndex((line) => !isRight(line));
   const readings = describeReadings(lines[index] ?? bytes);
   const what = readings === '' ? '' : `; it may say ${readings}`;
-  return place.wrong(`is no UTF-8 text${what}; ${REMEDY}`, place.nextLine + Math.max(index, 0));
+  return place.wrong(`is not UTF-8 text${what}; ${REMEDY}`, place.nextLine + Math.max(index, 0));
 }
 
 /** Latin-1 has a character for each byte. */
@@ -146,7 +146,7 @@ export function* wholeLines(
     if (held.length < PIECE_BYTES) continue;
     const end = endOfLastLine(held);
     if (end === 0 && held.length > LINE_BYTES_MAX) {
-      throw place.wrong(`is longer than ${LINE_BYTES_MAX} bytes: this file is no table of text`);
+      throw place.wrong(`is longer than ${LINE_BYTES_MAX} bytes: this file is not a text table`);
     }
     if (end > 0) yield held.subarray(0, end);
     held = held.subarray(end);

@@ -29,7 +29,7 @@ import { findTableDamage } from './table-check.js';
 
 /** The advice when a directory cannot be used as it is. */
 export const MOVE_AWAY =
-  'move the whole directory away to start anew with what other replicas hold';
+  'move the whole directory away to rejoin with the data of the other replicas';
 
 /** The note in the database, as JSON: damage without the groups after it; `movedTo` is a bare name. */
 type DamageNote = Omit<JournalDamage, 'readable'>;
@@ -49,7 +49,7 @@ export async function openGroups(init: GroupLogInit): Promise<OpenedGroups> {
   await finishReplacement(paths);
   const opened = (await openOnce(paths, init)) ?? (await openOnce(paths, init));
   if (opened !== null) return opened;
-  throw new FatalError(`${paths.groups} is damaged again just after it was written anew`);
+  throw new FatalError(`${paths.groups} is damaged again just after it was rebuilt`);
 }
 
 /** Returns null after replacing a damaged database. The caller then opens it again. */

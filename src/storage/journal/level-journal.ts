@@ -130,15 +130,11 @@ export class LevelJournal implements Journal {
 
   async trim(throughGroup: number): Promise<void> {
     const { log, snapshots } = this.#parts;
-    assert(throughGroup <= log.lastGroup, `no group ${throughGroup} to let go of`);
-    await this.#writes.writeFile(
-      `that groups up to ${throughGroup} are not needed`,
-      0,
-      async () => {
-        await log.trim(throughGroup);
-        await snapshots.removeInitial();
-      },
-    );
+    assert(throughGroup <= log.lastGroup, `no group ${throughGroup} to trim`);
+    await this.#writes.writeFile(`the removal of groups up to ${throughGroup}`, 0, async () => {
+      await log.trim(throughGroup);
+      await snapshots.removeInitial();
+    });
   }
 
   /** Throws FatalError when the value is damaged. */

@@ -23,7 +23,7 @@ import {
 export const openPostgresDatabase = async (place: PostgresPlace): Promise<StateDatabase> =>
   openPagedDatabase(await openPostgresStore(place));
 
-const ENDED: ThreadAnswer = { kind: 'failed', message: 'the thread that talks to it has ended' };
+const ENDED: ThreadAnswer = { kind: 'failed', message: 'the PostgreSQL worker thread has exited' };
 
 /** Opens or creates the store. Rejects with FatalError. */
 export async function openPostgresStore(place: PostgresPlace): Promise<PageStore> {

@@ -63,8 +63,8 @@ describe('details as people write them', () => {
 
   const refused: [name: keyof typeof ALICE, text: string, why: string][] = [
     ['phone', '1234', 'like 0131 496 0123, not "1234": it has 4'],
-    ['phone', '0131 496 0123 ext 5', ': "ext" is no part of a number'],
-    ['phone', '0131 496 0123 / 0124', ': "/" is no part of a number'],
+    ['phone', '0131 496 0123 ext 5', ': "ext" is not allowed in a phone number'],
+    ['phone', '0131 496 0123 / 0124', ': "/" is not allowed in a phone number'],
     ['postcode', 'sw1a', 'like SW1A 2AA, not "sw1a": that is only its first half'],
     ['postcode', 'nowhere', 'like SW1A 2AA, not "nowhere"'],
   ];

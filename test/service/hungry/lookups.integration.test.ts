@@ -149,6 +149,6 @@ describe('an update of hungry', function () {
     const settings = { postcodesOi: first.url };
     const error = await errorOf(startCluster({ replicas: 1, service: hungry, settings }));
     expect(error).to.include({ code: 'INVALID' });
-    expect(error.message).to.equal('service hungry has no use for the setting postcodesOi');
+    expect(error.message).to.equal('service hungry does not use the setting postcodesOi');
   });
 });

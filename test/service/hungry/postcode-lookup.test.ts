@@ -113,7 +113,7 @@ describe('lookup of a postcode', () => {
 
   const nobody: [what: string, second: Reply | Error, why: string][] = [
     ['is gone', DEAD, 'getthedata.com: connect ECONNREFUSED'],
-    ['knows no such postcode', getthedata.noMatch, 'it does not know it, and knows no newer ones'],
+    ['knows no such postcode', getthedata.noMatch, 'not found, but its list is out of date'],
     ['is broken', { status: 500, body: 'oops' }, 'getthedata.com: its answer (500)'],
     ['gives another page', page(200), 'getthedata.com: its answer (200)'],
     ['knows a larger area only', getthedata.sector, 'getthedata.com: its answer (200)'],

@@ -27,7 +27,7 @@ describe('import of a menu', () => {
     message: string,
   ][] = [
     ['menu.csv', 0, ['item', 'price'], 'the header must be item,course,name,about,price,stock'],
-    ['menu.csv', 2, ['soup', 'A', 'B', '', '1', '1'], 'item soup stands on an earlier line too'],
+    ['menu.csv', 2, ['soup', 'A', 'B', '', '1', '1'], 'item soup also appears on an earlier line'],
     [
       'menu.csv',
       2,

@@ -29,7 +29,7 @@ describe('import of a MovieLens folder', () => {
     ],
     ['movies.csv', 2, ['x', 'Title', 'Drama'], 'movieId must be a whole number from 1, not "x"'],
     ['movies.csv', 2, ['0', 'Title', 'Drama'], 'movieId must be a whole number from 1, not "0"'],
-    ['movies.csv', 2, ['1', 'Title', 'Drama'], 'movie 1 stands on an earlier line too'],
+    ['movies.csv', 2, ['1', 'Title', 'Drama'], 'movie 1 also appears on an earlier line'],
     ['movies.csv', 2, ['2', '', 'Drama'], 'title must be printable text, not ""'],
     [
       'movies.csv',
@@ -37,7 +37,7 @@ describe('import of a MovieLens folder', () => {
       ['2', 'Title'],
       'genres must be names of genres with | between them, not undefined',
     ],
-    ['links.csv', 2, ['1', '1', '1'], 'movie 1 stands on an earlier line too'],
+    ['links.csv', 2, ['1', '1', '1'], 'movie 1 also appears on an earlier line'],
     ['links.csv', 2, ['7', '1', '1'], 'movie 7 is not in movies.csv'],
     ['links.csv', 2, ['29', 'tt1', '1'], 'imdbId must be digits or nothing, not "tt1"'],
     ['ratings.csv', 3, ['1', '1', '4.0', '1'], 'user 1 rates movie 1 on an earlier line too'],

@@ -120,7 +120,7 @@ describe('MovieLens tables as people save them', () => {
       'movies.csv': Buffer.from(FILES['movies.csv'], 'latin1'),
     });
     expect(told).to.deep.equal([
-      'movies.csv in the test is no UTF-8 text and was read as windows-1252, as in "Cité"',
+      'movies.csv in the test is not UTF-8 text and was read as windows-1252, as in "Cité"',
       'tags.csv in the test: tags without text left out: 1',
       'tags.csv in the test: tags that a spreadsheet may have changed: 1, such as "11-Sep" on line 5',
     ]);
@@ -136,7 +136,7 @@ describe('MovieLens tables as people save them', () => {
     [
       'ratings.csv',
       '2,1,5. Apr,1',
-      'rating must be 0.5 to 5 in steps of 0.5, not "5. Apr", which a spreadsheet made a date',
+      'rating must be 0.5 to 5 in steps of 0.5, not "5. Apr", which a spreadsheet turned into a date',
     ],
     ['ratings.csv', '2,1,,1', 'rating must be 0.5 to 5 in steps of 0.5, not ""'],
     [
@@ -147,9 +147,9 @@ describe('MovieLens tables as people save them', () => {
     [
       'movies.csv',
       '2,14-Nov,Comedy',
-      'title must be printable text, not "14-Nov", which a spreadsheet made a date',
+      'title must be printable text, not "14-Nov", which a spreadsheet turned into a date',
     ],
-    ['movies.csv', '2,#NAME?,Comedy', 'not "#NAME?", which is an error of a spreadsheet'],
+    ['movies.csv', '2,#NAME?,Comedy', 'not "#NAME?", which is a spreadsheet error'],
     ['movies.csv', '2,Ape, The,Comedy', 'has 4 fields where the header has 3'],
   ];
   for (const [file, row, message] of wrong) {
