@@ -9,7 +9,7 @@ import type { Random } from '../../src/base/random.js';
 import { isAlias, type UpdateBody } from '../../src/log/record.js';
 import type { ReplicaEffect } from '../../src/replica/effects.js';
 import type { LinkId } from '../../src/replica/events.js';
-import { donationOf } from '../../src/replica/snapshots.js';
+import { snapshotForJoiner } from '../../src/replica/snapshots.js';
 import type { ReplicaState } from '../../src/replica/state.js';
 import { Cluster, type ClusterInit, type Ending } from './cluster.js';
 import { foundation, retirementFor } from './identities.js';
@@ -134,7 +134,7 @@ export class FoundedCluster extends Cluster {
       if (donor?.state == null || this.links.isSevered(donor.place, node.place)) {
         return this.#takeSnapshot(node);
       }
-      const snapshot = donationOf(donor.state);
+      const snapshot = snapshotForJoiner(donor.state);
       const service = donor.service.copy();
       this.time.after(this.#donationMs(this.random), () => {
         if (node.life !== life || node.wants === null) return;

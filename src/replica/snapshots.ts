@@ -42,7 +42,7 @@ export function snapshotOf(state: ReplicaState): SnapshotState {
  * every update that may have a second record. Promises are left out, since they bind only this replica. The floor
  * is included, so that the joiner makes no record of a forgotten update.
  */
-export function donationOf(state: ReplicaState): SnapshotState {
+export function snapshotForJoiner(state: ReplicaState): SnapshotState {
   const { log, value, forced } = state;
   const order = keptOrder(state, forced.executed);
   const entries = order.entries.slice(0, order.commit - order.base);

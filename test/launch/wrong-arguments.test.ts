@@ -46,8 +46,7 @@ describe('reading a wrong command line', () => {
     'up --gossip-log maybe': '--gossip-log must be on or off, not "maybe"',
     'up --getthedata http://h:1': 'service movies does not use --getthedata',
     'up --service films --getthedata http://h:1': 'there is no service "films"',
-    [`${FRONTEND} --join h:1 --postcodes-io http://h:1`]:
-      'service kv does not use --postcodes-io',
+    [`${FRONTEND} --join h:1 --postcodes-io http://h:1`]: 'service kv does not use --postcodes-io',
     [`${HUNGRY} --join h:1 --postcodes-io nowhere`]:
       '--postcodes-io must be an address such as https://api.postcodes.io, not "nowhere"',
     [`${REPLICA} rm-1=h:1 --ephemeral --admin boss`]: 'replica has no flag --admin',

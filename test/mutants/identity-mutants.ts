@@ -37,11 +37,12 @@ const donating = (
   change: (
     donation: SnapshotState,
     state: ReplicaState,
-    real: typeof snapshots.donationOf,
+    real: typeof snapshots.snapshotForJoiner,
   ) => SnapshotState,
 ): Wrapper =>
   wrap<typeof snapshots>('src/replica/snapshots.ts', {
-    donationOf: (donationOf) => (state) => change(donationOf(state), state, donationOf),
+    snapshotForJoiner: (snapshotForJoiner) => (state) =>
+      change(snapshotForJoiner(state), state, snapshotForJoiner),
   });
 
 type Objection = ReturnType<typeof claim.objectionTo>;
@@ -166,10 +167,10 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     rule: 'A14',
     about: 'a joiner’s logs begin above all that its donor has, not above what the state reflects',
     wrappers: [
-      donating((donation, state, donationOf) => {
+      donating((donation, state, snapshotForJoiner) => {
         const executed = state.forced.log.commit;
         const forced = { ...state.forced, executed };
-        const ahead = donationOf({ ...state, value: state.received, forced });
+        const ahead = snapshotForJoiner({ ...state, value: state.received, forced });
         const order = donation.forced && ahead.forced;
         return {
           ...donation,

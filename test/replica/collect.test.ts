@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { laggards } from '../../src/replica/gossip/collect.js';
-import { donationOf, reflectedBy, snapshotOf } from '../../src/replica/snapshots.js';
+import { snapshotForJoiner, reflectedBy, snapshotOf } from '../../src/replica/snapshots.js';
 import type { Heartbeat } from '../../src/wire/messages.js';
 import {
   aliasOf,
@@ -248,7 +248,7 @@ describe('a snapshot of a log that was collected (A14)', () => {
 
   it('for another replica has the bodies of all that may have a second record', () => {
     const replica = replicaWith(2);
-    const snapshot = { ...donationOf(replica.state), forced: null };
+    const snapshot = { ...snapshotForJoiner(replica.state), forced: null };
     expect(snapshot.log.base).to.equal(0);
     const other = new TestReplica({ founded: true, name: 'rm-3', recovered: { snapshot } });
     other.peer(2);

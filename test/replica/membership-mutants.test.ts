@@ -1,7 +1,7 @@
 /** What rules of PROTOCOL C to F are there for: scenes that go wrong without one of them (part J). */
 
 import { expect } from 'chai';
-import { donationOf } from '../../src/replica/snapshots.js';
+import { snapshotForJoiner } from '../../src/replica/snapshots.js';
 import { activateWhenReported } from '../../src/replica/members/activate.js';
 import type { MembersTurn } from '../../src/replica/members/state.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -192,7 +192,7 @@ describe('what a joiner begins with', () => {
   it('lacks nothing that its donor had not executed', () => {
     const cluster = clusterOf(1, { diskMs: () => 40, donationMs: () => 1 });
     for (let n = 1; n <= 3; n++) cluster.ask('rm-1', { operation: 'set', n });
-    const { valueTimestamp, log } = donationOf(cluster.core('rm-1'));
+    const { valueTimestamp, log } = snapshotForJoiner(cluster.core('rm-1'));
     expect(log.collected.leq(valueTimestamp)).to.equal(true);
     expect(cluster.core('rm-1').received.value().leq(valueTimestamp)).to.equal(false);
   });
@@ -221,7 +221,7 @@ describe('what a joiner begins with', () => {
     const { op, commit, promises } = state.forced.log;
     expect(op, 'it has an entry that is not committed').to.equal(commit + 1);
     expect(promises).to.be.above(0);
-    const { forced } = donationOf(state);
+    const { forced } = snapshotForJoiner(state);
     expect(forced).to.deep.include({ commit, promises: 0, notes: [], halted: '' });
     expect((forced?.base ?? 0) + (forced?.entries.length ?? 0)).to.equal(commit);
   });

@@ -57,11 +57,11 @@ describe('an operator', () => {
     const told = cluster.answer(asked, 'declined');
     expect(told.message)
       .to.match(waited)
-      .and.match(/^rm-5 leaves, .* This goes on/);
+      .and.match(/^rm-5 is being retired, .* The retirement continues/);
     const given = cluster.answer(behind, 'declined');
     expect(given.message)
       .to.match(waited)
-      .and.match(/^rm-3 was not retired in time.* given up/);
+      .and.match(/^rm-3 was not retired in time.* cancelled/);
     cluster.start('rm-4');
     cluster.settleAt('rm-1', 'rm-2', 'rm-3', 'rm-4');
   });
@@ -108,7 +108,7 @@ describe('an operator', () => {
       ...lists,
     } as const;
     cluster.step(cluster.node('rm-1'), { kind: 'message', link: FRONTEND_LINK, message });
-    expect(cluster.answer(900, 'declined').message).to.match(/there are rm-1, rm-2, rm-3$/);
+    expect(cluster.answer(900, 'declined').message).to.match(/members are rm-1, rm-2, rm-3$/);
     const changes = cluster.node('rm-1').trace.filter(({ event }) => event === 'members changed');
     expect(changes.map(({ detail }) => detail).filter((each) => each?.includes(': rm'))).to.satisfy(
       (told: readonly string[]) => told.at(-1)?.match(/: rm-1\.\w+ rm-2\.\w+ rm-3\.\w+$/) !== null,

@@ -145,7 +145,11 @@ describe('statement guard', () => {
     ]),
     ['apply-forced', "REPLACE INTO facts VALUES ('a', 1)", 'writes facts, a causal table'],
     ['apply-forced', 'DELETE FROM facts', 'writes facts, a causal table'],
-    ['apply-forced', 'INSERT INTO hearsay_own VALUES (1)', 'writes hearsay_own, which is not a table'],
+    [
+      'apply-forced',
+      'INSERT INTO hearsay_own VALUES (1)',
+      'writes hearsay_own, which is not a table',
+    ],
     ['apply-forced', "INSERT INTO orders SELECT 'a', random()", 'calls random'],
     ['apply-forced', "INSERT INTO numbered VALUES ('a')", 'declare it WITHOUT ROWID'],
     ['seed', "INSERT INTO rows (name) VALUES ('a')", 'calls current_timestamp'],

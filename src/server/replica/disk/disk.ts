@@ -1,7 +1,12 @@
 /** Connects a replica's journal writer, snapshot saver and snapshot donor. */
 
 import { isWriteAwaited } from '../../../replica/gossip/stability.js';
-import { donationOf, reflectedBy, reflectedBytes, snapshotOf } from '../../../replica/snapshots.js';
+import {
+  snapshotForJoiner,
+  reflectedBy,
+  reflectedBytes,
+  snapshotOf,
+} from '../../../replica/snapshots.js';
 import type { ReplicaContext } from '../components.js';
 import { JournalWriter } from './journal-writer.js';
 import type { RecoveredReplica } from './recovery.js';
@@ -66,7 +71,7 @@ export class ReplicaDisk {
     this.donor = new SnapshotDonor({
       scheduler,
       take: () => ({
-        bytes: encodeSnapshot(donationOf(state), service.export()),
+        bytes: encodeSnapshot(snapshotForJoiner(state), service.export()),
         items: writer.appended,
       }),
       durable: () => writer.durable,
