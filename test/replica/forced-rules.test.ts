@@ -175,6 +175,6 @@ describe('fresh queries and the forced log (B)', () => {
     const query = cluster.query(backup, { tip: { view, seq: 9 }, timeoutMs: 1000 });
     const declined = cluster.answer(query, 'declined');
     expect(declined.code).to.equal('TIMEOUT');
-    expect(declined.message).to.contain('ordered last');
+    expect(declined.message).to.contain('the latest forced update');
   });
 });

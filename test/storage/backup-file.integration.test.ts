@@ -51,7 +51,9 @@ describe('a backup file', () => {
       const flipped = Uint8Array.from(whole);
       flipped[at] = (flipped[at] ?? 0) ^ 1;
       writeFileSync(copy, flipped);
-      expect(await refusal(readBackup(copy)), `byte ${at}`).to.match(/damaged|no backup|newer/);
+      expect(await refusal(readBackup(copy)), `byte ${at}`).to.match(
+        /is damaged|is cut off|not a hearsay backup|upgrade hearsay/,
+      );
     }
     for (const length of [lineEnd, lineEnd + 60, whole.length - 1]) {
       writeFileSync(copy, whole.subarray(0, length));

@@ -187,7 +187,7 @@ describe('the ordering screen, seen', () => {
       .split('\n')
       .map((line) => line.slice(1, 47).trim())
       .join(' ');
-    expect(words).to.include('"extension" is no part of a number');
+    expect(words).to.include('"extension" is not allowed in a phone number');
   });
 
   it('has no bill for a tip that is no amount, and waits for none', async () => {
