@@ -1,6 +1,10 @@
 /** Reading command lines: tables of words, and the command or the message that comes of them. */
 
 import { expect } from 'chai';
+import { readValues } from '../../src/flags/options.js';
+import { tableOf } from '../../src/launch/command.js';
+import { upCommand } from '../../src/launch/commands/up.js';
+import { kv } from '../../src/service/kv/kv.js';
 import { optionsOf } from './command-line.js';
 
 const UP = {
@@ -304,6 +308,12 @@ describe('reading a command line', () => {
       expect(await optionsOf(line)).to.deep.include(command);
     });
   }
+
+  it('leaves --quota to a service that has a setting of that name', () => {
+    const table = tableOf(upCommand, { ...kv, settings: { quota: { default: '1', about: '' } } });
+    const options = readValues(table, new Map([['--quota', ['plenty']]]));
+    expect(options).to.deep.include({ settings: { quota: 'plenty' } });
+  });
 
   it('takes keys from the environment unless a flag names them', async () => {
     const environment = { HEARSAY_CLUSTER_KEY: 'a', HEARSAY_TOKEN_KEY: 'b' };

@@ -53,7 +53,8 @@ const optionsFor = (service: Service) => ({
   ),
   ephemeral: REPLICA_FLAGS.ephemeral,
   state: REPLICA_FLAGS.state,
-  quotaBytes: REPLICA_FLAGS.quotaBytes,
+  // Released services may have a setting of this name, and keep its flag.
+  ...('quota' in service.settings ? {} : { quotaBytes: REPLICA_FLAGS.quotaBytes }),
   withClient: toggle('--no-client', 'open no client; run until SIGINT (Ctrl-C), SIGTERM or SIGHUP'),
   restart: toggle('--no-restart', 'do not restart a process that exits'),
   slowMs: flag(
