@@ -33,7 +33,7 @@ export interface Beginning {
   readonly metadata: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Updates set aside for the operator: too old to resubmit (rule D7), or forced in a replaced generation (rule F6). */
+/** Updates set aside for the operator: too old to resubmit (rule D7), or forced in a replaced generation (rules F). */
 export type KeptForPeople = 'unsettled' | 'lost-forced';
 
 export interface ReplicaPlace {

@@ -52,7 +52,7 @@ describe('a backup file', () => {
       flipped[at] = (flipped[at] ?? 0) ^ 1;
       writeFileSync(copy, flipped);
       expect(await refusal(readBackup(copy)), `byte ${at}`).to.match(
-        /is damaged|is cut off|not a hearsay backup|upgrade hearsay/,
+        /is damaged|not a hearsay backup|upgrade hearsay/,
       );
     }
     for (const length of [lineEnd, lineEnd + 60, whole.length - 1]) {

@@ -63,7 +63,7 @@ const DETAILS = `
  We are open
   1 menu   2 checkout   3 my orders   4 my details       cart: 7 dishes, £66.95
 ┌─ 4 my details ───────────────────────────────┐┌─ saved details ──────────────┐
-│Say who you are and where; again to change it ││Nothing yet. Orders are       │
+│Save or change your name and address          ││Nothing yet. Orders are       │
 │                                              ││delivered to the address that │
 │first    * Alice                              ││you save here.                │
 │last     * Liddell                            ││                              │
