@@ -210,7 +210,7 @@ describe('a client whose cluster was replaced', () => {
     await places.until(client.update('set'));
     await places.stop(1);
     const error = await places.failure(client.update('set'));
-    expect(error.message).to.include('begins anew');
+    expect(error.message).to.include('starts a new session');
     await places.until(client.update('set'));
     expect(places.updates.at(-1)).to.equal('new 1');
   });

@@ -39,7 +39,7 @@ describe('a replica whose disk cannot be read', () => {
       );
       database.close();
       expect(error).to.be.instanceOf(FatalError);
-      expect((error as FatalError).message).to.match(/EIO.*nothing was changed: mend the disk/);
+      expect((error as FatalError).message).to.match(/EIO.*nothing was changed: repair the disk/);
     });
   }
 });

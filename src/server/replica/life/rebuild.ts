@@ -1,6 +1,6 @@
 /**
  * Rebuilds this replica from a chosen member, the donor (rule C6). The replica leaves like any retired member,
- * which loses nothing (C5). Then its process joins again with the donor's snapshot (`replica-life.ts`).
+ * which loses nothing (C5). Then its process joins again with the donor's snapshot (`life.ts`).
  */
 
 import { HearsayError } from '../../../base/errors.js';
