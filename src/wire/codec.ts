@@ -6,8 +6,9 @@ import { LIMITS } from '../base/limits.js';
 import type { Declaration } from './declaration.js';
 import type { Field } from './fields.js';
 import { FrameReader, FrameWriter } from './frame.js';
-import { MESSAGES, type Message } from './messages.js';
+import { MESSAGES, type Message, type MessageKind } from './messages.js';
 import { malformed, shown, tooLarge } from './unpack.js';
+import { UNROLLED } from './unrolled.generated.js';
 import { NEWEST_PROTOCOL } from './versions.js';
 
 export { PROTOCOL_VERSIONS } from './versions.js';
@@ -24,7 +25,8 @@ const BY_KIND = new Map<string, Codec>();
 const BY_NUMBER: (Codec | undefined)[] = [];
 
 for (const [kind, declaration] of Object.entries<Declaration>(MESSAGES)) {
-  const codec = { number: declaration.number, body: declaration.codec(kind) };
+  const unrolled = UNROLLED[kind as MessageKind]?.(declaration as never);
+  const codec = { number: declaration.number, body: unrolled ?? declaration.codec(kind) };
   assert(BY_NUMBER[codec.number] === undefined, `message number ${codec.number} is used twice`);
   BY_KIND.set(kind, codec);
   BY_NUMBER[codec.number] = codec;

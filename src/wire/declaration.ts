@@ -26,11 +26,12 @@ export function message<Directions extends Direction, Shape extends Record<strin
   directions: Directions | readonly Directions[],
   shape: Shape,
   { since = OLDEST_PROTOCOL }: { readonly since?: number } = {},
-): Declaration<BodyOf<Shape>, Directions> {
+): Declaration<BodyOf<Shape>, Directions> & { readonly shape: Shape } {
   return {
     number,
     directions: typeof directions === 'string' ? [directions] : directions,
     since,
+    shape,
     codec: (kind) => fields<Record<string, unknown>>(shape, kind) as Field<BodyOf<Shape>>,
   };
 }

@@ -26,6 +26,8 @@ export interface Field<Value> {
   encode(value: Value, to: FrameWriter): unknown;
   /** Reads and checks the next value. Throws HearsayError INVALID, or TOO_LARGE past a limit. */
   read(from: FrameReader): Value;
+  /** Set by `optional`. */
+  readonly isOptional?: true;
   /** Set by `since`. */
   readonly added?: { readonly version: number; readonly fallback: unknown };
 }
@@ -174,6 +176,7 @@ export function optional<Value>(inner: Field<Value>): Field<Value | undefined> {
   return {
     encode: (value, to) => (value === undefined ? null : inner.encode(value, to)),
     read: (from) => (from.nil() ? undefined : inner.read(from)),
+    isOptional: true,
   };
 }
 

@@ -150,10 +150,12 @@ export type Hello = ClientHello | FrontendHello | ReplicaHello | JoinerHello;
 const anyHello = openMap(z.discriminatedUnion('role', [client, frontend, replica, joiner]));
 
 const helloField: Field<Hello> = {
-  encode: ({ kind: _, ...body }, to) =>
-    body.role === 'replica'
+  encode: (value, to) => {
+    const { kind: _, ...body } = value;
+    return body.role === 'replica'
       ? { ...body, replicaTimestamp: to.indexOfTimestamp(body.replicaTimestamp) }
-      : body,
+      : body;
+  },
   read: (from) => {
     const body = anyHello.read(from);
     if (body.role !== 'replica') return { kind: 'hello', ...body };

@@ -28,8 +28,9 @@ import {
 import { tip } from '../../src/wire/forced-messages.js';
 import { FrameReader, FrameWriter } from '../../src/wire/frame.js';
 import { entry, forcedOutcome, record, transition } from '../../src/wire/log-fields.js';
-import { MESSAGES as TABLE } from '../../src/wire/messages.js';
+import { type MessageKind, MESSAGES as TABLE } from '../../src/wire/messages.js';
 import { pack, unpack } from '../../src/wire/msgpack.js';
+import { UNROLLED } from '../../src/wire/unrolled.generated.js';
 import { z } from 'zod';
 import { DOCUMENTED, schemaOf, schemaOfMessage, textOf } from '../docs/wire-schemas.js';
 import { MESSAGES } from './arbitraries.js';
@@ -231,7 +232,10 @@ const WHOLES: Record<string, readonly [Field<unknown>, z.ZodType | null, fc.Arbi
     DOCUMENTED.map((documented) => {
       const { kind } = documented;
       const schema = kind === 'hello' ? null : schemaOfMessage(documented);
-      return [kind, [TABLE[kind].codec(kind), schema, MESSAGES[kind]]];
+      return [
+        kind,
+        [UNROLLED[kind]?.(TABLE[kind] as never) ?? TABLE[kind].codec(kind), schema, MESSAGES[kind]],
+      ];
     }),
   ),
   record: [record, schemaOf('record'), aRecord],
@@ -285,6 +289,27 @@ describe('the reader of each message agrees with its schema on mutated messages'
         expect(isRead(body, value)).to.equal(false);
         expect(isAllowed(schemaOf(what), value)).to.equal(false);
       }
+    });
+  }
+});
+
+describe('a generated codec matches its row (if not, run scripts/generate-codecs.mjs)', () => {
+  for (const kind of Object.keys(UNROLLED) as MessageKind[]) {
+    it(kind, () => {
+      const generated = UNROLLED[kind]?.(TABLE[kind] as never) as Field<unknown>;
+      fc.assert(
+        fc.property(MESSAGES[kind], fc.constantFrom(3, 4), (message, version) => {
+          const roundTrip = (codec: Field<unknown>): unknown => {
+            const to = new FrameWriter(version);
+            const bytes = to.pack(codec.encode(message, to));
+            const from = new FrameReader(bytes, LIMITS.messageBytes);
+            from.fields(3);
+            from.tables();
+            return [bytes, codec.read(from)];
+          };
+          expect(roundTrip(generated)).to.deep.equal(roundTrip(TABLE[kind].codec(kind)));
+        }),
+      );
     });
   }
 });

@@ -1,0 +1,342 @@
+/** Faster codecs for the frequent messages. Do not edit: run `node scripts/generate-codecs.mjs`. */
+
+import type { Field } from './fields.js';
+import type { MESSAGES, MessageKind, MessageOf } from './messages.js';
+
+type Writable<Message> = { -readonly [Key in keyof Message]: Message[Key] };
+
+export const UNROLLED: {
+  readonly [Kind in MessageKind]?: (row: (typeof MESSAGES)[Kind]) => Field<MessageOf<Kind>>;
+} = {
+  'client-update': ({ shape }) => ({
+    encode: (message, to) => {
+      const encoded = [
+        shape.requestId.encode(message.requestId, to),
+        shape.session.encode(message.session, to),
+        shape.n.encode(message.n, to),
+        shape.answered.encode(message.answered, to),
+        shape.attempt.encode(message.attempt, to),
+        shape.stamp.encode(message.stamp, to),
+        shape.prev.encode(message.prev, to),
+        shape.alternative.encode(message.alternative, to),
+        shape.operation.encode(message.operation, to),
+        shape.args.encode(message.args, to),
+        shape.user.encode(message.user, to),
+        shape.minCopies.encode(message.minCopies, to),
+        shape.timeoutMs.encode(message.timeoutMs, to),
+      ];
+      return encoded;
+    },
+    read: (from) => {
+      from.fields(13);
+      const requestId = shape.requestId.read(from);
+      const session = shape.session.read(from);
+      const n = shape.n.read(from);
+      const answered = shape.answered.read(from);
+      const attempt = shape.attempt.read(from);
+      const stamp = shape.stamp.read(from);
+      const prev = shape.prev.read(from);
+      const alternative = shape.alternative.read(from);
+      const operation = shape.operation.read(from);
+      const args = shape.args.read(from);
+      const user = shape.user.read(from);
+      const minCopies = shape.minCopies.read(from);
+      const timeoutMs = shape.timeoutMs.read(from);
+      const message: Writable<MessageOf<'client-update'>> = {
+        kind: 'client-update',
+        requestId,
+        session,
+        n,
+        answered,
+        attempt,
+        stamp,
+        prev,
+        operation,
+        args,
+        user,
+        minCopies,
+        timeoutMs,
+      };
+      if (alternative !== undefined) message.alternative = alternative;
+      return message;
+    },
+  }),
+  update: ({ shape }) => ({
+    encode: (message, to) => {
+      const encoded = [
+        shape.requestId.encode(message.requestId, to),
+        shape.session.encode(message.session, to),
+        shape.n.encode(message.n, to),
+        shape.answered.encode(message.answered, to),
+        shape.stamp.encode(message.stamp, to),
+        shape.prev.encode(message.prev, to),
+        shape.alternative.encode(message.alternative, to),
+        shape.operation.encode(message.operation, to),
+        shape.args.encode(message.args, to),
+        shape.user.encode(message.user, to),
+        shape.timeoutMs.encode(message.timeoutMs, to),
+        shape.holders.encode(message.holders, to),
+      ];
+      if (to.version >= 4) encoded.push(shape.repeats.encode(message.repeats, to));
+      return encoded;
+    },
+    read: (from) => {
+      const count = from.fieldsBetween(12, 13);
+      const requestId = shape.requestId.read(from);
+      const session = shape.session.read(from);
+      const n = shape.n.read(from);
+      const answered = shape.answered.read(from);
+      const stamp = shape.stamp.read(from);
+      const prev = shape.prev.read(from);
+      const alternative = shape.alternative.read(from);
+      const operation = shape.operation.read(from);
+      const args = shape.args.read(from);
+      const user = shape.user.read(from);
+      const timeoutMs = shape.timeoutMs.read(from);
+      const holders = shape.holders.read(from);
+      const repeats = count > 12 ? shape.repeats.read(from) : undefined;
+      const message: Writable<MessageOf<'update'>> = {
+        kind: 'update',
+        requestId,
+        session,
+        n,
+        answered,
+        stamp,
+        prev,
+        operation,
+        args,
+        user,
+        timeoutMs,
+        holders,
+      };
+      if (alternative !== undefined) message.alternative = alternative;
+      if (repeats !== undefined) message.repeats = repeats;
+      return message;
+    },
+  }),
+  acknowledged: ({ shape }) => ({
+    encode: (message, to) => {
+      const encoded = [
+        shape.requestId.encode(message.requestId, to),
+        shape.timestamp.encode(message.timestamp, to),
+        shape.latest.encode(message.latest, to),
+        shape.epoch.encode(message.epoch, to),
+      ];
+      if (to.version >= 4) encoded.push(shape.failure.encode(message.failure, to));
+      return encoded;
+    },
+    read: (from) => {
+      const count = from.fieldsBetween(4, 5);
+      const requestId = shape.requestId.read(from);
+      const timestamp = shape.timestamp.read(from);
+      const latest = shape.latest.read(from);
+      const epoch = shape.epoch.read(from);
+      const failure = count > 4 ? shape.failure.read(from) : undefined;
+      const message: Writable<MessageOf<'acknowledged'>> = {
+        kind: 'acknowledged',
+        requestId,
+        timestamp,
+        latest,
+        epoch,
+      };
+      if (failure !== undefined) message.failure = failure;
+      return message;
+    },
+  }),
+  updated: ({ shape }) => ({
+    encode: (message, to) => {
+      const encoded = [
+        shape.requestId.encode(message.requestId, to),
+        shape.copies.encode(message.copies, to),
+        shape.timestamp.encode(message.timestamp, to),
+        shape.alternative.encode(message.alternative, to),
+        shape.latest.encode(message.latest, to),
+        shape.result.encode(message.result, to),
+        shape.repeated.encode(message.repeated, to),
+      ];
+      return encoded;
+    },
+    read: (from) => {
+      from.fields(7);
+      const requestId = shape.requestId.read(from);
+      const copies = shape.copies.read(from);
+      const timestamp = shape.timestamp.read(from);
+      const alternative = shape.alternative.read(from);
+      const latest = shape.latest.read(from);
+      const result = shape.result.read(from);
+      const repeated = shape.repeated.read(from);
+      const message: Writable<MessageOf<'updated'>> = {
+        kind: 'updated',
+        requestId,
+        copies,
+        timestamp,
+        latest,
+        result,
+      };
+      if (alternative !== undefined) message.alternative = alternative;
+      if (repeated !== undefined) message.repeated = repeated;
+      return message;
+    },
+  }),
+  'client-query': ({ shape }) => ({
+    encode: (message, to) => {
+      const encoded = [
+        shape.requestId.encode(message.requestId, to),
+        shape.session.encode(message.session, to),
+        shape.prev.encode(message.prev, to),
+        shape.alternative.encode(message.alternative, to),
+        shape.consistency.encode(message.consistency, to),
+        shape.operation.encode(message.operation, to),
+        shape.args.encode(message.args, to),
+        shape.user.encode(message.user, to),
+        shape.timeoutMs.encode(message.timeoutMs, to),
+      ];
+      return encoded;
+    },
+    read: (from) => {
+      from.fields(9);
+      const requestId = shape.requestId.read(from);
+      const session = shape.session.read(from);
+      const prev = shape.prev.read(from);
+      const alternative = shape.alternative.read(from);
+      const consistency = shape.consistency.read(from);
+      const operation = shape.operation.read(from);
+      const args = shape.args.read(from);
+      const user = shape.user.read(from);
+      const timeoutMs = shape.timeoutMs.read(from);
+      const message: Writable<MessageOf<'client-query'>> = {
+        kind: 'client-query',
+        requestId,
+        session,
+        prev,
+        consistency,
+        operation,
+        args,
+        user,
+        timeoutMs,
+      };
+      if (alternative !== undefined) message.alternative = alternative;
+      return message;
+    },
+  }),
+  query: ({ shape }) => ({
+    encode: (message, to) => {
+      const encoded = [
+        shape.requestId.encode(message.requestId, to),
+        shape.prev.encode(message.prev, to),
+        shape.alternative.encode(message.alternative, to),
+        shape.collect.encode(message.collect, to),
+        shape.tip.encode(message.tip, to),
+        shape.precondition.encode(message.precondition, to),
+        shape.operation.encode(message.operation, to),
+        shape.args.encode(message.args, to),
+        shape.user.encode(message.user, to),
+        shape.timeoutMs.encode(message.timeoutMs, to),
+      ];
+      return encoded;
+    },
+    read: (from) => {
+      from.fields(10);
+      const requestId = shape.requestId.read(from);
+      const prev = shape.prev.read(from);
+      const alternative = shape.alternative.read(from);
+      const collect = shape.collect.read(from);
+      const tip = shape.tip.read(from);
+      const precondition = shape.precondition.read(from);
+      const operation = shape.operation.read(from);
+      const args = shape.args.read(from);
+      const user = shape.user.read(from);
+      const timeoutMs = shape.timeoutMs.read(from);
+      const message: Writable<MessageOf<'query'>> = {
+        kind: 'query',
+        requestId,
+        prev,
+        collect,
+        precondition,
+        operation,
+        args,
+        user,
+        timeoutMs,
+      };
+      if (alternative !== undefined) message.alternative = alternative;
+      if (tip !== undefined) message.tip = tip;
+      return message;
+    },
+  }),
+  answer: ({ shape }) => ({
+    encode: (message, to) => {
+      const encoded = [
+        shape.requestId.encode(message.requestId, to),
+        shape.valueTimestamp.encode(message.valueTimestamp, to),
+        shape.replicaTimestamp.encode(message.replicaTimestamp, to),
+        shape.counted.encode(message.counted, to),
+        shape.epoch.encode(message.epoch, to),
+        shape.tip.encode(message.tip, to),
+        shape.executedView.encode(message.executedView, to),
+        shape.latest.encode(message.latest, to),
+        shape.outcome.encode(message.outcome, to),
+      ];
+      if (to.version >= 4) encoded.push(shape.unshared.encode(message.unshared, to));
+      if (to.version >= 4) encoded.push(shape.digest.encode(message.digest, to));
+      return encoded;
+    },
+    read: (from) => {
+      const count = from.fieldsBetween(9, 11);
+      const requestId = shape.requestId.read(from);
+      const valueTimestamp = shape.valueTimestamp.read(from);
+      const replicaTimestamp = shape.replicaTimestamp.read(from);
+      const counted = shape.counted.read(from);
+      const epoch = shape.epoch.read(from);
+      const tip = shape.tip.read(from);
+      const executedView = shape.executedView.read(from);
+      const latest = shape.latest.read(from);
+      const outcome = shape.outcome.read(from);
+      const unshared = count > 9 ? shape.unshared.read(from) : undefined;
+      const digest = count > 10 ? shape.digest.read(from) : undefined;
+      const message: Writable<MessageOf<'answer'>> = {
+        kind: 'answer',
+        requestId,
+        valueTimestamp,
+        replicaTimestamp,
+        counted,
+        epoch,
+        tip,
+        executedView,
+        latest,
+        outcome,
+      };
+      if (unshared !== undefined) message.unshared = unshared;
+      if (digest !== undefined) message.digest = digest;
+      return message;
+    },
+  }),
+  answered: ({ shape }) => ({
+    encode: (message, to) => {
+      const encoded = [
+        shape.requestId.encode(message.requestId, to),
+        shape.guarantee.encode(message.guarantee, to),
+        shape.timestamp.encode(message.timestamp, to),
+        shape.latest.encode(message.latest, to),
+        shape.value.encode(message.value, to),
+      ];
+      return encoded;
+    },
+    read: (from) => {
+      from.fields(5);
+      const requestId = shape.requestId.read(from);
+      const guarantee = shape.guarantee.read(from);
+      const timestamp = shape.timestamp.read(from);
+      const latest = shape.latest.read(from);
+      const value = shape.value.read(from);
+      const message: Writable<MessageOf<'answered'>> = {
+        kind: 'answered',
+        requestId,
+        guarantee,
+        timestamp,
+        latest,
+        value,
+      };
+      return message;
+    },
+  }),
+};
