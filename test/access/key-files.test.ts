@@ -81,7 +81,7 @@ describe('a key file', () => {
       [old, young],
     ]);
     expect(told).to.have.length(1);
-    expect(told[0]).to.match(/keeping the previous contents: key 1 in .* is not of 32/);
+    expect(told[0]).to.match(/keeping the previous contents: key 1 in .* must be 32/);
     writeFileSync(file, `${young?.secret}\n`);
     expect(keys()).to.deep.equal([young]);
     rmSync(file);
@@ -95,7 +95,7 @@ describe('a key file', () => {
     expect(await refusalOf(run('add'))).to.match(/8 at most are read: remove old keys/);
     expect(() => readKeys('\n# none\n', 'F')).to.throw(/^F has no key: make one with/);
     for (const weak of ['secret', 'correct horse battery staple and so on']) {
-      expect(() => readKeys(weak, 'F'), weak).to.throw(/key 1 in F is not of 32/);
+      expect(() => readKeys(weak, 'F'), weak).to.throw(/key 1 in F must be 32/);
     }
   });
 
