@@ -128,7 +128,6 @@ export type ChangeMembers = Messages['change-members'];
 export type ClaimGranted = Messages['claim-granted'];
 export type ClaimRefused = Messages['claim-refused'];
 export type ConfigurationTold = Messages['configuration'];
-export type FrontendsTold = Messages['frontends'];
 export type Frozen = Messages['frozen'];
 export type GetBackup = Messages['get-backup'];
 export type GetSnapshot = Messages['get-snapshot'];

@@ -412,7 +412,6 @@ export type {
   BackupPart,
   ChangeMembers,
   ConfigurationTold,
-  FrontendsTold,
   GetBackup,
   MemberAddress,
   MembersChanged,
