@@ -190,7 +190,6 @@ const TABLE = {
       ...LAYERS,
       'server/replica',
       'server/shared',
-      ,
       'lab/invariants',
     ],
   },

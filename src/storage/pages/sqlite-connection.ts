@@ -183,7 +183,7 @@ class PagedStatement implements SqlStatement {
     if (typeof value === 'bigint') return this.#bindOne(place, String(value));
     if (Array.isArray(value)) return this.#bindOne(place, Uint8Array.from(value));
     if (!(value instanceof Uint8Array)) {
-      throw new Error(`a value of an unknown type (${String(value)})`);
+      throw new Error(`a value of an unknown type (${typeof value})`);
     }
     this.#heap.write(value);
     return functions.sqlite3_bind_blob(statement, place, this.#heap.at, value.length, COPIED);
