@@ -129,7 +129,7 @@ interface UpdateBase<Args extends z.ZodObject, Found extends z.ZodObject>
 
 /**
  * Executed in any causal order; gives no result. Touches causal tables only. Refuse in `check`: an `apply` that
- * refuses or throws leaves a failed update for an operator to retry or discard.
+ * throws, or refuses before any write, leaves a failed update for an operator to retry or discard.
  */
 export interface CausalUpdate<
   Args extends z.ZodObject = z.ZodObject,

@@ -39,7 +39,7 @@ import {
   operationsOf,
   unknownOperation,
 } from './operations.js';
-import { expectFinished, expectSynchronous, isJson } from './returned-values.js';
+import { expectFinished, expectSynchronous, isJson, ReturnedRefusal } from './returned-values.js';
 import { ForeignKeys } from './sql/foreign-keys.js';
 import { Migrations } from './sql/migrations.js';
 import { schemaHashOf, tablesOf } from './sql/schema.js';
@@ -241,7 +241,7 @@ export function defineService<
       const returned: unknown = guard.lend(db, 'apply-causal', operation, (guarded) =>
         update.apply(guarded, args, applyContextOf(context)),
       );
-      if (isRefusal(returned)) throw new HearsayError('REFUSED', failureText(returned));
+      if (isRefusal(returned)) throw new ReturnedRefusal('REFUSED', failureText(returned));
       expectFinished(operation, returned);
     },
 

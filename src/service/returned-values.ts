@@ -2,8 +2,12 @@
 
 import { inspect } from 'node:util';
 import { InvariantError } from '../base/assert.js';
+import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { Json } from './contract.js';
+
+/** A causal `apply` returned `refuse(…)`, as opposed to throwing. */
+export class ReturnedRefusal extends HearsayError {}
 
 /** True for null, booleans, finite numbers, text, and arrays and plain objects of these. */
 export const isJson = (value: unknown): value is Json => isJsonWithin(value, LIMITS.frameNesting);

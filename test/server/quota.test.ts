@@ -20,13 +20,23 @@ describe('the quota (A18)', () => {
     for (const typed of ['2', '0MB', '-1GB', 'GiB']) expect(() => parse(typed)).to.throw('such as');
   });
 
+  it('lets tombstones add a tenth of the state each time the quota is reached', () => {
+    const service = { usedBytes: 1000, growthBy: () => ({ rows: 0, bytes: 50 }) };
+    const quota = new Quota({ name: 'rm-1', bytes: 1000, service, sink: { say: () => {} } });
+    const accepted = [1000, 1000, 1000, 999, 1000].map((usedBytes) => {
+      service.usedBytes = usedBytes;
+      return quota.refusalOf(body(1)) === undefined;
+    });
+    expect(accepted).to.deep.equal([true, true, false, true, true]);
+  });
+
   for (const [usedBytes, rows, bytes, isAccepted, warnings] of [
     [799, 1, 5000, true, 0],
     [999, 1, 5000, true, 1],
     [1000, 1, 1, false, 1],
     [1000, 0, 129, false, 1],
-    [1099, 0, 128, true, 1],
-    [1100, 0, 1, false, 1],
+    [1000, 0, 50, true, 1],
+    [9000, 0, 128, true, 1],
     [9000, 0, 0, true, 1],
   ] as const) {
     it(`${isAccepted ? 'accepts' : 'refuses'} ${rows} rows of ${bytes} bytes at ${usedBytes} of 1000`, () => {

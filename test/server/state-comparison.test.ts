@@ -16,6 +16,7 @@ class SlowReplica {
   readonly dropped = new Map<Origin, number>();
   readonly comparison: StateComparison;
   hash: string | null = null;
+  hashRestarts = 0;
   busyMs = 0;
   sent = 0;
   #progressMs = 0;
@@ -71,6 +72,11 @@ class SlowReplica {
     this.#progressMs = 0;
   }
 
+  refuseAtQuota(): void {
+    this.hashRestarts++;
+    this.#progressMs = 0;
+  }
+
   readForHash(): boolean {
     this.busyMs += SLICE_MS;
     this.#progressMs += SLICE_MS;
@@ -89,10 +95,11 @@ class Cluster {
     this.replicas = definitions.map((_, number) => new SlowReplica(this, number, definitions));
   }
 
-  run(seconds: number, load: 'busy' | 'idle'): void {
+  run(seconds: number, load: 'busy' | 'refused' | 'idle'): void {
     for (let second = 0; second < seconds; second++) {
       for (const replica of this.replicas) {
         if (load === 'busy') replica.update();
+        if (load === 'refused') replica.refuseAtQuota();
         replica.comparison.tick();
       }
       this.scheduler.runUntil(this.scheduler.monotonicMs() + 1000);
@@ -110,6 +117,14 @@ describe('comparing states', () => {
       for (const { differing } of cluster.replicas) expect(differing).to.have.length(2);
     });
   }
+
+  it('takes 1% of the time while updates that the quota refuses restart the hash', () => {
+    const cluster = new Cluster(10_000);
+    cluster.run(1000, 'refused');
+    for (const { busyMs } of cluster.replicas) expect(busyMs).to.be.below(13_000);
+    cluster.run(300, 'idle');
+    for (const { differing } of cluster.replicas) expect(differing).to.have.length(2);
+  });
 
   it('neither reads nor sends while nothing changes', () => {
     const cluster = new Cluster(200);

@@ -55,10 +55,17 @@ describe('the hash of a state', () => {
     expect(state.hash).to.equal(kv.stateHash(database));
   });
 
+  it('counts a restart when the quota tries an update', () => {
+    state.readForHash(() => true);
+    state.growthBy(body(ROWS + 1));
+    expect(state.hashRestarts).to.equal(1);
+  });
+
   it('is answered as unknown after a while, and known to who asks later', () => {
     const scheduler = new VirtualScheduler();
     let slicesLeft = 500;
     const slow = {
+      hashRestarts: 0,
       readForHash: () => {
         scheduler.after(20, () => {});
         return --slicesLeft <= 0;
@@ -72,7 +79,6 @@ describe('the hash of a state', () => {
         soon: (run) => void scheduler.after(20, run),
       },
       slow,
-      () => 'unchanged',
     );
     const answered: number[] = [];
     const ask = (): void => hasher.ask(() => answered.push(slicesLeft));
@@ -97,8 +103,12 @@ describe('the hash of a state', () => {
         after: (delayMs, run) => scheduler.after(delayMs, run),
         soon: (run) => void scheduler.after(20, run),
       },
-      { readForHash: () => ++slices < 0 },
-      () => `after ${slices} updates`,
+      {
+        readForHash: () => ++slices < 0,
+        get hashRestarts() {
+          return slices;
+        },
+      },
     );
     hasher.ask(() => {});
     scheduler.runUntil(3100);

@@ -53,9 +53,10 @@ const NOTES = defineService({
       ordering: 'causal',
       args: z.object({ text: z.string() }),
       apply: (db, { text }) => {
+        if (text === 'rude') return refuse('not in this tone');
         write(db, 'notes', text);
         if (text === 'huge') throw new RangeError('Array buffer allocation failed');
-        return text === 'rude' ? refuse('not in this tone') : undefined;
+        return text === 'late' ? refuse('too late') : undefined;
       },
     },
     pin: {
@@ -63,6 +64,12 @@ const NOTES = defineService({
       ordering: 'forced',
       args: z.object({ text: z.string() }),
       apply: (db, { text }) => write(db, 'pins', text),
+    },
+    addFirst: {
+      about: 'Has a schema that rejects its own result',
+      ordering: 'causal',
+      args: z.object({ text: z.string().transform((text) => text.split(',')) }),
+      apply: (db, { text: [first = ''] }) => write(db, 'notes', first),
     },
     addSorted: {
       about: 'Changes its own arguments',
@@ -143,6 +150,29 @@ describe('a service that fails', () => {
   it('by refusing in a causal apply does not look like success', async () => {
     expect(String(await errorOf('add', 'rude'))).to.contain('not in this tone');
     await expectEverywhere([]);
+    expect(await listed()).to.have.lengthOf(1);
+  });
+
+  it('by refusing after a write keeps the write, as earlier builds do, and never doubles it', async () => {
+    const error = String(await errorOf('add', 'late'));
+    expect(error).to.contain('too late (its writes before refuse() remain)');
+    await expectEverywhere(['late 1']);
+    expect(await listed()).to.deep.equal([]);
+    await crashAll();
+    await expectEverywhere(['late 1']);
+  });
+
+  it('by a transform that peers would reject works until a second replica joins', async () => {
+    await world.close();
+    world = new World({ seed: 1, service: NOTES, members: 'founded', replicas: 1, frontends: 1 });
+    await world.start();
+    client = (await world.client([], { user: 'ann' })) as BackupClient;
+    await world.until(client.update('addFirst', { text: 'a,b' }));
+    await crashAll();
+    await world.until(world.addReplica().start());
+    await expectEverywhere(['a 1']);
+    expect(await errorOf('addFirst', 'c,d')).to.include({ code: 'INVALID' });
+    expect(await errorOf('add', 'even')).to.include({ copies: 2 });
   });
 
   it('on a forced update gives the error as its result, which a fix and a crash do not change', async () => {

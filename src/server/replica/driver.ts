@@ -161,7 +161,7 @@ export class ReplicaDriver {
     const { schemaHash, visibleStatements } = components.service;
     const definition = JSON.stringify([schemaHash, visibleStatements]);
     this.#comparison = new StateComparison({ ...context, definition });
-    this.#hasher = new StateHasher(scheduler, this.#service, () => this.#comparison.position);
+    this.#hasher = new StateHasher(scheduler, this.#service);
     this.#quota = new Quota({ ...context, name: init.name, bytes: state.tuning.quotaBytes });
     this.#rebuilder = new Rebuilder(context);
     this.#resubmission = new Resubmission(context, this.#disk.writer);
@@ -333,7 +333,8 @@ export class ReplicaDriver {
     try {
       if (request.kind === 'update' && RESOLUTIONS.has(request.operation))
         this.#expectResolutions();
-      const event = updateEvent(service, { link, request, wallMs, nowMs: loop.nowMs() });
+      const hasPeers = this.#state.peers.size > 0;
+      const event = updateEvent(service, { link, request, wallMs, nowMs: loop.nowMs() }, hasPeers);
       const overQuota = this.#quota.refusalOf(event.body);
       loop.handle(overQuota === undefined ? event : { ...event, overQuota });
     } catch (error) {
@@ -454,11 +455,11 @@ export class ReplicaDriver {
   #send({ link, message, update }: Extract<ReplicaEffect, { kind: 'send' }>): void {
     const links = this.#links;
     if (update === undefined || message.kind !== 'acknowledged') return links.send(link, message);
-    const error = this.#service.failed.errorOf(update);
-    links.send(
-      link,
-      error === undefined ? message : failureNotice(message, update, error, links.versionOf(link)),
-    );
+    const { failed } = this.#service;
+    const error = failed.errorOf(update);
+    if (error === undefined) return links.send(link, message);
+    const failure = { error, isListed: failed.isListed(update) };
+    links.send(link, failureNotice(message, update, failure, links.versionOf(link)));
   }
 
   #onApplied(): void {

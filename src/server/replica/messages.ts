@@ -32,9 +32,10 @@ export function updateEvent(
     readonly wallMs: number;
     readonly nowMs: number;
   },
+  hasPeers = true,
 ): Extract<ReplicaEvent, { kind: 'update' | 'forward' }> {
   const { link, request, wallMs, nowMs } = came;
-  const body = service.bodyOf(request);
+  const body = service.bodyOf(request, hasPeers);
   const ordering = service.orderingOf(request.operation) ?? 'causal';
   if (request.kind === 'update') {
     return { kind: 'update', link, request, body, ordering, wallMs, nowMs };

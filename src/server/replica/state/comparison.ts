@@ -26,7 +26,7 @@ export const DIVERGED = 'DIVERGED';
 
 export interface StateComparisonInit {
   readonly state: GossipState;
-  readonly service: Pick<ServiceState, 'hash' | 'readForHash'>;
+  readonly service: Pick<ServiceState, 'hash' | 'hashRestarts' | 'readForHash'>;
   /** Identifies what a hash is computed from. Hashes of different definitions are never compared. */
   readonly definition: string;
   readonly scheduler: Scheduler;
@@ -141,13 +141,13 @@ export class StateComparison {
     this.#joinsAtMs = this.#restedAtMs;
     // The peers read their states at the same time, so one lull in the updates serves all.
     this.#announce({ kind: 'state-check', position, hash: null });
-    this.#nextSlice = scheduler.after(0, () => this.#hashSlice(position));
+    this.#nextSlice = scheduler.after(0, () => this.#hashSlice(position, service.hashRestarts));
   }
 
-  #hashSlice(position: string): void {
+  #hashSlice(position: string, restarts: number): void {
     const { scheduler, service, loop } = this.#init;
     this.#nextSlice = null;
-    if (this.position !== position) return;
+    if (this.position !== position || service.hashRestarts !== restarts) return;
     const beganMs = scheduler.monotonicMs();
     const spentMs = (): number => scheduler.monotonicMs() - beganMs;
     try {
@@ -156,7 +156,7 @@ export class StateComparison {
       if (isDone) {
         this.#readAt = position;
         this.#compare(position);
-      } else this.#nextSlice = scheduler.after(SLICE_MS, () => this.#hashSlice(position));
+      } else this.#nextSlice = scheduler.after(SLICE_MS, () => this.#hashSlice(position, restarts));
     } catch (error) {
       loop.fail(error);
     }

@@ -72,6 +72,12 @@ export class FailedUpdates {
     )?.error;
   }
 
+  /** Whether an operator can still retry the update. */
+  isListed(body: UpdateBody): boolean {
+    const sql = 'SELECT 1 FROM hearsay_failed_updates WHERE id = ? AND stamp = ? AND NOT discarded';
+    return this.#get(sql, keyOf(body)) !== undefined;
+  }
+
   /** More than one only if a client sent two bodies under one id (rule A6). */
   withId(id: string): UpdateBody[] {
     if (!this.#exists) return [];
@@ -112,6 +118,15 @@ export class FailedUpdates {
     ]);
   }
 
+  /** Stores the error of an update that must not run again. */
+  keepErrorOnly(body: UpdateBody, error: string): void {
+    this.keep(body, error);
+    this.#run(
+      "UPDATE hearsay_failed_updates SET discarded = 1, body = '' WHERE id = ? AND stamp = ?",
+      keyOf(body),
+    );
+  }
+
   remove(body: UpdateBody): void {
     this.#run('DELETE FROM hearsay_failed_updates WHERE id = ? AND stamp = ?', keyOf(body));
   }
@@ -147,12 +162,13 @@ export class FailedUpdates {
 export function failureNotice(
   acknowledged: Acknowledged,
   body: UpdateBody,
-  error: string,
+  { error, isListed }: { readonly error: string; readonly isListed: boolean },
   protocol: number,
 ): Acknowledged | Declined {
-  const failure =
-    `${body.operation} failed: ${error}; update ${numberOf(body)} was rolled back and kept ` +
-    'for an operator to retry or discard (hearsay failed)';
+  const fate = isListed
+    ? 'was rolled back and kept for an operator to retry or discard (hearsay failed)'
+    : 'will not run again';
+  const failure = `${body.operation} failed: ${error}; update ${numberOf(body)} ${fate}`;
   if (protocol >= FAILED_UPDATES_PROTOCOL) return { ...acknowledged, failure };
   // An older front end would report success. EXPIRED is its only code that is final and leaves the outcome open.
   return { kind: 'declined', requestId: acknowledged.requestId, code: 'EXPIRED', message: failure };

@@ -21,18 +21,12 @@ interface Asked {
 
 export class StateHasher {
   readonly #scheduler: Scheduler;
-  readonly #service: Pick<ServiceState, 'readForHash'>;
-  readonly #position: () => string;
-  #positionOfLastSlice = '';
+  readonly #service: Pick<ServiceState, 'hashRestarts' | 'readForHash'>;
+  #restartsAtLastSlice = 0;
   #asked: readonly Asked[] = [];
   #isReading = false;
 
-  constructor(
-    scheduler: Scheduler,
-    service: Pick<ServiceState, 'readForHash'>,
-    position: () => string,
-  ) {
-    this.#position = position;
+  constructor(scheduler: Scheduler, service: Pick<ServiceState, 'hashRestarts' | 'readForHash'>) {
     this.#scheduler = scheduler;
     this.#service = service;
   }
@@ -51,10 +45,10 @@ export class StateHasher {
     const answered = this.#asked.filter(({ atMs }) => isKnown || beganMs - atMs >= PATIENCE_MS);
     this.#asked = this.#asked.filter((each) => !answered.includes(each));
     // Reading continues for the next request, unless updates keep restarting it: that would never end.
-    const position = this.#position();
+    const { hashRestarts } = this.#service;
     this.#isReading =
-      !isKnown && (this.#asked.length > 0 || position === this.#positionOfLastSlice);
-    this.#positionOfLastSlice = position;
+      !isKnown && (this.#asked.length > 0 || hashRestarts === this.#restartsAtLastSlice);
+    this.#restartsAtLastSlice = hashRestarts;
     if (this.#isReading) this.#scheduler.soon(() => this.#read());
     for (const { onAnswer } of answered) onAnswer();
   }

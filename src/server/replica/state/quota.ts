@@ -14,9 +14,10 @@ import type { ServiceState } from './service-state.js';
 /** The log warns at this share of the quota, as does the alert in deploy/alerts.yml. */
 const WARNING_SHARE = 0.8;
 
-/** A delete may write a stamp into the row that it marks. Such updates may add this much each, up to this share. */
+/** A delete may write a stamp into the row that it marks. Such an update may add this much. */
 const TOMBSTONE_BYTES = 128;
-const TOMBSTONE_SHARE = 1.1;
+/** Together they may add this share of the state, however far the state is above the quota. */
+const TOMBSTONE_SHARE = 0.1;
 
 /** Returns the quota in bytes, infinite if there is none. Throws HearsayError INVALID. */
 export function quotaFrom(given: number | undefined, isInMemory: boolean): number {
@@ -44,6 +45,8 @@ interface QuotaInit {
 export class Quota {
   readonly #init: QuotaInit;
   #hasWarned = false;
+  /** Bytes granted to tombstones since the state reached the quota. */
+  #tombstoneBytes = 0;
 
   constructor(init: QuotaInit) {
     this.#init = init;
@@ -54,6 +57,7 @@ export class Quota {
     const { name, bytes, service, sink } = this.#init;
     const { usedBytes } = service;
     const share = usedBytes / bytes;
+    if (share < 1) this.#tombstoneBytes = 0;
     if (share < WARNING_SHARE) {
       this.#hasWarned = false;
       return undefined;
@@ -63,10 +67,15 @@ export class Quota {
       'delete data, or restart the replicas with a larger --quota';
     if (!this.#hasWarned) sink.say('warn', usage());
     this.#hasWarned = true;
-    if (share < 1 || isHarmless(service.growthBy(body), share)) return undefined;
+    if (share < 1 || this.#grant(service.growthBy(body), usedBytes)) return undefined;
     return `${body.operation} would add data, and ${usage()}`;
   }
-}
 
-const isHarmless = ({ rows, bytes }: Growth, share: number): boolean =>
-  bytes <= 0 || (rows <= 0 && bytes <= TOMBSTONE_BYTES && share < TOMBSTONE_SHARE);
+  #grant({ rows, bytes }: Growth, usedBytes: number): boolean {
+    if (bytes <= 0) return true;
+    if (rows > 0 || bytes > TOMBSTONE_BYTES) return false;
+    if (this.#tombstoneBytes >= usedBytes * TOMBSTONE_SHARE) return false;
+    this.#tombstoneBytes += bytes;
+    return true;
+  }
+}

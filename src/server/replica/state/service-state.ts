@@ -54,6 +54,7 @@ export class ServiceState {
   #uncommitted = 0;
   /** Null after a write. */
   #usedBytes: number | null = null;
+  #hashRestarts = 0;
   #isClosed = false;
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
 
@@ -69,7 +70,7 @@ export class ServiceState {
   }
 
   /** The causal updates whose `apply` failed here. */
-  get failed(): Pick<FailedUpdates, 'errorOf' | 'page'> {
+  get failed(): Pick<FailedUpdates, 'errorOf' | 'isListed' | 'page'> {
     return this.#runner.failed;
   }
 
@@ -84,9 +85,12 @@ export class ServiceState {
   }
 
   /** Checks an update's arguments and makes its body. Throws HearsayError INVALID. */
-  bodyOf({ operation, args, user, stamp, session, n }: Update | Forward): UpdateBody {
+  bodyOf(
+    { operation, args, user, stamp, session, n }: Update | Forward,
+    hasPeers = true,
+  ): UpdateBody {
     const parsed = this.#parseUpdate(operation, args, user);
-    if (!isUnchanged(parsed, args)) this.#expectPortable(operation, parsed, user);
+    if (!isUnchanged(parsed, args)) this.#expectPortable(operation, parsed, user, hasPeers);
     const digest = bodyDigest(operation, parsed, user, stamp, session);
     return { session, n, digest, stamp, operation, args: parsed, user };
   }
@@ -99,10 +103,10 @@ export class ServiceState {
   }
 
   /** The log stores parsed arguments. If peers could not decode or parse those, gossip would stop for good. */
-  #expectPortable(operation: string, parsed: Arguments, user: string): void {
+  #expectPortable(operation: string, parsed: Arguments, user: string, hasPeers: boolean): void {
     try {
       checkArguments(parsed);
-      this.#parseUpdate(operation, parsed, user);
+      if (hasPeers) this.#parseUpdate(operation, parsed, user);
     } catch (cause) {
       if (!(cause instanceof HearsayError) || cause.code !== 'INVALID') throw cause;
       const rule = `the args schema of ${operation} must return JSON that the schema itself accepts`;
@@ -285,6 +289,11 @@ export class ServiceState {
     return this.#hash;
   }
 
+  /** How often an unfinished hash was lost. An update that the quota refuses does that without changing the state. */
+  get hashRestarts(): number {
+    return this.#hashRestarts;
+  }
+
   /** Continues hashing. Returns false if time ran out first. Any change of the state restarts the hash. */
   readForHash(isTimeUp: () => boolean): boolean {
     while (this.#hash === null && !this.#isClosed) {
@@ -319,7 +328,9 @@ export class ServiceState {
   }
 
   #stopHashing(): void {
-    this.#hashing?.return('');
+    if (this.#hashing === null) return;
+    this.#hashRestarts++;
+    this.#hashing.return('');
     this.#hashing = null;
   }
 }

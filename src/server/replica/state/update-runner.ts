@@ -12,6 +12,7 @@ import type { TroubleLog } from '../../../runtime/trouble-log.js';
 import type { UpdateContext } from '../../../service/contract.js';
 import type { Service } from '../../../service/define.js';
 import { failureText } from '../../../service/failure-text.js';
+import { ReturnedRefusal } from '../../../service/returned-values.js';
 import { stampText } from '../../../timestamp/stamp.js';
 import { DISCARD, RETRY } from '../../../wire/failed-updates.js';
 import { FailedUpdates } from './failed-updates.js';
@@ -33,18 +34,51 @@ export class UpdateRunner {
     this.failed = new FailedUpdates(database);
   }
 
-  /** Executes a causal update, or keeps it with its error. Returns whether it took effect. */
-  applyCausal(body: UpdateBody): boolean {
-    const { operation, args } = body;
+  /** Executes a causal update, or keeps it with its error. */
+  applyCausal(body: UpdateBody): void {
     try {
-      this.#database.atomically(() =>
-        this.#service.apply(this.#database, operation, copyOf(args), contextOf(body)),
-      );
-      return true;
+      this.#database.atomically(() => this.#apply(body));
     } catch (error) {
-      this.failed.keep(body, this.#report(operation, error));
+      const text = this.#report(body.operation, error);
+      if (error instanceof ReturnedRefusal && this.#redoUpToRefusal(body))
+        this.failed.keepErrorOnly(body, `${text} (its writes before refuse() remain)`);
+      else this.failed.keep(body, text);
+    }
+  }
+
+  #apply(body: UpdateBody): void {
+    this.#service.apply(this.#database, body.operation, copyOf(body.args), contextOf(body));
+  }
+
+  /**
+   * Repeats the writes of an `apply` that refused, and returns whether a row changed. Earlier builds keep such writes,
+   * so their logs must replay alike. A second run saves counting the rows of every update.
+   */
+  #redoUpToRefusal(body: UpdateBody): boolean {
+    const changes = (): unknown => this.#database.get('SELECT total_changes() AS count')?.['count'];
+    try {
+      return this.#database.atomically(() => {
+        const before = changes();
+        try {
+          this.#apply(body);
+        } catch (error) {
+          if (!(error instanceof ReturnedRefusal)) throw error;
+        }
+        return changes() !== before;
+      });
+    } catch (error) {
+      this.#report(body.operation, error);
       return false;
     }
+  }
+
+  #retry(body: UpdateBody): void {
+    try {
+      this.#database.atomically(() => this.#apply(body));
+    } catch (error) {
+      return this.failed.keep(body, this.#report(body.operation, error));
+    }
+    this.failed.remove(body);
   }
 
   /** Executes a forced update. An error becomes the update's result. */
@@ -95,10 +129,7 @@ export class UpdateRunner {
   #resolve({ operation, args }: UpdateBody): ForcedResult {
     const id = String(args['id']);
     if (operation === DISCARD.name) this.failed.discard(id);
-    else {
-      for (const body of this.failed.withId(id))
-        if (this.applyCausal(body)) this.failed.remove(body);
-    }
+    else for (const body of this.failed.withId(id)) this.#retry(body);
     return { kind: 'value', value: null };
   }
 
