@@ -9,9 +9,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: '{{ $labels.member }} cannot be reached by anybody'
+          summary: '{{ $labels.member }} is unreachable'
           description: >-
-            Start it again. If its disk is lost, start it with --replace; if it will not come back, take it out with
+            Restart the replica. If its disk is lost, start it with --replace; if it will not come back, remove it with
             `hearsay retire {{ $labels.member }}`.
 
       - alert: HearsayNoPrimary
@@ -22,8 +22,8 @@ groups:
         annotations:
           summary: No replica orders forced updates
           description: >-
-            They wait or fail until a majority of the replicas reach each other. `hearsay status` shows who is there.
-            Without any replica that Prometheus can ask, this fires as well.
+            Forced updates wait or fail until a majority of the replicas reach each other. Check `hearsay status`.
+            This alert also fires if Prometheus cannot scrape any replica.
 
       - alert: HearsayMemberLags
         expr: >-
@@ -34,7 +34,7 @@ groups:
           severity: warning
         annotations:
           summary: '{{ $labels.member }} is {{ $value | humanizeDuration }} behind'
-          description: It can be reached and does not catch up. Look at its processor, its disk and its network.
+          description: The replica is reachable but does not catch up. Check its CPU, disk and network.
 
       - alert: HearsayUpdatesFailed
         expr: max by (job) (hearsay_failed_updates) > 0
@@ -69,7 +69,7 @@ groups:
           summary: The disk of {{ $labels.process }} is slow
           description: >-
             An update is answered once two replicas have it on their disks. One write in a hundred takes more than
-            250 ms here, or a write does not end at all.
+            250 ms here, or a write hangs.
 
       - alert: HearsayDiskFull
         expr: hearsay_disk_free_bytes / hearsay_disk_size_bytes < 0.1
@@ -78,7 +78,7 @@ groups:
           severity: critical
         annotations:
           summary: The disk of {{ $labels.process }} has {{ $value | humanizePercentage }} left
-          description: A replica that cannot write ends. Make room, or move its data to a larger disk.
+          description: A replica that cannot write exits. Free space, or move its data to a larger disk.
 
       - alert: HearsayQuotaNearlyUsed
         expr: hearsay_state_bytes / (hearsay_state_quota_bytes > 0) > 0.8
@@ -108,7 +108,7 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the requests fail'
           description: >-
-            What users did wrong is not counted. docs/errors.md says what the outcomes mean, `hearsay status` who is
+            Client errors are not counted. docs/errors.md explains the outcomes; `hearsay status` shows which replicas are
             missing.
 
       - alert: HearsayLogDoesNotShrink
@@ -121,5 +121,5 @@ groups:
         annotations:
           summary: The log of {{ $labels.process }} stays at {{ $value | humanizePercentage }} of its limit
           description: >-
-            A record stays until every member has it. Bring back who is away, or retire it: at twice
+            A record stays until every member has it. Restart or retire the missing member: at twice
             the limit, replicas accept no updates.

@@ -10,7 +10,7 @@
 x-part: &part
   image: hearsay
   restart: unless-stopped
-  # Requests in hand are answered, and a last snapshot is saved.
+  # Leaves time to finish requests and save a last snapshot.
   stop_grace_period: 60s
   read_only: true
   cap_drop: [ALL]
@@ -18,14 +18,14 @@ x-part: &part
   environment:
     HEARSAY_CLUSTER_KEY: /run/secrets/cluster-key
   secrets: [cluster-key]
-  # TLS: secrets for certificate, key and authority, and for each part
+  # TLS: secrets for certificate, key and authority, and for each process
   # --tls-cert FILE --tls-key FILE --tls-ca FILE (docs/security.md).
 
 x-replica: &replica
   <<: *part
   networks:
     default:
-      # One name for all, by which parts find replicas.
+      # All replicas share this DNS name for discovery.
       aliases: [replicas]
 
 x-frontend: &frontend
@@ -37,7 +37,7 @@ x-frontend: &frontend
 services:
   replica-1:
     <<: *replica
-    # The one that founds the cluster, the first time.
+    # This replica founds the cluster on the first start.
     command: replica --name rm-1 --listen 0.0.0.0:7200 --advertise replica-1:7200 --service kv --data /data --discover dns://replicas:7200 --init
     volumes: ['replica-1:/data']
   replica-2:

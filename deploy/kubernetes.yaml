@@ -5,8 +5,8 @@
 #   kubectl apply -f kubernetes.yaml
 #
 # Change `image`, and `--service kv` in both places. TLS: put certificate, key and authority into the secret, add
-# --tls-cert, --tls-key and --tls-ca to both commands, and make the probes of replicas `tcpSocket`, because they let
-# nobody in without a certificate; those of front ends get `scheme: HTTPS`.
+# --tls-cert, --tls-key and --tls-ca to both commands, and make the probes of replicas `tcpSocket`, because replicas
+# require a client certificate. Give the probes of front ends `scheme: HTTPS`.
 
 apiVersion: v1
 kind: Service
@@ -16,7 +16,7 @@ metadata:
 spec:
   # Headless: the name has the addresses of all replicas.
   clusterIP: None
-  # Who waits to join is asked as well: it may be the first one.
+  # Include replicas that are not ready: one of them may be the founder.
   publishNotReadyAddresses: true
   selector: { app: hearsay, part: replica }
   ports: [{ name: hearsay, port: 7200 }]
@@ -29,7 +29,7 @@ metadata:
 spec:
   serviceName: hearsay-replicas
   replicas: 3
-  # All at once at the beginning, and after a power cut. An update goes one by one all the same.
+  # Start all pods at once, as needed after a power cut. Rolling updates still replace one pod at a time.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: hearsay, part: replica }
@@ -40,7 +40,7 @@ spec:
         prometheus.io/scrape: 'true'
         prometheus.io/port: '7200'
     spec:
-      # On SIGTERM a replica hands over, answers what it has in hand, and saves a last snapshot.
+      # On SIGTERM a replica hands over, finishes its requests, and saves a last snapshot.
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
       securityContext:
@@ -102,7 +102,7 @@ spec:
         accessModes: [ReadWriteOnce]
         resources: { requests: { storage: 10Gi } }
 ---
-# A majority stays, whatever nodes are emptied.
+# Keeps a majority running while nodes are drained.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

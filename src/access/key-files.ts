@@ -36,7 +36,7 @@ export function placeToListen(
   if (host === ANY_HOST && isAlone) return formatAddress({ host: '127.0.0.1', port });
   const message =
     `at ${listen} other machines can reach this process, and it has no cluster key: give it ` +
-    '--cluster-key FILE ("hearsay key make FILE" makes one), or --insecure to let everybody in';
+    '--cluster-key FILE ("hearsay key make FILE" makes one), or --insecure to accept any connection';
   throw new HearsayError('INVALID', message);
 }
 

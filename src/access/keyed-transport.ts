@@ -169,7 +169,7 @@ function expectNamed(connection: Connection, name: Name): void {
     const hello = messageIn(frame);
     const isOther = hello?.kind === 'hello' && 'name' in hello && hello.name !== name;
     if (!isOther || hello.role === 'joiner') return onFrame(frame);
-    const words = `the cluster key was shown by ${name}, and ${hello.name} says hello`;
+    const words = `${name} authenticated with the cluster key, but the hello names ${hello.name}`;
     connection.send(rejection(unauthorized(words)));
     connection.close({ kind: 'protocol-error', message: words });
   };
@@ -190,7 +190,7 @@ function unasked(name: Name, message: Message | null): HearsayError {
   return unauthorized(
     isClient
       ? `${name} is a replica; clients connect to a front end`
-      : `${name} asks for a cluster key, and none was shown: ${REMEDY}`,
+      : `${name} asks for a cluster key, but received none: ${REMEDY}`,
   );
 }
 

@@ -26,7 +26,7 @@ export function withDefaults(options: ClientOptions): Required<ClientOptions> {
   }
   // Programs in JavaScript may hand over a number.
   if (typeof (user as unknown) !== 'string' || !user.isWellFormed()) {
-    throw new HearsayError('INVALID', `user must be text in whole characters, not ${show(user)}`);
+    throw new HearsayError('INVALID', `user must be well-formed Unicode text, not ${show(user)}`);
   }
   if (minCopies !== 1 && minCopies !== 2) {
     throw new HearsayError('INVALID', `minCopies must be 1 or 2, not ${String(minCopies)}`);
@@ -48,7 +48,7 @@ export function checkCall({ operation, args }: SessionCall): void {
 /** Throws HearsayError INVALID for a malformed name. */
 export function nameOf(given: string, whose = 'replica'): Name {
   if (isName(given)) return given;
-  throw new HearsayError('INVALID', `${given} is no ${whose}'s name`);
+  throw new HearsayError('INVALID', `${given} is not a valid ${whose} name`);
 }
 
 export const namesOf = (given: readonly string[]): Name[] => given.map((name) => nameOf(name));

@@ -32,7 +32,7 @@ const PATIENCE_MS = 1000;
 /** The limit if there is no other front end. */
 const PATIENCE_ALONE_MS = 5000;
 
-const DONE: CloseReason = { kind: 'normal', message: 'the client is done' };
+const DONE: CloseReason = { kind: 'normal', message: 'the client was closed' };
 
 interface Components {
   readonly scheduler: Scheduler;
@@ -157,7 +157,7 @@ export class FrontendConnection {
   }
 
   /** Moves on to the next front end. */
-  leave(why = 'no answers came'): void {
+  leave(why = 'requests got no answer'): void {
     if (this.#link !== null) this.#links.abandon(this.#link, why);
   }
 
@@ -190,7 +190,10 @@ export class FrontendConnection {
       (connection) => {
         if (isLate) {
           connection.onFrame = () => {};
-          return connection.close({ kind: 'going-away', message: 'this came too late' });
+          return connection.close({
+            kind: 'going-away',
+            message: 'the connection is no longer needed',
+          });
         }
         this.#timer?.cancel();
         this.#onConnection(connection);
@@ -223,7 +226,7 @@ export class FrontendConnection {
     this.#helloAtMs = this.#components.scheduler.monotonicMs();
     this.#links.send(this.#link, hello);
     this.#links.flush();
-    const onSilence = (): void => this.leave('no hello came');
+    const onSilence = (): void => this.leave('the front end sent no hello');
     this.#timer = this.#components.scheduler.after(this.#patienceMs, onSilence);
   }
 

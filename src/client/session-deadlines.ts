@@ -122,7 +122,7 @@ export function onClusterChanged(turn: Turn, session: SessionId, why: string): v
   const { state } = turn;
   const message = `${why}; this request was not sent, try again`;
   const isTold = state.queue.length + state.open.size > 0;
-  failAll(turn, message, `${why}; this update may have been done before, and is not repeated`);
+  failAll(turn, message, `${why}; this update may have taken effect, and is not retried`);
   beginAnew(state, session);
   if (!isTold) state.notice = { code: 'UNAVAILABLE', message, definite: true };
 }

@@ -77,7 +77,7 @@ function addressesIn(what: string, text: string): string[] {
   if (text.includes('@')) throw wrong(what, text, 'only etcd:// takes USER:PASSWORD@');
   const addresses = text.split(',').map((part) => {
     const parsed = parseAddress(part);
-    if (parsed === null) throw wrong(what, text, `${JSON.stringify(part)} is no HOST:PORT`);
+    if (parsed === null) throw wrong(what, text, `${JSON.stringify(part)} is not HOST:PORT`);
     return formatAddress(parsed);
   });
   return [...new Set(addresses)];

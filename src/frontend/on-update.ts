@@ -221,5 +221,5 @@ function expire(turn: Turn, pending: PendingUpdate): void {
   if (told !== undefined) return fail(turn, pending, told.code, told.message, false);
   // Where it was sent, it was declined, or what became of it is not known.
   const neverSent = !pending.wasSent && !pending.unknown && pending.request.attempt === 1;
-  fail(turn, pending, 'UNAVAILABLE', `no replica took the update in time; ${reach}`, neverSent);
+  fail(turn, pending, 'UNAVAILABLE', `no replica accepted the update in time; ${reach}`, neverSent);
 }

@@ -55,7 +55,7 @@ const CLOSE_KINDS: Partial<Record<Rejected['code'], CloseReason['kind']>> = {
 
 const KEYLESS = new HearsayError(
   'UNAUTHORIZED',
-  'a cluster key was shown to a process that has none: give all replicas and front ends the same ' +
+  'a cluster key was presented to a process that has none: give all replicas and front ends the same ' +
     '--cluster-key FILE',
 );
 

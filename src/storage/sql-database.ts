@@ -270,7 +270,7 @@ export class SqlDatabase implements StateDatabase {
       const prepared = this.#prepared.get(sql) ?? this.#prepare(sql);
       const { statement, parameterCount, mayWrite } = prepared;
       if (params.length !== parameterCount) {
-        throw new Error(`${parameterCount} parameters wanted, ${params.length} given`);
+        throw new Error(`expected ${parameterCount} parameters, got ${params.length}`);
       }
       if (needsChanges && !prepared.changesRows)
         throw new Error('run takes INSERT, UPDATE or DELETE');

@@ -139,7 +139,7 @@ function hostOf(text: string): string | null {
 
 /** The kinds, and how many of them are called when they are counted. */
 const NUISANCES = {
-  silent: 'connections that said no hello in time',
+  silent: 'connections that sent no hello in time',
   evicted: 'connections without hello that had to make room',
   'foreign-page': 'connections of pages of other hosts',
   'no-tls': 'connections without proper TLS',

@@ -18,9 +18,9 @@ const plain = (status: number, body: string): HttpAnswer => ({
   body: `${body}\n`,
 });
 
-const NOT_FOUND = plain(404, 'nothing here under this path');
+const NOT_FOUND = plain(404, 'there is no such path');
 const ONLY_GET = plain(405, 'only GET and HEAD are answered here');
-const FAILED = plain(500, 'the answer could not be made; the log says why');
+const FAILED = plain(500, 'the request failed; see the log of this process');
 
 /** The listener's handlers for HTTP. */
 export interface HttpSide {

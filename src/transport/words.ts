@@ -59,7 +59,7 @@ export function describeLoss(errorCode: string | null): string {
     : `the connection broke (${errorCode})`;
 }
 
-const NO_GOODBYE_WORDS = 'the connection ended without goodbye: the peer died or was cut off';
+const NO_GOODBYE_WORDS = 'the connection ended without a close frame: the peer died or was cut off';
 const RESET_WORDS = 'the connection was reset by the peer';
 
 /** True if the peer was killed or interrupted, which needs no warning. */
@@ -67,8 +67,7 @@ export const isDeparture = (words: string): boolean =>
   words === NO_GOODBYE_WORDS || words === RESET_WORDS;
 
 /** A peer that answers no ping. */
-export const SILENT_PEER_WORDS =
-  'the peer gave no sign of life for too long: it is dead or cut off';
+export const SILENT_PEER_WORDS = 'the peer was silent for too long: it is dead or cut off';
 
 /** A temporary failure: the host may exist. */
 const RESOLVER_WORDS = 'the name could not be looked up because the DNS gives no answer';
@@ -80,12 +79,13 @@ const UNKNOWN_AUTHORITY = 'is from an unknown authority: name the CA with --tls-
 
 /** TLS failures by system error code. */
 const TLS_TROUBLES: Readonly<Record<string, (address: string) => string>> = {
-  EPROTO: (address) => `${address} speaks no TLS, or another kind: for a port without, write ws://`,
+  EPROTO: (address) =>
+    `${address} does not support TLS, or not this version: use ws:// for a port without TLS`,
   CERT_HAS_EXPIRED: (address) => `the certificate of ${address} has expired: renew it`,
   CERT_NOT_YET_VALID: (address) =>
-    `the certificate of ${address} is not valid yet: look at the clocks`,
+    `the certificate of ${address} is not valid yet: check the clocks`,
   ERR_TLS_CERT_ALTNAME_INVALID: (address) =>
-    `the certificate of ${address} is for other names: make one that has this name or number`,
+    `the certificate of ${address} is for other names: issue one for this host name or IP address`,
   ...Object.fromEntries(
     [
       'DEPTH_ZERO_SELF_SIGNED_CERT',
@@ -120,7 +120,7 @@ export function describeDialError(address: string, errorCode: string): string {
     case 'ENETUNREACH':
       return `no route to ${address}`;
     case 'ECONNRESET':
-      return `${address} broke off while the connection was being made; a port with TLS takes wss:// only`;
+      return `${address} closed the connection during the handshake; a port with TLS needs wss://`;
     case 'ETIMEDOUT':
       return describeTimeout(address);
     default:
@@ -146,7 +146,7 @@ export function describeListenError(address: string, errorCode: string): string 
       return `cannot listen on ${address}: no host of that name`;
     case 'EAI_AGAIN':
     case 'EAI_FAIL':
-      return `cannot listen on ${address}: ${RESOLVER_WORDS}; start it again, or give a number such as 127.0.0.1`;
+      return `cannot listen on ${address}: ${RESOLVER_WORDS}; try again, or give an IP address such as 127.0.0.1`;
     default:
       return `cannot listen on ${address} (${errorCode})`;
   }

@@ -133,7 +133,7 @@ export class WebSocketListener implements Listener {
       objectionTo: (request) => {
         const stranger = foreignPage(request);
         if (stranger === null) return certificateTrouble(request.socket, tls);
-        return `pages of other hosts may not ask here, and ${closeMessage(stranger)} is one`;
+        return `pages of other hosts may not send requests here: ${closeMessage(stranger)}`;
       },
       accept: (socket) => {
         const guest = this.#guests.get(socket);
@@ -196,7 +196,7 @@ export class WebSocketListener implements Listener {
         this.#door.on('error', (error) =>
           this.#report(
             'accept-failed',
-            `cannot take a connection (${errorCodeOf(error)}): are there too few file descriptors?`,
+            `cannot accept a connection (${errorCodeOf(error)}): are there too few file descriptors?`,
           ),
         );
         const bound = this.#door.address() as AddressInfo;
@@ -382,7 +382,7 @@ export class WebSocketListener implements Listener {
     this.#sweepTimer = null;
     const { helloMs } = this.#limits;
     for (const guest of this.#admission.takeOverdue(performance.now())) {
-      const what = guest.connection === null ? 'made no request' : 'said no hello';
+      const what = guest.connection === null ? 'made no request' : 'sent no hello';
       this.#report('silent', `${guest.remote} ${what} within ${helloMs} ms: closed`);
       turnAway(guest, `no hello within ${helloMs} ms`);
     }

@@ -70,5 +70,8 @@ function isPlainMap(value: unknown): value is Readonly<Record<string, unknown>> 
 }
 
 function notJsonError(what: string, argument: string, remedy = ''): HearsayError {
-  return new HearsayError('INVALID', `argument ${argument} has ${what}, which is no JSON${remedy}`);
+  return new HearsayError(
+    'INVALID',
+    `argument ${argument} has ${what}, which is not JSON${remedy}`,
+  );
 }

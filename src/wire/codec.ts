@@ -104,7 +104,7 @@ export function decodeFrame(bytes: Uint8Array): Message[] {
   from.end();
   // A request must never run with altered text. A reply may lose a character.
   if (!isUtf8 && decoded.some(({ kind }) => kind.startsWith('client-'))) {
-    throw malformed('a text of a request is no UTF-8');
+    throw malformed('a text of a request is not UTF-8');
   }
   return decoded;
 }

@@ -206,7 +206,7 @@ export class Unpacker {
       case 0xdf:
         return this.#map(this.#long());
       default:
-        throw malformed(`msgpack of type 0x${first.toString(16)} has no place in it`);
+        throw malformed(`msgpack of type 0x${first.toString(16)} is not allowed`);
     }
   }
 
@@ -223,7 +223,7 @@ export class Unpacker {
     const map: Record<string, unknown> = {};
     for (let i = 0; i < size; i++) {
       const key = this.value();
-      if (typeof key !== 'string') throw malformed('a key of a map is no text');
+      if (typeof key !== 'string') throw malformed('a key of a map is not text');
       if (key === '__proto__') throw malformed('a key of a map is __proto__');
       map[key] = this.value();
     }
@@ -235,7 +235,7 @@ export class Unpacker {
   #enter(values: number): void {
     this.#expect(values);
     if (++this.#depth > LIMITS.frameNesting) {
-      throw tooLarge(`more than ${LIMITS.frameNesting} lists and maps within each other`);
+      throw tooLarge(`more than ${LIMITS.frameNesting} nested lists and maps`);
     }
   }
 

@@ -48,7 +48,7 @@ describe('a cluster with a key', () => {
       ...['--join', cluster.addressOf('rm-1')],
     );
     const [words] = await stranger.untilSaid(/refused us: UNAUTHORIZED.*/);
-    expect(words).to.match(/rm-1 asks for a cluster key, and none was shown: .*--cluster-key FILE/);
+    expect(words).to.match(/rm-1 asks for a cluster key, but received none: .*--cluster-key FILE/);
   });
 
   it('takes the file from the environment, and names one that is not there', async () => {

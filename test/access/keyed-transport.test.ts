@@ -209,7 +209,9 @@ describe('a replica with a cluster key', () => {
 
   it('refuses a hello under another name than the one that showed the key', async () => {
     const heard = await come(keyed(world, 'fe-1', [OLD]), 'fe-2');
-    expect(refusalIn(heard)).to.match(/shown by fe-1, and fe-2 says hello/);
+    expect(refusalIn(heard)).to.match(
+      /fe-1 authenticated with the cluster key, but the hello names fe-2/,
+    );
     expect(served[0]?.messages).to.deep.equal([]);
   });
 
@@ -225,7 +227,7 @@ describe('a replica with a cluster key', () => {
       onConnection: (connection) => void links.add(connection),
     });
     const words = refusalIn(await come(keyed(world, 'fe-1', [OLD])));
-    expect(words).to.match(/shown to a process that has none: .*--cluster-key FILE/);
+    expect(words).to.match(/presented to a process that has none: .*--cluster-key FILE/);
     expect(told.join()).to.include(words);
   });
 

@@ -174,7 +174,7 @@ describe('the client library', () => {
           new SessionClient({ scheduler, random, transport }, [], 'session-1' as SessionId, {
             user,
           }),
-      ).to.throw(HearsayError, 'user must be text in whole characters, not ');
+      ).to.throw(HearsayError, 'user must be well-formed Unicode text, not ');
     }
   });
 

@@ -155,7 +155,7 @@ describe('a client whose cluster was replaced', () => {
     await places.start(1, NEW);
     const [unknown, unsent] = (await places.until(failures)) as HearsayError[];
     expect(unknown).to.include({ code: 'UNAVAILABLE', definite: false });
-    expect(unknown?.message).to.include('may have been done').and.include('not repeated');
+    expect(unknown?.message).to.include('may have taken effect').and.include('not retried');
     expect(unsent).to.include({ code: 'UNAVAILABLE', definite: true });
     places.answers = true;
     await places.until(client.update('set'));

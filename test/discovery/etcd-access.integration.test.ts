@@ -86,7 +86,7 @@ describe('an etcd with TLS and accounts', () => {
   });
 
   for (const [account, query, words] of [
-    ['hearsay:wrong@', 'ca', /does not let hearsay in: .*authentication failed/],
+    ['hearsay:wrong@', 'ca', /rejects the user hearsay: .*authentication failed/],
     ['', 'ca', /it answered 4\d\d/],
     ['hearsay:s%2F3%3At@', 'tls', /is from an unknown authority/],
   ] as const) {

@@ -17,8 +17,8 @@ const SYSTEM = fileURLToPath(new URL('../../src/runtime/system.js', import.meta.
 const SHORT_LEASE_SECONDS = 2;
 
 const NO_GATEWAY =
-  'no JSON gateway of etcd is there: it takes the client port of etcd 3.4 or later, and ' +
-  '"enable-grpc-gateway: true" in the file where etcd is started with --config-file';
+  'found no JSON gateway of etcd: use the client port of etcd 3.4 or later, and ' +
+  'set "enable-grpc-gateway: true" if etcd is started with --config-file';
 
 const components = {
   scheduler: new RealScheduler(),

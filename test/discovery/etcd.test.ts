@@ -302,7 +302,7 @@ describe('discovery by etcd', () => {
     { status: 200, text: '{"header":{"revision":"1"},"kvs":7}', says: 'not from etcd' },
     { status: 200, text: '{"header":{"revision":"1"},"kvs":[{"key":7}]}', says: 'not from etcd' },
     { status: 200, text: 'x'.repeat(5 * 1024 * 1024), says: 'the answer is longer than' },
-    { status: 404, text: 'Not Found', says: 'no JSON gateway of etcd is there' },
+    { status: 404, text: 'Not Found', says: 'found no JSON gateway of etcd' },
     { status: 503, text: '{"error":"etcdserver: no leader"}', says: '503: etcdserver: no leader' },
     {
       status: 400,

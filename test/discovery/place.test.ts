@@ -29,17 +29,17 @@ describe('what --discover takes', () => {
   }
 
   const BAD = {
-    '': '"" is no HOST:PORT',
-    h1: '"h1" is no HOST:PORT',
-    'h1:7200,,h2:7200': '"" is no HOST:PORT',
-    'h1:99999': '"h1:99999" is no HOST:PORT',
+    '': '"" is not HOST:PORT',
+    h1: '"h1" is not HOST:PORT',
+    'h1:7200,,h2:7200': '"" is not HOST:PORT',
+    'h1:99999': '"h1:99999" is not HOST:PORT',
     'dns://rm': 'dns:// takes NAME:PORT',
     'dns://h1:7200,h2:7200': 'dns:// takes NAME:PORT',
     'etcd://h1:2379': 'a prefix of its own',
     'etcd://h1:2379/': 'a prefix of its own',
     'etcd://h1:2379//c': 'a prefix of its own',
     'etcd://h1:2379/c d': 'a prefix of its own',
-    'etcd://h1/c': '"h1" is no HOST:PORT',
+    'etcd://h1/c': '"h1" is not HOST:PORT',
     'etcd://:secret@h1:2379/c': 'before the @ write USER:PASSWORD',
     'etcd://a:%@h1:2379/c': 'before the @ write USER:PASSWORD',
     'etcd://a:secret@h1:2379': 'not "etcd://a:…@h1:2379": etcd:// takes a prefix',

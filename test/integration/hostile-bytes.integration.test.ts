@@ -27,7 +27,7 @@ const FRAMES: readonly (readonly [what: string, bytes: Uint8Array, words: RegExp
   ['msgpack with something behind it', Buffer.concat([frame(), text('x')]), /bytes after its end/],
   ['a list that claims four billion items', Buffer.from([0xdd, 255, 255, 255, 255]), /too early/],
   ['a text that claims four gigabytes', Buffer.from([0xdb, 255, 255, 255, 255]), /too early/],
-  ['lists in lists without end', nested(100_000), /128 lists and maps within each other/],
+  ['lists in lists without end', nested(100_000), /128 nested lists and maps/],
   [
     'a map with a key __proto__',
     Buffer.concat([Buffer.from([0x81, 0xa9]), text('__proto__'), Buffer.from([0x80])]),

@@ -57,7 +57,7 @@ describe('hellos that are none for here', function () {
   });
 
   it('an unknown version of the protocol: VERSION, naming both', async () => {
-    const words = /protocol 5 to 7 is spoken there, 3 to 4 here; upgrade the older side/;
+    const words = /the peer supports protocol 5 to 7, this process 3 to 4; upgrade the older side/;
     for (const hello of [CLIENT_HELLO, frontendHello(replica), replica] as Hello[]) {
       const strange = { ...hello, protocol: [5, 7] } as Hello;
       await expectRefusal('fe-1', [strange], 'VERSION', words);
@@ -71,7 +71,7 @@ describe('hellos that are none for here', function () {
   });
 
   it('a client of another service', async () => {
-    const words = /service kv is served here, not films/;
+    const words = /this front end serves kv, not films/;
     await expectRefusal('fe-1', [{ ...CLIENT_HELLO, service: 'films' }], 'INVALID', words);
   });
 
@@ -86,18 +86,23 @@ describe('hellos that are none for here', function () {
     for (const hello of [impostor, frontendHello(replica)]) {
       const other = (change: Partial<ReplicaHello['cluster']>) =>
         [{ ...hello, cluster: { ...hello.cluster, ...change } } as Hello] as const;
-      await expectRefusal('rm-2', other({ clusterId: 'feed' }), 'INVALID', /cluster feed there/);
+      await expectRefusal(
+        'rm-2',
+        other({ clusterId: 'feed' }),
+        'INVALID',
+        /belongs to cluster feed/,
+      );
       await expectRefusal(
         'rm-2',
         other({ service: 'films' }),
         'INVALID',
-        /service films is served/,
+        /the peer runs service films/,
       );
       await expectRefusal(
         'rm-2',
         other({ schemaHash: 'beef' }),
         'VERSION',
-        /other tables there \(schema beef\)/,
+        /different tables at the peer \(schema beef\)/,
       );
       await expectRefusal('rm-2', other({ serviceVersion: [8, 9] }), 'VERSION', /version 8 to 9/);
     }
@@ -105,9 +110,9 @@ describe('hellos that are none for here', function () {
   });
 
   it('a replica that is no member, or the replica itself', async () => {
-    const words = /rm-7 is none of rm-2's other members \(rm-1, rm-3\)/;
+    const words = /rm-7 is not among rm-2's other members \(rm-1, rm-3\)/;
     await expectRefusal('rm-2', [impostorHello(replica, 'rm-7')], 'INVALID', words);
-    const itself = /rm-2 is none of rm-2's other members/;
+    const itself = /rm-2 is not among rm-2's other members/;
     await expectRefusal('rm-2', [impostorHello(replica, 'rm-2')], 'INVALID', itself);
   });
 

@@ -80,7 +80,7 @@ describe('parts that are started in a cluster of hungry', function () {
     const strangers: readonly Stranger[] = [
       {
         ...{ key: 'other-service', name: 'rm-5', service: 'kv', status: 4 },
-        words: /rm-5 cannot join: at rm-\d: service hungry is served there, kv here/,
+        words: /rm-5 cannot join: at rm-\d: the peer runs service hungry, this process kv/,
       },
       {
         ...{ key: 'importer', name: 'rm-6', more: ['--import', menu], status: 2 },

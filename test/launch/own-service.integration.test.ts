@@ -59,14 +59,14 @@ describe('a service of one’s own', function () {
     const part = ['--name', 'rm-9', '--listen', '127.0.0.1:0', '--ephemeral', '--join', member];
     const other = await hearsay('replica', ...part, '--service', changed);
     expect(other.status).to.equal(4);
-    expect(other.stderr).to.contain('service tickets is of version 1 to 1');
+    expect(other.stderr).to.contain('the peer supports version 1 to 1 of service tickets');
     up.kill('SIGTERM');
     expect((await up.ended).status).to.equal(0);
 
     const stale = await hearsay('up', '--service', changed, '--data', join(folder, 'data'));
     expect(stale.status).to.equal(4);
     expect(stale.stderr).to.match(
-      /^error: cannot go on with .*: these data are of version 1 of the service tickets, and no migration .*\n$/,
+      /^error: cannot use .*: these data are of version 1 of the service tickets, and no migration .*\n$/,
     );
 
     const none = await hearsay('status', '--service', FILE);

@@ -169,7 +169,8 @@ describe('a peer of another version', function () {
     });
     const client = await cluster.client();
     await client.update('set', { key: 'k', value: 1 });
-    const words = /VERSION: protocol 5 to 6 is spoken there, 3 to 4 here; upgrade the older side/;
+    const words =
+      /VERSION: the peer supports protocol 5 to 6, this process 3 to 4; upgrade the older side/;
     await until('several tries', async () => said.length >= 4);
     for (const [index, name] of ['rm-1', 'fe-1'].entries()) {
       await cluster.part(name).says(words, froms[index]);
@@ -191,7 +192,7 @@ describe('a peer of another version', function () {
       {
         kind: 'rejected',
         code: 'VERSION',
-        message: 'protocol 3 to 4 is spoken there, 5 to 6 here',
+        message: 'the peer supports protocol 3 to 4, this process 5 to 6',
       },
     ]);
     const listener = await transport.listen({

@@ -194,7 +194,7 @@ describe('collecting the update log (A13)', () => {
     const { code, message } = sent(replica.update(body(5)), 'declined');
     expect(code).to.equal('OVERLOADED');
     expect(message).to.equal(
-      'rm-1 holds 4 updates that rm-3 lack, and takes no more; bring them back, or retire them',
+      'rm-1 holds 4 updates that rm-3 lack, and accepts no more; bring them back, or retire them',
     );
     sent(replica.update(body(4)), 'acknowledged');
     save(replica);
@@ -213,7 +213,7 @@ describe('collecting the update log (A13)', () => {
     const { code, message } = sent(replica.update(body(5)), 'declined');
     expect(code).to.equal('OVERLOADED');
     expect(message).to.equal(
-      'rm-1 holds 4 updates and takes no more: a cluster with --members never compacts its log; ' +
+      'rm-1 holds 4 updates and accepts no more: a cluster with --members never compacts its log; ' +
         'move to a new cluster with "hearsay backup" here and "hearsay restore" there',
     );
   });

@@ -123,6 +123,6 @@ describe('the initial state of an import', () => {
     const error: unknown = await prepareFor(titles(1, ADDED), null).catch(
       (reason: unknown) => reason,
     );
-    expect(String(error)).to.contain(`cannot go on with ${at('data')}: these data have other`);
+    expect(String(error)).to.contain(`cannot use ${at('data')}: these data have other`);
   });
 });

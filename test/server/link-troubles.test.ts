@@ -55,7 +55,7 @@ describe('troubles of connections', () => {
     connected(FRONTEND).onClose(describeLoss(null));
     connected().onClose(describeLoss('ECONNRESET'));
     expect(told).to.deep.equal([
-      'detail fe-1 (h:5001): the connection ended without goodbye: the peer died or was cut off',
+      'detail fe-1 (h:5001): the connection ended without a close frame: the peer died or was cut off',
       'detail h:5001: the connection was reset by the peer',
     ]);
   });

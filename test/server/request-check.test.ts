@@ -66,7 +66,7 @@ describe('a request of a client', () => {
   it('is INVALID when nothing is to be looked up for it', () => {
     const error = refusal(request('client-lookup', 'rename', 'root'));
     expect(error).to.include({ code: 'INVALID' });
-    expect(error.message).to.contain('nothing is looked up for rename');
+    expect(error.message).to.contain('rename has no lookup');
   });
 
   for (const [kind, operation] of [

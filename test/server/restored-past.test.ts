@@ -46,7 +46,7 @@ describe('a cluster that begins with a backup', () => {
     const refusal: unknown = await world
       .add(full, 'visits', 'visitor-late')
       .catch((error: unknown) => error);
-    expect(refusal).to.have.property('message').that.contains('takes no more');
+    expect(refusal).to.have.property('message').that.contains('accepts no more');
     expect(refusal).to.have.property('message').that.contains('hearsay restore');
 
     const { state, database } = decodeSnapshot(await backupOf(full));

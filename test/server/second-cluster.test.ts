@@ -64,7 +64,7 @@ describe('a founder without its disk', function () {
     expect(clusterOf(founder)).to.equal(null);
     expect(founder.halted).to.equal(null);
     expect(founder.warnings[0]).to.match(
-      /^founds no cluster: cluster \w+ is there already, and rm-1/,
+      /^founds no cluster: cluster \w+ already exists, and .+ reports rm-1/,
     );
     expect(founder.warnings[0]).to.include(first);
     expect(founder.life?.waitsFor).to.include('--replace');

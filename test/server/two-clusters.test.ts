@@ -93,7 +93,7 @@ describe('where there are two clusters', () => {
       await started('rm-1', 'cluster-2', ['rm-1']);
       await world.wait(5000);
       expect(await get()).to.equal('rm-1');
-      expect(world.warnings.join('\n')).to.include('cluster-1 is gone: rm-1 is of cluster-2');
+      expect(world.warnings.join('\n')).to.include('cluster-1 is gone: rm-1 belongs to cluster-2');
     });
 
     /** It serves the second cluster, which is given up then; the first one is there again. */

@@ -50,9 +50,7 @@ describe('the HTTP service of a listener', () => {
     answer = async ({ objection }) => json(objection);
     const headers = { Origin: 'https://shop.example' };
     const response = await fetch(`http://${listener.address}/v1`, { headers });
-    expect(await response.json()).to.match(
-      /^pages of other hosts .* https:\/\/shop.example is one$/,
-    );
+    expect(await response.json()).to.match(/^pages of other hosts .* https:\/\/shop.example$/);
     expect(await post('/v1', '')).to.equal(null);
   });
 

@@ -104,7 +104,7 @@ describe('Lanes', () => {
   it('are not begun where somebody has given one up', async () => {
     await listen();
     const [one, other] = [await connect(), await connect()];
-    one.close({ kind: 'going-away', message: 'no answers came' });
+    one.close({ kind: 'going-away', message: 'requests got no answer' });
     await connect();
     expect(places().size).to.equal(2);
     other.send(bytes('still served'));

@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { ADDRESS, numbered, TwoHosts } from './memory-two-hosts.js';
 import { bytes } from './support.js';
 
-const SILENT = 'closed: the peer gave no sign of life for too long: it is dead or cut off';
-const LOST = 'closed: the connection ended without goodbye: the peer died or was cut off';
+const SILENT = 'closed: the peer was silent for too long: it is dead or cut off';
+const LOST = 'closed: the connection ended without a close frame: the peer died or was cut off';
 const RESET = 'closed: the connection was reset by the peer';
 
 describe('a frozen host', () => {

@@ -121,7 +121,7 @@ describe('MemoryNetwork', () => {
     await world.passMs(9_999);
     expect(log).to.deep.equal([]);
     await world.passMs(1);
-    const dead = 'closed: the peer gave no sign of life for too long: it is dead or cut off';
+    const dead = 'closed: the peer was silent for too long: it is dead or cut off';
     expect(happened()).to.have.members([`a ${dead}`, `b ${dead}`]);
     expect(world.network.statistics.broken).to.equal(2);
   });
@@ -137,7 +137,7 @@ describe('MemoryNetwork', () => {
     here.send(bytes('alive'));
     await world.passMs(100);
     expect(happened().filter((line) => line.startsWith('b'))).to.deep.equal([
-      'b closed: the peer gave no sign of life for too long: it is dead or cut off',
+      'b closed: the peer was silent for too long: it is dead or cut off',
       'b alive',
     ]);
   });
@@ -224,7 +224,7 @@ describe('MemoryNetwork', () => {
       'a closed: the peer reads too slowly: it has left more than 100 bytes unread',
     ]);
     await world.passMs(100);
-    expect(happened().at(-1)).to.match(/^b closed: the connection ended without goodbye/);
+    expect(happened().at(-1)).to.match(/^b closed: the connection ended without a close frame/);
   });
 
   it('says so when its owner was given no turn to set handlers', async () => {

@@ -92,7 +92,7 @@ describe('a port with TLS', () => {
   });
 
   it('tells one who comes without TLS to write wss://', async () => {
-    expect(await refusalOf(null)).to.match(/a port with TLS takes wss:\/\/ only/);
+    expect(await refusalOf(null)).to.match(/a port with TLS needs wss:\/\//);
   });
 
   it('names nobody whose connection was reset before it was encrypted', async () => {

@@ -151,9 +151,7 @@ describe('WebSocketTransport', () => {
     idle.onClose = (error) => idleEnds.push(error);
     const dead = await RawPeer.upgrade(listener.address);
     await dead.closed();
-    expect(ends).to.deep.equal([
-      'the peer gave no sign of life for too long: it is dead or cut off',
-    ]);
+    expect(ends).to.deep.equal(['the peer was silent for too long: it is dead or cut off']);
     expect(idleEnds).to.deep.equal([]);
     await echoes(listener.address);
   });
@@ -205,7 +203,7 @@ describe('WebSocketTransport', () => {
     await eventually(() => ends.length === 2, 'the end is noticed');
     expect(ends).to.deep.equal([
       'the connection was reset by the peer',
-      'the connection ended without goodbye: the peer died or was cut off',
+      'the connection ended without a close frame: the peer died or was cut off',
     ]);
   });
 
@@ -249,7 +247,7 @@ describe('WebSocketTransport', () => {
     );
     const dropping = await stranger(createTcpServer((socket) => socket.destroy()));
     expect((await failureOf(transport.dial(dropping))).message).to.equal(
-      `${dropping} broke off while the connection was being made; a port with TLS takes wss:// only`,
+      `${dropping} closed the connection during the handshake; a port with TLS needs wss://`,
     );
   });
 

@@ -67,7 +67,7 @@ describe('checkArguments', () => {
       expect(codeFor({ value })).to.equal(null);
     }
     expect(() => checkArguments({ id: 5n })).to.throw(
-      'argument id has 5n, a bigint, which is no JSON: give it as text, "5"',
+      'argument id has 5n, a bigint, which is not JSON: give it as text, "5"',
     );
   });
 
@@ -80,7 +80,7 @@ describe('checkArguments', () => {
 
   it('names the argument that is wrong', () => {
     expect(() => checkArguments({ fine: 1, price: { amount: Number.NaN } })).to.throw(
-      'argument price has NaN, which is no JSON',
+      'argument price has NaN, which is not JSON',
     );
   });
 

@@ -252,7 +252,7 @@ describe('hostile bytes', () => {
     expect(outcomeOf(typed)).to.have.nested.property('[0].args.key', 'caf\uFFFD');
     const frame = Buffer.from(query('cafXYZ'));
     frame.fill(0xe9, frame.indexOf('XYZ'), frame.indexOf('XYZ') + 3);
-    expect(() => decodeFrame(frame)).to.throw('malformed frame: a text of a request is no UTF-8');
+    expect(() => decodeFrame(frame)).to.throw('malformed frame: a text of a request is not UTF-8');
     // In an answer the rest is worth having.
     const failed = Buffer.from(frameOf(14, [1, 'REFUSED', 'no XYZ', true, null]));
     failed.fill(0xe9, failed.indexOf('XYZ'), failed.indexOf('XYZ') + 3);

@@ -242,8 +242,8 @@ function statusWords(status: number, text: string): string {
   if (status === 404 && !text.startsWith('{')) {
     // This answer comes from etcd's peer port, from a client port without the gateway, or from another program.
     return (
-      'no JSON gateway of etcd is there: it takes the client port of etcd 3.4 or later, and ' +
-      '"enable-grpc-gateway: true" in the file where etcd is started with --config-file'
+      'found no JSON gateway of etcd: use the client port of etcd 3.4 or later, and ' +
+      'set "enable-grpc-gateway: true" if etcd is started with --config-file'
     );
   }
   return `it answered ${status}: ${readErrorText(text)}`;
@@ -260,7 +260,7 @@ export function postAs(user: string, password: () => string, post: PostJson): Po
     const answer = await post(new URL('/v3/auth/authenticate', url).href, account, signal);
     const text = await textOf(answer.body);
     if (answer.status !== 200) {
-      throw new Error(`etcd does not let ${user} in: ${readErrorText(text)}`);
+      throw new Error(`etcd rejects the user ${user}: ${readErrorText(text)}`);
     }
     return String(readJson(text)['token']);
   };

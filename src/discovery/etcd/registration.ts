@@ -76,7 +76,7 @@ export class EtcdRegistration {
     if (found !== null && found.lease !== lease && !isEarlierSelf) {
       throw new Error(
         `another process has registered that name, at ${found.value}; if it is gone, its ` +
-          `registration ends within ${leaseSeconds} s; if it lives, give one of the two another name`,
+          `registration ends within ${leaseSeconds} s; if it is running, rename one of the two`,
       );
     }
     if (found?.lease !== lease || found.value !== address) {

@@ -83,12 +83,12 @@ export function whyLogIsFull(state: GossipState, count: number): string | null {
   const held = isTooLong ? `${count} updates` : `${describeBytes(bytes)} of updates`;
   if (keepsAll(state)) {
     const remedy = 'move to a new cluster with "hearsay backup" here and "hearsay restore" there';
-    return `${self.name} holds ${held} and takes no more: a cluster with --members never compacts its log; ${remedy}`;
+    return `${self.name} holds ${held} and accepts no more: a cluster with --members never compacts its log; ${remedy}`;
   }
   const names = [...collection.laggards.keys()];
   const lacking = names.length === 0 ? 'have to be saved' : `${names.join(' and ')} lack`;
   const advice = names.length === 0 ? '' : '; bring them back, or retire them';
-  return `${self.name} holds ${held} that ${lacking}, and takes no more${advice}`;
+  return `${self.name} holds ${held} that ${lacking}, and accepts no more${advice}`;
 }
 
 /**

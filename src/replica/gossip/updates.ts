@@ -209,7 +209,7 @@ export function stampTooOld({ state, nowMs }: Turn, { stamp }: UpdateBody): stri
   const { floorMs } = state.forced.log;
   if (stamp.physicalMs >= floorMs) return null;
   if (floorAheadMs(state, nowMs) > 0) {
-    return `${state.self.name} takes no updates of this date, because a clock is or was wrong; see \`hearsay status\``;
+    return `${state.self.name} rejects updates with this write time, because a clock is or was wrong; see \`hearsay status\``;
   }
   if (stamp.physicalMs >= trustedTime(state, nowMs) - state.tuning.resultTtlMs) {
     return `a clock was ahead, so ${state.self.name} may have forgotten whether the update was executed`;

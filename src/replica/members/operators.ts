@@ -87,7 +87,7 @@ function tooLate(turn: MembersTurn, { name, id }: Operator): string {
   const newest = proposed ?? configuration;
   const waited = proposed === null ? waitsFor(turn) : `epoch ${newest.epoch} to be committed`;
   if (!newest.members.some((each) => each.id === id)) {
-    const what = waited ?? 'nobody';
+    const what = waited ?? 'the primary';
     return `${name} is being retired, which is not in force yet; it waits for ${what}. The retirement continues: repeat the command, or add --force`;
   }
   const silent = silentIn(turn, without(state, id)).join(', ');
@@ -117,9 +117,10 @@ export function waitsFor({ state }: Pick<MembersTurn, 'state'>): string | null {
   if (state.forced.role !== 'primary') return `epoch ${configuration.epoch} to be in force`;
   const names = missing.map(({ name }) => name).filter((name) => name !== self.name);
   names.sort(compareNames);
+  if (names.length === 0) return `epoch ${configuration.epoch} to be in force`;
   const needed = collectionIn(previous);
   return (
     `epoch ${configuration.epoch} to be in force: ${needed} of ${previous.members.length} members ` +
-    `must report, and ${names.join(', ') || 'nobody'} ${names.length > 1 ? 'have' : 'has'} not`
+    `must report, and ${names.join(', ')} ${names.length > 1 ? 'have' : 'has'} not`
   );
 }

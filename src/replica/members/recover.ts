@@ -35,7 +35,7 @@ const PATIENCE_MS = 30_000;
 /** Epochs of generation g begin above g times this. */
 const EPOCHS_A_GENERATION = 1_000_000_000;
 
-const TOO_LATE = 'the survivors could not be brought together in time; nothing was changed';
+const TOO_LATE = 'the survivors did not all answer in time; nothing was changed';
 
 /** Missing records are asked for again after this long, ms. */
 const AGAIN_MS = 100;

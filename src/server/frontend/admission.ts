@@ -71,11 +71,11 @@ export class RequestCheck {
     if (found.administrator && !isAllowed) {
       const message =
         `${operation} is for the administrator only, who is ${show(this.#administrator)} at this ` +
-        `front end (its --admin says so), not ${show(user)}`;
+        `front end (set by --admin), not ${show(user)}`;
       throw new HearsayError('UNAUTHORIZED', message);
     }
     if (kind === 'client-lookup' && !found.hasLookup) {
-      const message = `nothing is looked up for ${operation}: send the update itself`;
+      const message = `${operation} has no lookup: send the update itself`;
       throw new HearsayError('INVALID', message);
     }
     return found;

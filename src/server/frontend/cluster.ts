@@ -133,8 +133,8 @@ export class FrontendCluster {
     if (this.#rival === null || this.#replicas.size > 0) return null;
     const { clusterId } = this.#identity;
     return (
-      `this front end has served cluster ${clusterId}, and reaches no replica of it, but ${this.#rival}: end ` +
-      `one of the two clusters, or start this front end again to serve that one`
+      `this front end has served cluster ${clusterId}, but reaches only ${this.#rival}: stop ` +
+      `one of the two clusters, or restart this front end to serve the other cluster`
     );
   }
 
@@ -269,7 +269,7 @@ export class FrontendCluster {
   #leaveCluster({ name, cluster }: ReplicaHello): void {
     const { discovery, handle, sink } = this.#init;
     if (discovery === null) return;
-    const words = `cluster ${this.#identity.clusterId} is gone: ${name} is of ${cluster.clusterId}`;
+    const words = `cluster ${this.#identity.clusterId} is gone: ${name} belongs to ${cluster.clusterId}`;
     sink.say('warn', `changes its cluster, because ${words}`);
     this.#isSeen = false;
     this.#identity = { ...this.#identity, clusterId: UNKNOWN_CLUSTER, generation: 0 };
@@ -319,7 +319,7 @@ export class FrontendCluster {
   #mismatch(link: LinkId, hello: ReplicaHello): HearsayError | null {
     const expected = this.#finder.expectedAt(link);
     if (expected !== null && hello.name !== expected) {
-      const message = `${expected} was expected at ${hello.address}, ${hello.name} is there; correct --members`;
+      const message = `${expected} was expected at ${hello.address}, but ${hello.name} answered; correct --members`;
       return new HearsayError('INVALID', message);
     }
     const { clusterId, generation } = hello.cluster;

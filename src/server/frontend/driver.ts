@@ -90,7 +90,10 @@ export interface FrontendInit extends Partial<FrontendFlags> {
   readonly control?: ControlProcess;
 }
 
-const OTHER_CLUSTER = new HearsayError('UNAVAILABLE', 'another cluster is served here now');
+const OTHER_CLUSTER = new HearsayError(
+  'UNAVAILABLE',
+  'this front end has switched to another cluster',
+);
 
 export class FrontendDriver {
   /** The entry for requests from this process. */
@@ -259,7 +262,7 @@ export class FrontendDriver {
     }
     const { name: service } = this.#components.service;
     if (hello.service !== '' && hello.service !== service) {
-      const message = `service ${service} is served here, not ${hello.service}`;
+      const message = `this front end serves ${service}, not ${hello.service}`;
       return new HearsayError('INVALID', message);
     }
     this.#clients.add(link);

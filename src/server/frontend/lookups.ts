@@ -49,7 +49,7 @@ export class FrontendLookups {
       lookup.isAnswered = true;
     };
     const timer = scheduler.after(timeoutMs, () => {
-      const message = `what ${operation} needs from outside was not found within ${timeoutMs} ms`;
+      const message = `the lookup for ${operation} did not finish within ${timeoutMs} ms`;
       answer(refusalOf(requestId, new HearsayError('TIMEOUT', message)));
     });
     const lookup: Lookup = { client, timer, isAnswered: false };

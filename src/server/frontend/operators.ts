@@ -156,7 +156,7 @@ export class OperatorRequests {
     const target = primaryOf(state, scheduler.monotonicMs())?.link ?? null;
     if (target !== null) return this.#relay(link, target, request);
     const message =
-      'no primary is known, and only it can change the members: it takes a majority of them that ' +
+      'no primary is known, and only the primary can change the members: a majority of them must ' +
       'reach each other; see hearsay status';
     this.#fail(link, request.requestId, message);
   }

@@ -178,7 +178,7 @@ export class Calls {
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       if (hasKey) {
-        const remedy = `with a key ${name} takes what POST /v1/lookup/${name} answers, so that every retry has the same arguments`;
+        const remedy = `with a key, send ${name} the result of POST /v1/lookup/${name}, so that every retry has the same arguments`;
         throw new HearsayError('INVALID', `${error.message}; ${remedy}`);
       }
     }

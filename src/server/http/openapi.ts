@@ -30,13 +30,13 @@ const TIMESTAMP =
 
 const PARAMETERS = {
   user: query('user', 'Who asks.', { type: 'string' }),
-  timeoutMs: query('timeoutMs', 'How long the request may take, ms.', {
+  timeoutMs: query('timeoutMs', 'Timeout of the request, in ms.', {
     type: 'integer',
     minimum: 1,
     maximum: 60_000,
     default: 10_000,
   }),
-  consistency: query('consistency', 'How fresh the answer has to be.', {
+  consistency: query('consistency', 'Read level of the query.', {
     enum: ['auto', 'causal', 'fresh'],
     default: 'auto',
   }),
@@ -49,7 +49,7 @@ const PARAMETERS = {
   timestamp: header('Hearsay-Timestamp', TIMESTAMP),
   key: header(
     'Idempotency-Key',
-    'A key of /v1/key: the same request may be sent again with it, to any front end, and is done once.',
+    'A key from /v1/key. Retry with the same key at any front end, and the update takes effect once.',
   ),
 };
 
@@ -64,8 +64,11 @@ const SCHEMAS = {
     required: ['result', 'copies'],
     properties: {
       result: { description: 'The result of a forced update; null for all others.' },
-      copies: { type: 'integer', description: 'Replicas known to have it on disk.' },
-      repeated: { type: 'boolean', description: 'It was answered before; the result is gone.' },
+      copies: { type: 'integer', description: 'Replicas known to have the update on disk.' },
+      repeated: {
+        type: 'boolean',
+        description: 'The update was answered earlier, and its result is no longer stored.',
+      },
     },
   },
   Error: {
@@ -113,7 +116,7 @@ export function openApiOf(service: Service): Json {
     '/v1/key': {
       get: {
         operationId: 'key',
-        summary: 'A key for an update that may be sent again; take it right before the update',
+        summary: 'An idempotency key for one update; fetch it right before the update',
         parameters: parameters('timestamp'),
         responses: {
           200: {
@@ -142,7 +145,7 @@ export function openApiOf(service: Service): Json {
               operationId: `update-${name}`,
               ...asked,
               parameters: parameters('user', 'minCopies', 'timeoutMs', 'timestamp', 'key'),
-              responses: answered('It is done.', ref('schemas', 'Done')),
+              responses: answered('The update is acknowledged.', ref('schemas', 'Done')),
             },
     };
     if (kind === 'query') paths[`/v1/watch/${name}`] = { get: watchOf(operation, body) };
@@ -150,7 +153,7 @@ export function openApiOf(service: Service): Json {
     paths[`/v1/lookup/${name}`] = {
       post: {
         operationId: `lookup-${name}`,
-        summary: `Complete arguments of ${name}, which it needs to be sent with a key`,
+        summary: `The complete arguments of ${name}, for a request with an idempotency key`,
         requestBody: body,
         parameters: parameters('user', 'timeoutMs'),
         responses: answered('The arguments.', { type: 'object' }),

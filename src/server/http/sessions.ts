@@ -63,7 +63,7 @@ export function readSeen(clusterId: string, texts: string): Seen {
     }
     if (cluster !== clusterId) {
       const message =
-        `Hearsay-Timestamp belongs to cluster ${cluster}, and ${clusterId} is served here: leave it out to ` +
+        `Hearsay-Timestamp belongs to cluster ${cluster}, but this front end serves ${clusterId}: leave it out to ` +
         'start a new session';
       throw new HearsayError('INVALID', message);
     }
@@ -226,7 +226,7 @@ export function readKey(text: string): UpdateIdentity {
     return { session, n: Number(n), stamp, answered: 0 };
   }
   const message =
-    `Idempotency-Key must be one that GET /v1/key gave, not ${show(text)}: it says when the update ` +
-    'was made, so that every front end gives it the same place among others';
+    `Idempotency-Key must come from GET /v1/key, not ${show(text)}: the key holds the write time, ` +
+    'so that every front end builds the same update';
   throw new HearsayError('INVALID', message);
 }

@@ -80,7 +80,7 @@ export function refusalOf(
   if (mismatch !== null || hello.role === 'frontend') return mismatch;
   if (expected !== null && hello.name !== expected) {
     return refusal(
-      `${expected} was expected at ${hello.address}, ${hello.name} is there; correct the addresses`,
+      `${expected} was expected at ${hello.address}, but ${hello.name} answered; correct the addresses`,
     );
   }
   if (hello.initialHash !== own.initialHash) {
@@ -133,7 +133,7 @@ function refusalOfName(own: ReplicaIntroduction, { name }: ReplicaHello): Hearsa
     .filter((each) => each !== ownName);
   if (others.includes(name)) return null;
   const names = others.length === 0 ? 'there are none' : others.join(', ');
-  return refusal(`${name} is none of ${ownName}'s other members (${names})`);
+  return refusal(`${name} is not among ${ownName}'s other members (${names})`);
 }
 
 /**
@@ -144,8 +144,8 @@ function refusalOfRival(state: ReplicaState, hello: ReplicaHello): HearsayError 
   const { self, peers, membership } = state;
   if (hello.memberId === self.memberId) {
     return refusal(
-      `${hello.memberId} is this replica itself (${self.boot.number}th start), and that one its ` +
-        `${hello.boot.number}th start at ${hello.address}: a data directory is for one process`,
+      `two processes run as ${hello.memberId}, start ${self.boot.number} here and ` +
+        `start ${hello.boot.number} at ${hello.address}: run one process per data directory, and never run a copy`,
     );
   }
   // A retired identity must learn of its retirement, even if its name is in use again.
@@ -176,14 +176,14 @@ function refusalOfJoiner(own: ReplicaIntroduction, hello: JoinerHello): HearsayE
   if (members !== null) {
     return new HearsayError(
       'REFUSED',
-      `the cluster of ${self.name} was started with --members, which fixes its members; a cluster that ` +
-        'others can join is started with --init',
+      `the cluster of ${self.name} was started with --members, which fixes its members; to let replicas ` +
+        'join, start a cluster with --init',
     );
   }
   if (hello.initialHash !== null && hello.initialHash !== initialHash) {
     return refusal(
       `${hello.name} was given the initial state ${hello.initialHash}, the cluster began with ` +
-        `${initialHash}: leave --import out, a replica that joins takes what the cluster has`,
+        `${initialHash}: leave --import out, because a joining replica copies the state of the cluster`,
     );
   }
   if (hello.name === self.name) return duplicate(hello.name, self.memberId);
@@ -196,7 +196,7 @@ function refusalOfJoiner(own: ReplicaIntroduction, hello: JoinerHello): HearsayE
   return new HearsayError(
     'REFUSED',
     `${DUPLICATE_NAME}: ${hello.name} is the name of ${member.id}, a member that does not answer; start ` +
-      'with --replace to take its place for good, or choose another --name',
+      'with --replace to replace that member permanently, or choose another --name',
   );
 }
 

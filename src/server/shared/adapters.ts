@@ -192,5 +192,5 @@ export function membersOf(addresses: readonly Address[]): MemberAddress[] {
 
 export function nameOf(text: string): Name {
   if (isName(text)) return text;
-  throw new HearsayError('INVALID', `"${text}" is no name: it takes ${NAME_FORM}`);
+  throw new HearsayError('INVALID', `"${text}" is not a valid name: use ${NAME_FORM}`);
 }

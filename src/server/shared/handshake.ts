@@ -43,7 +43,7 @@ export function versionMismatch(hello: Hello): HearsayError | null {
   if (low <= ownHigh && high >= ownLow) return null;
   return new HearsayError(
     'VERSION',
-    `protocol ${low} to ${high} is spoken there, ${ownLow} to ${ownHigh} here; upgrade the older side`,
+    `the peer supports protocol ${low} to ${high}, this process ${ownLow} to ${ownHigh}; upgrade the older side`,
   );
 }
 
@@ -54,7 +54,7 @@ export function serviceMismatch(own: ServiceIdentity, other: ServiceIdentity): H
   if (own.service !== other.service) {
     return new HearsayError(
       'INVALID',
-      `service ${other.service} is served there, ${own.service} here; give all processes the same --service`,
+      `the peer runs service ${other.service}, this process ${own.service}; give all processes the same --service`,
     );
   }
   const [low, high] = other.serviceVersion;
@@ -62,15 +62,15 @@ export function serviceMismatch(own: ServiceIdentity, other: ServiceIdentity): H
   if (low > ownHigh || high < ownLow) {
     return new HearsayError(
       'VERSION',
-      `service ${own.service} is of version ${low} to ${high} (schema ${other.schemaHash}) there, ` +
-        `${ownLow} to ${ownHigh} (schema ${own.schemaHash}) here; upgrade the older side`,
+      `the peer supports version ${low} to ${high} of service ${own.service} (schema ${other.schemaHash}), ` +
+        `this process ${ownLow} to ${ownHigh} (schema ${own.schemaHash}); upgrade the older side`,
     );
   }
   if (high === ownHigh && other.schemaHash !== own.schemaHash) {
     return new HearsayError(
       'VERSION',
-      `version ${high} of service ${own.service} has other tables there (schema ${other.schemaHash}) than ` +
-        `here (schema ${own.schemaHash}); run the same one everywhere: changed tables need a new version`,
+      `version ${high} of service ${own.service} has different tables at the peer (schema ${other.schemaHash}) than ` +
+        `in this process (schema ${own.schemaHash}); run the same code everywhere: changed tables need a new version`,
     );
   }
   return null;
@@ -85,7 +85,7 @@ export function clusterMismatch(own: ClusterIdentity, other: ClusterIdentity): H
   if (own.clusterId !== other.clusterId) {
     return new HearsayError(
       'INVALID',
-      `cluster ${other.clusterId} there, ${own.clusterId} here; join one of them, or give all processes the ` +
+      `the peer belongs to cluster ${other.clusterId}, this process to ${own.clusterId}; join one of them, or give all processes the ` +
         'same --members',
     );
   }

@@ -84,7 +84,7 @@ export class LevelJournal implements Journal {
   readonly #writes = new JournalWrites(
     (what, cause) =>
       `cannot write ${what} to ${this.#parts.folder}: ${reasonOf(cause)}; ` +
-      'nothing is lost that was acknowledged: repair the disk or free space, then restart',
+      'nothing acknowledged is lost: repair the disk or free space, then restart',
   );
   #closing: Promise<void> | null = null;
 

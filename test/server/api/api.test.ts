@@ -125,7 +125,7 @@ describe('the HTTP service of a front end', () => {
     expect(frontend.asked[1]?.args).to.deep.equal(args);
     const headers = await keyFrom(api);
     const refused = await ask(api, register, { body, headers });
-    expect(errorOf(refused)).to.match(/^400 INVALID: .*what POST \/v1\/lookup\/register answers/);
+    expect(errorOf(refused)).to.match(/^400 INVALID: .*the result of POST \/v1\/lookup\/register/);
     const found = await ask(api, '/v1/lookup/register?user=ann', { body });
     expect((await ask(api, register, { body: found.body, headers })).status).to.equal(200);
   });

@@ -82,7 +82,7 @@ describe('ids of updates over HTTP', () => {
       `${text}.0`,
       text.replace('.1.', '.0.'),
     ]) {
-      expect(() => readKey(wrong), wrong).to.throw(/must be one that GET \/v1\/key gave/);
+      expect(() => readKey(wrong), wrong).to.throw(/must come from GET \/v1\/key/);
     }
   });
 });

@@ -126,7 +126,7 @@ async function readKept(service: Service, data: string): Promise<InitialState | 
     return kept;
   } catch (cause) {
     if (!(cause instanceof FatalError)) throw cause;
-    throw new FatalError(`cannot go on with ${data}: ${cause.message}`, { cause });
+    throw new FatalError(`cannot use ${data}: ${cause.message}`, { cause });
   }
 }
 

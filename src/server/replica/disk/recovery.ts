@@ -166,7 +166,7 @@ function refuseDamage({ damage }: Journal): void {
 function readGroup(bytes: Uint8Array, what: string): Required<JournalContent> {
   try {
     const { place, ...content } = decodeGroup(bytes);
-    if (place === undefined) throw malformed('a group that does not say its place');
+    if (place === undefined) throw malformed('a group without its position');
     return { ...content, place };
   } catch (error) {
     throw new FatalError(

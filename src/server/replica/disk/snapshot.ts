@@ -84,7 +84,7 @@ export interface DecodedSnapshot {
 export function decodeSnapshot(bytes: Uint8Array): DecodedSnapshot {
   // A replica wrote these bytes, so the number of values needs no limit.
   const from = new FrameReader(bytes, Number.POSITIVE_INFINITY);
-  const parts = from.list('a snapshot is wanted');
+  const parts = from.list('expected a snapshot');
   if (from.value() !== FORMAT) throw wrong('of another format');
   if (parts !== PARTS) throw wrong('with parts missing');
   const valueTimestamp = VectorTimestamp.of(listIn(from.value()).map(asEntry));
@@ -96,7 +96,7 @@ export function decodeSnapshot(bytes: Uint8Array): DecodedSnapshot {
   const kept = decodeKept(from);
   const transitions = from.value();
   if (typeof transitions !== 'number' || !Number.isSafeInteger(transitions) || transitions < 0) {
-    throw wrong('without a place in its journal');
+    throw wrong('without a journal position');
   }
   from.end();
   return { state: { valueTimestamp, executed, latest, results, ...kept }, database, transitions };

@@ -75,7 +75,7 @@ function newClusterId(random: Random, earlier: string | undefined): string {
 }
 
 const NOT_FIXED =
-  'a backup was restored here, and a cluster whose members are given by --members cannot begin with one: ' +
+  'a backup was restored here, but a cluster with --members cannot start from a backup: ' +
   'start the first replica with --init, and the others with --join';
 
 /** The first state of a cluster: its founder is the only member, and has forgotten nothing. */
@@ -100,7 +100,7 @@ export async function expectSuitable(
   const { stateHash } = await initial();
   if (stateHash === initialHash) return;
   const message =
-    `${where} began with another initial state (${initialHash}) than the one wanted now ` +
+    `${where} began with another initial state (${initialHash}) than the requested one ` +
     `(${stateHash}): choose another --data, or leave --import out to keep the existing data`;
   throw new HearsayError('INVALID', message);
 }

@@ -29,7 +29,7 @@ import { SnapshotDownload } from './snapshot-download.js';
 const PAUSE_MS = 500;
 /** A member makes a snapshot and waits for its disk before the first piece. */
 const PIECE_MS = 30_000;
-const STOPPING = 'this process ends';
+const STOPPING = 'this process is stopping';
 /** The longest quote of a peer's reason. */
 const WHY_LENGTH = 200;
 /** A peer that died silently counts as connected for this long. A restarted member has also reconnected by then. */

@@ -113,7 +113,9 @@ export class ReplicaLife {
     if (this.#driver === null)
       return this.#joiner?.waitsFor ?? this.#lookout?.waitsFor ?? 'its data';
     if (!this.#driver.isMember) return 'the primary to make it a member, once it has caught up';
-    return this.#driver.waitsFor ?? (this.#driver.isCounted ? null : 'what the other members have');
+    return (
+      this.#driver.waitsFor ?? (this.#driver.isCounted ? null : 'the updates of the other members')
+    );
   }
 
   /** True for a member whose incarnation is confirmed. Before that, the process may be a copy that has to stop. */

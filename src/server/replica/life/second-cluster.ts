@@ -48,7 +48,7 @@ const isEmpty = ({ causal, forced, isWhole }: Written): boolean =>
 const FIRST_CLUSTER = 'first-cluster';
 
 export const describeFirstCluster = (name: Name, { clusterId, teller }: FirstCluster): string =>
-  `cluster ${clusterId} is there already, and ${name} is missing in it, says ${teller}`;
+  `cluster ${clusterId} already exists, and ${teller} reports ${name} as a missing member`;
 
 type Founder = Asker & { readonly place: ReplicaPlace; readonly sink: EventSink };
 
@@ -73,7 +73,7 @@ export async function giveUpSecond(
   if (forced.length > 0) {
     const where = await place.keep('lost-forced', forced);
     const what = `cluster ${identity.clusterId} has answered forced updates (${forced.length})`;
-    sink.say('error', `${what}, which cannot be ordered in another one: ${where} has them`);
+    sink.say('error', `${what}, which cannot move to another cluster: they are saved in ${where}`);
   }
   if (!isEmpty(written) && !replaces) throw twoClustersError(name, identity, place, first);
   sink.say('warn', `gives up cluster ${identity.clusterId}: ${describeFirstCluster(name, first)}`);
@@ -120,7 +120,7 @@ function twoClustersError(
     `there are two clusters: ${name} founded ${second} without its old disk, while ${clusterId}, of which ` +
       `${teller} is a member, counts ${name} as a member. Clients have written to both, so ${name} serves ` +
       `neither. To keep ${clusterId}, start ${name} with --replace: it joins, resubmits the causal updates in its ` +
-      `log, and archives ${where} with the rest. To keep ${second}, end all replicas of ` +
+      `log, and archives ${where} with the rest. To keep ${second}, stop all replicas of ` +
       `${clusterId}, or retire ${name} there, and start ${name} again`,
   );
 }
