@@ -52,7 +52,7 @@ export function refusalOfMessage(
 ): HearsayError | null {
   if (!ACCEPTED_FROM[from].has(message.kind)) {
     const sender = from === 'frontend' ? 'a front end' : `a ${from}`;
-    return new HearsayError('INVALID', `${message.kind} is not for ${sender} to send to a replica`);
+    return new HearsayError('INVALID', `${sender} may not send ${message.kind} to a replica`);
   }
   try {
     if ('records' in message) service.checkRecords(message.records);

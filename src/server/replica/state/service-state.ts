@@ -276,7 +276,7 @@ export class ServiceState {
     const { bytes = 0 } = this.#database.kept ?? {};
     if (bytes <= GIVEN_BYTES_MAX) return null;
     const [size, most] = [bytes, GIVEN_BYTES_MAX].map((each) => Math.round(each / 1e6));
-    return `has a state of ${size} MB, and can give ${most} MB to another replica`;
+    return `has a state of ${size} MB, but can send at most ${most} MB to another replica`;
   }
 
   /** Whether an external state has so many unsaved pages in memory that a snapshot is due. */
