@@ -1,7 +1,4 @@
-/**
- * Every bound in one place: docs/limits.md has a row for each and is checked against this file.
- * A constant's comment says its reason and, where there is one, its formula.
- */
+/** All limits, each with its reason and any formula. A test checks that docs/limits.md has a row for each. */
 
 export const LIMITS = {
   /** One WebSocket message. Larger ones are refused by their header, before they are read. */
@@ -10,21 +7,21 @@ export const LIMITS = {
   messageBytes: 1024 * 1024,
   /** Messages in one frame: bounds what one frame can cost to handle. */
   frameMessages: 4096,
-  /** A text in a message that is no argument: user, operation name, address, error message. */
+  /** Any text in a message other than arguments: user, operation name, address, error message. */
   stringLength: 1024,
   /** Arguments of one operation, encoded: kv values are 64 KiB, plus key and shape. */
   argumentBytes: 128 * 1024,
-  /** A line that is piped to a client: such arguments with each character written as an escape, and room. */
+  /** A line piped to a client. It fits the largest arguments with every character escaped. */
   lineBytes: 1024 * 1024,
-  /** The result of a forced update as JSON, in UTF-16 units: it is kept and sent again until it is known. */
+  /** A forced update's result as JSON, in UTF-16 units. Replicas keep and resend it until the client confirms it. */
   resultLength: 256 * 1024,
-  /** Entries of a timestamp: three members restarted 341 times each. Closing of origins lifts it. */
+  /** Entries of a timestamp: enough for three members with 341 restarts each. Closing origins frees entries. */
   timestampEntries: 1024,
-  /** Front ends that are named to others: with the longest names and addresses they fit into one message. */
+  /** Front ends announced to other processes. They fit into one message even with the longest names and addresses. */
   frontendsTold: 256,
-  /** Lists and maps within each other in arguments. */
+  /** Nesting depth of lists and maps in arguments. */
   nesting: 64,
-  /** The same in a frame: an answer may wrap stored arguments a few times, a frame wraps an answer. */
+  /** Nesting depth in a frame. An answer may wrap stored arguments a few times, and a frame wraps the answer. */
   frameNesting: 128,
   /** Records in one gossip or fetch message: about 100 bytes each. */
   gossipRecords: 2000,
@@ -32,11 +29,11 @@ export const LIMITS = {
   gossipBytes: 512 * 1024,
   /** A piece of a snapshot that a new replica is sent: one message. */
   snapshotPartBytes: 512 * 1024,
-  /** Records that came before what they depend on and wait in memory; more are dropped, to be fetched. */
+  /** Out-of-order records that wait in memory. Further records are dropped, and fetched later. */
   earlyRecords: 20_000,
   /**
-   * Records of the update log that a replica holds, about 600 bytes each, before the primary retires the
-   * members that lack the oldest of them; at twice as many it takes no new updates: OVERLOADED.
+   * Records in the update log, about 600 bytes each. Beyond this, the primary retires the members that lack the
+   * oldest records. At twice as many, the replica rejects new updates as OVERLOADED.
    */
   logRecords: 250_000,
   /**
@@ -54,13 +51,13 @@ export const LIMITS = {
   queueBytes: 16 * 1024 * 1024,
   /** Requests that wait at a replica for an update they depend on; beyond: OVERLOADED. */
   waitingRequests: 10_000,
-  /** Requests in hand beyond which an OVERLOADED replica takes no query: twice what makes it OVERLOADED. */
+  /** Open requests beyond which an OVERLOADED replica rejects queries. Twice the threshold for OVERLOADED. */
   queueForQueries: 2000,
-  /** Recoveries that were ended, of which a replica tells each peer that connects: one at a time is begun. */
+  /** Aborted recoveries that a replica reports to each connecting peer. Only one recovery runs at a time. */
   plansGivenUp: 16,
   /** Forced updates that a replica was asked for and has not answered; beyond: OVERLOADED. */
   pendingForced: 10_000,
-  /** Of those, at a primary, the ones that wait for an update they depend on; beyond: OVERLOADED. */
+  /** Forced updates that wait at the primary for their dependencies; beyond: OVERLOADED. */
   parkedForced: 1000,
   /** Forced updates that are ordered and not committed: together they fit into one message. */
   uncommittedEntries: 256,
@@ -76,29 +73,29 @@ export const LIMITS = {
   connectionBytes: 8 * 1024 * 1024,
   /** Lookups outside the cluster that a front end has under way; beyond: OVERLOADED. */
   lookups: 64,
-  /** Those of one client connection. They take seconds, and an update needs one. */
+  /** Lookups of one client connection. A lookup takes seconds, and an update needs only one. */
   connectionLookups: 8,
-  /** Connections a listener holds. At the bound the oldest that said no hello goes first. */
+  /** Connections of a listener. At the limit, the oldest connection without a hello is closed first. */
   connections: 4096,
-  /** Those of one address that are accepted: others find room, whatever one machine does. */
+  /** Accepted connections from one address, so that one machine cannot lock other machines out. */
   addressConnections: 2048,
   /** A connection without hello is closed after this long. */
   helloMs: 5000,
-  /** Connections that said no hello yet, and health checks, for which accepted ones leave room. */
+  /** Slots reserved for health checks and for connections that have not sent a hello yet. */
   newcomers: 64,
   /** Bytes a connection may send before its hello is accepted: a hello with a full timestamp, doubled. */
   helloBytes: 128 * 1024,
   /** Header of one HTTP request: a session's timestamp in it may have all its entries, in both forms. */
   httpHeaderBytes: 64 * 1024,
-  /** Body of one HTTP request: arguments with each character written as an escape, and room. */
+  /** Body of one HTTP request. It fits the largest arguments with every character escaped. */
   httpBodyBytes: 1024 * 1024,
   /** Pieces that one WebSocket message may come in: frameBytes / 4 KiB, what some libraries write at once. */
   frameFragments: 1024,
-  /** A peer that sends nothing, not even an answer to a ping, is taken for dead after this long. */
+  /** A peer that sends nothing for this long, not even a pong, counts as dead. */
   deadPeerMs: 10_000,
   /** A dialled peer that has not finished the handshake by then counts as unreachable. */
   dialMs: 5000,
-  /** A closed connection waits this long for the peer's goodbye, then it is cut. */
+  /** How long a closing connection waits for the peer's close frame. */
   closeMs: 2000,
   /** The shortest and the longest pause before a lost connection is dialled again. */
   reconnectMinMs: 100,
@@ -106,8 +103,8 @@ export const LIMITS = {
   /** Bytes a slow reader may leave unread before its connection is closed. */
   bufferedBytes: 32 * 1024 * 1024,
   /**
-   * A query may read rows for so long, ms: everything else at its replica waits meanwhile. What SQLite does before
-   * the next row is there cannot be interrupted.
+   * How long a query may read rows, ms. It blocks its replica meanwhile. SQLite can be interrupted only between
+   * rows.
    */
   queryMs: 2000,
   /** Longest deadline a request may name. */

@@ -69,7 +69,7 @@ export interface SessionError {
   readonly code: ErrorCode;
   readonly message: string;
   readonly definite: boolean;
-  /** The place of a refusal in the order of forced operations. */
+  /** The position of a refusal in the order of forced operations. */
   readonly timestamp?: VectorTimestamp;
 }
 

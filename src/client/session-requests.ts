@@ -33,7 +33,7 @@ export const isLookup = ({ call, identity }: OpenRequest): boolean =>
 export const patienceMs = (open: OpenRequest): number =>
   isLookup(open) ? LOOKUP_PATIENCE_MS : FRONTEND_PATIENCE_MS;
 
-/** Half of what a front end accepts, for it rounds each request up. */
+/** Half of what a front end accepts, because the front end rounds each request up. */
 const PIPELINE_BYTES = LIMITS.connectionBytes / 2;
 
 /** Whether one more update may begin. Otherwise it waits until an earlier one ends. */
@@ -49,7 +49,7 @@ export function begin(turn: Turn, timed: TimedCall): void {
   else beginUpdate(turn, timed, call.args);
 }
 
-/** The arguments are complete: the update gets its number, its stamp and its past, and goes out. */
+/** Gives an update with complete arguments its number, stamp and dependencies, and sends it. */
 export function beginUpdate(turn: Turn, timed: TimedCall, args: Arguments): void {
   const { state } = turn;
   state.n++;

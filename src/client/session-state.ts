@@ -1,7 +1,4 @@
-/**
- * The state of a session: its past, the stamps and numbers it gave, and the requests that are under way or wait
- * for their turn.
- */
+/** The state of a session: its dependencies, its stamps and update numbers, and its open and queued requests. */
 
 import type { SessionId } from '../base/ids.js';
 import { TimeSlots } from '../base/time-slots.js';
@@ -95,7 +92,7 @@ export interface SessionState extends SessionInit, Past {
 export const LATE_MS = 10;
 
 export function newSession({ session, user, pipeline, hasOthers }: SessionInit): SessionState {
-  // Not by a spread of `init`: V8 would take each session for an object of another kind.
+  // Spreading `init` would give each session a different hidden class in V8.
   return {
     session,
     user,

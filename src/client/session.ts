@@ -1,7 +1,6 @@
 /**
- * A client's session as a state machine without I/O: what it has seen, the
- * numbers and stamps of its updates, retries with the same id at whatever front end there is. The same
- * code runs in the library and under a simulator.
+ * A client's session as a state machine without I/O. It tracks dependencies, numbers and stamps updates, and
+ * retries them with the same id at any front end. The library and the simulator run the same code.
  */
 
 import { unreachable } from '../base/assert.js';
@@ -101,7 +100,7 @@ function onCall(turn: Turn, call: SessionCall, wallMs: number): void {
   else begin(turn, timed);
 }
 
-/** Whether there is another front end decides whether a silent one is left. */
+/** Notes whether other front ends exist. The session leaves a silent front end only if they do. */
 function onFrontends(turn: Turn, hasOthers: boolean): void {
   turn.state.hasOthers = hasOthers;
   if (!hasOthers) return;

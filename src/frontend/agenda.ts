@@ -1,17 +1,14 @@
-/**
- * When the requests under way are looked at again, if nothing happens to them before: a tick costs what those cost
- * that are due, however many there are.
- */
+/** Schedules the next check of each open request. A tick costs time only for the requests that are due. */
 
 import { COLLECT_AGAIN_MS, contentAtMs, isStuck } from './on-query.js';
 import { hasCandidate, silenceAtMs } from './routing.js';
 import type { Pending, PendingQuery, PendingUpdate } from './state.js';
 import { isOver, type Turn, wakeBy } from './turn.js';
 
-/** While requests are under way ticks come at least so often: a late one tells of a pause of this process. */
+/** The longest interval between ticks while requests are open. A late tick reveals a pause of this process. */
 const TICK_MS = 100;
 
-/** Takes out the requests that are due, oldest first; they are put off again at the end of the step. */
+/** Removes and returns the due requests, oldest first. They are rescheduled at the end of the step. */
 export function takeDue(turn: Turn): Pending[] {
   const { state, nowMs } = turn;
   const due = state.agenda.takeDue(nowMs).flatMap((id) => state.pending.get(id) ?? []);
@@ -20,7 +17,7 @@ export function takeDue(turn: Turn): Pending[] {
   return due;
 }
 
-/** At the end of a step: finds the next time for the requests to which something has happened. */
+/** Reschedules the requests that this step has touched. */
 export function putOff(turn: Turn): void {
   const { agenda, touched, pending: all } = turn.state;
   for (let pending = touched.pop(); pending !== undefined; pending = touched.pop()) {
@@ -31,7 +28,7 @@ export function putOff(turn: Turn): void {
   if (all.size > 0) wakeBy(turn, turn.nowMs + TICK_MS);
 }
 
-/** The first time at which a look may find something new. */
+/** Returns the earliest time at which a check may find something to do. */
 function dueAtMs(turn: Turn, pending: Pending): number {
   const { state, nowMs } = turn;
   const { deadlineMs, hedgeAtMs, askAgainAtMs, declined, outstanding } = pending;
@@ -45,7 +42,7 @@ function dueAtMs(turn: Turn, pending: Pending): number {
   );
 }
 
-/** Whoever acknowledged under another epoch is asked again, and hoped for until some time. */
+/** Returns when to ask again, or stop waiting for, members that acknowledged in another epoch. */
 function recountDueMs({ state, nowMs }: Turn, pending: PendingUpdate): number {
   const { acknowledged, recountAtMs, recountUntilMs } = pending;
   const epoch = state.known?.configuration.epoch;
@@ -56,7 +53,7 @@ function recountDueMs({ state, nowMs }: Turn, pending: PendingUpdate): number {
   return Number.POSITIVE_INFINITY;
 }
 
-/** `auto` is content with less after a while; a collection begins anew when a member of it has fallen silent. */
+/** Returns when `auto` falls back to a causal answer, or a quorum read restarts because a member is silent. */
 function collectionDueMs(turn: Turn, pending: PendingQuery): number {
   const { level, roundStartedAtMs, answers } = pending;
   const contentMs =

@@ -42,9 +42,9 @@ export type FrontendEvent = {
       readonly memberId: MemberId;
     }
   | { readonly kind: 'replica-down'; readonly link: LinkId }
-  /** The cluster was given up for another one, and nobody here has seen it. */
+  /** The front end has left its cluster for another cluster, which its clients have not seen. */
   | { readonly kind: 'cluster-left' }
-  /** A replica told which configuration it knows; always before it answers under it (rules C). */
+  /** A replica has reported its configuration. It always does so before it answers in that epoch (rules C). */
   | {
       readonly kind: 'configuration';
       readonly configuration: Configuration;
@@ -58,7 +58,7 @@ export type FrontendEvent = {
       /** This process's wall clock; it comes with heartbeats only. */
       readonly wallMs?: number;
     }
-  /** A client that can give an update another stamp when it is sent back for one (rule A8). */
+  /** A client has connected that can restamp a returned update (rule A8). */
   | { readonly kind: 'client-up'; readonly client: LinkId }
   | {
       readonly kind: 'client-update';
@@ -70,7 +70,7 @@ export type FrontendEvent = {
     }
   | { readonly kind: 'client-query'; readonly client: LinkId; readonly request: ClientQuery }
   | { readonly kind: 'client-down'; readonly client: LinkId }
-  /** All input that had arrived has been taken in; what was gathered may go out. */
+  /** All available input is processed, so batched output may be sent. */
   | { readonly kind: 'flush' }
   /** The time asked for with a `wake` effect has come. */
   | { readonly kind: 'tick' }

@@ -1,7 +1,7 @@
 /**
- * Another configuration is in force, or one that was known is activated (rules C). What replicas have
- * said is looked at again in its light: copies are those of its members under its label, collections
- * begin anew, and whoever is no member any more is not waited for. No request fails by it.
+ * Re-evaluates open requests when a configuration changes or is activated (rules C). Only copies from the new
+ * epoch's members count, quorum reads restart, and no request waits for a former member. The change fails no
+ * request.
  */
 
 import { trace } from '../base/followed-requests.js';
@@ -58,7 +58,7 @@ export function forgetAbsent({ known, replicas }: Pick<FrontendState, 'known' | 
   }
 }
 
-/** Nobody waits for a replica that is no member any more; what became of an update there is unknown. */
+/** Stops waiting for former members. The outcome of an update sent to them is unknown. */
 function forgetStrangers(state: FrontendState, pending: Pending): void {
   for (const name of [...pending.outstanding.keys()]) {
     const replica = state.replicas.get(name);

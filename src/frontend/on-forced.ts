@@ -1,7 +1,7 @@
 /**
- * A forced update goes to the primary and to one more replica, which passes it on and answers as well
- * (rule B5): the first answer wins, for there is only one. Until then more replicas
- * are asked, and each new primary.
+ * Sends a forced update to the primary and to one more replica, which forwards it and also answers (rule B5). The
+ * update has only one result, so the first answer wins. Until then the front end tries more replicas, and each new
+ * primary.
  */
 
 import { traceRequest } from '../base/followed-requests.js';
@@ -49,7 +49,7 @@ export function startForced(
   advanceForced(turn, pending);
 }
 
-/** Sees to it that the primary is asked, and one more. */
+/** Ensures that the primary and one more replica are asked. */
 export function advanceForced(turn: Turn, pending: PendingForced): void {
   const { state, nowMs } = turn;
   const primary = primaryOf(state, nowMs);
@@ -60,7 +60,7 @@ export function advanceForced(turn: Turn, pending: PendingForced): void {
   if (awaited(state, pending, nowMs) === 0) refuseIfAllDid(turn, pending);
 }
 
-/** Asks `count` more replicas, the primary first, as far as there are any. */
+/** Asks up to `count` more replicas, the primary first. */
 function askMore(turn: Turn, pending: PendingForced, count: number): void {
   const { state, nowMs } = turn;
   const primary = primaryOf(state, nowMs);
@@ -71,7 +71,7 @@ function askMore(turn: Turn, pending: PendingForced, count: number): void {
   sendUpdate(turn, pending, asked, `forced, ${hint}`);
 }
 
-/** The primary of the latest view that a replica says it hears, if it can be asked. */
+/** Returns the primary of the latest view that a replica reports, if that primary can be asked. */
 export function primaryOf(state: FrontendState, nowMs: number): Replica | null {
   let latest: Replica['primary'] = null;
   for (const { link, primary, lastHeardMs } of state.replicas.values()) {
@@ -84,7 +84,7 @@ export function primaryOf(state: FrontendState, nowMs: number): Replica | null {
   return replica.status.value === 'OFFLINE' ? null : replica;
 }
 
-/** A replica's word of who is primary is believed for this long. */
+/** How long a replica's report of the primary stays valid. */
 const HINT_MS = 2000;
 
 export function onForcedAnswered(
@@ -133,7 +133,7 @@ export function onForcedDeclined(
   advanceForced(turn, pending);
 }
 
-/** Time goes by: more replicas are asked. */
+/** Asks more replicas if the answer is overdue. */
 export function tickForced(turn: Turn, pending: PendingForced): void {
   const { state, nowMs } = turn;
   if (nowMs >= pending.deadlineMs) return expire(turn, pending);

@@ -1,9 +1,10 @@
 /**
- * A query goes to two replicas at once (rule A10). `causal` takes the first answer.
- * `fresh` merges the `replicaTS` of R members of the present epoch as of after the query's arrival with
- * what was acknowledged before that epoch (rule C4), and takes an answer that covers the merge;
- * when none does, it asks again with the merge as `prev`. `auto` is `fresh` while R members answer, else
- * `causal`.
+ * Sends a query to two replicas at once (rule A10).
+ * - `causal` returns the first answer.
+ * - `fresh` reads the `replicaTS` of R members of the current epoch, after the query has arrived. It merges them
+ *   with all that was acknowledged before that epoch (rule C4), and returns an answer that covers the merge. If no
+ *   answer does, it asks again with the merge as `prev`.
+ * - `auto` is `fresh` while R members answer, else `causal`.
  */
 
 import { traceRequest } from '../base/followed-requests.js';
@@ -43,20 +44,20 @@ import {
   conclude,
 } from './turn.js';
 
-/** After this long `auto` is content with a causal answer; never more than half of its time. */
+/** After this long, or half of its timeout if that is less, `auto` accepts a causal answer. */
 const AUTO_PATIENCE_MS = 1000;
 
-/** A collection that found too few counted members begins anew after this long. */
+/** A quorum read that found too few members in sync restarts after this long. */
 export const COLLECT_AGAIN_MS = 300;
 
-/** Two are asked even where one would do: the faster one answers. */
+/** Ask two replicas even if one is enough, and use the faster answer. */
 const ASKED_AT_ONCE = 2;
 
 export function startQuery(turn: Turn, client: LinkId, request: ClientQuery): void {
   start(turn, client, request, request.consistency, null, 'causal');
 }
 
-/** The precondition of an update, as a query at level `auto` (rule A9); the update follows. */
+/** Runs an update's precondition as a query at level `auto`, before the update is sent (rule A9). */
 export function startPrecondition(
   turn: Turn,
   client: LinkId,
@@ -94,7 +95,7 @@ function start(
   advanceQuery(turn, pending);
 }
 
-/** Answers the client if an answer is good enough; else sees to it that enough replicas are asked. */
+/** Answers the client if an answer is good enough. Otherwise ensures that enough replicas are asked. */
 export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   const { state, nowMs } = turn;
   const { level, target, answers } = pending;
@@ -106,7 +107,7 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   }
   const missing = stillWanted(turn, pending) - awaited(state, pending, nowMs);
   if (missing > 0) askMore(turn, pending, missing);
-  // No replica is left to ask: `auto` takes what there is.
+  // No replica is left to ask, so `auto` falls back to a causal answer.
   if (level === 'auto' && awaited(state, pending, nowMs) === 0)
     answerFrom(turn, pending, answers, 'causal');
 }
@@ -138,7 +139,7 @@ function freshAnswers(turn: Turn, pending: PendingQuery, target: Target): Given[
 const isOfSecondRound = ({ round, requestIds }: PendingQuery, { requestId }: Answer): boolean =>
   round === 2 && requestId === requestIds.at(-1);
 
-/** An answer covers the cut, which was part of its `prev`: what it shows less of is closed (rules D). */
+/** Lowers the cut by an answer that covers it. An origin with a lower count in the answer is closed (rules D). */
 function learnClosed({ state: { known } }: Turn, { valueTimestamp }: Answer): void {
   if (known !== null && known.cut !== null) known.cut = closedSince(known.cut, valueTimestamp);
 }
@@ -151,7 +152,7 @@ function stillWanted(turn: Turn, pending: PendingQuery): number {
   return pending.tried.size === 0 ? Math.max(uncollected, ASKED_AT_ONCE) : uncollected;
 }
 
-/** Asks `count` more replicas, as far as there are any. */
+/** Asks up to `count` more replicas. */
 export function askMore(turn: Turn, pending: PendingQuery, count: number): void {
   const { state, nowMs } = turn;
   const asked = candidates(state, pending, pending.session, nowMs).slice(0, count);
@@ -197,7 +198,7 @@ function messageOf(turn: Turn, pending: PendingQuery): Query {
   };
 }
 
-/** No answer covers the target: two replicas are asked to wait until theirs does. */
+/** Asks two replicas to answer once they cover the target, because no answer so far does. */
 function secondRound(turn: Turn, pending: PendingQuery): void {
   beginRound(turn, pending, 2);
   const { prev, alternative = prev } = messageOf(turn, pending);
@@ -210,19 +211,19 @@ function secondRound(turn: Turn, pending: PendingQuery): void {
   askMore(turn, pending, ASKED_AT_ONCE);
 }
 
-/** Another epoch has begun: the word of members of the last one does not count, and the collection begins anew. */
+/** Restarts the quorum read, because reports from the previous epoch do not count. */
 export function onNewEpoch(turn: Turn, pending: PendingQuery): void {
   if (pending.level === 'causal') advanceQuery(turn, pending);
   else collectAnew(turn, pending);
 }
 
-/** The cut is known: a collection that waited for it is complete. */
+/** Completes a quorum read that waited for the cut. */
 export function onActivated(turn: Turn, pending: PendingQuery): void {
   setTarget(turn, pending);
   advanceQuery(turn, pending);
 }
 
-/** Collects anew: a member whose word was taken has gone away, or too few were counted. */
+/** Restarts the quorum read after a reporting member has gone, or too few members were in sync. */
 export function collectAnew(turn: Turn, pending: PendingQuery): void {
   pending.collected.clear();
   pending.target = null;
@@ -265,7 +266,7 @@ export function onCollected(
   advanceQuery(turn, pending);
 }
 
-/** Takes a member's word into the collection, if it counts and belongs to the present round. */
+/** Adds a member's report to the quorum read, if the report counts and belongs to the current round. */
 function collect(
   turn: Turn,
   pending: PendingQuery,
@@ -280,7 +281,7 @@ function collect(
   setTarget(turn, pending);
 }
 
-/** Where R members of an epoch in force have told: what they hold, and what was held before it. */
+/** Sets the target once R members of an activated epoch have reported: their logs, merged with the epoch's cut. */
 function setTarget({ state }: Turn, pending: PendingQuery): void {
   const cut = state.known?.cut ?? null;
   if (cut === null || pending.collected.size < collectionSize(state)) return;
@@ -295,7 +296,7 @@ export function onQueryDeclined(
 ): void {
   if (message.requestId === pending.requestIds.at(-1)) pending.outstanding.delete(replica.name);
   pending.declined.set(replica.name, message);
-  // A query that one replica cannot take as it stands, no other one can.
+  // Every replica would reject this query in the same way.
   if (!ERROR_CODES[message.code].retriable) {
     return fail(turn, pending, message.code, message.message, true);
   }
@@ -344,7 +345,7 @@ function finish(
   });
 }
 
-/** The slower replicas need not answer any more; told at the next flush, unless they have by then. */
+/** Cancels the query at the slower replicas with the next flush, unless they answer first. */
 export function noteCancelled(turn: Turn, pending: PendingQuery): void {
   if (pending.outstanding.size === 0) return;
   const requestId = pending.requestIds.at(-1) as number;
@@ -352,11 +353,11 @@ export function noteCancelled(turn: Turn, pending: PendingQuery): void {
   turn.state.toCancel.set(requestId, new Set(links));
 }
 
-/** When `auto` and `causal` take whatever answer there is. */
+/** Returns the time from which `auto` and `causal` accept any answer. */
 export const contentAtMs = ({ startedAtMs, deadlineMs }: PendingQuery): number =>
   startedAtMs + Math.min(AUTO_PATIENCE_MS, (deadlineMs - startedAtMs) / 2);
 
-/** Time goes by: more replicas are asked, collections begin anew, `auto` lowers its sights. */
+/** Handles a query's timers: asks more replicas, restarts the quorum read, or lets `auto` fall back. */
 export function tickQuery(turn: Turn, pending: PendingQuery): void {
   const { nowMs } = turn;
   if (pending.level !== 'fresh' && nowMs >= contentAtMs(pending)) {
@@ -375,7 +376,7 @@ export function tickQuery(turn: Turn, pending: PendingQuery): void {
   advanceQuery(turn, pending);
 }
 
-/** A collection found too few counted members, or waits for what only a silent member holds. */
+/** Whether a quorum read found too few members in sync, or waits for records that only a silent member holds. */
 export function isStuck(turn: Turn, pending: PendingQuery): boolean {
   if (pending.level === 'causal') return false;
   if (pending.target === null) return awaited(turn.state, pending, turn.nowMs) === 0;

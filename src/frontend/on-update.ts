@@ -1,11 +1,11 @@
 /**
- * An update goes to two replicas at once and is answered when w members hold it durably.
- * One that does not answer is replaced by another; when only one is left, the answer says
- * `copies: 1`, unless the client asked for two.
+ * Sends a causal update to two replicas at once, and answers when w members hold it durably. Another replica
+ * replaces one that does not answer. If only one replica is left, the answer has `copies: 1`, unless the client
+ * demanded two.
  *
- * Copies are acknowledgements of distinct members of the present epoch, all with its label (rules C).
- * A member that acknowledged under another label holds the update all the same: it is asked again until
- * its label is the present one, and while its word is missing the update's outcome is unknown.
+ * A copy is an acknowledgement from a distinct member, labelled with the current epoch (rules C). A member that
+ * acknowledged in another epoch still holds the update. The front end asks it again until its epoch matches.
+ * Meanwhile the update's outcome is unknown.
  */
 
 import { traceRequest } from '../base/followed-requests.js';
@@ -35,10 +35,10 @@ import {
   conclude,
 } from './turn.js';
 
-/** A member whose label was another one is asked again after this long, at first … */
+/** The initial delay before a member that acknowledged in another epoch is asked again. */
 const RECOUNT_MS = 50;
 
-/** … and hoped for until now: taking up a configuration takes as long as a write or two. */
+/** How long to wait for such a member. Adopting a configuration takes one or two disk writes. */
 const RECOUNT_PATIENCE_MS = 2000;
 
 export function startUpdate(
@@ -62,7 +62,7 @@ export function startUpdate(
   advanceUpdate(turn, pending);
 }
 
-/** Answers the client if enough is known; else sees to it that enough replicas are asked. */
+/** Answers the client if enough is known. Otherwise ensures that enough replicas are asked. */
 export function advanceUpdate(turn: Turn, pending: PendingUpdate): void {
   const { state, nowMs } = turn;
   const wanted = copiesWanted(state);
@@ -72,13 +72,13 @@ export function advanceUpdate(turn: Turn, pending: PendingUpdate): void {
   const expected = copies + hopedFor + awaited(state, pending, nowMs);
   if (expected < wanted) askMore(turn, pending, wanted - expected);
   if (hopedFor + awaited(state, pending, nowMs) > 0) return;
-  // Nobody is left to be asked.
+  // No replica is left to ask.
   if (holders(turn, pending).length >= Math.max(1, pending.request.minCopies))
     succeed(turn, pending);
   else if (pending.acknowledged.size === 0) refuseIfAllDid(turn, pending);
 }
 
-/** An acknowledgement counts if it was given by a member of the present epoch, with its label. */
+/** Whether an acknowledgement comes from a current member and carries the current epoch. */
 function isCopy({ state }: Turn, name: Name, message: Acknowledged): boolean {
   const replica = state.replicas.get(name);
   return replica !== undefined && isOfEpoch(state, replica, message);
@@ -90,13 +90,13 @@ function countCopies(turn: Turn, { acknowledged }: PendingUpdate): number {
   return count;
 }
 
-/** Acknowledgements that count, with the names of who gave them. */
+/** Returns the acknowledgements that count as copies, with their replicas' names. */
 const copiesOf = (turn: Turn, { acknowledged }: PendingUpdate): (readonly [Name, Acknowledged])[] =>
   [...acknowledged].filter(([name, message]) => isCopy(turn, name, message));
 
 /**
- * Acknowledgements for an answer with fewer copies than wanted. Where none of them counts, one will do: the update
- * is durable there, though that start is not claimed, or its label is another one.
+ * Returns the acknowledgements for an answer with too few copies. If none counts as a copy, any one is enough. The
+ * update is durable at that replica, even if its start is unclaimed or its epoch differs.
  */
 function holders(turn: Turn, pending: PendingUpdate): (readonly [Name, Acknowledged])[] {
   const copies = copiesOf(turn, pending);
@@ -118,14 +118,14 @@ function uncounted(
   return found;
 }
 
-/** The epoch is another one: what was acknowledged before counts when it is said again. */
+/** Handles a new epoch. Earlier acknowledgements count only once they are repeated. */
 export function recount(turn: Turn, pending: PendingUpdate): void {
   pending.recountAtMs = turn.nowMs + RECOUNT_MS;
   pending.recountUntilMs = turn.nowMs + RECOUNT_PATIENCE_MS;
   advanceUpdate(turn, pending);
 }
 
-/** Time goes by: more replicas are asked, and again those whose word did not count. */
+/** Handles an update's timers: asks more replicas, and asks again those whose acknowledgement did not count. */
 export function tickUpdate(turn: Turn, pending: PendingUpdate): void {
   const { state, nowMs } = turn;
   if (nowMs >= pending.deadlineMs) return expire(turn, pending);
@@ -142,7 +142,7 @@ export function tickUpdate(turn: Turn, pending: PendingUpdate): void {
   advanceUpdate(turn, pending);
 }
 
-/** Asks `count` more replicas, as far as there are any. */
+/** Asks up to `count` more replicas. */
 function askMore(turn: Turn, pending: PendingUpdate, count: number): void {
   const { state, nowMs } = turn;
   const { session } = pending.request;
@@ -172,8 +172,8 @@ export function onUpdateDeclined(
 
 function succeed(turn: Turn, pending: PendingUpdate): void {
   const copies = holders(turn, pending);
-  // A session's past has two forms. One names the records of one replica of the session's pair, the other those of
-  // the other replica. So whichever of the two is gone, one form is whole where the other replica is (A7).
+  // A session's dependencies have two forms, one for the records of each replica in its pair. If either replica
+  // fails, the other replica still holds one complete form (A7).
   const [first, ...others] = copies.toSorted(([one], [other]) => (one < other ? -1 : 1));
   if (first === undefined) return;
   for (const { failure } of pending.acknowledged.values()) {
@@ -207,7 +207,7 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
   });
 }
 
-/** The time is up: one durable copy is an answer, none is an error that says what is known. */
+/** Ends an update at its deadline. One durable copy is a success, unless the client demanded two. */
 function expire(turn: Turn, pending: PendingUpdate): void {
   const { minCopies } = pending.request;
   const copies = holders(turn, pending).length;
@@ -219,7 +219,7 @@ function expire(turn: Turn, pending: PendingUpdate): void {
   }
   const told = [...pending.declined.values()].find(({ code }) => code !== 'UNAVAILABLE');
   if (told !== undefined) return fail(turn, pending, told.code, told.message, false);
-  // Where it was sent, it was declined, or what became of it is not known.
+  // Each replica that was sent the update has declined it, or its outcome is unknown.
   const neverSent = !pending.wasSent && !pending.unknown && pending.request.attempt === 1;
   fail(turn, pending, 'UNAVAILABLE', `no replica accepted the update in time; ${reach}`, neverSent);
 }

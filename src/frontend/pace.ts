@@ -1,30 +1,30 @@
 /**
- * Refuses requests that would be answered too late. Done too late, one costs as much as in time; where queues
- * are longer than patience, nothing else is done any more, and nobody is answered. How long a new request would
- * wait is judged by those of its kind that are under way, and by how fast they were answered lately.
+ * Rejects requests that would miss their deadline. A late answer costs as much as a timely one, so once queues
+ * outlast the timeouts, all work is wasted. The wait is estimated from the open requests of the same kind and their
+ * recent answer rate.
  */
 
 export interface Pace {
   underWay: number;
-  /** In time, since `sinceMs`. */
+  /** Requests answered in time since `sinceMs`. */
   answered: number;
   sinceMs: number;
-  /** Answers a millisecond. A calm hour is no sign of weakness, so it falls slowly. */
+  /** Answers per millisecond. The rate decays slowly, because low traffic does not mean low capacity. */
   perMs: number;
 }
 
 export type Paces = Readonly<Record<'update' | 'forced' | 'query', Pace>>;
 
-/** So many are always taken: they say how fast it goes. */
+/** This many open requests are always admitted, so that the rate can be measured. */
 const ALWAYS_TAKEN = 64;
 
 const LOOK_MS = 250;
-/** What is left of the pace from one look to the next, at least. */
+/** The least fraction of the rate that one measurement carries over to the next. */
 const KEPT = 0.9;
 
-/** Part of its time that a request may wait: judged a little wrongly, it is still in time. */
+/** The fraction of its timeout that a request may wait. The rest allows for a wrong estimate. */
 const SHARE = 0.5;
-/** While answers take a smaller part of it, there is no queue to speak of. */
+/** While latency is below this fraction of the timeout, the queue is negligible. */
 const CALM_SHARE = 0.125;
 
 const newPace = (): Pace => ({
@@ -44,7 +44,7 @@ export function wouldBeLate(
   nowMs: number,
 ): boolean {
   const passedMs = nowMs - pace.sinceMs;
-  // Answers come in groups: a short time says little.
+  // Answers arrive in batches, so a short interval would distort the rate.
   const latelyPerMs = pace.answered / Math.max(passedMs, LOOK_MS / 5);
   if (passedMs >= LOOK_MS) {
     // A standstill has other reasons than too many requests.

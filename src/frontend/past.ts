@@ -1,6 +1,6 @@
 /**
- * What a session has seen, in its two forms (rule A7): both name the same updates, each by other records of them,
- * and either will do.
+ * A session's dependencies, in two forms (rule A7). Both forms name the same updates, by different records. A
+ * replica needs to cover only one form.
  */
 
 import type { Origin } from '../base/ids.js';
@@ -8,11 +8,11 @@ import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 
 export interface Past {
   prev: VectorTimestamp;
-  /** The same past by the other records of the session's updates; the same object where there are none. */
+  /** The same dependencies by the updates' second records. The same object as `prev` if there are none. */
   alternative: VectorTimestamp;
 }
 
-/** Takes what was told into both forms of the past; `other` is the same by its other record. */
+/** Merges a reply into both forms. `other` is the timestamp of the update's second record. */
 export function learn(state: Past, timestamp: VectorTimestamp, other?: VectorTimestamp): void {
   const isOneForm = other === undefined && state.alternative === state.prev;
   state.prev = state.prev.merge(timestamp);
@@ -21,10 +21,10 @@ export function learn(state: Past, timestamp: VectorTimestamp, other?: VectorTim
 }
 
 /**
- * Origins leave the timestamps once every replica holds all that counts of them (rules D). An answer
- * covers one of the two forms of its request's past, in which such origins count no more: so whatever
- * both forms name, and the answer does not, has left. What only one of them names may be missing because
- * the answer covers the other: it stays.
+ * Removes dropped origins from the dependencies. An origin leaves the timestamps once every replica holds all its
+ * valid records (rules D). An answer covers one form of its request's dependencies, so an origin that both forms
+ * name and the answer omits was dropped. An origin in only one form stays, because the answer may cover the other
+ * form.
  */
 export function forgetClosed(
   state: Past,

@@ -1,7 +1,7 @@
 /**
- * Which replicas a request goes to: ACTIVE before OVERLOADED, never OFFLINE, silent ones last; among
- * equals in an order fixed by the session, so that a session keeps its pair and mostly finds its own
- * writes there (rendezvous hashing).
+ * Chooses replicas for a request: ACTIVE before OVERLOADED, silent replicas last, and never OFFLINE. Rendezvous
+ * hashing on the session breaks ties. A session therefore keeps its pair of replicas, and usually finds its own
+ * writes there.
  */
 
 import { ERROR_CODES } from '../base/errors.js';
@@ -14,7 +14,7 @@ const SILENT_AFTER_MS = 2000;
 export const isSilent = (replica: Replica, nowMs: number): boolean =>
   nowMs - replica.lastHeardMs > SILENT_AFTER_MS;
 
-/** When the first of these falls silent that is not, unless it is heard before. */
+/** Returns when the next of these replicas will count as silent, unless it is heard first. */
 export function silenceAtMs(
   { replicas }: FrontendState,
   names: Iterable<Name>,
@@ -34,7 +34,7 @@ function mayBeAsked(state: FrontendState, { tried }: Pending, replica: Replica):
   return !tried.has(replica.name) && isMember(state, replica);
 }
 
-/** Somebody may be asked in this round. */
+/** Whether any replica can still be asked in this round. */
 export function hasCandidate(state: FrontendState, pending: Pending): boolean {
   for (const replica of state.replicas.values()) {
     if (mayBeAsked(state, pending, replica)) return true;
@@ -60,17 +60,17 @@ export function candidates(
   return ranked.map(({ replica }) => replica);
 }
 
-/** A replica that declined for the time being is asked again after this long. */
+/** A replica that declined with a retriable error is asked again after this long. */
 export const ASK_AGAIN_MS = 1000;
 
-/** Lets a replica be asked again that declined for the time being, and has another status now. */
+/** Allows a retry at a replica that declined with a retriable error and has since changed its status. */
 export function forgive(pending: Pending, name: Name): void {
   const declined = pending.declined.get(name);
   if (declined === undefined || pending.outstanding.has(name)) return;
   if (ERROR_CODES[declined.code].retriable) pending.tried.delete(name);
 }
 
-/** Lets those be asked again that could not take the request when they were asked. */
+/** Allows a retry at the replicas that declined with a retriable error. */
 export function forgiveDeclined(pending: Pending, nowMs: number): void {
   if (nowMs < pending.askAgainAtMs) return;
   pending.askAgainAtMs = nowMs + ASK_AGAIN_MS;
@@ -78,8 +78,8 @@ export function forgiveDeclined(pending: Pending, nowMs: number): void {
 }
 
 /**
- * Requests whose answers are counted on: those sent to a replica that is not silent and has not gone
- * OFFLINE since, which answers them as a rule but is about to go.
+ * Counts the answers to rely on. Excludes silent replicas, and OFFLINE replicas, which usually answer but are about
+ * to stop.
  */
 export function awaited(state: FrontendState, pending: Pending, nowMs: number): number {
   let count = 0;

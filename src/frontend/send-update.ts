@@ -1,4 +1,4 @@
-/** Sending an update to replicas, causal or forced: the request is the same. */
+/** Sends an update to replicas. Causal and forced updates use the same request. */
 
 import { traceRequest } from '../base/followed-requests.js';
 import type { Name } from '../base/ids.js';
@@ -12,7 +12,7 @@ const REPLICA_SHARE = 0.9;
 export const replicaTimeoutMs = (deadlineMs: number, nowMs: number): number =>
   Math.max(1, Math.floor((deadlineMs - nowMs) * REPLICA_SHARE));
 
-/** Sends it to all of these, unless its client has to give it another stamp first; `detail` is for the story. */
+/** Sends an update to these replicas, unless the client has to restamp it first. `detail` is for the event log. */
 export function sendUpdate(
   turn: Turn,
   pending: PendingUpdate | PendingForced,
@@ -35,7 +35,7 @@ export function sendUpdate(
     args: request.args,
     user: request.user,
     timeoutMs: replicaTimeoutMs(pending.deadlineMs, turn.nowMs),
-    // Nobody sends the body of a forced update onward: the primary does.
+    // A forced update has no holders, because the primary distributes its body.
     holders: pending.kind === 'update' ? names : [],
     ...(request.alternative === undefined ? {} : { alternative: request.alternative }),
     ...(request.repeats === undefined ? {} : { repeats: request.repeats }),
@@ -44,7 +44,7 @@ export function sendUpdate(
   for (const replica of asked) {
     if (replica.link === null) continue;
     pending.tried.add(replica.name);
-    // Asked again after a new connection: what it said before counts no more.
+    // The replica is asked again after reconnecting, so its earlier refusal does not count.
     pending.declined.delete(replica.name);
     pending.outstanding.set(replica.name, { link: replica.link, atMs: turn.nowMs });
     turn.effects.push({ kind: 'send', link: replica.link, message });

@@ -1,7 +1,8 @@
 /**
- * Where stamps decide, an update has to win over all that was done before it was sent, and a client's clock
- * may be wrong (rule A8). So a front end tells sessions the cluster's clock, hears the greatest stamp
- * from its replicas, and sends an update back whose stamp would lose: once, and before any replica has it.
+ * Keeps stamps in real-time order although a client's clock may be wrong (rule A8). An update must win over all
+ * updates that completed before it was sent. So a front end reports the cluster's clock to sessions, and learns the
+ * greatest stamp from its replicas. If an update's stamp would lose, the front end returns the update once, before
+ * any replica has it.
  */
 
 import { traceRequest } from '../base/followed-requests.js';
@@ -17,7 +18,7 @@ import {
 } from './state.js';
 import { conclude, type Turn } from './turn.js';
 
-/** A stamp further than this from the cluster's clock is of a session that does not know it. */
+/** A stamp further than this from the cluster's clock comes from a session that does not know that clock. */
 const STAMP_OFF_MS = 1000;
 
 /** A clock may lose this much against this process's between two heartbeats. */
@@ -40,7 +41,7 @@ export function plausibleTime({ wallMs, floorMs }: Heartbeat, ownWallMs: number 
   return wallMs - confirmedMs > UNCONFIRMED_LEAD_MS ? confirmedMs : wallMs;
 }
 
-/** A replica's wall clock, by its heartbeat; 0: it does not know it yet. */
+/** Records a replica's wall clock from its heartbeat. 0 means that the replica has no reading yet. */
 export function hearClock(
   { nowMs }: Turn,
   replica: { clockAheadMs: number | null },
@@ -49,12 +50,15 @@ export function hearClock(
   if (wallMs === 0) return;
   const aheadMs = wallMs - nowMs;
   const known = replica.clockAheadMs;
-  // A heartbeat that was held up tells of a moment that is over: the greatest counts, unless the clock was set.
+  // A delayed heartbeat is behind, so keep the greatest reading, unless the clock was set.
   const isSet = known === null || Math.abs(aheadMs - known) > STAMP_OFF_MS;
   replica.clockAheadMs = isSet ? aheadMs : Math.max(aheadMs, known - DRIFT_MS);
 }
 
-/** The median of the members' clocks, of two the earlier one: who is ahead is refused. Null: none is known. */
+/**
+ * Returns the median of the members' clocks, or null. Of two it picks the earlier, since replicas reject future
+ * stamps.
+ */
 export function clusterClockMs(state: FrontendState, nowMs: number): number | null {
   const clocks: number[] = [];
   for (const replica of state.replicas.values()) {
@@ -75,9 +79,9 @@ export const newRestamping = (): Restamping => ({
 });
 
 /**
- * Called before an update is sent to its first replica; answers whether it is not to be sent: it went back
- * to its client, or is an old copy of one that did. Each update is looked at once: what is greater by the
- * time it comes again was not done when it was called.
+ * Checks an update's stamp before the first send. Returns true if the update was returned to its client, or is an
+ * old copy of a returned update. Each update is checked once, because a greater stamp that appears later belongs to
+ * a concurrent update.
  */
 export function wasSentBack(turn: Turn, pending: PendingUpdate | PendingForced): boolean {
   const { state } = turn;
@@ -90,7 +94,7 @@ export function wasSentBack(turn: Turn, pending: PendingUpdate | PendingForced):
   if (known.session !== session) return false;
   forgetAnswered(known, request.answered);
   const before = known.sentBack.get(n);
-  // An old copy of it: with this stamp the update is another one, and is not to be done.
+  // An old copy has the rejected stamp. It would be a different update, and must not execute.
   const isOld = before !== undefined && compareStamps(before, stamp) === 0;
   if (isOld || n <= known.answered) {
     conclude(turn, pending);

@@ -1,7 +1,6 @@
 /**
- * All that a front end knows: who the members are, which replicas can be reached, and the requests under
- * way. It keeps nothing of a client between requests: what a session has seen travels with each request
- * as `prev`, so a client may move to another front end at any time.
+ * The state of a front end: the members, the reachable replicas and the open requests. A session's dependencies
+ * travel with each request as `prev`, so a client may move to another front end at any time.
  */
 
 import { FollowedRequests } from '../base/followed-requests.js';
@@ -33,7 +32,7 @@ export type LinkId = number;
 
 export interface FrontendIdentity {
   readonly name: Name;
-  /** Names of all members, where they are given once for all; null: replicas tell who they are. */
+  /** The names of all static members, or null if the replicas report the members. */
   readonly members: readonly Name[] | null;
   /** Request ids count up from here, below 2^30: another start counts from elsewhere. */
   readonly firstRequestId: number;
@@ -44,7 +43,7 @@ export interface FrontendTuning {
   readonly trace: boolean;
 }
 
-/** The newest configuration that a replica told. */
+/** The newest configuration that a replica has reported. */
 export interface KnownConfiguration {
   readonly configuration: Configuration;
   /** Every fresh answer must reflect this as well; null until the configuration is activated (rule C4). */
@@ -66,9 +65,9 @@ export interface Replica {
   memberId: MemberId | null;
   status: ReplicaStatus;
   lastHeardMs: number;
-  /** The primary that it hears, itself perhaps, and of which view. */
+  /** The primary that the replica hears, which may be itself, and that primary's view. */
   primary: ForcedStanding['primary'];
-  /** How far its wall clock is ahead of this process's monotonic one; null: it did not say. */
+  /** The replica's wall clock minus this process's monotonic clock, or null if unknown. */
   clockAheadMs: number | null;
   /** The records that it last reported to hold. */
   holds: VectorTimestamp;
@@ -84,24 +83,24 @@ export interface Asked {
 }
 
 export interface PendingBase {
-  /** Ids under which replicas know it; the last one is that of the present round. */
+  /** The request's ids at the replicas. The last id belongs to the current round. */
   readonly requestIds: number[];
   readonly client: LinkId;
   readonly clientRequestId: number;
-  /** How many requests it counts for, among those of its connection. */
+  /** How much the request counts towards its connection's limit. */
   readonly weight: number;
   /** The size of its arguments. */
   readonly bytes: number;
   readonly deadlineMs: number;
   /** When one more replica is asked. */
   hedgeAtMs: number;
-  /** When those that declined for the time being may be asked again. */
+  /** When replicas that declined with a retriable error may be asked again. */
   askAgainAtMs: number;
   /** Replicas asked in this round that have neither answered nor declined. */
   readonly outstanding: Map<Name, Asked>;
   /** Replicas not to be asked again in this round. */
   readonly tried: Set<Name>;
-  /** Replicas that did not take the request, with their words. */
+  /** Replicas that declined the request, with their reasons. */
   readonly declined: Map<Name, Declined>;
 }
 
@@ -112,16 +111,16 @@ interface PendingUpdateBase extends PendingBase {
   readonly request: CheckedUpdate;
   /** The update was sent to a replica, whatever came of that. */
   wasSent: boolean;
-  /** The connection to a replica that had it broke: a refusal of the others is not definite. */
+  /** The connection to a replica that had the update broke, so refusals by other replicas are not definite. */
   unknown: boolean;
-  /** A replica could not tell whether it was executed long ago: no refusal is definite any more. */
+  /** A replica may have forgotten whether the update was executed, so no refusal is definite. */
   doubtful: boolean;
 }
 
-/** A causal update: it is durable where it is acknowledged. */
+/** A causal update. It is durable at each replica that has acknowledged it. */
 export interface PendingUpdate extends PendingUpdateBase {
   readonly kind: 'update';
-  /** Replicas that hold it durably, with the record. Each is a copy where its label is the present epoch's. */
+  /** Replicas that hold the update durably. An acknowledgement counts as a copy if it has the current epoch. */
   readonly acknowledged: Map<Name, Acknowledged>;
   /** Replicas whose acknowledgement does not count are asked again at this time. */
   recountAtMs: number;
@@ -129,7 +128,7 @@ export interface PendingUpdate extends PendingUpdateBase {
   recountUntilMs: number;
 }
 
-/** A forced update: a primary orders it, whoever has executed it answers. */
+/** A forced update. The primary orders it, and any replica that has executed it may answer. */
 export interface PendingForced extends PendingUpdateBase {
   readonly kind: 'forced';
 }
@@ -150,9 +149,9 @@ export interface PendingQuery extends PendingBase {
   readonly update: ClientUpdate | null;
   readonly ordering: 'causal' | 'forced';
   readonly answers: Map<Name, Answer>;
-  /** The logs of members that have told so far, R of them at most. */
+  /** The logs that members have reported so far, at most R. */
   readonly collected: Map<MemberId, Target>;
-  /** The merge of R of them: what a fresh answer must reflect. */
+  /** The merge of R reports, which a fresh answer must reflect. */
   target: Target | null;
   round: 1 | 2;
   roundStartedAtMs: number;
@@ -160,12 +159,12 @@ export interface PendingQuery extends PendingBase {
 
 export type Pending = PendingUpdate | PendingForced | PendingQuery;
 
-/** Updates of a client's session whose stamps were looked at before they went to replicas; frames may come twice. */
+/** Tracks which updates of a session have had their stamps checked, because frames may arrive twice. */
 export interface Restamping {
   session: SessionId | null;
-  /** Updates up to this number were looked at. */
+  /** Updates up to this number were checked. */
   lookedAt: number;
-  /** Updates up to this number were answered: nobody waits for them. */
+  /** Updates up to this number were answered. */
   answered: number;
   /** Stamps that were sent back, by the number of the update. */
   readonly sentBack: Map<number, Stamp>;
@@ -174,13 +173,13 @@ export interface Restamping {
 export interface FrontendState {
   readonly self: FrontendIdentity;
   readonly tuning: FrontendTuning;
-  /** Null until a replica has told the first one: requests wait for it. */
+  /** Null until a replica reports a configuration. Requests wait until then. */
   known: KnownConfiguration | null;
   readonly replicas: Map<Name, Replica>;
   readonly replicaByLink: Map<LinkId, Replica>;
-  /** By each of its request ids. */
+  /** The open requests, under each of their request ids. */
   readonly pending: Map<number, Pending>;
-  /** When each is looked at again, by its first id; and those to which something has happened in this step. */
+  /** When each request is next checked, by its first id, and the requests that this step has touched. */
   readonly agenda: TimeSlots;
   readonly touched: Pending[];
   /** Weights of the requests under way, by connection. */
@@ -192,11 +191,11 @@ export interface FrontendState {
   /** The two forms of the past that each connection's updates were answered with. */
   readonly formsByClient: Map<LinkId, Record<'prev' | 'alternative', TimestampBuilder>>;
   nextRequestId: number;
-  /** The greatest stamp that any replica has told of. */
+  /** The greatest stamp that any replica has reported. */
   latest: Stamp;
   /** Clients that can give an update another stamp. */
   readonly restamping: Map<LinkId, Restamping>;
-  /** Updates that were sent back, ever. */
+  /** The total number of updates returned for a new stamp. */
   sentBack: number;
   /** Queries answered elsewhere, still to be cancelled: the links by request id. */
   readonly toCancel: Map<number, Set<LinkId>>;
@@ -206,18 +205,18 @@ export interface FrontendState {
   /** How fast requests are answered, by kind. */
   readonly paces: Paces;
   hedgeAfterMs: number;
-  /** Those that the gossip log follows. */
+  /** The requests that the event log follows. */
   readonly inGossipLog: FollowedRequests;
   wakeAtMs: number;
 }
 
-/** Whatever it is time for is done so much later at most. */
+/** A scheduled check runs at most this late. */
 const LOOK_LATE_MS = 50;
 
-/** Nobody is asked a second time sooner than this (rules H). */
+/** The least delay before a request is sent to another replica (rules H). */
 export const HEDGE_MIN_MS = 150;
 
-/** However slow answers have been lately, somebody else is asked after this long. */
+/** The greatest such delay, however slow recent answers were. */
 export const HEDGE_MAX_MS = 1000;
 
 /** w: copies that make an update durable. Before a configuration is known, nothing is enough. */
@@ -234,13 +233,13 @@ export const majorityWords = ({ known }: FrontendState): string =>
     ? 'a majority of the replicas'
     : `${majorityIn(known.configuration)} of ${known.configuration.members.length} replicas`;
 
-/** Its name is that of a member of the present configuration. */
+/** Whether the current configuration has a member of this name. */
 export const isListed = (
   { known }: Pick<FrontendState, 'known'>,
   { name }: { readonly name: Name },
 ): boolean => known?.configuration.members.some((member) => member.name === name) === true;
 
-/** A member of the present configuration, in person: another disk under its name is not. */
+/** Whether this replica is a current member. Another identity with a member's name is not. */
 export function isMember(
   { known }: FrontendState,
   { name, memberId }: Pick<Replica, 'name' | 'memberId'>,
@@ -249,7 +248,7 @@ export function isMember(
   return member !== undefined && (member.id === null || member.id === memberId);
 }
 
-/** The label of an answer is the present epoch's, and its sender is a member of it (rules C). */
+/** Whether an answer carries the current epoch and comes from a current member (rules C). */
 export const isOfEpoch = (
   state: FrontendState,
   replica: Replica,
@@ -270,8 +269,8 @@ export function emptyState(self: FrontendIdentity, tuning: FrontendTuning): Fron
     formsByClient: new Map(),
     pendingByClient: new Map(),
     pendingBytes: 0,
-    // A short whole number for V8 as well, as are those after it: one float changes the form of all messages that have a
-    // number there, and each one that comes is put into another form when it is read.
+    // Keep ids small integers for V8. One float would change the hidden class of every message with this field, and
+    // V8 would convert each received message on access.
     nextRequestId: self.firstRequestId | 0,
     latest: ZERO_STAMP,
     restamping: new Map(),

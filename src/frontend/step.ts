@@ -1,6 +1,6 @@
 /**
- * The front end as a state machine without I/O: `step(state, event)` changes the state and answers what
- * is to be done. The same code runs in a real process and in a simulation.
+ * The front end as a state machine without I/O. `step(state, event)` changes the state and returns effects. Real
+ * processes and simulations run the same code.
  */
 
 import { trace } from '../base/followed-requests.js';
@@ -116,7 +116,7 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
 
 const UPDATES = { causal: 'update', forced: 'forced' } as const;
 
-/** Bounds what is under way, of one client, in all and by time; one too many was certainly not sent. */
+/** Limits open requests per client, in total and by expected wait. A rejected request was certainly not sent. */
 function admit(
   { state, nowMs, effects }: Turn,
   client: LinkId,
@@ -141,7 +141,7 @@ function admit(
   return false;
 }
 
-/** More copies than members can never be made: that is said before anything is sent. */
+/** Rejects an update that demands more copies than there are members, before it is sent. */
 function canMakeCopies(turn: Turn, client: LinkId, request: ClientUpdate): boolean {
   const { requestId, minCopies, attempt } = request;
   const members = turn.state.known?.configuration.members.length ?? minCopies;
@@ -159,9 +159,9 @@ function canMakeCopies(turn: Turn, client: LinkId, request: ClientUpdate): boole
 function onReplicaUp(turn: Turn, event: Extract<FrontendEvent, { kind: 'replica-up' }>): void {
   const { state, nowMs } = turn;
   const replica = state.replicas.get(event.name) ?? unknownReplica(event.name);
-  // Another replica of a member's name does not take the place of the member while that is here.
+  // Another replica with a member's name does not replace the member while the member is connected.
   if (replica.link !== null && isMember(state, replica) && !isMember(state, event)) return;
-  // A newer connection takes the place of one whose end has not been noticed yet.
+  // A newer connection replaces an older one whose end is not noticed yet.
   if (replica.link !== null) onReplicaDown(turn, replica.link);
   const hasLostDisk = replica.memberId !== null && replica.memberId !== event.memberId;
   replica.link = event.link;
@@ -172,7 +172,7 @@ function onReplicaUp(turn: Turn, event: Extract<FrontendEvent, { kind: 'replica-
   trace(turn, () => ({ event: 'connected', to: replica.name }));
   for (const pending of distinctPending(state)) {
     pending.tried.delete(replica.name);
-    // The copy on the lost disk counts no more.
+    // The copy on the lost disk does not count.
     if (hasLostDisk && pending.kind === 'update' && pending.acknowledged.delete(replica.name)) {
       pending.unknown = true;
     }
@@ -196,7 +196,7 @@ function onReplicaDown(turn: Turn, link: LinkId): void {
       pending.unknown = true;
       advance(turn, pending);
     } else if (pending.level !== 'causal' && isPartOfRound(pending, replica)) {
-      // It may have told of records that only its disk has. A collection without it asks for none of those.
+      // The replica may have reported records that only it holds. A quorum read without it does not wait for them.
       collectAnew(turn, pending);
     } else if (wasAwaited) advanceQuery(turn, pending);
   }
@@ -231,7 +231,7 @@ function onReplicaMessage(
   onAnswerToPending(turn, pending, replica, message);
 }
 
-/** A replica takes no requests any more, or takes some again: whoever waits is served elsewhere, or there. */
+/** Reroutes open requests when a replica stops or resumes accepting requests. */
 function onStatus(turn: Turn, replica: Replica, status: Replica['status']): void {
   const { value: before } = replica.status;
   replica.status = status;
@@ -242,7 +242,7 @@ function onStatus(turn: Turn, replica: Replica, status: Replica['status']): void
   }
 }
 
-/** A replica hears another primary: what waits for one is sent there at once. */
+/** Sends waiting forced updates to a newly reported primary at once. */
 function onPrimary(turn: Turn, replica: Replica, primary: Replica['primary']): void {
   const known = replica.primary;
   replica.primary = primary;
@@ -293,8 +293,8 @@ function onClientDown(turn: Turn, client: LinkId): void {
 }
 
 /**
- * A tick that comes late tells of a pause of this process (rules H): what replicas said meanwhile has
- * not been read, so the pause does not count as their silence.
+ * Discounts a pause of this process, which a late tick reveals (rules H). The replicas' messages are still unread,
+ * so the pause must not count as their silence.
  */
 function excuseReplicas({ state, nowMs }: Turn, lateMs: number): void {
   if (lateMs < PAUSE_MS) return;
@@ -355,6 +355,6 @@ function sendCancels(turn: Turn): void {
   }
 }
 
-/** A replica has part in a round if it was asked in it, or if the second round waits for what it told in the first. */
+/** Whether the replica was asked in this round, or the second round waits for what it reported in the first. */
 const isPartOfRound = ({ tried, collected }: PendingQuery, { name, memberId }: Replica): boolean =>
   tried.has(name) || (memberId !== null && collected.has(memberId));

@@ -1,8 +1,8 @@
 /**
- * The target of a fresh query, which its answer must reflect (rules A10, B11): every causal update that the
- * collected members hold, with the cut of their epoch, and the furthest of their forced logs. A forced update is
- * answered before all members know that it is committed, and only then it enters their timestamps. So the target
- * takes the ends of their forced logs, and leaves the forced part of the timestamps out.
+ * Computes the target that a fresh answer must reflect (rules A10, B11). The target has the causal updates of the
+ * quorum's members, their epoch's cut, and the furthest of their forced logs. A forced update enters a member's
+ * timestamp only when the member learns of the commit, which may be after the client's answer. So the target uses
+ * the ends of the forced logs instead of the forced part of the timestamps.
  */
 
 import { isReservedOrigin } from '../base/ids.js';
@@ -13,7 +13,7 @@ import type { Tip } from '../wire/forced-messages.js';
 import type { Answer } from '../wire/messages.js';
 import type { Target } from './state.js';
 
-/** Of a forced log that nothing is asked of. */
+/** The tip that demands nothing of the forced log. */
 export const NO_TIP: Tip = { view: ZERO_BALLOT, seq: 0 };
 
 export function mergeOf(collected: Iterable<Target>): Target {
@@ -31,8 +31,8 @@ export function mergeOf(collected: Iterable<Target>): Target {
 }
 
 /**
- * Takes out of a timestamp what was closed since, by an answer that covers it: where the answer shows less of an
- * origin, that one was closed, and counts no further (rules D).
+ * Lowers a timestamp by an answer that covers it. An origin with a lower count in the answer was closed since, and
+ * counts no further (rules D).
  */
 export function closedSince(asked: VectorTimestamp, answered: VectorTimestamp): VectorTimestamp {
   if (asked.leq(answered)) return asked;
@@ -45,7 +45,10 @@ export function closedSince(asked: VectorTimestamp, answered: VectorTimestamp): 
 const laterTip = (one: Tip, other: Tip): Tip =>
   (compareBallots(one.view, other.view) || one.seq - other.seq) >= 0 ? one : other;
 
-/** The tip's entry was executed, or the no-op of a later view, where the entry may be discarded. */
+/**
+ * Whether an answer reflects the target. The no-op of a later view may replace the tip's entry, which may be
+ * discarded.
+ */
 export function reflects(
   { valueTimestamp, executedView }: Answer,
   { timestamp, tip }: Target,

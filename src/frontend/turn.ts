@@ -45,17 +45,17 @@ export function nextRequestId(turn: Turn, pending: Pending): number {
   return requestId;
 }
 
-/** A request whose timestamp has more entries than this counts as several: all of them are kept. */
+/** A request counts as several if its timestamp has more entries than this, because every entry takes memory. */
 const ENTRIES_A_REQUEST = 16;
 
 /** A request with larger arguments also counts as several. */
 const BYTES_A_REQUEST = LIMITS.connectionBytes / LIMITS.connectionRequests;
 
-/** How many requests one that depends on `prev` counts for, among those of its connection. */
+/** Returns how much a request with this `prev` counts towards its connection's limit. */
 export const weightOf = (prev: VectorTimestamp): number =>
   1 + Math.floor(prev.size / ENTRIES_A_REQUEST);
 
-/** Takes a request off the books, answered or not. */
+/** Removes a request, answered or not. */
 export function conclude({ state, nowMs }: Turn, pending: Pending): void {
   for (const requestId of pending.requestIds) state.pending.delete(requestId);
   state.heldBack.delete(pending);
@@ -69,11 +69,11 @@ export function conclude({ state, nowMs }: Turn, pending: Pending): void {
   else state.pendingByClient.delete(pending.client);
 }
 
-/** Whether a request was taken off the books in this very turn. */
+/** Whether the request was removed earlier in this step. */
 export const isOver = ({ state }: Turn, { requestIds: [id] }: Pending): boolean =>
   id === undefined || !state.pending.has(id);
 
-/** The fields that every request has. It counts among those of its connection from now on. */
+/** Creates the fields that every request has, and counts the request towards its connection's limit. */
 export function begin(
   { state, nowMs }: Turn,
   client: LinkId,
@@ -104,7 +104,7 @@ export function begin(
   };
 }
 
-/** A replica did not take an update. */
+/** Notes that a replica has declined an update. */
 export function noteDeclined(
   pending: PendingUpdate | PendingForced,
   name: Name,
@@ -117,8 +117,8 @@ export function noteDeclined(
 }
 
 /**
- * A refusal that replicas could disagree on is told as definite only when every replica that was sent
- * the update refused it (rule A9). Anything else may pass: it waits for the deadline.
+ * Reports a definite refusal only if every replica that was sent the update refused it, since replicas may disagree
+ * (rule A9). Other failures may be temporary, so the update waits until its deadline.
  */
 export function refuseIfAllDid(turn: Turn, pending: PendingUpdate | PendingForced): void {
   if (pending.unknown || pending.outstanding.size > 0) return;
@@ -180,8 +180,8 @@ export function fail(
 }
 
 /**
- * A replica has answered. How long it took since it was asked counts for the time after which another
- * one is asked as well; not since the request began, or each hedge would put off the next.
+ * Records an answer's latency, which sets the hedge delay. Latency counts from when this replica was asked.
+ * Counting from the request's start would let each hedge delay the next.
  */
 export function noteAnswer(turn: Turn, pending: Pending, name: Name): void {
   const { state } = turn;
@@ -199,15 +199,17 @@ const LATENCIES = 512;
 export const lastLatencyMs = ({ latenciesMs, latencyIndex }: FrontendState): number =>
   latenciesMs.at(latencyIndex - 1) ?? 0;
 
-/** max(150 ms, 3 x p99) of recent latencies (rules H), at most a second: one replica that stood
- * still must not make all others wait for the next one that does. */
+/**
+ * Returns the hedge delay, max(150 ms, 3 x p99) of recent latencies (rules H). The cap of one second keeps one
+ * stalled replica from slowing the reaction to the next stall.
+ */
 export function hedgeAfterMs(state: FrontendState): number {
   const sorted = [...state.latenciesMs].sort((a, b) => a - b);
   const p99 = sorted[Math.floor(sorted.length * 0.99)] ?? 0;
   return Math.min(Math.max(HEDGE_MIN_MS, 3 * p99), HEDGE_MAX_MS);
 }
 
-/** Names the replicas that cannot be reached, or that say nothing, for messages. */
+/** Names the unreachable and silent replicas, for error messages. */
 export function describeReach({ state, nowMs }: Turn): string {
   if (state.known === null) return 'no replica has reported the members yet';
   const all = [...state.replicas.values()].filter((replica) => isListed(state, replica));
@@ -223,7 +225,7 @@ export function describeReach({ state, nowMs }: Turn): string {
     : `${all.length - away.length} of ${all.length} replicas can be reached, not ${away.join(', ')}`;
 }
 
-/** Each request once, to do something about it; the list is a copy, for requests may end while it is walked. */
+/** Lists each open request once. Returns a copy, because requests may end while the caller iterates. */
 export function distinctPending(state: FrontendState): Pending[] {
   const distinct: Pending[] = [];
   for (const [requestId, pending] of state.pending) {

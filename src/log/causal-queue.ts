@@ -1,8 +1,8 @@
 /**
- * Hands records out in causal order: each after its predecessor of the same origin and after all that
- * its `prev` names (the paper's stability test). Used twice: records that came before
- * what they depend on wait to be stored, stored ones wait to be executed. Only the next record of an
- * origin can be ready, so taking costs what is taken, whatever waits.
+ * Releases records in causal order: each after its origin's previous record and after all that its `prev` names.
+ * This is the paper's stability test. A replica has one queue for records that wait to be stored, and one for
+ * records that wait to be executed. Only an origin's next record can be ready, so the cost of `take` does not grow
+ * with the number of waiting records.
  */
 
 import type { Origin } from '../base/ids.js';
@@ -16,7 +16,7 @@ interface Sequenced {
 }
 
 export class CausalQueue<Item extends Sequenced> {
-  /** The timestamp of all that has been handed out. The owner may move it too, and then says so with `moved`. */
+  /** Covers all released records. If the owner advances this timestamp, it must call `moved`. */
   readonly #done: TimestampBuilder;
   readonly #waiting = new Map<Origin, Map<number, Item>>();
   /** Origins whose next record may be ready. */
@@ -45,7 +45,7 @@ export class CausalQueue<Item extends Sequenced> {
     return this.#waiting.get(origin)?.has(seq) ?? false;
   }
 
-  /** Takes a record in, or in place of another copy of it; one that was handed out is ignored. */
+  /** Adds a record, or replaces a waiting copy. Ignores a record that was already released. */
   add(item: Item): void {
     const { origin, seq } = item;
     const next = this.#done.get(origin) + 1;
@@ -59,7 +59,7 @@ export class CausalQueue<Item extends Sequenced> {
     if (seq === next) this.#candidates.add(origin);
   }
 
-  /** The entry of `origin` was moved to `count` by the owner. */
+  /** Notes that the owner has advanced the entry of `origin` to `count`. */
   moved(origin: Origin, count: number): void {
     this.#dropUpTo(origin, count);
     this.#wake(origin, count);
@@ -71,8 +71,8 @@ export class CausalQueue<Item extends Sequenced> {
   }
 
   /**
-   * Hands out all that is ready to `accept`, moving the timestamp before the next is looked at. When
-   * `accept` answers false, the record stays, and is offered again after `retry`.
+   * Passes each ready record to `accept`, and advances the timestamp before checking the next record. If `accept`
+   * returns false, the record stays queued until `retry`.
    */
   take(accept: (item: Item) => boolean): void {
     for (const origin of this.#candidates) {
@@ -81,7 +81,7 @@ export class CausalQueue<Item extends Sequenced> {
     }
   }
 
-  /** The next record of each origin that has any: what a fetch has to make possible. */
+  /** Yields the next record of each origin. A fetch has to unblock these records. */
   *heads(): IterableIterator<Item> {
     for (const items of this.#waiting.values()) {
       let least: Item | undefined;
@@ -92,7 +92,7 @@ export class CausalQueue<Item extends Sequenced> {
     }
   }
 
-  /** Origins of which a record waits. */
+  /** Returns the origins that have a waiting record. */
   origins(): Origin[] {
     return [...this.#waiting.keys()];
   }
@@ -108,7 +108,7 @@ export class CausalQueue<Item extends Sequenced> {
     if (items.size === 0) this.#waiting.delete(origin);
   }
 
-  /** All that it knows, for comparing two queues: those with equal descriptions behave alike. */
+  /** Returns the whole state. Queues with equal descriptions behave alike. */
   describe(): unknown {
     return [this.#waiting, this.#candidates, this.#blocked];
   }

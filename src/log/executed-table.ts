@@ -1,8 +1,8 @@
 /**
- * Which updates of each session were executed, as intervals of n (rule A5). It is part of the
- * state: in the same snapshot, moved in the same step. No client moves a mark in it: what lies between
- * two intervals was really not executed. A session goes as a whole, once its last stamp is below the
- * horizon (rule A8).
+ * Records which updates of each session were executed, as intervals of n (rule A5). The table changes in the same
+ * step as the service's state, and is saved in the same snapshot. Clients cannot advance it, so an update between
+ * two intervals was certainly not executed. A session is dropped once its last stamp is below the horizon
+ * (rule A8).
  */
 
 import type { SessionId } from '../base/ids.js';
@@ -30,7 +30,7 @@ export class Intervals {
     return interval !== undefined && interval[0] <= n;
   }
 
-  /** Takes a number in; one that is there changes nothing. */
+  /** Adds a number, unless the set already has it. */
   add(n: number): void {
     const intervals = this.#intervals;
     const at = firstEndingAtOrAfter(intervals, n);

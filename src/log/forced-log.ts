@@ -1,10 +1,13 @@
 /**
- * The forced log: operations in one order, and the view state that protects it (rules B). All of it
- * changes by transitions, each of which reaches the disk as a whole or not at all; a replica keeps one
- * such log as it is in memory and one as it is on its disk, and applies the same transitions to both.
+ * The forced log: totally ordered operations, and the view state that protects them (rules B). The log changes only
+ * by transitions, which reach the disk atomically. A replica keeps one log for its memory and one for its disk, and
+ * applies the same transitions to both.
  *
- * Invariants: `view`, `lnv` and `commit` never go back (I12), `lnv <= view`, `commit <= op`; an entry at
- * or below `commit` is never replaced; (seq, born) names one entry for ever (I21).
+ * Invariants:
+ * - `view`, `lnv` and `commit` never decrease (I12).
+ * - `lnv <= view` and `commit <= op`.
+ * - An entry at or below `commit` is never replaced.
+ * - (seq, born) identifies one entry for ever (I21).
  */
 
 import { assert } from '../base/assert.js';
@@ -30,13 +33,16 @@ export function orderedIn(timestamp: VectorTimestamp): number {
 }
 
 interface EntryPlace {
-  /** Its place in the order: 1, 2, 3 … */
+  /** The entry's position in the order: 1, 2, 3 … */
   readonly seq: number;
-  /** The view that first ordered it. */
+  /** The view that first ordered the entry. */
   readonly born: Ballot;
-  /** The primary's commit when it ordered this: whoever has the entry knows that so much is committed. */
+  /**
+   * The primary's commit number when it ordered the entry. Every holder of the entry knows this much to be
+   * committed.
+   */
   readonly committed: number;
-  /** An entry depends on `prev`: it executes where the state covers that. */
+  /** The entry executes once the state covers `prev`. */
   readonly prev: VectorTimestamp;
 }
 
@@ -52,7 +58,7 @@ export type ForcedEntry =
   /** A change of the members; it depends on nothing. */
   | (EntryPlace & { readonly kind: 'change'; readonly change: MembershipChange });
 
-/** Another member's starts and promises, as they are known here: a disk that was put back is behind (rules E). */
+/** Another member's known starts and promises. They expose a disk that was restored from an older copy (rules E). */
 export interface MemberNote {
   readonly member: MemberId;
   readonly boot: { readonly number: number; readonly nonce: string };
@@ -65,25 +71,25 @@ export interface ForcedTransition {
   readonly view?: Ballot;
   /** The last normal view: the view whose log this is. */
   readonly lnv?: Ballot;
-  /** The log is cut to so many entries first. */
+  /** Truncates the log to this many entries first. */
   readonly keep?: number;
   readonly entries?: readonly ForcedEntry[];
-  /** So many entries are committed. */
+  /** The number of committed entries. */
   readonly commit?: number;
-  /** Nothing that this member ever promised or acknowledged is forgotten: it may vote. */
+  /** The member remembers all its promises and acknowledgements, so it may vote. */
   readonly mayVote?: boolean;
   readonly note?: MemberNote;
-  /** The member stands still for the recovery of this plan (rules F); empty: it does not. */
+  /** The recovery plan for which the member is paused (rules F), or empty. */
   readonly halted?: string;
-  /** No own record with an older stamp is made any more, ms (rule A8). */
+  /** The replica creates no record with a stamp older than this, ms (rule A8). */
   readonly floorMs?: number;
 }
 
 /** A forced log as plain data, for snapshots. */
 export interface KeptForced {
-  /** Entries 1 to `base` are collected. */
+  /** Entries 1 to `base` are compacted. */
   readonly base: number;
-  /** The last update among those, or 0; and the view of the last of them. */
+  /** The last update among the compacted entries, or 0. `baseBorn` is the view of the last compacted entry. */
   readonly baseUpdate: number;
   readonly baseBorn: Ballot;
   readonly entries: readonly ForcedEntry[];
@@ -97,7 +103,7 @@ export interface KeptForced {
   readonly halted: string;
 }
 
-/** The same with how far a state reflects it: the last entry that was executed, and its view. */
+/** A KeptForced with the last executed entry and its view. */
 export interface KeptOrder extends KeptForced {
   readonly executed: number;
   readonly executedView: Ballot;
@@ -119,7 +125,7 @@ export const NO_FORCED: KeptForced = {
 };
 
 export class ForcedLog {
-  /** Entries 1 to `#base` are collected; the others stand at `seq - #base - 1`. */
+  /** Entries 1 to `#base` are compacted. A later entry has the index `seq - #base - 1`. */
   #base: number;
   #baseUpdate: number;
   #baseBorn: Ballot;
@@ -166,7 +172,7 @@ export class ForcedLog {
     return this.#mayVote;
   }
 
-  /** Entries up to this one are collected: every member has them, and a snapshot holds what they did. */
+  /** The last compacted entry. Every member has the entries up to it, and a snapshot reflects them. */
   get base(): number {
     return this.#base;
   }
@@ -176,7 +182,7 @@ export class ForcedLog {
     return this.#base + this.#entries.length;
   }
 
-  /** Changes of promises and entries since the beginning: a copy of an older disk has fewer. */
+  /** Counts all changes of promises and entries. An older copy of the disk has a lower count. */
   get promises(): number {
     return this.#promises;
   }
@@ -185,7 +191,7 @@ export class ForcedLog {
     return this.#floorMs;
   }
 
-  /** The plan of the recovery that it stands still for; empty: none. */
+  /** The recovery plan for which the member is paused, or empty. */
   get halted(): string {
     return this.#halted;
   }
@@ -194,7 +200,7 @@ export class ForcedLog {
     return this.#notes.get(member);
   }
 
-  /** The view is under way here: its log is this log. */
+  /** Whether this log is the log of the promised view. */
   get isNormal(): boolean {
     return compareBallots(this.#view, this.#lnv) === 0;
   }
@@ -214,7 +220,7 @@ export class ForcedLog {
     return this.#entries[seq - this.#base - 1];
   }
 
-  /** Bytes of the arguments appended up to an entry, or up to the nearest one here. Collecting does not lower it. */
+  /** Bytes of the arguments appended up to an entry, or up to the nearest one here. Compaction does not lower it. */
   bytesUpTo(seq: number): number {
     return this.#offsets[Math.max(Math.min(seq, this.op) - this.#base, 0)] as number;
   }
@@ -224,13 +230,13 @@ export class ForcedLog {
     return this.bytesUpTo(this.op) - this.bytesUpTo(seq);
   }
 
-  /** The entries `from` to `to`, both included, as far as there are any; none where some are collected. */
+  /** Returns the existing entries `from` to `to` inclusive, or none if part of the range is compacted. */
   slice(from: number, to: number): readonly ForcedEntry[] {
     if (from <= this.#base) return [];
     return this.#entries.slice(from - this.#base - 1, to - this.#base);
   }
 
-  /** Lets go of the entries up to `seq`, which are committed. */
+  /** Compacts the entries up to `seq`, which must be committed. */
   collect(seq: number): void {
     assert(seq <= this.#commit, 'only committed entries are collected');
     const last = this.at(seq);
@@ -242,7 +248,7 @@ export class ForcedLog {
     this.#base = seq;
   }
 
-  /** As plain data. The list of entries is this log's own: to be encoded at once, or copied. */
+  /** Returns the log as plain data. The list of entries is shared, so encode or copy it at once. */
   kept(): KeptForced {
     return {
       base: this.#base,
@@ -260,7 +266,7 @@ export class ForcedLog {
     };
   }
 
-  /** How far this log is, for elections: by view, then by length (Raft's vote restriction). */
+  /** Compares logs for an election: by view, then by length (Raft's vote restriction). */
   compareTo({ lnv, op }: { readonly lnv: Ballot; readonly op: number }): number {
     return compareBallots(this.#lnv, lnv) || this.op - op;
   }
@@ -306,7 +312,7 @@ export class ForcedLog {
 export const bytesOfEntry = (entry: ForcedEntry): number =>
   entry.kind === 'update' ? bytesOf(entry.body.args) : 0;
 
-/** As many of these as fit into one message, one at least. */
+/** Returns as many entries as fit into one message, and at least one. */
 export function asManyAsFit(entries: readonly ForcedEntry[]): readonly ForcedEntry[] {
   let bytes = 0;
   for (const [index, entry] of entries.entries()) {

@@ -1,9 +1,12 @@
 /**
- * The members of the cluster, and the origins that are closed (rules C and D). The value follows from the changes
- * in the forced log alone: every replica has the same after the same entry. It is a part of snapshots.
+ * The members of the cluster and the closed origins (rules C and D). The value depends only on the forced log, so
+ * all replicas agree on it after the same entry. Snapshots include it.
  *
- * Invariants: epochs count up by one; at most the newest configuration is not activated; an origin that
- * is settled stays so, and its final may only become lower; a retired identity is never used again.
+ * Invariants:
+ * - Epochs count up by one.
+ * - Only the newest configuration can await activation.
+ * - A settled origin stays settled, and its final count can only decrease.
+ * - A retired identity is never reused.
  */
 
 import { assert } from '../base/assert.js';
@@ -12,9 +15,9 @@ import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 
 export interface Member {
   readonly name: Name;
-  /** Null in a configuration given at the start (`--members`): whoever has the name. */
+  /** Null with static membership (`--members`), which identifies a member by name alone. */
   readonly id: MemberId | null;
-  /** Where others reach it. */
+  /** The address that other processes dial. */
   readonly address: string;
 }
 
@@ -22,7 +25,7 @@ export interface Configuration {
   /** 1, 2, 3 … */
   readonly epoch: number;
   readonly members: readonly Member[];
-  /** Identities that are members no more: all their origins are settled. */
+  /** Identities that leave with this configuration. All their origins are settled. */
   readonly leaving: readonly MemberId[];
   /** Origins of earlier starts of members that stay. */
   readonly closing: readonly Origin[];
@@ -33,19 +36,19 @@ export interface Configuration {
 /** A change of the members, as an entry of the forced log. */
 export type MembershipChange =
   | { readonly kind: 'configure'; readonly configuration: Configuration }
-  /** The newest configuration is in force; what was acknowledged before it is in `cut` (rules C). */
+  /** Activates the newest configuration. `cut` covers all that was acknowledged before (rules C). */
   | {
       readonly kind: 'activate';
       readonly epoch: number;
       readonly cut: VectorTimestamp;
-      /** How far each settled origin counts; records above that are void. */
+      /** The final count of each settled origin. Records above it are void. */
       readonly finals: readonly Final[];
     }
-  /** Every member holds all of these: they leave the timestamps. */
+  /** Removes origins from timestamps, because every member holds all their records. */
   | { readonly kind: 'drop'; readonly origins: readonly Origin[] }
   /**
-   * A majority is gone for good, and an operator has said so: one survivor goes on alone, as the next
-   * generation (rules F). What it orders from the next entry on has a name of its own.
+   * Starts the next generation with one survivor, after an operator has declared a majority lost (rules F).
+   * Timestamps count later entries under a new origin.
    */
   | {
       readonly kind: 'recover';
@@ -69,7 +72,7 @@ export interface Settlement {
   readonly cut: VectorTimestamp;
 }
 
-/** All of it as plain data, for snapshots. */
+/** A Membership as plain data, for snapshots. */
 export interface KeptMembership {
   readonly configuration: Configuration;
   readonly previous: Configuration | null;
@@ -80,30 +83,30 @@ export interface KeptMembership {
   readonly retired: readonly (readonly [MemberId, VectorTimestamp])[];
   /** The entry of the forced log with which each recovery generation begins; that of generation 0 is 1. */
   readonly generations: readonly number[];
-  /** The plan by which the newest generation came about; empty for generation 0. */
+  /** The recovery plan that created the newest generation; empty for generation 0. */
   readonly plan: string;
 }
 
-/** A timestamp from outside, with the meaning that it has here. */
+/** A received timestamp, adjusted for closed origins. */
 export interface Normalised {
   readonly timestamp: VectorTimestamp;
-  /** The timestamp named records that are void. The cut has all that survives of them, and was merged in. */
+  /** The timestamp named void records, so the cut was merged in. The cut covers all that survives of them. */
   readonly isVoided: boolean;
 }
 
 export class Membership {
   #configuration: Configuration;
-  /** The one before, while the newest is not activated. */
+  /** The previous configuration, until the newest is activated. */
   #previous: Configuration | null;
   #isActivated: boolean;
   #cut: VectorTimestamp;
   readonly #settled: Map<Origin, Settlement>;
   readonly #dropped: Map<Origin, number>;
-  /** Identities that are members no more, with the cut of their settlement. */
+  /** Retired identities, each with the cut of its settlement. */
   readonly #retired: Map<MemberId, VectorTimestamp>;
   readonly #generations: number[];
   #plan: string;
-  /** A configuration in this log that is not known to be committed, and decides already (rules C). */
+  /** A logged configuration that is not known to be committed. It already counts for quorums (rules C). */
   readonly proposed: Configuration | null;
 
   constructor(kept: KeptMembership, proposed: Configuration | null = null) {
@@ -124,14 +127,14 @@ export class Membership {
     return this.#configuration;
   }
 
-  /** The configuration before it, while the newest is not activated; else null. */
+  /** The previous configuration until the newest is activated, then null. */
   get previous(): Configuration | null {
     return this.#previous;
   }
 
   /**
-   * Configurations whose majorities decide: the newest one in the log and, until that is known to be committed, the
-   * one before as well. So any two successive ones have majorities that meet.
+   * The configurations whose majorities decide: the newest in the log, and its predecessor until the newest is
+   * known to be committed. The quorums of successive configurations therefore intersect.
    */
   get electorates(): readonly Configuration[] {
     const { proposed } = this;
@@ -147,7 +150,7 @@ export class Membership {
     return this.#cut;
   }
 
-  /** Given at the start by names: it never changes. */
+  /** Whether the membership is static (`--members`). */
   get isFixed(): boolean {
     return this.#configuration.members.some(({ id }) => id === null);
   }
@@ -156,7 +159,7 @@ export class Membership {
     return this.#settled;
   }
 
-  /** Finals of origins that timestamps name no more. */
+  /** The final counts of origins that were removed from timestamps. */
   get dropped(): ReadonlyMap<Origin, number> {
     return this.#dropped;
   }
@@ -170,7 +173,7 @@ export class Membership {
     return this.#plan;
   }
 
-  /** The entry of timestamps that counts the forced operation at this place. */
+  /** Returns the origin under which timestamps count the forced operation at `seq`. */
   orderAt(seq: number): Origin {
     let { generation } = this;
     while (generation > 0 && (this.#generations[generation] ?? 0) > seq) generation--;
@@ -191,22 +194,22 @@ export class Membership {
     return this.#isLeaving(id) ? null : (this.#retired.get(id) ?? null);
   }
 
-  /** The identity that was the last one to leave under this name; null: none has. */
+  /** Returns the last retired identity with this name, or null. */
   retiredAs(name: Name): MemberId | null {
     return [...this.#retired.keys()].findLast((id) => nameOf(id) === name) ?? null;
   }
 
-  /** How far a closed origin counts; null while it is open. */
+  /** Returns the final count of a closed origin, or null if the origin is open. */
   finalOf(origin: Origin): number | null {
     const final = this.#settled.get(origin)?.final ?? this.#dropped.get(origin);
     if (final !== undefined) return final;
     const member = memberOf(origin);
-    // Of an origin that no member has heard of nothing has survived.
+    // If no member has heard of an origin, none of its records survived.
     const isSettled = member !== null && this.#retired.has(member) && !this.#isLeaving(member);
     return isSettled ? 0 : null;
   }
 
-  /** Its records are taken from members of the newest configuration only (rule D2). */
+  /** Whether only members of the newest configuration may supply this origin's records (rule D2). */
   isFrozen(origin: Origin): boolean {
     if (this.#isActivated) return false;
     const member = memberOf(origin);
@@ -218,12 +221,12 @@ export class Membership {
     return !this.#isActivated && this.#configuration.leaving.includes(id);
   }
 
-  /** The same with another proposal, or none. */
+  /** Returns this membership with another proposal, or with none. */
   proposing(configuration: Configuration | null): Membership {
     return new Membership(this.kept(), configuration);
   }
 
-  /** The next value, by a committed change; changes come in the order of the log. */
+  /** Returns the membership after a committed change. Apply changes in log order. */
   after(change: MembershipChange): Membership {
     const isDecided =
       change.kind === 'recover' ||
@@ -282,8 +285,8 @@ export class Membership {
   }
 
   /**
-   * Gives a timestamp from outside its present meaning (rules D). Closed origins count up to their final; dropped
-   * ones are held by everybody, and go. Where it names records that are void, the cut takes their place.
+   * Adjusts a received timestamp for closed origins (rules D). Caps each closed origin at its final count, and
+   * removes dropped origins, which every member holds. If the timestamp names void records, the cut replaces them.
    */
   normalise(timestamp: VectorTimestamp): Normalised {
     const hasClosed = this.#settled.size + this.#dropped.size + this.#retired.size > 0;
@@ -363,6 +366,6 @@ export const copiesIn = ({ members }: Configuration): number => Math.min(2, memb
 export const collectionIn = (configuration: Configuration): number =>
   configuration.members.length - copiesIn(configuration) + 1;
 
-/** The least number of members that are more than half of them. */
+/** Returns the size of a majority. */
 export const majorityIn = ({ members }: Configuration): number =>
   Math.floor(members.length / 2) + 1;

@@ -1,6 +1,6 @@
 /**
- * The records of an update log. One update may have two of them, made by the two replicas that took it (as in Ladin
- * et al., section 2.4); both share one body.
+ * The records of an update log. An update has two records if two replicas accepted it (Ladin et al., section 2.4).
+ * Both records share one body.
  */
 
 import { bytesOf } from '../base/bytes.js';
@@ -19,7 +19,7 @@ export interface UpdateId {
 export interface UpdateBody extends UpdateId {
   readonly stamp: Stamp;
   readonly operation: string;
-  /** Checked by the service's schema at the replica that took it. */
+  /** The accepting replica has checked these against the service's schema. */
   readonly args: Readonly<Record<string, unknown>>;
   readonly user: string;
 }
@@ -28,7 +28,7 @@ export interface LogRecord {
   /** The start of the replica that made this record, and its count there: 1, 2, 3 … */
   readonly origin: Origin;
   readonly seq: number;
-  /** An update depends on `prev`: it executes where the state covers that. */
+  /** The update executes once the state covers `prev`. */
   readonly prev: VectorTimestamp;
   readonly body: UpdateBody;
 }
@@ -60,6 +60,6 @@ export const timestampOf = (record: LogRecord): VectorTimestamp =>
 /** Two bodies under one id are two updates: the digest belongs to the key. */
 export const keyOf = (id: UpdateId): string => `${id.session}:${id.n}:${id.digest}`;
 
-/** An update's number in its session: the same for another body that was sent under it. */
+/** Identifies an update by session and number alone, whatever its body. */
 export const numberOf = ({ session, n }: Pick<UpdateId, 'session' | 'n'>): string =>
   `${session}:${n}`;

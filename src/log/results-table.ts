@@ -1,7 +1,7 @@
 /**
- * The results of forced operations, by update id (rule B6). The table is a function of the forced log alone, and
- * part of the state: the same at every replica after the same entry. No clock is read: what has expired is told by the
- * stamps of the entries themselves.
+ * The results of forced operations, by update id (rule B6). The table is part of the state and depends only on the
+ * forced log, so all replicas agree on it after the same entry. Results expire by the stamps of the entries, never
+ * by a clock.
  */
 
 import { bytesOf, MeasuredMap } from '../base/bytes.js';
@@ -13,12 +13,12 @@ import { type Interval, Intervals } from './executed-table.js';
 import { type ForcedEntry, orderedIn } from './forced-log.js';
 import type { UpdateId } from './record.js';
 
-/** The result of an operation: its value, or a refusal at its place in the order. */
+/** The result of an operation: its value, or a refusal at its position in the order. */
 export type ForcedResult =
   | { readonly kind: 'value'; readonly value: unknown }
   | { readonly kind: 'refused'; readonly message: string };
 
-/** The answer for an id: its result, or why there is none any more. */
+/** The result of an update, or the reason why the result is gone. */
 export type ForcedOutcome =
   | ForcedResult
   /** Executed; its client had been answered, and the result was freed since. */
@@ -28,7 +28,7 @@ export type ForcedOutcome =
 
 export interface ForcedAnswer {
   readonly outcome: ForcedOutcome;
-  /** The place of the operation: its `prev` with its entry of the order. */
+  /** The operation's `prev`, plus its own position in the order. */
   readonly timestamp: VectorTimestamp;
 }
 
@@ -40,7 +40,7 @@ interface KeptResult extends ForcedAnswer {
 interface Session {
   latest: Stamp;
   executed: Intervals;
-  /** Results that the client has not said to have. */
+  /** Results that the client has not confirmed. */
   readonly results: Map<number, KeptResult>;
 }
 
@@ -61,7 +61,7 @@ export interface KeptResults {
   readonly sessions: readonly KeptSession[];
 }
 
-/** Sessions are looked through for expired ones once in so many executions. */
+/** The number of executions between two sweeps for expired sessions. */
 const SWEEP_EVERY = 4096;
 
 /** Dropping a smaller result would free less than what remains of its session. */
@@ -76,7 +76,7 @@ export class ResultsTable {
   #latest: Stamp;
   #untilSweep = SWEEP_EVERY;
 
-  /** `ttlMs`: how long results are kept, in time of the stamps. */
+  /** `ttlMs` is how long results are kept, measured by stamps. */
   constructor(ttlMs: number, kept: KeptResults = { latest: ZERO_STAMP, sessions: [] }) {
     this.#ttlMs = ttlMs;
     this.#latest = kept.latest;
@@ -109,7 +109,7 @@ export class ResultsTable {
     n,
   }: Pick<UpdateId, 'session' | 'n'>): (ForcedAnswer & { digest: string | null }) | undefined {
     const found = this.#sessions.get(session);
-    // Expired ones count as gone whether or not they have been swept: all replicas answer alike.
+    // An expired session counts as gone even before the sweep, so that all replicas answer alike.
     if (found === undefined || this.isExpired(found.latest)) return undefined;
     if (!found.executed.has(n)) return undefined;
     const kept = found.results.get(n);
@@ -117,7 +117,7 @@ export class ResultsTable {
     return { outcome: { kind: 'repeated' }, timestamp: VectorTimestamp.zero, digest: null };
   }
 
-  /** Notes what an entry came to, and frees what its session no longer needs. */
+  /** Stores an entry's result, and frees the results that its session has confirmed. */
   add(entry: Extract<ForcedEntry, { kind: 'update' }>, answer: ForcedAnswer): void {
     const { session: id, n, stamp, digest } = entry.body;
     if (answer.outcome.kind !== 'expired') {

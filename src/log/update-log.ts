@@ -1,12 +1,13 @@
 /**
- * The update log (Ladin et al., section 2.4): the records this replica has, in the order in which it
- * stored them. That order is causal (rule A3: a record is stored only after all its `prev` names),
- * it is the order on disk, and gossip goes in it; so a prefix of it is always causally closed, and
- * "durable" is a prefix. So is what was collected because nobody needs it any more (A13): a position
- * names the same record for ever, and the first that is still here stands at `base`.
+ * The update log (Ladin et al., section 2.4): this replica's records, in the order in which it stored them. The
+ * order is causal, because a record is stored only after all that its `prev` names (rule A3). The disk and gossip
+ * use the same order. Every prefix is therefore causally closed.
  *
- * Invariant: a body is here as long as a record of its update is, and whoever reads the journal from
- * `base` on finds it there, or in `keptAt(base).bodies`.
+ * The durable records are a prefix, and so are the compacted records (A13). A position names the same record for
+ * ever, and the first remaining record is at `base`.
+ *
+ * Invariant: the log keeps a body as long as it keeps a record of that update. A reader of the journal from `base`
+ * on finds the body there or in `keptAt(base).bodies`.
  */
 
 import { assert } from '../base/assert.js';
@@ -19,13 +20,13 @@ import {
 } from '../timestamp/vector-timestamp.js';
 import type { LogRecord, UpdateBody, UpdateId } from './record.js';
 
-/** The remains of a log whose beginning was collected. */
+/** What a snapshot keeps of the compacted part of a log. */
 export interface KeptLog {
-  /** Positions below are collected. */
+  /** Positions below `base` are compacted. */
   readonly base: number;
-  /** How many records of each origin those are. */
+  /** The number of compacted records of each origin. */
   readonly collected: VectorTimestamp;
-  /** Bodies of executed updates with collected records, where later records share them. */
+  /** The bodies of compacted records that later records share. Their updates are executed. */
   readonly bodies: readonly UpdateBody[];
 }
 
@@ -35,16 +36,19 @@ export const NOTHING_COLLECTED: KeptLog = {
   bodies: [],
 };
 
-/** One update as the log knows it: its body, and the places of its one or two records. */
+/** An update in the log: its body, and the positions of its one or two records. */
 export interface HeldUpdate {
   readonly body: UpdateBody;
-  /** Positions in the log, ascending, of records that are not collected. */
+  /** The positions of the remaining records, ascending. */
   positions: readonly number[];
-  /** True once a record of the update was executed: no other one executes it again. */
+  /** True once one record was executed. Further records do not execute the update again. */
   executed: boolean;
-  /** Greatest number of bytes that the body takes when it travels. */
+  /** An upper bound on the encoded size of the body, in bytes. */
   readonly weight: number;
-  /** The record that has the body on disk: those after it are aliases there. NOWHERE: a snapshot has it. */
+  /**
+   * The position of the record that has the body on disk, or NOWHERE if a snapshot has it. Later records are
+   * aliases.
+   */
   bodyAt: number;
 }
 
@@ -54,17 +58,20 @@ const NONE: readonly HeldUpdate[] = [];
 
 /** The records of one origin. */
 interface OriginRecords {
-  /** Records 1 to this one are collected. */
+  /** The number of compacted records. */
   collected: number;
-  /** Where the others stand: record s at index s - collected - 1. */
+  /** The positions of the remaining records. Record s has the index s - collected - 1. */
   readonly positions: number[];
-  /** Nobody is to get them any more (rule D9). */
+  /** The origin has left the timestamps, so its records are never sent again (rule D9). */
   isForgotten: boolean;
 }
 
 export class UpdateLog {
   #base: number;
-  /** A snapshot may begin here, without the bodies below that no later record shared: a next one brings its own. */
+  /**
+   * The highest base given to a snapshot. That snapshot may lack earlier bodies, so a new record stores its body
+   * again.
+   */
   #givenOut = Number.NEGATIVE_INFINITY;
   /** Both from `#base` on: the record at each position, and its update. */
   readonly #records: LogRecord[] = [];
@@ -74,7 +81,7 @@ export class UpdateLog {
   readonly #origins = new Map<Origin, OriginRecords>();
   /** By session and n: nearly always one update, two when a client lied (rule A6). */
   readonly #updates = new Map<SessionId, Map<number, readonly HeldUpdate[]>>();
-  /** Updates whose records were all collected when this log began; null once no other record can come. */
+  /** Updates whose records were all compacted when this log began. Null once no further record of them can arrive. */
   #begunWith: { readonly collected: VectorTimestamp; readonly updates: HeldUpdate[] } | null;
 
   constructor({ base, collected, bodies }: KeptLog = NOTHING_COLLECTED) {
@@ -86,7 +93,7 @@ export class UpdateLog {
     this.#begunWith = updates.length === 0 ? null : { collected, updates };
   }
 
-  /** Positions below are collected. */
+  /** Positions below `base` are compacted. */
   get base(): number {
     return this.#base;
   }
@@ -96,12 +103,12 @@ export class UpdateLog {
     return this.#base + this.#records.length;
   }
 
-  /** Records that are here. */
+  /** The number of records that are not compacted. */
   get size(): number {
     return this.#records.length;
   }
 
-  /** Bytes of the arguments appended below a position, `base` to `length`. Collecting does not lower it. */
+  /** Bytes of the arguments appended below a position, `base` to `length`. Compaction does not lower it. */
   bytesBefore(position: number): number {
     const offset = this.#offsets[position - this.#base];
     assert(offset !== undefined, 'the position is outside the log');
@@ -127,12 +134,12 @@ export class UpdateLog {
     return held;
   }
 
-  /** The origins of all records, collected ones too, as far as timestamps name them. */
+  /** Returns the origins that timestamps still name, including those of compacted records. */
   origins(): Origin[] {
     return [...this.#origins].flatMap(([origin, { isForgotten }]) => (isForgotten ? [] : [origin]));
   }
 
-  /** Whether the record is here: not one that was collected. */
+  /** Whether the record is in the log. False for a compacted record. */
   contains(origin: Origin, seq: number): boolean {
     return this.#positionOf(origin, seq) !== undefined;
   }
@@ -144,7 +151,7 @@ export class UpdateLog {
     return this.heldAt(position);
   }
 
-  /** Appends the next record of its origin and answers the update it belongs to. */
+  /** Appends the next record of its origin, and returns the record's update. */
   append(record: LogRecord): HeldUpdate {
     let records = this.#origins.get(record.origin);
     if (records === undefined) {
@@ -177,7 +184,7 @@ export class UpdateLog {
     return this.#updates.get(session)?.get(n) ?? NONE;
   }
 
-  /** Whether whoever holds `known` can be given the rest: nothing of it is collected, or will be at a restart. */
+  /** Whether the log has every record that a holder of `known` lacks, and will still have them after a restart. */
   reaches(known: TimestampView): boolean {
     if (this.firstUncovered(known) < this.#givenOut) return false;
     for (const [origin, { collected, isForgotten }] of this.#origins) {
@@ -197,16 +204,16 @@ export class UpdateLog {
     return first;
   }
 
-  /** The records in these ranges that stand before position `end`, in log order, at most `most`. */
+  /** Returns up to `most` records in these ranges and before position `end`, in log order. */
   inRanges(ranges: readonly MissingRange[], end: number, most: number): LogRecord[] {
     const found: number[] = [];
     const seen = new Set<Origin>();
     for (const { origin, from, to } of ranges) {
-      // One range an origin: a peer that sends more of them, overlapping ones perhaps, gets the first.
+      // Serve only the first range of each origin, since further ranges may overlap.
       if (seen.has(origin)) continue;
       seen.add(origin);
       const records = this.#origins.get(origin);
-      // With a gap before them the rest could not be stored.
+      // The receiver could not store records that follow a gap.
       if (records === undefined || records.isForgotten || from <= records.collected) continue;
       const { collected, positions } = records;
       const last = Math.min(to, collected + positions.length, from + most - 1);
@@ -219,7 +226,7 @@ export class UpdateLog {
     return found.slice(0, most).map((position) => this.at(position));
   }
 
-  /** Lets go of the records below a position, all of which were executed, and of what only they need. */
+  /** Compacts the records below a position, which must all be executed, and frees bodies that only they need. */
   collect(upTo: number): void {
     const count = upTo - this.#base;
     if (count <= 0) return;
@@ -240,13 +247,13 @@ export class UpdateLog {
     }
     this.#base = upTo;
     for (const held of this.#held.splice(0, count)) {
-      // Nearly always all of its records go at once; whoever is the last of them finds it gone.
+      // An update's records are usually compacted together. Dropping the update twice is harmless.
       if ((held.positions.at(-1) ?? upTo) < upTo) this.#drop(held);
       else held.positions = held.positions.filter((position) => position >= upTo);
     }
   }
 
-  /** An origin leaves the timestamps: its records stand where they are until they are collected. */
+  /** Notes that an origin has left the timestamps. Its records keep their positions until they are compacted. */
   forget(origin: Origin): void {
     const records = this.#origins.get(origin);
     if (records === undefined) return;
@@ -255,8 +262,8 @@ export class UpdateLog {
   }
 
   /**
-   * Everybody else has, or once had, all that `known` covers: of the updates that came with a snapshot,
-   * and are covered, no other record will come, and what has no record here is let go.
+   * Notes that all other replicas hold, or once held, all that `known` covers. If that includes the snapshot's
+   * updates, no further record of them can arrive, so bodies without a record are freed.
    */
   heldByAll(known: TimestampView): void {
     const begunWith = this.#begunWith;
@@ -265,13 +272,13 @@ export class UpdateLog {
     for (const held of begunWith.updates) if (held.positions.length === 0) this.#drop(held);
   }
 
-  /** The remains of this log below a position, `base` or above, for a log that begins there. */
+  /** Returns what a log that begins at this position needs to know of the earlier records. */
   keptAt(base: number): KeptLog {
     assert(base >= this.#base && base <= this.length, `the log has no position ${base}`);
     this.#givenOut = Math.max(this.#givenOut, base);
     const collected: [Origin, number][] = [];
     for (const [origin, records] of this.#origins) {
-      // None of its records at or above: whoever begins there needs to know nothing of it.
+      // The new log need not know a forgotten origin whose records all lie below `base`.
       const last = records.positions.at(-1) ?? -1;
       if (records.isForgotten && last < base) continue;
       collected.push([origin, records.collected + countBelow(records.positions, base)]);
@@ -279,7 +286,7 @@ export class UpdateLog {
     return { base, collected: VectorTimestamp.of(collected), bodies: this.#sharedAt(base) };
   }
 
-  /** Bodies that stand below a position, and that records from there on share, or may yet. */
+  /** Returns the bodies stored below `base` that later records share, or may yet share. */
   #sharedAt(base: number): UpdateBody[] {
     const bodies = new Set<UpdateBody>();
     for (const { body, positions } of this.#begunWith?.updates ?? []) {

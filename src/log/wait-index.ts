@@ -1,7 +1,7 @@
 /**
- * Waiters, by the entry of a timestamp that each waits for. A waiter that needs several entries waits for one of them
- * at a time: moving an entry costs what it wakes, never the number of all waiters. Waiters that gave up are forgotten
- * by and by, so that forged timestamps cannot fill the memory.
+ * Indexes waiters by the timestamp entry that each waits for. A waiter that needs several entries waits for one at
+ * a time. Advancing an entry costs time only for the waiters that it wakes. Removed waiters are purged lazily, so
+ * that forged timestamps cannot fill the memory.
  */
 
 import type { Origin } from '../base/ids.js';
@@ -62,7 +62,7 @@ export class WaitIndex<Item> {
       this.#queues.set(place.origin, { heap: kept.sort((a, b) => a.count - b.count), removed: 0 });
   }
 
-  /** Wakes everybody who waits for a count up to `count` of `origin`, least count first. */
+  /** Releases the items that wait for at most `count` of `origin`, least count first. */
   release(origin: Origin, count: number): Item[] {
     const queue = this.#queues.get(origin);
     if (queue === undefined) return [];
@@ -80,7 +80,7 @@ export class WaitIndex<Item> {
     return woken;
   }
 
-  /** Wakes everybody whose entry `view` has reached. */
+  /** Releases the items whose entry `view` has reached. */
   releaseCovered(view: { get(origin: Origin): number }): Item[] {
     return [...this.#queues.keys()].flatMap((origin) => this.release(origin, view.get(origin)));
   }

@@ -38,7 +38,7 @@ export type ReplicaEffect =
   | { readonly kind: 'apply'; readonly body: UpdateBody }
   /** Execute a forced update, after all other effects of this step; an `executed` event follows at once. */
   | { readonly kind: 'execute'; readonly body: UpdateBody }
-  /** Look whether anybody listens at a peer's address; if not, a `refused` event follows. */
+  /** Check whether a process listens at a peer's address. If not, a `refused` event follows. */
   | { readonly kind: 'probe'; readonly peer: Name }
   /** Run a query, or an update's precondition, on the state as it is now and send the answer. */
   | {
@@ -50,26 +50,26 @@ export type ReplicaEffect =
   /** Send a `tick` at this time, or sooner if one was asked for sooner. */
   | { readonly kind: 'wake'; readonly atMs: number }
   | { readonly kind: 'trace'; readonly trace: Trace }
-  /** Records that damage took away are all here again. */
+  /** All records lost to journal damage are restored. */
   | { readonly kind: 'repaired' }
-  /** The configuration, or this replica's part in it, is another one: connections may have to follow. */
+  /** The configuration or this replica's role in it has changed, so connections may have to change. */
   | { readonly kind: 'configured' }
-  /** Nothing asks any more for what was deleted from the service's state with an older stamp, ms. */
+  /** Delete the service's tombstones with a stamp older than this, ms. No update needs them. */
   | { readonly kind: 'forget'; readonly beforeMs: number }
-  /** Resubmitted updates that are too old to be executed: kept for people. */
+  /** Save resubmitted updates that are too old to execute, for an operator. */
   | { readonly kind: 'unsettled'; readonly bodies: readonly UpdateBody[] }
   /**
-   * This identity is over. `retired`, `rolled-back`, `void` and `behind`: the process begins anew as another
-   * member and takes over what only it had; `removed`: an operator wanted it gone, and it may go.
+   * Ends this identity. After `retired`, `rolled-back`, `void` or `behind`, the process rejoins as a new member and
+   * resubmits the updates that only it holds. After `removed`, which an operator requested, the process may exit.
    */
   | {
       readonly kind: 'end';
       readonly reason: 'retired' | 'rolled-back' | 'void' | 'behind' | 'removed';
       readonly message: string;
-      /** How far each own origin counts; records above were never anybody else's. */
+      /** The final count of each own origin. No other replica got the records above it. */
       readonly finals: readonly Final[];
     }
-  /** Closes a connection once what was sent has left; `message` says why. */
+  /** Close a connection after its queued messages are sent. `message` is the reason. */
   | { readonly kind: 'hang-up'; readonly link: LinkId; readonly message: string }
   /** This replica cannot go on (exit status 4). */
   | { readonly kind: 'halt'; readonly message: string };

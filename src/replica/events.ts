@@ -82,26 +82,26 @@ export type ReplicaEvent = {
       readonly wallMs: number;
     }
   | { readonly kind: 'message'; readonly link: LinkId; readonly message: CoreMessage }
-  /** The first `length` records of the log are durable, and so many more transitions of the forced log. */
+  /** The first `length` records are durable, and so are the next `transitions` transitions of the forced log. */
   | { readonly kind: 'durable'; readonly length: number; readonly transitions: number }
   /** The service has executed the forced update that it was given with an `execute` effect. */
   | { readonly kind: 'executed'; readonly result: ForcedResult }
-  /** Nobody listens at a peer's address: its process is gone. */
+  /** A peer's address refuses connections, so its process is gone. */
   | { readonly kind: 'refused'; readonly peer: Name }
   | {
       readonly kind: 'status';
       readonly value: StatusValue;
       readonly source: 'auto' | 'hand' | 'random';
     }
-  /** For people who watch: gossip is off or on, and each message takes so much longer. */
+  /** For experiments: switches gossip off or on, and sets an artificial message delay. */
   | { readonly kind: 'disturbance'; readonly gossip: 'on' | 'off'; readonly delayMs: number }
-  /** Updates of an earlier identity of this process that nobody else has: taken again (rule D7). */
+  /** Resubmits updates that only an earlier identity of this process held (rule D7). */
   | { readonly kind: 'resubmit'; readonly bodies: readonly UpdateBody[]; readonly wallMs: number }
   /** This replica is to leave and be rebuilt from `donor` (rule C6). Repeated until it has left. */
   | { readonly kind: 'rebuild'; readonly donor: MemberId }
-  /** A snapshot is durable that holds the log below this position, and the forced log up to this entry. */
+  /** A durable snapshot reflects the update log and the forced log up to these positions. */
   | { readonly kind: 'snapshot-saved'; readonly length: number; readonly forced: number }
-  /** The wall clock as it is now, told now and then (rules A8, H). */
+  /** A periodic reading of the wall clock (rules A8, H). */
   | { readonly kind: 'clock'; readonly wallMs: number }
   /** The time asked for with a `wake` effect has come. */
   | { readonly kind: 'tick' }

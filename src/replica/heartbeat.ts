@@ -1,6 +1,6 @@
 /**
- * A word of life on every connection: status, and what this replica holds (rules H). It comes less often while
- * nothing is new: each costs its receiver a turn of the event loop.
+ * Sends heartbeats on every connection, with this replica's status and timestamp (rules H). An idle replica sends
+ * fewer, because each heartbeat wakes its receiver.
  */
 
 import type { Heartbeat } from '../wire/messages.js';
@@ -42,7 +42,7 @@ export function heartbeatAll(turn: ReplicaTurn): void {
   for (const link of turn.state.peerByLink.keys()) sendHeartbeat(turn, link);
 }
 
-/** Answers whether it was due. */
+/** Sends the heartbeats if they are due. Returns whether they were. */
 export function heartbeatWhenDue(turn: ReplicaTurn): boolean {
   const { state, nowMs } = turn;
   const isDue = nowMs >= state.nextHeartbeatMs;
@@ -58,7 +58,7 @@ export function heartbeatWhenDue(turn: ReplicaTurn): boolean {
   return isDue;
 }
 
-/** After a quiet time the first news is told as soon as that of a busy one. */
+/** Brings the next heartbeat forward when an idle replica has news. */
 export function tellNewsSoon(turn: ReplicaTurn): void {
   if (newsOf(turn.state) !== turn.state.toldNews) endQuiet(turn);
 }
@@ -74,7 +74,7 @@ export function endQuiet(turn: ReplicaTurn): void {
 const newsOf = ({ durableLength, forced }: ReplicaState): number =>
   durableLength + forced.durable.promises + forced.log.commit;
 
-/** Something is under way that waits for a word of each member or for the time, or somebody is missing. */
+/** Whether a member is missing, or an operation waits for all members' heartbeats or for a timer. */
 function isAwaited(turn: ReplicaTurn): boolean {
   const { state, nowMs } = turn;
   const { membership, label, peers, tuning, status } = state;
@@ -90,16 +90,16 @@ function isAwaited(turn: ReplicaTurn): boolean {
   });
 }
 
-/** Of a member that lives something is heard by then. */
+/** A live member is heard within this time. */
 const LATE_MS = QUIET_HEARTBEAT_MS + HEARTBEAT_MS;
 
-/** With the round of anti-entropy where there is one by then: the process wakes once for both. */
+/** Aligns an idle heartbeat with anti-entropy if possible, so that the process wakes once for both. */
 const quietUntil = ({ state, nowMs }: ReplicaTurn): number =>
   Math.min(Math.max(state.nextAntiEntropyMs, nowMs + HEARTBEAT_MS), nowMs + QUIET_HEARTBEAT_MS);
 
 /**
- * Another primary is heard here, or this replica speaks under another epoch: all are told at once. Front ends
- * send forced updates there, and peers take frozen origins only from who has the label.
+ * Sends heartbeats at once when the primary or the epoch changes. Front ends need the primary for forced updates.
+ * Peers accept records of frozen origins only from a replica with the new epoch.
  */
 export function heartbeatOnNews(turn: ReplicaTurn): void {
   const { state } = turn;

@@ -5,13 +5,13 @@ import type { Boot } from '../wire/membership-messages.js';
 
 /** Tuning; the defaults suit one machine or one data centre. */
 export interface ReplicaTuning {
-  /** How it begins; `off` leaves on-demand fetch as the only way of records: for tests and for the classroom. */
+  /** The initial setting. With `off`, records spread only by on-demand fetch, which suits tests and teaching. */
   readonly gossip: 'on' | 'off';
   /** Period of anti-entropy; eager gossip does not wait for it. @default 1000 */
   readonly gossipIntervalMs: number;
   /** The least time between two gossip messages to a peer that asks for nothing, ms; 0: none. */
   readonly gossipPauseMs: number;
-  /** `off`: no primary is elected, and forced operations find none; to look at the rest alone. */
+  /** With `off`, no primary is elected and forced operations fail. This isolates the gossip layer. */
   readonly forced: 'on' | 'off';
   /** How long results of forced operations are kept; the same at all replicas. @default 24 hours */
   readonly resultTtlMs: number;
@@ -22,8 +22,8 @@ export interface ReplicaTuning {
   /** The size of the state at which updates that add data are refused (rule A18); may be infinite. */
   readonly quotaBytes: number;
   /**
-   * The launcher of this replica owns the disks of all. So when a new replica comes in the place of the other one
-   * of two members, the other disk is gone, no process can have it, and this replica goes on alone (rules F).
+   * Set if the launcher owns the disks of all replicas. If a new replica then replaces the other of two members, no
+   * process can have the old disk. This replica may therefore continue alone (rules F).
    */
   readonly recoversPair: boolean;
   /** Emit `trace` effects. */
@@ -35,14 +35,14 @@ export interface ReplicaIdentity {
   readonly memberId: MemberId;
   /** The entry of timestamps that this start writes (rule A1). */
   readonly origin: Origin;
-  /** Where others reach it. */
+  /** The address that other processes dial. */
   readonly address: string;
   /** This start of its process (rules E). */
   readonly boot: Boot;
   /** Cluster versions that it can run (rules I). */
   readonly versions: readonly [number, number];
-  /** How a replica that is no member wants to become one; null where it does not. */
+  /** How a replica that is not a member wants to join, or null. */
   readonly joins: 'add' | 'replace' | null;
-  /** Names of all members, this one included, where they are given once for all; else null. */
+  /** The names of all static members, including this replica; null with dynamic membership. */
   readonly members: readonly Name[] | null;
 }

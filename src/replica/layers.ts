@@ -1,7 +1,7 @@
 /**
- * The layers of a replica put together: gossip, the order on it, the members on both. An event goes to the
- * layers that it concerns; then each does, from below, what has become possible. What one layer reports the
- * next one takes from its state: how far a log is committed, which changes of the members came into force.
+ * Combines the three layers of a replica: gossip, order and members. An event goes to the layers that it concerns.
+ * Then each layer, from the bottom up, does what has become possible. A layer reads the results of lower layers
+ * from their state, such as the commit number and membership changes.
  */
 
 import { unreachable } from '../base/assert.js';
@@ -65,7 +65,7 @@ import { onTransitionsDurable } from './order/write-log.js';
 import type { ReplicaTurn } from './state.js';
 import { onOwnClock, onPeerClock } from './timekeeping.js';
 
-/** At a start: executes the records that the disk had, and begins all that depends on time. */
+/** Executes the recovered records at a start, and starts the timers. */
 export function resume(turn: ReplicaTurn): void {
   execute(turn);
   updateCounted(turn);
@@ -145,7 +145,7 @@ const ABOUT_RECORDS: ReadonlySet<MessageEvent['message']['kind']> = new Set([
   ...(['query', 'cancel', 'gossip', 'gossip-acknowledged', 'fetch'] as const),
 ]);
 
-/** Whether an event is of the gossip layer alone, unless another one waits for records. */
+/** Whether an event concerns only the gossip layer, unless a higher layer waits for records. */
 export function isAboutRecords(event: ReplicaEvent): boolean {
   if (event.kind === 'update') return event.ordering === 'causal';
   if (event.kind === 'durable') return event.transitions === 0;
@@ -153,8 +153,8 @@ export function isAboutRecords(event: ReplicaEvent): boolean {
 }
 
 /**
- * Does what has become possible, each layer on what those below it have done. `executedBefore`: so many entries
- * of the forced log were executed before an event that is about records; null: it was any other event.
+ * Advances each layer, from the bottom up. For an event about records, `executedBefore` is the number of forced
+ * entries executed before the event. For other events it is null.
  */
 export function advance(turn: ReplicaTurn, executedBefore: number | null = null): void {
   const { state } = turn;
@@ -176,14 +176,14 @@ export function advance(turn: ReplicaTurn, executedBefore: number | null = null)
     raiseLabel(turn);
     heartbeatOnNews(turn);
     advanceMembers(turn);
-    // An update that had waited made a record: its body may be what an early alias lacked. An entry that
-    // was committed may be executed. A start that counts now may vote, and acknowledge entries.
+    // Repeat after progress. A new record may have the body that a waiting alias lacks, and a committed entry may
+    // execute. A start that was just granted may vote and acknowledge entries.
   } while (state.log.length > length || state.forced.log.commit > commit || state.label !== label);
   tellNewsSoon(turn);
   for (const peer of state.peers.values()) acknowledgeGossip(turn, peer);
 }
 
-/** Executes what can be, in both logs, and takes the requests again that waited for it. */
+/** Executes what is ready in both logs, and resumes the requests that waited for it. */
 function execute(turn: ReplicaTurn, served: readonly Ticket[] = []): void {
   const { forced } = turn.state;
   const woken: Ticket[] = [...served];
@@ -244,7 +244,7 @@ function onMessage(turn: ReplicaTurn, { link, message }: MessageEvent): void {
     case 'retired':
       return onRetired(turn, message);
     default: {
-      // A connection that a newer one has replaced: what it still brings comes again on the newer one.
+      // Ignore a replaced connection. The peer resends its messages on the newer connection.
       const peer = turn.state.peerByLink.get(link);
       if (peer !== undefined) onPeerMessage(turn, peer, message);
     }
@@ -268,7 +268,7 @@ function onPeerMessage(turn: ReplicaTurn, peer: MemberPeer, message: PeerMessage
       const before = onFetched(turn, peer, message);
       storeCommitted(turn, message.entries);
       afterFetched(turn, peer, message, before);
-      // These records may depend on others, which are asked for now: on demand means without a pause.
+      // Fetch the dependencies of these records at once, because an on-demand fetch must not pause.
       return fetchBeforeEarly(turn);
     }
     case 'heartbeat':

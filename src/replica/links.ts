@@ -1,4 +1,4 @@
-/** Connections that come and go: front ends and peers, as their hello names them. */
+/** Tracks the connections of front ends and peers, as their hellos identify them. */
 
 import { trace } from '../base/followed-requests.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
@@ -27,7 +27,7 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
     state.frontends.set(link, { name, address });
     if (stamps === true) state.stampHearers.add(link);
     state.telling.frontendsVersion++;
-    // The clock and the greatest stamp come first: with the configuration it begins to send updates.
+    // Send the clock and the greatest stamp first. The front end sends updates once it has the configuration.
     sendHeartbeat(turn, link);
     return tellConfiguration(turn, link);
   }
@@ -35,9 +35,10 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
   if (objection !== null) return refuseClaim(turn, link, objection);
   if (state.membership.isFixed && !state.peers.has(counterpart.name)) return;
   const peer = addPeer(state, counterpart.name, counterpart.address);
-  // A newer connection takes the place of one whose end has not been noticed yet, never the reverse.
+  // A newer connection replaces an older one whose end is not noticed yet, never the reverse.
   if (peer.link !== null && link < peer.link) {
-    // The other side may have taken it for the newer one: neither must be left with one that nobody hears.
+    // The peer may consider this connection the newer one. Close it, so that neither side keeps an ignored
+    // connection.
     const message = `a newer connection of ${peer.name} replaces this one`;
     turn.effects.push({ kind: 'hang-up', link, message });
     return;
@@ -46,7 +47,7 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
   peer.link = link;
   peer.toldFloorMs = null;
   onPeerStart(turn, peer, counterpart);
-  // Another member id means a new disk: nothing that the lost one held binds anybody.
+  // A new member id means a new disk, so the reports of the lost disk are void.
   if (peer.memberId !== counterpart.memberId) {
     peer.firstHeard = counterpart.replicaTimestamp;
     peer.floorMs = 0;
@@ -61,7 +62,7 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
   peer.promises = counterpart.promises;
   peer.versions = counterpart.versions;
   peer.joins = counterpart.joins;
-  // Also downwards: a disk that was lost holds nothing (rule A11).
+  // This may lower the timestamp, because the peer may have lost its disk (rule A11).
   peer.timestamp = counterpart.replicaTimestamp;
   peer.covered = VectorTimestamp.zero;
   peer.uncovered = null;

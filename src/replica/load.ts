@@ -1,4 +1,4 @@
-/** How much a replica has in hand, and what it does not take of clients (rules H). */
+/** Measures a replica's load, and decides which client requests to decline (rules H). */
 
 import type { ErrorCode } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
@@ -14,11 +14,11 @@ export const queueLength = (state: ReplicaState): number =>
   (state.log.length - state.durableLength) +
   state.forced.underWay.length;
 
-/** Whether there is something that a replica had better bring to an end before it goes. */
+/** Whether the replica has work that it should finish before it stops. */
 export const isBusy = (state: ReplicaState): boolean =>
   queueLength(state) > 0 || state.forced.handover !== null || isOnlyHolder(state);
 
-/** No other member that can be reached holds all that was accepted here. */
+/** Whether no other reachable member holds all that this replica accepted. */
 function isOnlyHolder({ self, gossip, durable, peers }: ReplicaState): boolean {
   if (gossip === 'off') return false;
   const reached = [...peers.values()].filter(({ link }) => link !== null);
@@ -26,7 +26,7 @@ function isOnlyHolder({ self, gossip, durable, peers }: ReplicaState): boolean {
   return reached.length > 0 && !reached.some(({ timestamp }) => timestamp.get(self.origin) >= own);
 }
 
-/** Takes a client's request, or declines it at once. */
+/** Admits a client's request, or declines it at once. */
 export function isTaken(
   turn: ReplicaTurn,
   link: LinkId,
@@ -39,8 +39,8 @@ export function isTaken(
 }
 
 /**
- * Why a client's request that comes now is not taken, or null. An overloaded replica sheds queries, which
- * any other one can answer as well, and never updates.
+ * Returns the reason to decline a client's request, or null. An overloaded replica sheds queries, which any other
+ * replica can answer, but never updates.
  */
 function refusalOf(
   state: ReplicaState,

@@ -1,4 +1,4 @@
-/** The core's part of snapshots (rule A14), all of one instant, as is the state that the driver exports. */
+/** Builds the core's part of a snapshot (rule A14), at the same instant at which the driver exports the database. */
 
 import { isReservedOrigin } from '../base/ids.js';
 import { ForcedLog, type KeptOrder } from '../log/forced-log.js';
@@ -7,7 +7,7 @@ import { collectableUpdates } from './gossip/collect.js';
 import { collectableEntries } from './order/committed.js';
 import type { ReplicaState, SnapshotState } from './state.js';
 
-/** How much of both logs may be collected once a snapshot of now is durable (event `snapshot-saved`). */
+/** How much of both logs may be compacted once the snapshot is durable (event `snapshot-saved`). */
 export interface Reflected {
   readonly length: number;
   readonly forced: number;
@@ -23,8 +23,8 @@ export const reflectedBytes = ({ log, value, forced }: ReplicaState): number =>
   log.bytesBefore(log.firstUncovered(value)) + forced.log.bytesUpTo(forced.executed);
 
 /**
- * A later start of this replica begins with this snapshot. The driver may save it once both logs as they are now
- * are durable. It stands for the part of them that can be collected then; the journal has the rest.
+ * Builds the snapshot for this replica's next start. The driver may save it once the current contents of both logs
+ * are durable. The snapshot replaces the part of the logs that can be compacted, and the journal has the rest.
  */
 export function snapshotOf(state: ReplicaState): SnapshotState {
   const { forced, log } = state;
@@ -46,7 +46,7 @@ export function snapshotForJoiner(state: ReplicaState): SnapshotState {
   const { log, value, forced } = state;
   const order = keptOrder(state, forced.executed);
   const entries = order.entries.slice(0, order.commit - order.base);
-  // An entry proves that the view that bore it was started, and that this is the beginning of its log.
+  // An entry proves that the view which ordered it has started, and that this log is a prefix of that view's log.
   const view = entries.at(-1)?.born ?? order.baseBorn;
   return {
     ...stateOf(state),

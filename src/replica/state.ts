@@ -1,6 +1,6 @@
 /**
- * All that a replica knows: what each layer knows, one on the other, and what the whole has told. The driver
- * owns one `ReplicaState` and hands it to `step`, which changes it in place; nothing else does.
+ * The whole state of a replica: the states of its layers, and what it last announced. The driver owns one
+ * `ReplicaState`. Only `step` changes it, in place.
  */
 
 import type { Name } from '../base/ids.js';
@@ -24,9 +24,9 @@ export type { ReplicaIdentity, ReplicaTuning } from './identity.js';
 
 export interface ReplicaState extends MembersState {
   nextHeartbeatMs: number;
-  /** What the last heartbeat told, as one number that grows with it. */
+  /** The news counter at the last heartbeat. */
   toldNews: number;
-  /** As told to others last: the primary that is heard here, and the epoch that this replica speaks under. */
+  /** The primary and the epoch that this replica last announced. */
   toldPrimary: Name | null;
   toldEpoch: number;
 }
@@ -65,7 +65,7 @@ export const EMPTY_SNAPSHOT: SnapshotState = {
   log: NOTHING_COLLECTED,
 };
 
-/** A replica at rest: nothing in its log, the state of `snapshot`. */
+/** Creates an idle replica with an empty log and the state of `snapshot`. */
 export function emptyState(
   self: ReplicaIdentity,
   tuning: ReplicaTuning,
@@ -95,7 +95,7 @@ export function emptyState(
   return state;
 }
 
-/** The configuration of a replica that is started with names. */
+/** Builds the static membership from the given names. */
 function fixedMembership({ members }: ReplicaIdentity): KeptMembership {
   const named = (members ?? []).map((name) => ({ name, id: null, address: '' }));
   return founded(named, 1);

@@ -1,7 +1,7 @@
 /**
- * The replica as a state machine without I/O: `startReplica` makes it from what a data directory gave back,
- * `step(state, event)` changes the state and answers what is to be done. The same code runs in a real process
- * and in a simulation; time, network, disk and the service's state are the driver's.
+ * The replica as a state machine without I/O. `startReplica` builds the state from a data directory's contents.
+ * `step(state, event)` changes the state and returns effects. The driver owns time, network, disk and the service's
+ * state, so real processes and simulations run the same code.
  */
 
 import { assert } from '../base/assert.js';
@@ -81,8 +81,8 @@ export function step(state: ReplicaState, event: ReplicaEvent): ReplicaEffect[] 
 }
 
 /**
- * By what is left of its journal this replica is the only member. Others may have joined since: then it
- * would decide alone what is not its own any more.
+ * Halts if the damaged journal shows this replica as the only member. Other members may have joined since, so the
+ * replica must not decide alone.
  */
 function haltWhereAlone({ state, effects }: ReplicaTurn): void {
   const { membership, self } = state;
@@ -93,7 +93,7 @@ function haltWhereAlone({ state, effects }: ReplicaTurn): void {
   effects.push({ kind: 'halt', message });
 }
 
-/** On disk as in gossip, a second record has no body of its own: the first one stands before it. */
+/** Resolves an alias. On disk, as in gossip, a second record shares the body of an earlier record. */
 function withBody(state: ReplicaState, record: TravellingRecord): LogRecord {
   if (!isAlias(record)) return record;
   const held = state.log.find(record.id);

@@ -1,26 +1,26 @@
 /**
- * The answers of one query, each time they change: asked again when an update may have changed them, as often as
- * somebody takes them, and compared. Nothing is kept for a slow reader, who gets the newest answer next. That none
- * is older than the one before is up to the session that asks.
+ * Yields a query's answer each time it changes. Repeats the query when an update may have changed the answer, at
+ * the reader's pace. Nothing is buffered, so a slow reader gets the newest answer next. The session guarantees
+ * monotonic reads.
  */
 
 import { HearsayError } from '../base/errors.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 
-/** A query is asked again no sooner than this, or than four times as long as it took. */
+/** The least pause between queries. The pause is also at least four times the query's duration. */
 const LEAST_MS = 100;
 const SHARE = 4;
 
-/** It is asked again after this long in any case: not every change can be told. */
+/** The query repeats after this long in any case, because not every change is announced. */
 const MOST_MS = 5000;
 
-/** While nobody can answer, it is tried again after this long. */
+/** The retry interval while the cluster cannot answer. */
 const TROUBLE_MS = 500;
 
 export interface ChangingInit<Answer> {
   readonly scheduler: Scheduler;
   readonly ask: () => Promise<Answer>;
-  /** Has a function called whenever updates may have changed the answer, until the result is called. */
+  /** Calls `onMove` whenever updates may have changed the answer. Returns a function that unsubscribes. */
   readonly follow: (onMove: () => void) => () => void;
 }
 
@@ -37,7 +37,7 @@ export class ChangingAnswers<Answer extends { readonly value: unknown }>
   #timer: TimerHandle | null = null;
   /** Ends the pause that is under way. */
   #wake: () => void = () => {};
-  /** Gives whoever waits for the next answer the end instead. */
+  /** Ends the iteration for a reader that waits for the next answer. */
   #finish: () => void = () => {};
 
   constructor(init: ChangingInit<Answer>) {
@@ -53,8 +53,8 @@ export class ChangingAnswers<Answer extends { readonly value: unknown }>
   }
 
   /**
-   * The first answer, then the next one that differs from the last. Rejects with what the query does; after
-   * the first answer only with errors that do not pass.
+   * Returns the first answer, and then each changed answer. Rejects with the query's error. After the first answer,
+   * retriable errors are retried instead.
    */
   next(): Promise<IteratorResult<Answer, undefined>> {
     const taken = this.#turn.then(() => this.#take());
@@ -85,7 +85,7 @@ export class ChangingAnswers<Answer extends { readonly value: unknown }>
     });
   }
 
-  /** Null: nobody wants to know any more. */
+  /** Waits for a changed answer. Returns null if the reader has stopped. */
   async #change(): Promise<Answer | null> {
     const { scheduler, ask } = this.#init;
     for (;;) {
@@ -113,7 +113,7 @@ export class ChangingAnswers<Answer extends { readonly value: unknown }>
     }
   }
 
-  /** Until it is worth while to ask again, and not too soon. */
+  /** Waits until the answer may have changed and the least pause is over. */
   async #pause(): Promise<void> {
     const { scheduler } = this.#init;
     const askMs = this.#notBeforeMs + MOST_MS;

@@ -1,6 +1,6 @@
 /**
- * Time and chance of a real process, or of a page in a browser: an adapter, like those in src/storage and
- * src/transport, built by main.ts files only. Everything else takes a Scheduler and a Random.
+ * The real clock and randomness, for a process or a browser page. Only entry points create these adapters. All
+ * other code receives a Scheduler and a Random.
  */
 
 import { DrawingRandom, type Random } from '../base/random.js';
@@ -10,13 +10,13 @@ import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
 /**
- * The machine's clocks and Node's timers. A pending timer keeps the process alive, because somebody
- * waits for it: who does no longer, cancels it.
+ * The machine's clocks and Node's timers. A pending timer keeps the process alive, so cancel timers that are not
+ * needed.
  */
 export class RealScheduler implements Scheduler {
   readonly #clockOffsetMs: number;
 
-  /** The wall clock is off by `clockOffsetMs`: for trying out clocks that are wrong. */
+  /** `clockOffsetMs` shifts the wall clock, to test wrong clocks. */
   constructor(clockOffsetMs = 0) {
     this.#clockOffsetMs = clockOffsetMs;
   }
@@ -30,7 +30,7 @@ export class RealScheduler implements Scheduler {
   }
 
   after(delayMs: number, run: () => void): TimerHandle {
-    // Node counts whole milliseconds from the beginning of a turn: whoever waits for a time would be woken just before it.
+    // Node counts whole milliseconds from the start of a turn, so an exact delay could fire just too early.
     const wholeMs = delayMs > 0 ? Math.ceil(delayMs) + 1 : 0;
     const timer = setTimeout(run, Math.min(wholeMs, MAX_DELAY_MS));
     return { cancel: () => clearTimeout(timer) };
@@ -43,10 +43,10 @@ export class RealScheduler implements Scheduler {
   }
 }
 
-/** Draws fetched from the operating system at a time: one call for many. */
+/** How many random draws one call fetches from the operating system. */
 const BUFFERED_DRAWS = 1024;
 
-/** The operating system's chance. Children are the same source: nothing is ever replayed. */
+/** The operating system's randomness. Children share the source, because nothing is ever replayed. */
 export class SystemRandom extends DrawingRandom {
   readonly #draws = new Uint32Array(BUFFERED_DRAWS);
   #used = BUFFERED_DRAWS;

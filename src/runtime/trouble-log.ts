@@ -1,7 +1,6 @@
 /**
- * Passes on what went wrong with connections, a bounded number of lines a second: whoever connects and
- * misbehaves all the time must not be able to drive everything else out of the log. What is left out
- * is counted, and said. Whoever fails again and again in the same way is told of once a minute.
+ * Logs connection errors at a limited rate, so that a misbehaving peer cannot flood the log. Reports how many lines
+ * were omitted. An error that repeats is logged once a minute.
  */
 
 import type { EventSink } from '../ports/event-sink.js';
@@ -11,23 +10,23 @@ import { failureText } from '../service/failure-text.js';
 const PERIOD_MS = 1000;
 const LINES_A_PERIOD = 50;
 
-/** Frames of a stack that lead to a fault in somebody's file. */
+/** How many stack frames to show for an error in a user's service. */
 const FRAMES = 3;
-/** Those of this package, whichever copy of it, and of Node.js say nothing of the service. */
+/** Matches the frames of Node.js and of any copy of this package, which reveal nothing about the service. */
 const OF_OTHERS = /[\\/]node_modules[\\/]hearsay[\\/]|\(?node:/;
 
-/** The same words about the same place are said again after so long. */
+/** The same message about the same peer is logged again after this long. */
 const AGAIN_MS = 60_000;
-/** Places whose last words are known; the oldest is forgotten first. */
+/** How many peers' last messages are remembered. The oldest is forgotten first. */
 const PLACES = 64;
 
 export interface LinkTrouble {
-  /** A detail where it is part of ordinary life, a warning where somebody should see to it. */
+  /** `detail` for routine events, `warn` if an operator should act. */
   readonly level: 'detail' | 'warn';
-  /** The other end, by name if it has said one, else by address. */
+  /** The peer's name if it has sent one, else its address. */
   readonly place: string;
   readonly words: string;
-  /** With the words in it. */
+  /** The whole log line, including `words`. */
   readonly line: string;
 }
 
@@ -59,14 +58,14 @@ export class TroubleLog {
     this.#sink.say(level, line);
   }
 
-  /** An operation of the service failed by itself: where, for who has to mend it. */
+  /** Logs an error thrown by an operation of the service, with its location for the service's author. */
   tellFault(operation: string, error: unknown): void {
     const words = faultWords(error);
     const line = `${operation} of the service failed: ${words}`;
     this.tell({ level: 'warn', place: operation, words, line });
   }
 
-  /** Ends the period: says how much was left out of it. */
+  /** Ends the period, and logs how many lines were omitted. */
   close(): void {
     this.#timer?.cancel();
     this.#timer = null;

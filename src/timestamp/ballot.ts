@@ -1,7 +1,7 @@
 /**
- * Ballots name the views of the forced log (rules B; *Viewstamped Replication Revisited*, Liskov and
- * Cowling 2012, section 4). A view is known by who leads it: two members never make the same ballot, so
- * there is no arithmetic by which replicas with different configurations could disagree on the primary.
+ * Ballots name the views of the forced log (rules B; *Viewstamped Replication Revisited*, Liskov and Cowling 2012,
+ * section 4). A ballot includes its primary, so two members never create the same ballot. Replicas with different
+ * configurations therefore cannot disagree on the primary of a view.
  */
 
 import type { MemberId } from '../base/ids.js';
@@ -15,7 +15,7 @@ export interface Ballot {
 /** No view has this ballot. */
 export const ZERO_BALLOT: Ballot = { n: 0, owner: null };
 
-/** By number, then by the owner's identity. */
+/** Compares ballots by number, then by the owner's id. */
 export function compareBallots(one: Ballot, other: Ballot): number {
   if (one.n !== other.n) return one.n - other.n;
   const [a, b] = [one.owner ?? '', other.owner ?? ''];

@@ -1,7 +1,7 @@
 /**
- * Hybrid logical clock stamps (Kulkarni et al., *Logical Physical Clocks*, OPODIS 2014): a client's
- * session gives one to each update, later than every stamp it was shown. They break ties between
- * concurrent updates the same way everywhere; no safety rule reads them (rule A8).
+ * Hybrid logical clock stamps (Kulkarni et al., *Logical Physical Clocks*, OPODIS 2014). A session stamps each
+ * update later than every stamp that it has seen. Stamps order concurrent updates the same way at every replica. No
+ * safety rule depends on them (rule A8).
  */
 
 import type { SessionId } from '../base/ids.js';
@@ -32,14 +32,14 @@ export function compareStamps(a: Stamp, b: Stamp): number {
 
 export const laterStamp = (a: Stamp, b: Stamp): Stamp => (compareStamps(a, b) >= 0 ? a : b);
 
-/** Where the clock is further behind than this, somebody's clock was ahead. */
+/** If the clock is further behind the last stamp than this, that stamp came from a clock that was ahead. */
 const BEHIND_MS = 1000;
 const LOGICAL_MIDDLE = 2 ** 31;
 
 /**
- * The next stamp of a session: later than `last`, and by the clock where the clock is ahead. Where it is
- * far behind, the logical part goes by the clock meanwhile: sessions that have seen the same stamp, from
- * a clock that was ahead, need not hear of each other for the later one of their updates to win.
+ * Returns a session's next stamp, which is later than `last` and follows the clock if possible. If the clock is far
+ * behind `last`, the logical part follows the clock instead. Among sessions that have seen the same future stamp,
+ * the later update then wins without any communication.
  */
 export function nextStamp(last: Stamp, wallMs: number): Stamp {
   const physicalMs = Math.min(Math.max(Math.floor(wallMs), 0), PHYSICAL_MAX_MS);
@@ -51,9 +51,8 @@ export function nextStamp(last: Stamp, wallMs: number): Stamp {
 }
 
 /**
- * The stamp as text whose order by code units is the order of updates: physical part, logical part,
- * session, digest of the body. The digest orders two bodies that a lying client gave one stamp, so
- * that even then all replicas agree.
+ * Encodes a stamp as text that sorts in update order by code units: physical part, logical part, session, digest.
+ * The digest keeps replicas in agreement even if a faulty client gives two bodies the same stamp.
  */
 export function stampText(stamp: Stamp, session: SessionId, digest: string): string {
   const physical = stampTextFrom(stamp.physicalMs);
@@ -61,7 +60,7 @@ export function stampText(stamp: Stamp, session: SessionId, digest: string): str
   return `${physical}${logical}${session}${digest}`;
 }
 
-/** A text that is less than those of all stamps of this millisecond or later, and greater than earlier ones. */
+/** Returns a text that sorts after all stamps of earlier milliseconds, and before all other stamps. */
 export function stampTextFrom(physicalMs: number): string {
   let left = Math.min(Math.max(Math.floor(physicalMs), 0), PHYSICAL_MAX_MS);
   let text = '';

@@ -1,23 +1,23 @@
 /**
- * Vector timestamps (Ladin et al. 1992, section 2; Coulouris et al., section 14.4): a map from origin to
- * a count of updates, missing = 0. A timestamp is an immutable value: it is shared by many messages and
- * records, and the codec writes it once for all of them. State that moves uses {@link TimestampBuilder}.
+ * Vector timestamps (Ladin et al. 1992, section 2; Coulouris et al., section 14.4) map each origin to a count of
+ * updates. A missing origin counts as 0. Timestamps are immutable, so messages and records share them and the codec
+ * writes each only once. Mutable state uses {@link TimestampBuilder}.
  */
 
 import { assert } from '../base/assert.js';
 import type { Origin } from '../base/ids.js';
 
-/** How two timestamps stand to each other in the partial order. */
+/** How two timestamps compare in the partial order. */
 export type Ordering = 'before' | 'after' | 'equal' | 'concurrent';
 
-/** Updates of one origin that somebody lacks: all counts from `from` to `to`, both included. */
+/** Missing updates of one origin, `from` to `to` inclusive. */
 export interface MissingRange {
   readonly origin: Origin;
   readonly from: number;
   readonly to: number;
 }
 
-/** A timestamp, be it a value or one that moves. */
+/** Read access to an immutable timestamp or a builder. */
 export interface TimestampView {
   /** The count of an origin; 0 when the timestamp does not name it. */
   get(origin: Origin): number;
@@ -43,7 +43,7 @@ export class VectorTimestamp implements TimestampView {
     return VectorTimestamp.from(counts);
   }
 
-  /** The same of a map that nobody changes any more, and that names no origin with a count of 0. */
+  /** Wraps a map without copying it. The map must have no count of 0, and must never change afterwards. */
   static from(counts: ReadonlyMap<Origin, number>): VectorTimestamp {
     return counts.size === 0 ? VectorTimestamp.zero : new VectorTimestamp(counts);
   }
@@ -61,12 +61,12 @@ export class VectorTimestamp implements TimestampView {
     return this.#counts.entries();
   }
 
-  /** Its entries; also what assertion libraries compare two timestamps by. */
+  /** Iterates over the entries. Assertion libraries also use this to compare timestamps. */
   [Symbol.iterator](): IterableIterator<[Origin, number]> {
     return this.#counts.entries();
   }
 
-  /** True when every entry here is at most the other's: the other covers all that this one names. */
+  /** Whether `other` covers this timestamp: no count here exceeds the count in `other`. */
   leq(other: TimestampView): boolean {
     for (const [origin, count] of this.#counts) if (count > other.get(origin)) return false;
     return true;
@@ -85,7 +85,7 @@ export class VectorTimestamp implements TimestampView {
     return this.size === other.size && this.leq(other) && other.leq(this);
   }
 
-  /** The least timestamp that covers both; one of the two itself where it covers the other. */
+  /** Returns the least timestamp that covers both. Reuses an operand that covers the other operand. */
   merge(other: VectorTimestamp): VectorTimestamp {
     if (this === other || other.leq(this)) return this;
     if (this.leq(other)) return other;
@@ -114,7 +114,7 @@ export class VectorTimestamp implements TimestampView {
     return ranges;
   }
 
-  /** The first entry that `have` lacks, or null: where a waiter waits. */
+  /** Returns the first entry that `have` lacks, or null. A waiter waits for that entry. */
   firstMissingFrom(have: TimestampView): readonly [Origin, number] | null {
     for (const entry of this.#counts) if (entry[1] > have.get(entry[0])) return entry;
     return null;
@@ -139,12 +139,12 @@ function copyOf(counts: ReadonlyMap<Origin, number>): Map<Origin, number> {
   return copy;
 }
 
-/** A timestamp that moves: a replica's `replicaTS` or `valueTS`. Entries only grow. */
+/** A mutable timestamp, such as a replica's `replicaTS` or `valueTS`. Entries only grow. */
 export class TimestampBuilder implements TimestampView {
   readonly #counts: Map<Origin, number>;
-  /** Origins that are complete and named no more, with their last counts. */
+  /** The final counts of closed origins, which `value()` omits. */
   readonly #closed = new Map<Origin, number>();
-  /** The value last handed out; null when an entry has moved since. */
+  /** The cached result of `value()`, or null after a change. */
   #value: VectorTimestamp | null = null;
 
   constructor(from: VectorTimestamp = VectorTimestamp.zero) {
@@ -156,26 +156,26 @@ export class TimestampBuilder implements TimestampView {
     return this.#counts.get(origin) ?? this.#closed.get(origin) ?? 0;
   }
 
-  /** An origin is complete with `count`: its entry stays what it is, and the value names it no more. */
+  /** Closes an origin at `count`. The entry stays readable, but `value()` omits it. */
   close(origin: Origin, count: number): void {
     this.#counts.delete(origin);
     this.#closed.set(origin, count);
     this.#value = null;
   }
 
-  /** Moves one entry forward; a count that is not above the present one changes nothing. */
+  /** Raises one entry to `count`. Never lowers it. */
   advance(origin: Origin, count: number): void {
     if (count <= this.get(origin) || this.#closed.has(origin)) return;
     this.#counts.set(origin, count);
     this.#value = null;
   }
 
-  /** Moves every entry that `other` has further. */
+  /** Raises every entry that is greater in `other`. */
   mergeIn(other: VectorTimestamp): void {
     for (const [origin, count] of other.entries()) this.advance(origin, count);
   }
 
-  /** The present value; the same object until an entry moves. */
+  /** Returns the current value, as the same object until an entry changes. */
   value(): VectorTimestamp {
     this.#value ??= VectorTimestamp.of(this.#counts);
     return this.#value;

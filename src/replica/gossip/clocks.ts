@@ -111,8 +111,8 @@ function heardOffsets({ self, membership, peers }: GossipState): number[] {
 }
 
 /**
- * How far this replica's clock is ahead of the median of the members' clocks, its own included, ms;
- * null when no other member is heard. Of two clocks each is half of their difference off.
+ * Returns how far this clock is ahead of the median of all members' clocks, ms, or null if no other member is
+ * heard. With two clocks, each is off by half of their difference.
  */
 export function clockAheadMs(state: GossipState): number | null {
   const { wallOffsetMs } = state;
@@ -121,7 +121,7 @@ export function clockAheadMs(state: GossipState): number | null {
   return aheadOfMedian(heard.map((offsetMs) => offsetMs - wallOffsetMs));
 }
 
-/** By how much the others' clocks are ahead of this one, to how far this one is ahead of the median of all. */
+/** Converts the other clocks' leads over this clock into this clock's lead over the median. */
 export function aheadOfMedian(othersAheadMs: readonly number[]): number {
   const sorted = [0, ...othersAheadMs].sort((one, other) => one - other);
   const middle = sorted.length / 2;

@@ -1,7 +1,7 @@
 /**
- * Which records are taken while origins are closed (rules D2, D4): of a frozen origin only what a
- * member sends that has frozen it too, so that the reports name all that can still get around; of a
- * closed one only what counts.
+ * Decides which records of frozen and closed origins to accept (rules D2, D4). A frozen origin's records must come
+ * from a member that has frozen it too, so that the reports name every record that can still spread. A closed
+ * origin's records are accepted up to its final count.
  */
 
 import type { Origin } from '../../base/ids.js';
@@ -9,7 +9,7 @@ import type { Membership } from '../../log/membership.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import type { GossipState, Peer } from './state.js';
 
-/** Another value says who the members are: what it closes is taken, waited for or named no more. */
+/** Adopts a new membership. Stops accepting, awaiting and naming the records that it closes. */
 export function followMembership(state: GossipState, next: Membership): void {
   const before = state.membership;
   state.membership = next;
@@ -24,14 +24,17 @@ export function followMembership(state: GossipState, next: Membership): void {
   }
 }
 
-/** Whether a record may be stored that `from` sent under the label it has now. */
+/** Whether a record from this peer may be stored, given the peer's current epoch. */
 export function mayStore({ membership }: GossipState, from: Peer, origin: Origin, seq: number) {
   const final = membership.finalOf(origin);
   if (final !== null) return seq <= final;
   return !membership.isFrozen(origin) || from.epoch >= membership.configuration.epoch;
 }
 
-/** Origins were frozen: early records of theirs may be from who has not frozen them, and come again. */
+/**
+ * Drops out-of-order records of frozen origins, since their sender may not have frozen them. They will arrive
+ * again.
+ */
 function dropFrozen({ membership, early, missingBodies }: GossipState): void {
   for (const origin of early.origins()) {
     if (!membership.isFrozen(origin)) continue;
@@ -40,7 +43,7 @@ function dropFrozen({ membership, early, missingBodies }: GossipState): void {
   }
 }
 
-/** Origins were closed: what is void is not waited for. */
+/** Stops waiting for the void records of closed origins. */
 function dropVoid({ membership, early, missingBodies, fetches }: GossipState): void {
   for (const origin of early.origins()) {
     const final = membership.finalOf(origin);
@@ -53,7 +56,7 @@ function dropVoid({ membership, early, missingBodies, fetches }: GossipState): v
   }
 }
 
-/** What is worth asking for of these ranges: nothing above a final. */
+/** Caps each range at its origin's final count. */
 export function withoutVoid(
   { membership }: GossipState,
   ranges: readonly MissingRange[],

@@ -1,11 +1,10 @@
 /**
- * When a record may leave the log (rule A13): once all other members are known to have it, by the
- * timestamp table, and a durable snapshot of this replica reflects it.
+ * Compacts the update log (rule A13). A record leaves once the timestamp table shows that all other members have
+ * it, and a durable local snapshot reflects it.
  *
- * Why no other record of an update comes once its body is collected: records of an update are only made
- * by who does not know it. A member that told that it has one makes none any more, and those it had made
- * stand before that one in its log, so that they are in what it told; and only what it told and this
- * state covers counts (`covered`).
+ * No further record of an update can arrive after its body is compacted. A replica creates a record only for an
+ * update that it does not know. So a member that reports a record creates no more for that update, and its report
+ * includes those it created earlier. A report counts only once the local state covers it (`covered`).
  */
 
 import { describeBytes } from '../../base/bytes.js';
@@ -16,10 +15,10 @@ import type { GossipState, Peer } from './state.js';
 import { noteCovered } from './timestamp-table.js';
 import type { Turn } from './turn.js';
 
-/** A member that begins to catch up within this time is none that has to be retired. */
+/** A member that begins to catch up within this time is not retired. */
 const PATIENCE_MS = 10_000;
 
-/** Lets go of the records that all have and a snapshot reflects. */
+/** Compacts the records that all members hold and a snapshot reflects. */
 export function collectRecords(turn: Turn): void {
   const { state } = turn;
   const { log, peers, collection, durableLength } = state;
@@ -33,7 +32,7 @@ export function collectRecords(turn: Turn): void {
   }
 }
 
-/** Below this position all others have all records, and this state reflects them. */
+/** Returns the position below which all peers hold every record and the local state reflects it. */
 export function collectableUpdates(state: GossipState): number {
   if (keepsAll(state)) return state.log.base;
   let upTo = state.log.firstUncovered(state.value);
@@ -50,7 +49,7 @@ export const laggards = ({ collection, peers }: GossipState): readonly Peer[] =>
     return peer === undefined || collection.lookedAtMs - sinceMs < PATIENCE_MS ? [] : [peer];
   });
 
-/** Of one that was not heard since this start nothing is known yet: it counts as lacking all. */
+/** Tracks the members that lack too much. A member not heard since this start counts as lacking everything. */
 function watchLaggards({ state, nowMs }: Turn): void {
   const { collection } = state;
   collection.lookedAtMs = nowMs;
@@ -109,10 +108,7 @@ function whyPeerIsFull({ peerByLink }: GossipState): string | null {
   return null;
 }
 
-/**
- * Members that are given once for all take no snapshot of each other: one that has lost its disk gets
- * everything from the logs of the others.
- */
+/** Static members exchange no snapshots, so a member that loses its disk needs the complete logs of its peers. */
 export const keepsAll = ({ membership }: GossipState): boolean =>
   membership.isFixed && membership.configuration.members.length > 1;
 
@@ -123,7 +119,7 @@ interface Holder {
 
 const UNHEARD: Holder = { covered: VectorTimestamp.zero, timestamp: VectorTimestamp.zero };
 
-/** What the other members hold, and learners that are connected. */
+/** Returns what each other member and each connected learner holds. */
 export function holdersOf(state: GossipState): Holder[] {
   const members = membersOf(state);
   const rows: Holder[] = members.map(({ id, peer }) =>
@@ -140,7 +136,8 @@ function membersOf(
   state: GossipState,
 ): { readonly id: MemberId | null; readonly peer: Peer | undefined }[] {
   const { self, peers } = state;
-  // Of a change that may be committed already as well: its member was told that it gets all from here on.
+  // Include a proposed configuration, which may be committed already. Its new member relies on all records from
+  // here on.
   return state.membership.electorates
     .flatMap(({ members }) => members)
     .filter(({ name, id }) => (id === null ? name !== self.name : id !== self.memberId))

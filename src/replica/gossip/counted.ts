@@ -1,8 +1,7 @@
 /**
- * Whether this replica may be counted among the R of a fresh query (rule A10): once it holds all
- * that every other member said it held when first heard since this start. A disk that was lost, or a
- * journal that was damaged, forgot updates it had acknowledged; until it has them again, two members
- * that know nothing of an update must not be taken for proof that there is none.
+ * Decides whether this replica is in sync, and so counts among the R members of a fresh query (rule A10). It must
+ * hold all that each other member first reported after this start. A lost disk or a damaged journal forgets
+ * acknowledged updates. Until they are back, a quorum that includes this replica could miss them.
  */
 
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
@@ -19,7 +18,7 @@ export function updateCounted(turn: Turn): void {
   let told = VectorTimestamp.zero;
   if (!isMember(state)) return;
   for (const { name } of state.membership.configuration.members) {
-    // A new identity has acknowledged nothing before that it could have forgotten.
+    // A new identity has no earlier acknowledgements to forget.
     if (name === state.self.name || isFirstStart(state)) continue;
     const heard = isMemberIn(state, state.membership.configuration, name)
       ? (state.peers.get(name)?.firstHeard ?? null)
@@ -27,7 +26,7 @@ export function updateCounted(turn: Turn): void {
     if (heard === null) return;
     told = told.merge(heard);
   }
-  // What was closed since has left the timestamps: every member holds it.
+  // Origins closed since then have left the timestamps, because every member holds their records.
   told = state.membership.normalise(told).timestamp;
   const lost = state.mustRecover;
   if (lost !== null) {
@@ -45,7 +44,7 @@ export function updateCounted(turn: Turn): void {
       return;
     }
   }
-  // Its forced log counts as well: what it has forgotten of that, it has again when it may vote.
+  // The forced log must be complete too, which it is once the replica may vote.
   const remembers = state.tuning.forced === 'off' || state.forced.durable.mayVote;
   if (remembers && told.leq(state.durable)) state.counted = true;
 }

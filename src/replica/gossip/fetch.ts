@@ -1,6 +1,6 @@
 /**
- * On-demand fetch (rule A12), driven by the receiver: it asks for exactly the records it lacks,
- * from a replica that has them; another one after a timeout; one fetch serves all who wait.
+ * Fetches records on demand (rule A12). A replica requests exactly the records that it lacks from a peer that has
+ * them, and tries another peer after a timeout. One fetch serves all waiting requests.
  */
 
 import { trace } from '../../base/followed-requests.js';
@@ -11,18 +11,18 @@ import { withoutVoid } from './closed-origins.js';
 import type { OutstandingFetch, Peer } from './state.js';
 import { describeRanges, messageId, send, type Turn, wakeBy } from './turn.js';
 
-/** An answer that has not come after this long, and the delay both ways, is asked for elsewhere. */
+/** After this long, plus twice the artificial delay, a fetch tries another peer. */
 const FETCH_TIMEOUT_MS = 100;
 
 const timeoutOf = ({ state }: Turn): number => FETCH_TIMEOUT_MS + 2 * state.delayMs;
 
-/** Origins with a fetch under way: more than a timestamp has entries cannot be waited for at once. */
+/** Bounds the origins being fetched. One request waits for at most `timestampEntries` origins. */
 const FETCHES_MAX = 4 * LIMITS.timestampEntries;
 
-/** Those that no peer ever named, forged ones perhaps, must leave room for others. */
+/** Origins that no peer has named may be forged, so they must leave room for real origins. */
 const UNHEARD_FETCHES_MAX = FETCHES_MAX / 2;
 
-/** Asks for what `ranges` names, as far as it is not asked for already, until `giveUpAtMs`. */
+/** Fetches the parts of `ranges` that are not requested yet, until `giveUpAtMs`. */
 export function fetchMissing(
   turn: Turn,
   ranges: readonly MissingRange[],
@@ -34,7 +34,7 @@ export function fetchMissing(
     const known = fetches.get(origin);
     if (known !== undefined) {
       known.giveUpAtMs = Math.max(known.giveUpAtMs, giveUpAtMs);
-      // One request an origin at a time: its answer is followed by one for the rest.
+      // Each origin has one request at a time. The rest is requested after the answer.
       known.to = Math.max(known.to, to);
     } else if (fetches.size < (isHeardOf(turn, origin) ? FETCHES_MAX : UNHEARD_FETCHES_MAX)) {
       const fetch: OutstandingFetch = {
@@ -88,8 +88,8 @@ function ask(turn: Turn, fetches: readonly OutstandingFetch[]): void {
 }
 
 /**
- * Of those not yet asked the one known to have most of it; else the member that made it; else anybody.
- * `to` may be forged: nobody has as much, and whoever has a part still has what others wait for.
+ * Chooses an untried peer: the peer known to hold most of the range, else the records' creator, else any peer. `to`
+ * may be forged, so a peer with only part of the range may still have what other requests need.
  */
 function choosePeer(turn: Turn, fetch: OutstandingFetch): Peer | null {
   const reachable = [...turn.state.peers.values()].filter((peer) => peer.link !== null);
@@ -107,13 +107,13 @@ function choosePeer(turn: Turn, fetch: OutstandingFetch): Peer | null {
   );
 }
 
-/** A peer has answered: what it has more of is asked of it again; `before` is what was here before. */
+/** Asks a peer that has answered for the remaining records. `before` is what the log held before the answer. */
 export function goOnFetching(turn: Turn, peer: Peer, before: VectorTimestamp): void {
   const { state } = turn;
   const open: OutstandingFetch[] = [];
   for (const fetch of state.fetches.values()) {
     if (fetch.peer !== peer.name || isOver(turn, fetch)) continue;
-    // Nothing new, or too early to be stored: the next tick asks somebody else.
+    // The answer had nothing that could be stored. The next tick tries another peer.
     if (state.received.get(fetch.origin) === before.get(fetch.origin)) continue;
     // The answer was cut short by its size: the same peer has the rest.
     fetch.tried = [];
@@ -133,16 +133,16 @@ export function retryFetches(turn: Turn): void {
   ask(turn, late);
 }
 
-/** A connection is gone: what was asked of this peer is asked of another one now. */
+/** Moves the fetches of a disconnected peer to other peers. */
 export function refetchFrom(turn: Turn, gone: Name): void {
   ask(
     turn,
-    // A cut may have made less of it than was asked for, or all of it came by another way.
+    // A cut may have shortened the range, or the records may have arrived by another route.
     [...turn.state.fetches.values()].filter((fetch) => fetch.peer === gone && !isOver(turn, fetch)),
   );
 }
 
-/** How much of an origin is here; of the forced log with its no-ops, which timestamps do not count. */
+/** Returns how many records of an origin are here. For the forced log this includes no-ops, unlike timestamps. */
 function heldOf({ state }: Turn, origin: Origin): number {
   return isReservedOrigin(origin) ? state.forced.log.commit : state.received.get(origin);
 }

@@ -1,11 +1,12 @@
 /**
- * Gossip (Ladin et al., section 2.4; rule A11). Eager: each replica sends the records of its own
- * start onward as soon as they are durable, one message at a time to each peer and with a pause after it, so that
- * a burst is coalesced. Anti-entropy: now and then, and after each hello, it sends
- * whatever the peer is known to lack, whoever made it.
+ * Gossip (Ladin et al., section 2.4; rule A11) has two modes:
+ * - Eager: a replica sends the records of its own start as soon as they are durable. It sends each peer one message
+ *   at a time and then pauses, so that bursts are batched.
+ * - Anti-entropy: periodically and after each hello, a replica sends all that the peer is known to lack, of any
+ *   origin.
  *
- * Records go in log order, which is causal. A record whose body the receiver has, or gets from the
- * replica named first by the front end, travels as an alias.
+ * Records are sent in log order, which is causal. A record is sent as an alias if the receiver has the body, or
+ * gets it from the replica that the front end named first.
  */
 
 import { trace } from '../../base/followed-requests.js';
@@ -19,24 +20,24 @@ import { storeArrived } from './store.js';
 import { hear } from './timestamp-table.js';
 import { howMany, messageId, send, type Turn, wakeBy } from './turn.js';
 
-/** A gossip message that is not acknowledged after this long is taken for lost. */
+/** A gossip message that is not acknowledged after this long counts as lost. */
 const ACKNOWLEDGEMENT_TIMEOUT_MS = 1000;
 
-/** Greatest number of bytes that an alias takes when it travels, its `prev` apart. */
+/** An upper bound on the encoded size of an alias without its `prev`, in bytes. */
 const ALIAS_WEIGHT = 128;
 
-/** An acknowledgement is held back while more early records than this wait: the sender slows down. */
+/** While more out-of-order records than this wait, acknowledgements are withheld to slow the sender. */
 const EARLY_RECORDS_HIGH = LIMITS.earlyRecords / 4;
 const EARLY_BYTES_HIGH = LIMITS.queueBytes / 4;
 
-/** Sends each peer what is new for it, where nothing is under way to it. */
+/** Sends new records to each peer that has no message in flight. */
 export function gossipToAll(turn: Turn): void {
   if (turn.state.gossip === 'off') return;
   for (const peer of turn.state.peers.values()) gossipTo(turn, peer);
   forgetHolders(turn);
 }
 
-/** Somebody who wants to see what comes of it switches gossip off, or on: then all that was held back follows. */
+/** Switches gossip off or on, for experiments. Switching it on sends all that was held back. */
 export function switchGossip(turn: Turn, value: 'on' | 'off'): void {
   const { state } = turn;
   if (state.gossip === value) return;
@@ -91,7 +92,7 @@ function gossipTo(turn: Turn, peer: Peer): void {
   });
 }
 
-/** Below `completeUpTo` all that the peer may lack, above it only what this start made. */
+/** Selects records for a peer: all that it may lack below `completeUpTo`, and above that only records of this start. */
 function isFor(turn: Turn, peer: Peer, record: LogRecord, position: number): boolean {
   if (record.origin === peer.origin) return false;
   if (record.seq <= peer.timestamp.get(record.origin)) return false;
@@ -99,7 +100,7 @@ function isFor(turn: Turn, peer: Peer, record: LogRecord, position: number): boo
   return position < peer.completeUpTo || record.origin === turn.state.self.origin;
 }
 
-/** With its body, or as an alias where the peer has the body or gets it from somebody else. */
+/** Returns an alias if the peer has the body or gets it from another replica, else the whole record. */
 function asSent(turn: Turn, peer: Peer, record: LogRecord, position: number): TravellingRecord {
   const { state } = turn;
   const [firstPosition] = state.log.heldAt(position).positions;
@@ -128,7 +129,7 @@ export function onGossip(turn: Turn, peer: Peer, message: Gossip): void {
   peer.owedSerial = message.serial;
 }
 
-/** Acknowledges a peer's gossip, which lets it send more: not while too much of it waits here. */
+/** Acknowledges a peer's gossip so that the peer sends more, unless too many records wait here. */
 export function acknowledgeGossip(turn: Turn, peer: Peer): void {
   const { state } = turn;
   if (peer.owedSerial === null || peer.link === null) return;
@@ -147,7 +148,10 @@ export function onGossipAcknowledged(turn: Turn, peer: Peer, message: GossipAckn
   if (turn.state.gossip === 'on') gossipTo(turn, peer);
 }
 
-/** Sends what a pause has held back. Once a period it finds peers that lack what has been durable for a whole one. */
+/**
+ * Sends what a pause held back. Once per period, finds peers that lack records which have been durable for a whole
+ * period.
+ */
 export function antiEntropy(turn: Turn): void {
   const { state, nowMs } = turn;
   if (nowMs >= state.nextAntiEntropyMs) {
@@ -172,7 +176,7 @@ export function startOver(turn: Turn, peer: Peer, length: number): void {
   peer.completeUpTo = length;
 }
 
-/** Hints on who got a body matter only until the record has been sent once. */
+/** Drops the hints on which peers got a body. They matter only until the record has been sent once. */
 function forgetHolders(turn: Turn): void {
   const { holders, peers, durableLength } = turn.state;
   if (holders.size === 0) return;

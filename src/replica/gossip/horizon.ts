@@ -1,7 +1,7 @@
 /**
- * Forgetting what is too old to matter (rule A8). Each replica promises durably, and tells, a floor:
- * it makes no record with an older stamp. Below the least floor of all members, of which all records that
- * were made before are here, nothing can come any more: sessions and tombstones below it go.
+ * Forgets old sessions and tombstones (rule A8). Each replica stores and announces a floor, a promise to create no
+ * record with an older stamp. A member's floor counts once all its earlier records are here. No record can arrive
+ * below the least floor of all members, so older sessions and tombstones are deleted.
  */
 
 import { isReservedOrigin } from '../../base/ids.js';
@@ -12,13 +12,13 @@ import { isMember, isMemberIn } from './label.js';
 import type { GossipState, Peer } from './state.js';
 import type { Turn } from './turn.js';
 
-/** Floors and horizon move in such steps. */
+/** Floors and the horizon advance in steps of this size. */
 const STEP_MS = 60_000;
 
-/** The floor of a new member may be behind those of the others by a few steps: no more than this. */
+/** The most by which a new member's floor may trail the other floors. */
 const MARGIN_MS = 10 * STEP_MS;
 
-/** A floor counts once all that its member had made by then is here. */
+/** Notes a peer's floor. The floor counts once all records that the peer had created by then are here. */
 export function noteFloor({ state, nowMs }: Turn, peer: Peer, heartbeat: Heartbeat): void {
   noteCoveredFloor(state, peer);
   const { floorMs: toldMs, replicaTimestamp: past } = heartbeat;
@@ -28,25 +28,25 @@ export function noteFloor({ state, nowMs }: Turn, peer: Peer, heartbeat: Heartbe
   if (toldMs < (peer.uncoveredFloor?.floorMs ?? 0)) peer.uncoveredFloor = null;
   const floorMs = state.wallOffsetMs === null ? toldMs : Math.min(toldMs, dueFloor(state, nowMs));
   if (floorMs <= peer.floorMs) return;
-  // One that waits may name what never comes, since it became void: it keeps out none that is covered.
+  // A waiting floor may depend on void records that never arrive. It must not block a floor that is covered.
   if (peer.uncoveredFloor === null || past.leq(state.value))
     peer.uncoveredFloor = { floorMs, past };
   noteCoveredFloor(state, peer);
 }
 
-/** Under load what it told is covered at some later time, while it goes on telling more. */
+/** Adopts the waiting floor once the state covers it. Under load the state may never cover the newest report. */
 function noteCoveredFloor({ value }: GossipState, peer: Peer): void {
   if (peer.uncoveredFloor?.past.leq(value) !== true) return;
   peer.floorMs = peer.uncoveredFloor.floorMs;
   peer.uncoveredFloor = null;
 }
 
-/** The floor to promise next; null: the present one will do. */
+/** Returns the next floor to promise, or null to keep the current floor. */
 export function nextFloor({ state, nowMs }: Turn): number | null {
   const { collection, tuning, forced } = state;
   if (nowMs < collection.nextFloorMs) return null;
   let floorMs = provenTime(state, nowMs) - tuning.resultTtlMs;
-  // A new member makes no record that the others may not know how to take any more.
+  // A new member must create no record that is too old for the other members to handle.
   if (!isMember(state)) floorMs = Math.max(floorMs, leastFloor(state));
   for (let position = state.durableLength; position < state.log.length; position++) {
     const { origin, body } = state.log.at(position);
@@ -117,7 +117,7 @@ export function floorAheadMs(state: GossipState, nowMs: number): number {
   return Math.max(0, state.forced.log.floorMs - newStampMs);
 }
 
-/** Forgets what is older than everybody's floor. */
+/** Forgets what is older than the floors of all members. */
 export function forgetOld(turn: Turn): void {
   const { state, nowMs } = turn;
   const { collection, executed } = state;
@@ -142,7 +142,10 @@ function leastFloor({ membership, self, peers }: GossipState): number {
   return least;
 }
 
-/** An origin that no member writes and that is not settled: records of it may turn up, however old. */
+/**
+ * Whether an unsettled origin has no member that writes it. Records of such an origin may still arrive, however
+ * old.
+ */
 function hasOpenQuestion({ membership, self, peers, value }: GossipState): boolean {
   if (membership.isFixed) return false;
   const running = new Set([self.origin, ...[...peers.values()].map(({ origin }) => origin)]);

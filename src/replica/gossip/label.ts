@@ -1,13 +1,13 @@
 /**
- * Under which configuration this replica speaks (rule C3): the newest that it knows durably to
- * be committed. What is acknowledged or collected under two labels is never counted together.
+ * A replica's label is the epoch of the newest configuration that it durably knows to be committed (rule C3).
+ * Acknowledgements and quorum reads under different labels are never counted together.
  */
 
 import type { MemberId, Name } from '../../base/ids.js';
 import type { Configuration, Member } from '../../log/membership.js';
 import type { GossipState } from './state.js';
 
-/** The label as it is told: 0 where this replica does not count (rules C3, E). */
+/** Returns the epoch to report, or 0 if this replica must not be counted (rules C3, E). */
 export function toldEpoch({ label, membership, self, forced }: GossipState): number {
   if (!label.isClaimed || forced.log.halted !== '') return 0;
   const { configuration, previous } = membership;
@@ -17,9 +17,8 @@ export function toldEpoch({ label, membership, self, forced }: GossipState): num
 }
 
 /**
- * Whether what this replica holds may be counted for fresh queries now: not while its log has a
- * configuration that is newer than its label, or a reader under the old one could miss an update that
- * was acknowledged under the new one.
+ * Whether this replica counts for fresh queries. It does not while its log has a configuration newer than its
+ * label. A read in the old epoch could otherwise miss an update acknowledged in the new epoch.
  */
 export function isCountedNow({ counted, label, membership }: GossipState): boolean {
   const { proposed, configuration } = membership;
@@ -30,11 +29,11 @@ export function isCountedNow({ counted, label, membership }: GossipState): boole
 export const isMember = (state: GossipState): boolean =>
   isMemberIn(state, state.membership.configuration, state.self.name);
 
-/** Whether a name stands for a member of this configuration now. */
+/** Whether the replica that currently has this name is a member of the configuration. */
 export const isMemberIn = (state: GossipState, configuration: Configuration, name: Name): boolean =>
   memberOf(configuration, name, identityOf(state, name)) !== undefined;
 
-/** The member of a configuration that a name stands for; a name alone may be another identity's. */
+/** Finds the member with this name and its current identity. Another identity may have used the same name. */
 export function memberOf(
   { members }: Configuration,
   name: Name,
@@ -43,6 +42,6 @@ export function memberOf(
   return members.find((member) => member.name === name && (member.id === null || member.id === id));
 }
 
-/** Whose name it is now. */
+/** Returns the identity that currently has this name. */
 const identityOf = ({ self, peers }: GossipState, name: Name): MemberId | null =>
   name === self.name ? self.memberId : (peers.get(name)?.memberId ?? null);

@@ -1,4 +1,4 @@
-/** Both ends of a fetch: answering one (rule A12), and taking what came. */
+/** Answers fetches, and stores fetched records (rule A12). */
 
 import { trace } from '../../base/followed-requests.js';
 import { LIMITS } from '../../base/limits.js';
@@ -14,12 +14,15 @@ import { storeArrived } from './store.js';
 import { hear } from './timestamp-table.js';
 import { describeRanges, howMany, messageId, send, type Turn } from './turn.js';
 
-/** Whose requests depend on what it lacks asks again soon: gossip that does not wait is cheaper than the next fetch. */
+/**
+ * A peer that fetches will probably fetch again soon. For this long it gets gossip without pauses, which is
+ * cheaper.
+ */
 const HURRY_MS = 1000;
 
 /**
- * A peer lacks records: it gets those that are durable here, with bodies, in log order; and entries of the
- * forced log, where it has asked for some.
+ * Sends a peer the requested records that are durable here, with bodies and in log order. Includes any requested
+ * entries of the forced log.
  */
 export function onFetch(
   turn: Turn,
@@ -71,7 +74,7 @@ export function onFetched(turn: Turn, peer: Peer, message: Fetched): Before {
   return before;
 }
 
-/** All that came is stored: what the same peer has more of is asked for at once. */
+/** Requests the remaining records from the same peer, once its answer is stored. */
 export function afterFetched(turn: Turn, peer: Peer, message: Fetched, before: Before): void {
   const { state } = turn;
   trace(turn, () => ({

@@ -1,7 +1,7 @@
 /**
- * When a replica may answer a query, or an update's precondition (rules A9, A10): once its state covers what
- * the query depends on, `prev <= valueTS` (in the paper `q.prev <= val_ts`). Until then the query waits, and
- * what is missing is fetched.
+ * Answers a query or an update's precondition once the state covers its dependencies (rules A9, A10). The test is
+ * `prev <= valueTS`, in the paper `q.prev <= val_ts`. Until then the query waits while the replica fetches the
+ * missing records.
  */
 
 import { traceRequest } from '../../base/followed-requests.js';
@@ -15,7 +15,7 @@ import { unsharedRecords } from './timestamp-table.js';
 import { send, type Turn } from './turn.js';
 import { coveredPast, reachesTip, waitFor } from './waiting.js';
 
-/** A query as it arrives: `collect` is answered at once, whatever the state. */
+/** Handles a new query. A `collect` is answered at once, whatever the state. */
 export function onQueryArrival(turn: Turn, link: LinkId, query: Query): void {
   const { state } = turn;
   if (query.collect && coveredPast(turn, query) === null) {
@@ -71,7 +71,7 @@ function basis(turn: Turn): AnswerBasis {
   };
 }
 
-/** How far the forced log on this disk goes. */
+/** Returns the end of the durable forced log. */
 function tipOf({ state }: Turn): Tip {
   const { lnv, lastUpdate } = state.forced.durable;
   return { view: lnv, seq: lastUpdate };

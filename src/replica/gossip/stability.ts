@@ -1,8 +1,8 @@
 /**
- * When a record is stable, so that it is executed: the state covers what it depends on, `prev <= valueTS` (in the
- * paper `r.prev <= val_ts`), and the record is durable. One that was made here is durable once this disk has it,
- * one that came from elsewhere was so before it was sent (rule A2). An update executes at the first of its
- * records; any other one only merges its timestamp (A4).
+ * Executes stable records. A record is stable if it is durable and the state covers its dependencies:
+ * `prev <= valueTS`, in the paper `r.prev <= val_ts`. A local record is durable once it is on this disk. A received
+ * record was durable before it was sent (rule A2). An update executes at its first record, and further records only
+ * merge their timestamps (A4).
  */
 
 import { traceRequest } from '../../base/followed-requests.js';
@@ -12,7 +12,7 @@ import { laterStamp } from '../../timestamp/stamp.js';
 import type { GossipState, Ticket } from './state.js';
 import { type Turn } from './turn.js';
 
-/** The log is on the disk up to `length`; what was made here may be executed. */
+/** Notes that the log is durable up to `length`, so that local records may execute. */
 export function recordsDurable({ state }: Turn, length: number): void {
   for (let position = state.durableLength; position < length; position++) {
     const record = state.log.at(position);
@@ -23,8 +23,8 @@ export function recordsDurable({ state }: Turn, length: number): void {
 }
 
 /**
- * Somebody waits for records to be durable here: a front end for its acknowledgement, or a peer that has lately
- * asked for what it lacks, and is given what is durable only.
+ * Whether a process waits for the next disk write. A front end waits for its acknowledgement. A peer that fetched
+ * recently also waits, because peers get only durable records.
  */
 export function isWriteAwaited({ unacknowledged, peers }: GossipState, nowMs: number): boolean {
   if (unacknowledged.size > 0) return true;
@@ -32,7 +32,7 @@ export function isWriteAwaited({ unacknowledged, peers }: GossipState, nowMs: nu
   return false;
 }
 
-/** Executes every record that is stable; answers the requests that waited for one of them. */
+/** Executes every stable record, and returns the requests that waited for those records. */
 export function executeStable(turn: Turn): Ticket[] {
   const { state } = turn;
   const woken: Ticket[] = [];
@@ -67,9 +67,9 @@ function execute(turn: Turn, record: LogRecord): void {
   turn.effects.push({ kind: 'apply', body });
 }
 
-/** It was executed by a record that the log has let go of, with the body: only the table knows (A5). */
+/** Whether a compacted record has executed the update. Only the executed table remembers that (A5). */
 function wasCollected({ executed, log }: GossipState, held: HeldUpdate): boolean {
   const { session, n } = held.body;
-  // Of a client that lied the number may be another update's, which is still here (A6).
+  // A faulty client may have used the same number for another update that is still in the log (A6).
   return executed.has(session, n) && !log.withNumber(session, n).some((each) => each.executed);
 }

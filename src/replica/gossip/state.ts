@@ -1,11 +1,11 @@
 /**
- * What the gossip layer knows: the log and the timestamps of the paper, other replicas and what they hold,
- * and the requests in hand. Who the members are and how far the one order of forced updates is it is told.
+ * The state of the gossip layer: the paper's log and timestamps, the peers and what they hold, and the open
+ * requests. Higher layers supply the membership and the progress of the forced log.
  *
  * Invariants, for every origin:
- * - I5 `durable <= received` and `value <= received`; this start's own entry of `value` is at most that
- *   of `durable`. A record made here is executed, told and gossiped only once it is durable; one that
- *   came from elsewhere is durable there, and is executed at once (rule A2).
+ * - I5 `durable <= received` and `value <= received`. For this start's own origin, also `value <= durable`. A local
+ *   record is executed, acknowledged and gossiped only once it is durable. A received record is durable at its
+ *   sender, and executes at once (rule A2).
  * - The log is causally closed at every length (rule A3).
  */
 
@@ -37,25 +37,25 @@ export interface Peer {
   link: LinkId | null;
   memberId: MemberId | null;
   origin: Origin | null;
-  /** Where it says others reach it; empty before its first hello. */
+  /** The peer's advertised address; empty before its first hello. */
   address: string;
-  /** Its label as of what it said last; see `Acknowledged.epoch`. */
+  /** The epoch that the peer last reported; see `Acknowledged.epoch`. */
   epoch: number;
   /** Its wall clock minus this replica's monotonic clock, ms; null without a heartbeat on this connection. */
   wallOffsetMs: number | null;
   /** The floor in that heartbeat, whether or not the floor counts yet. */
   toldFloorMs: number | null;
-  /** The last of what it told that this state covers: its row for collection (rule A13). */
+  /** The peer's latest reported timestamp that the local state covers. Compaction uses it (rule A13). */
   covered: VectorTimestamp;
-  /** What it told after that and this state did not cover then; null: nothing. */
+  /** A later reported timestamp that the state does not cover yet, or null. */
   uncovered: VectorTimestamp | null;
-  /** It makes no record with an older stamp (rule A8), and this state covers those that it has made. */
+  /** The peer creates no record with an older stamp (rule A8), and the state covers its earlier records. */
   floorMs: number;
-  /** One that it told with this `replicaTS`, which this state did not cover then; null: none. */
+  /** A reported floor whose `replicaTS` the state does not cover yet, or null. */
   uncoveredFloor: { readonly floorMs: number; readonly past: VectorTimestamp } | null;
-  /** `tableTS`: the latest `replicaTS` known; from each hello, also downwards (rule A11). */
+  /** `tableTS`: the peer's latest known `replicaTS`. A hello may lower it (rule A11). */
   timestamp: VectorTimestamp;
-  /** What it said first since this start, or since it lost its disk (rule A10). */
+  /** The peer's first report since this start, or since the peer lost its disk (rule A10). */
   firstHeard: VectorTimestamp | null;
   /** Records below this position of the log were sent on this connection, or need not be. */
   sentUpTo: number;
@@ -63,18 +63,18 @@ export interface Peer {
   completeUpTo: number;
   /** The gossip message that it has not acknowledged. */
   inFlight: { readonly serial: number; readonly sentAtMs: number } | null;
-  /** Its next gossip message may go now or at this time: a pause gathers more records for it. */
+  /** The earliest time for the next gossip message. The pause batches records. */
   gossipAtMs: number;
-  /** It has asked for records lately: until then it gets them without a pause. */
+  /** Until this time the peer gets gossip without pauses, because it fetched recently. */
   hurriesUntilMs: number;
   nextSerial: number;
-  /** Its gossip that is not acknowledged yet, because too many early records wait. */
+  /** The peer's gossip message that is not acknowledged yet, because too many out-of-order records wait. */
   owedSerial: number | null;
   /** Its last heartbeat asked for no new updates (rule A13). */
   isLogOverflowing: boolean;
 }
 
-/** A request whose past the state does not cover yet. */
+/** A request whose dependencies the state does not cover yet. */
 export type WaitingRequest = {
   readonly link: LinkId;
   readonly deadlineMs: number;
@@ -89,7 +89,7 @@ export type WaitingRequest = {
   | { readonly kind: 'query'; readonly request: Query }
 );
 
-/** Where a request waits for one form of its past. */
+/** A request's wait for one form of its dependencies. */
 export interface Ticket {
   readonly waiting: WaitingRequest;
 }
@@ -113,16 +113,16 @@ export interface MissingBody {
 }
 
 /**
- * How far the one order of forced updates is here. Timestamps count it as one more origin; another layer
- * keeps it, and this one reads no more of it than this.
+ * The gossip layer's view of the forced log, which the order layer owns. Timestamps count the forced log as one
+ * more origin.
  */
 export interface OrderSeen {
   /** Entries executed, and the last view among them. */
   readonly executed: number;
   readonly executedView: Ballot;
   /**
-   * As it is in memory: entries known to be committed; the floor, below which no record is made; and, unless
-   * it is empty, for what this replica stands still, so that it speaks for nobody.
+   * The log in memory: its commit number, the floor for new records, and any recovery for which the replica is
+   * paused. A paused replica is not counted.
    */
   readonly log: {
     readonly commit: number;
@@ -133,7 +133,7 @@ export interface OrderSeen {
     readonly lastUpdate: number;
     bytesAfter(seq: number): number;
   };
-  /** As it is on this disk: its last update, committed or not, and whether it may have forgotten any. */
+  /** The log on disk: its last update, committed or not, and whether the replica may have forgotten entries. */
   readonly durable: {
     readonly lnv: Ballot;
     readonly lastUpdate: number;
@@ -145,24 +145,24 @@ export interface OrderSeen {
   };
 }
 
-/** Under which epoch this replica speaks (rule C3); see `label.ts`. */
+/** The epoch under which this replica answers (rule C3); see `label.ts`. */
 export interface Label {
-  /** Of the newest configuration that it knows durably to be committed. */
+  /** The epoch of the newest configuration that is durably known to be committed. */
   readonly epoch: number;
   /** A majority has granted this start (rules E). */
   readonly isClaimed: boolean;
 }
 
-/** What a replica knows for collecting its log (rule A13) and for forgetting (A8). */
+/** The state for compacting the log (rule A13) and for forgetting old sessions (A8). */
 export interface CollectionState {
   /** The newest durable snapshot reflects the log below this position. */
   savedLength: number;
-  /** Members that keep the log too long, and since when; as of the last look. */
+  /** Members that kept the log above its limit at the last check, and since when. */
   readonly laggards: Map<Name, number>;
   lookedAtMs: number;
   /** Sessions and tombstones below this stamp are forgotten, ms. */
   horizonMs: number;
-  /** The own floor is looked at again then. */
+  /** When to check this replica's floor again. */
   nextFloorMs: number;
 }
 
@@ -179,13 +179,13 @@ export interface TimeState {
 export interface GossipState {
   readonly self: ReplicaIdentity;
   readonly tuning: ReplicaTuning;
-  /** `off`: it sends no gossip, and others fetch what they need. As tuned at first; it can be switched. */
+  /** If `off`, the replica sends no gossip and peers fetch what they need. Starts as tuned, and can be switched. */
   gossip: 'on' | 'off';
-  /** Each message is made to take so much longer: an answer is late only after twice that. */
+  /** The artificial delay of each message. Timeouts allow for twice this delay. */
   delayMs: number;
-  /** Who the members are and which origins are closed: a value, which another one replaces. */
+  /** The members and the closed origins. The value is immutable, and is replaced on a change. */
   membership: Membership;
-  /** Under which epoch this replica speaks: likewise. */
+  /** The epoch under which this replica answers. Also replaced on a change. */
   label: Label;
   readonly forced: OrderSeen;
   readonly log: UpdateLog;
@@ -197,47 +197,47 @@ export interface GossipState {
   readonly value: TimestampBuilder;
   /** The length of the durable part of the log. */
   durableLength: number;
-  /** Records that came before what they depend on. */
+  /** Out-of-order records, which arrived before their dependencies. */
   readonly early: CausalQueue<TravellingRecord>;
-  /** Records that may be executed but for what they depend on. */
+  /** Records that wait only for their dependencies to execute. */
   readonly unexecuted: CausalQueue<LogRecord>;
   readonly executed: ExecutedTable;
   /** The greatest stamp applied. */
   latest: Stamp;
   readonly waiting: WaitIndex<Ticket>;
-  /** The waiting requests by link and request id: a ticket for each form of their past. */
+  /** The waiting requests by link and request id, with a ticket for each form of their dependencies. */
   readonly waitingById: MeasuredMap<string, readonly Ticket[]>;
-  /** Those that wait for the next entry of the forced log, whichever it is. */
+  /** Requests that wait for any next entry of the forced log. */
   readonly awaitingTip: Set<Ticket>;
   /** Front ends to acknowledge once the record at a position is durable. */
   readonly unacknowledged: Map<number, { readonly link: LinkId; readonly requestId: number }[]>;
   readonly frontends: Map<LinkId, MemberAddress>;
-  /** Those that are told the greatest stamp applied, with each heartbeat. */
+  /** The links that get the greatest applied stamp with each heartbeat. */
   readonly stampHearers: Set<LinkId>;
   readonly peers: Map<Name, Peer>;
   readonly peerByLink: Map<LinkId, Peer>;
   readonly fetches: Map<Origin, OutstandingFetch>;
-  /** By origin: only its next record can be stored, so only that one asks. */
+  /** Keyed by origin, because only an origin's next record can be stored. */
   readonly missingBodies: Map<Origin, MissingBody>;
-  /** Who was sent a fresh own record's body by its front end, by position: hints for aliases. */
+  /** The replicas that got a new local record's body from the front end, by position. Gossip sends them aliases. */
   readonly holders: Map<number, readonly Name[]>;
   /** When early records last made progress, or null when there are none. */
   earlySinceMs: number | null;
   /** May be counted among the R of a fresh query (rule A10). */
   counted: boolean;
-  /** What a damaged journal once held: to be fetched before this directory counts as whole again. */
+  /** What the journal held before it was damaged. The directory counts as intact once this is fetched again. */
   mustRecover: VectorTimestamp | null;
   readonly collection: CollectionState;
-  /** Those that the gossip log follows. */
+  /** The requests that the event log follows. */
   readonly inGossipLog: FollowedRequests;
   nextFetchSerial: number;
   nextAntiEntropyMs: number;
   /** The durable length at the last round of anti-entropy: what is newer is still on its way. */
   antiEntropyLength: number;
-  /** The wall clock is so far ahead of the monotonic one, ms; null before it was told. */
+  /** The wall clock minus the monotonic clock, ms; null before the first reading. */
   wallOffsetMs: number | null;
   readonly time: TimeState;
-  /** The tick asked for. */
+  /** The time of the requested tick. */
   wakeAtMs: number;
 }
 
@@ -246,11 +246,11 @@ export interface GossipSnapshot {
   readonly valueTimestamp: VectorTimestamp;
   readonly executed: ExecutedEntries;
   readonly latest: Stamp;
-  /** Where the update log begins whose rest is in the journal. */
+  /** The start of the update log. The journal has the rest. */
   readonly log: KeptLog;
 }
 
-/** At rest: nothing in the log but what `snapshot` has; who is there is the caller's to say. */
+/** Creates an idle state with only what `snapshot` holds. The caller supplies the peers. */
 export function emptyGossipState(
   membership: Membership,
   snapshot: GossipSnapshot,

@@ -1,7 +1,6 @@
 /**
- * Putting records into the log: own ones, and those that arrived. One that arrived is stored only when
- * the log has all that its `prev` names (rule A3); until then it waits in bounded memory. An alias
- * is stored only when its body is here (rule A4).
+ * Stores local and received records in the log. A received record waits in bounded memory until the log has all
+ * that its `prev` names (rule A3). An alias also waits for its body (rule A4).
  */
 
 import { isReservedOrigin } from '../../base/ids.js';
@@ -13,31 +12,34 @@ import { fetchMissing } from './fetch.js';
 import type { Peer } from './state.js';
 import { type Turn, wakeBy } from './turn.js';
 
-/** A body that has not come after this long is asked for: the first holder's gossip is usually faster, its pause included. */
+/**
+ * How long to wait before fetching a missing body. The first holder's gossip usually arrives sooner, even with its
+ * pause.
+ */
 const BODY_PATIENCE_MS = 25;
 
-/** How long early records wait for what is on its way before it is asked for. */
+/** How long out-of-order records wait before their dependencies are fetched. */
 const EARLY_PATIENCE_MS = 30;
 
-/** Appends a record made here; answers its position. */
+/** Appends a local record, and returns its position. */
 export function appendOwn(turn: Turn, record: LogRecord): number {
   const position = append(turn, record);
   turn.state.early.moved(record.origin, record.seq);
   return position;
 }
 
-/** Takes records that arrived, in any order; stores those that can be, and keeps the rest for later. */
+/** Accepts received records in any order. Stores the ready records, and queues the rest. */
 export function storeArrived(turn: Turn, from: Peer, records: readonly TravellingRecord[]): void {
   const { state } = turn;
   for (const record of records) {
-    // Nobody else makes records of this start, and no causal record has a reserved origin; of a closed
-    // origin only what counts is taken.
+    // Only this process creates records of this start, and no causal record has a reserved origin. Void records of
+    // a closed origin are skipped too.
     if (record.origin === state.self.origin || isReservedOrigin(record.origin)) continue;
     if (!mayStore(state, from, record.origin, record.seq)) continue;
-    // A copy without body never takes the place of a whole one that waits.
+    // An alias never replaces a waiting record that has its body.
     if (isAlias(record) && state.early.has(record.origin, record.seq)) continue;
-    // One too many is dropped (anti-entropy or a fetch brings it again), but never the next of its
-    // origin: others may wait for it.
+    // Drop a record if the queue is full; anti-entropy or a fetch brings it again. Keep an origin's next record,
+    // because other records may wait for it.
     const isNext = record.seq === state.received.get(record.origin) + 1;
     const hasRoom = state.early.size < LIMITS.earlyRecords && state.early.bytes < LIMITS.queueBytes;
     if (isNext || hasRoom) state.early.add(record);
@@ -70,7 +72,7 @@ function append(turn: Turn, record: LogRecord): number {
   const held = state.log.append(record);
   const isFirst = held.bodyAt === position;
   state.received.advance(record.origin, record.seq);
-  // What was made elsewhere is durable there; what is made here waits for the disk (rule A2).
+  // A received record is durable at its sender. A local record waits for the disk (rule A2).
   if (record.origin !== state.self.origin) state.unexecuted.add(record);
   if (isFirst && state.missingBodies.size > 0) {
     const key = keyOf(record.body);
@@ -103,7 +105,7 @@ function withBody(turn: Turn, alias: TravellingRecord): LogRecord | null {
 /** How long such a fetch is repeated; anti-entropy repairs the rest. */
 const GIVE_UP_MS = 2000;
 
-/** What records that came early wait for is asked for once it has not come by itself (rules A3, A4). */
+/** Fetches the dependencies of out-of-order records that have waited too long (rules A3, A4). */
 export function fetchForEarly(turn: Turn): void {
   const { state, nowMs } = turn;
   const ranges: MissingRange[] = [];
@@ -119,14 +121,14 @@ export function fetchForEarly(turn: Turn): void {
   if (ranges.length > 0) fetchMissing(turn, ranges, nowMs + GIVE_UP_MS);
 }
 
-/** The same without patience. */
+/** Fetches the dependencies of out-of-order records at once. */
 export function fetchBeforeEarly(turn: Turn): void {
   const ranges: MissingRange[] = [];
   for (const head of turn.state.early.heads()) ranges.push(...neededBefore(turn, head));
   if (ranges.length > 0) fetchMissing(turn, ranges, turn.nowMs + GIVE_UP_MS);
 }
 
-/** The records before it of its own origin, and what its `prev` names. */
+/** Returns what a record needs first: its origin's earlier records, and what its `prev` names. */
 function neededBefore(turn: Turn, { origin, seq, prev }: TravellingRecord): MissingRange[] {
   const { received } = turn.state;
   return prev

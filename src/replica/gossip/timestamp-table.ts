@@ -1,6 +1,6 @@
 /**
- * The paper's timestamp table (`tableTS`): what each other replica is known to hold durably, by its own word.
- * What records may be collected for counts only as far as this state covers it too (`covered`, rule A13).
+ * The paper's timestamp table (`tableTS`): what each peer has reported to hold durably. A report counts for
+ * compaction only once the local state covers it (`covered`, rule A13).
  */
 
 import { isReservedOrigin, type Origin } from '../../base/ids.js';
@@ -8,7 +8,7 @@ import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { GossipState, Peer } from './state.js';
 import type { Turn } from './turn.js';
 
-/** A peer has at least this much; only a hello may say less than was known (rule A11). */
+/** Merges a peer's reported timestamp. Only a hello may lower the known timestamp (rule A11). */
 export function hear(turn: Turn, peer: Peer, replicaTimestamp: VectorTimestamp): void {
   peer.timestamp = peer.timestamp.merge(replicaTimestamp);
   noteTold(turn, peer);
@@ -31,14 +31,14 @@ const isHeldByPeer = ({ membership, peers }: GossipState, origin: Origin, count:
     ({ name }) => (peers.get(name)?.timestamp.get(origin) ?? 0) >= count,
   );
 
-/** The peer has told what it holds. */
+/** Notes that the peer has reported its timestamp. */
 export function noteTold({ state }: Turn, peer: Peer): void {
   noteCovered(state, peer);
   peer.uncovered ??= peer.timestamp;
   noteCovered(state, peer);
 }
 
-/** What it told last is covered at some later time, while it goes on telling more. */
+/** Adopts the waiting report once the state covers it. Under load the state may never cover the newest report. */
 export function noteCovered({ value }: GossipState, peer: Peer): void {
   if (peer.uncovered?.leq(value) !== true) return;
   peer.covered = peer.uncovered;

@@ -7,7 +7,7 @@ import type { ReplicaEffect } from '../effects.js';
 import type { LinkId } from '../events.js';
 import type { GossipState } from './state.js';
 
-/** Each layer sees of the state what is its own, and what lies below. */
+/** Each layer sees its own state and the state of the layers below. */
 export interface Turn<State extends GossipState = GossipState> {
   readonly state: State;
   readonly nowMs: number;
@@ -37,7 +37,7 @@ export const messageId = (origin: Origin | null, serial: number): string =>
 export const howMany = (count: number, noun: string): string =>
   `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-/** More ranges than this are counted, not named: a message has a bound. */
+/** Further ranges are only counted, to bound the length of a message. */
 const RANGES_NAMED = 8;
 
 /** `rm-1:3..7, rm-2:4 and 5 more` for people. */

@@ -1,6 +1,6 @@
 /**
- * When an update is taken (rule A2): known ids are answered, what is missing is fetched, then the record
- * is made and appended. It is acknowledged once that is durable and executed.
+ * Accepts causal updates (rule A2). The replica answers a known id directly. Otherwise it fetches missing
+ * dependencies and appends a new record. It acknowledges the update once the record is durable and executed.
  */
 
 import { trace, traceRequest } from '../../base/followed-requests.js';
@@ -76,7 +76,7 @@ export function onUpdate(turn: Turn, update: UpdateRequest): void {
   acknowledgeWhenDurable(turn, position, link, request.requestId);
 }
 
-/** A retry, or a second copy: it counts as a copy as soon as one of its records is durable here. */
+/** Answers a retry or a second copy of an update, as soon as one of its records is durable here. */
 function answerKnown(turn: Turn, update: UpdateRequest, held: HeldUpdate): void {
   const { state } = turn;
   // The first record of an update is durable before any other one is.
@@ -88,8 +88,8 @@ function answerKnown(turn: Turn, update: UpdateRequest, held: HeldUpdate): void 
 }
 
 /**
- * Its records were collected: all members have them. Which of them came first nobody knows any more, but
- * what this replica holds is later than any.
+ * Answers an update whose records are compacted, so all members have them. The update's own timestamp is gone, but
+ * this replica's timestamp covers it.
  */
 function answerExecuted(turn: Turn, { link, request, body }: UpdateRequest): void {
   const { state } = turn;
@@ -119,7 +119,7 @@ function acknowledgeWhenDurable(
   else askers.push(asker);
 }
 
-/** The log is durable from position `from` on: whoever waits for a record there hears of it. */
+/** Acknowledges the records from position `from` on, which have become durable. */
 export function acknowledgeFrom(turn: Turn, from: number): void {
   const { unacknowledged, durableLength } = turn.state;
   for (let position = from; position < durableLength; position++) {
@@ -154,8 +154,8 @@ function decline(turn: Turn, update: UpdateRequest, code: ErrorCode, message: st
 }
 
 /**
- * Updates of an earlier identity that nobody else ever got are made again, as ordinary ones with the same
- * ids, so that each executes once at most (rule D7).
+ * Resubmits updates that only an earlier identity held. They keep their ids, so each executes at most once
+ * (rule D7).
  */
 export function resubmit(turn: Turn, bodies: readonly UpdateBody[]): void {
   const { state } = turn;
@@ -169,7 +169,7 @@ export function resubmit(turn: Turn, bodies: readonly UpdateBody[]): void {
     const record: LogRecord = {
       origin: state.self.origin,
       seq: state.received.get(state.self.origin) + 1,
-      // Its client may have seen what is here: whatever it depended on is, or is void.
+      // The client may have seen the current state. Each original dependency is in that state or is void.
       prev: state.value.value(),
       body,
     };
@@ -183,13 +183,13 @@ export function resubmit(turn: Turn, bodies: readonly UpdateBody[]): void {
   if (tooOld.length > 0) turn.effects.push({ kind: 'unsettled', bodies: tooOld });
 }
 
-/** Another body came under this number before. */
+/** The error for a number that was already used with another body. */
 export const sentBefore = ({ session, n }: Pick<UpdateId, 'session' | 'n'>): string =>
   `update ${session}:${n} was sent before with other contents; a new update needs a new number`;
 
 /**
- * The stamp is ahead of the trusted time (the clock read `wallMs` when the update came) and of all that was
- * applied: once it were applied, no session could ever give an earlier one. Null when it is not.
+ * Rejects a stamp that is ahead of both the trusted time and all applied stamps, else returns null. Applying it
+ * would push the stamps of all sessions ahead. `wallMs` is the clock when the update arrived.
  */
 export function stampAhead(
   { state, nowMs }: Turn,
@@ -204,7 +204,7 @@ export function stampAhead(
   return `the update's stamp is ${ahead} s ahead of ${state.self.name}'s clock; correct the client's clock`;
 }
 
-/** The stamp is below this replica's floor: what such an update would undo may be forgotten (rule A8). */
+/** Rejects a stamp below this replica's floor, because what the update would undo may be forgotten (rule A8). */
 export function stampTooOld({ state, nowMs }: Turn, { stamp }: UpdateBody): string | null {
   const { floorMs } = state.forced.log;
   if (stamp.physicalMs >= floorMs) return null;

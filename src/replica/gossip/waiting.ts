@@ -1,7 +1,7 @@
 /**
- * Requests that wait until the state covers their past (rules A2.2, A7, A10). What is missing is
- * fetched at once, never awaited from the next round of gossip; at the deadline a request ends as
- * TIMEOUT, naming what is missing, and leaves nothing behind.
+ * Parks requests until the state covers their dependencies (rules A2.2, A7, A10). The replica fetches missing
+ * records at once instead of waiting for gossip. At its deadline a request is removed, and fails with a TIMEOUT
+ * that names the missing records.
  */
 
 import { traceRequest } from '../../base/followed-requests.js';
@@ -18,18 +18,18 @@ import { fetchMissing } from './fetch.js';
 import type { Ticket, WaitingRequest } from './state.js';
 import { describeRanges, send, type Turn, wakeBy } from './turn.js';
 
-/** Deadlines are looked at on this grid, so that many requests share one tick. */
+/** Deadlines are checked on this grid, so that many requests share one tick. */
 const DEADLINE_GRID_MS = 50;
 
-/** When a deadline is looked at. */
+/** Returns the time at which a deadline is checked. */
 export const onGrid = (deadlineMs: number): number =>
   Math.ceil(deadlineMs / DEADLINE_GRID_MS) * DEADLINE_GRID_MS;
 
 const idOf = (link: LinkId, requestId: number): string => `${link}/${requestId}`;
 
 /**
- * What a request depends on, in the form that the state covers, or null when it covers none: the past
- * of a session has two forms where its updates have two records each, and either will do.
+ * Returns the form of a request's dependencies that the state covers, or null. Dependencies have two forms if the
+ * session's updates have two records each. Either form is enough.
  */
 export function coveredPast(turn: Turn, request: Past): VectorTimestamp | null {
   const { value } = turn.state;
@@ -42,7 +42,7 @@ interface Past {
   readonly alternative?: VectorTimestamp;
 }
 
-/** The forms of a request's past, as they are meant here: closed origins count up to their finals. */
+/** Returns the forms of a request's dependencies, with closed origins capped at their final counts. */
 export function formsOf(
   { state }: Turn,
   { prev, alternative }: Past,
@@ -54,15 +54,15 @@ export function formsOf(
 }
 
 /**
- * Whether the state reflects the forced log as far as a tip says: its entry is executed, or the no-op of
- * a later view, where the entry may have been discarded (rule B11).
+ * Whether the state has executed the tip's entry, or the no-op of a later view. The later view may have discarded
+ * the entry (rule B11).
  */
 export function reachesTip({ state }: Turn, tip: Tip | undefined): boolean {
   if (tip === undefined || tip.seq <= state.forced.executed) return true;
   return isLater(state.forced.executedView, tip.view);
 }
 
-/** Parks a request until its past is covered, in either form, and fetches what is missing. */
+/** Parks a request until either form of its dependencies is covered, and fetches the missing records. */
 export function waitFor(turn: Turn, waiting: WaitingRequest): void {
   const { state } = turn;
   const forms = formsOf(turn, waiting.request);
@@ -91,7 +91,7 @@ export function waitFor(turn: Turn, waiting: WaitingRequest): void {
     before: state.value.value(),
     detail: `needs ${describeRanges(prev.missingFrom(state.value))}`,
   }));
-  // A request sent again under its number takes the place of the one that waits.
+  // A retry with the same request id replaces the waiting request.
   unlist(turn, waiting);
   const tickets: Ticket[] = [];
   const isCovered = coveredPast(turn, waiting.request) !== null;
@@ -123,7 +123,7 @@ function awaitTip(turn: Turn, waiting: WaitingRequest): Ticket {
   return ticket;
 }
 
-/** Takes a request off the list: it is answered, given up, or looked at again. False if it was off. */
+/** Removes a waiting request. Returns false if it was not waiting. */
 export function unlist(turn: Turn, { link, request }: WaitingRequest): boolean {
   const { waiting, waitingById } = turn.state;
   const id = idOf(link, request.requestId);
@@ -144,12 +144,12 @@ export function cancelWaiting(turn: Turn, link: LinkId, requestIds: readonly num
   }
 }
 
-/** Drops what a connection that ended had asked for; an update's retry comes with a new connection. */
+/** Drops the requests of a closed connection. An update's retry arrives on a new connection. */
 export function dropWaitingOf(turn: Turn, link: LinkId): void {
   for (const waiting of allWaiting(turn)) if (waiting.link === link) unlist(turn, waiting);
 }
 
-/** Ends the requests whose time is up; answers nothing older in their place. */
+/** Fails the requests that have reached their deadline. Never returns a stale answer instead. */
 export function expireWaiting(turn: Turn): void {
   for (const waiting of allWaiting(turn)) {
     if (waiting.deadlineMs > turn.nowMs) {
@@ -166,7 +166,7 @@ export function expireWaiting(turn: Turn): void {
   }
 }
 
-/** Ends all that waits here: others are asked instead. */
+/** Declines all waiting requests, so that front ends try other replicas. */
 export function declineWaiting(turn: Turn, code: ErrorCode, message: string): void {
   for (const waiting of allWaiting(turn)) {
     unlist(turn, waiting);
@@ -175,7 +175,7 @@ export function declineWaiting(turn: Turn, code: ErrorCode, message: string): vo
   }
 }
 
-/** A copy, for requests leave the list while it is walked. */
+/** Returns a copy, because callers remove requests while they iterate. */
 const allWaiting = (turn: Turn): WaitingRequest[] =>
   [...turn.state.waitingById.values()].flatMap(([ticket]) =>
     ticket === undefined ? [] : [ticket.waiting],

@@ -1,7 +1,7 @@
 /**
- * Activation and settlement (rules C and D): with the reports of R members of the configuration
- * before, the primary knows all that was acknowledged under it. That is the cut; how far each leaving
- * origin is in it is that origin's final.
+ * Activates configurations and settles origins (rules C and D). The reports of R members of the previous
+ * configuration cover all that was acknowledged under it. Their merge is the cut. A leaving origin's count in the
+ * cut is its final count.
  */
 
 import { memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
@@ -11,7 +11,7 @@ import { wakeBy } from '../gossip/turn.js';
 import { mayOrderChange, orderChange } from '../order/order.js';
 import { heldByMembers, type MembersState, type MembersTurn } from './state.js';
 
-/** Members that are connected and have not reported are waited for so long, ms. */
+/** How long to wait for the reports of connected members, ms. */
 const PATIENCE_MS = 1000;
 
 export function activateWhenReported(turn: MembersTurn): void {
@@ -29,7 +29,7 @@ export function activateWhenReported(turn: MembersTurn): void {
   let held = VectorTimestamp.zero;
   for (const timestamp of activation.reports.values()) held = held.merge(timestamp);
   const finals = finalsOf(state, held, missing.length === 0);
-  // Reporters need not hold the cut before this one yet: what it names was acknowledged all the same.
+  // The reporters may not hold the previous cut yet, but its records were acknowledged.
   const merged = held.merge(membership.cut);
   const clipped = new Map(finals.map(({ origin, final }) => [origin, final]));
   const cut = VectorTimestamp.of(
@@ -48,9 +48,9 @@ const isConnected = ({ peers }: MembersState, { name, id }: Member): boolean => 
 };
 
 /**
- * The finals of the origins that this activation settles: those of members that leave. Where all members have
- * reported, also those of earlier starts of members that stay; and origins that were settled before, where a disk
- * that was lost since took some of their records along: nobody may wait for those.
+ * Returns the final counts that this activation settles. They always include the origins of leaving members. If all
+ * members have reported, they also include earlier starts of remaining members. A settled origin is then lowered if
+ * a lost disk took some of its records, so that no request waits for them.
  */
 function finalsOf(state: MembersState, merged: VectorTimestamp, haveAllReported: boolean): Final[] {
   const { membership } = state;
@@ -74,15 +74,15 @@ function finalsOf(state: MembersState, merged: VectorTimestamp, haveAllReported:
   return finals;
 }
 
-/** Somebody who is connected, a member that leaves perhaps, still has all of a settled origin. */
+/** Whether a connected replica, even a leaving one, still holds all records of a settled origin. */
 export const isHeldByAnyone = ({ peers }: MembersState, origin: Origin, final: number): boolean =>
   [...peers.values()].some(
     ({ link, timestamp }) => link !== null && timestamp.get(origin) >= final,
   );
 
 /**
- * Closed origins leave the timestamps once every member holds all their records, and their cuts: nobody can lack
- * them any more (rule D9). Not while there are learners, whose snapshots have the old names.
+ * Drops closed origins from timestamps once every member holds their records and their cuts (rule D9). Waits while
+ * there are learners, because their snapshots still name those origins.
  */
 export function dropWhenHeld(turn: MembersTurn): void {
   const { state } = turn;
@@ -96,7 +96,7 @@ export function dropWhenHeld(turn: MembersTurn): void {
     return isHeld ? [[origin, final]] : [];
   });
   if (finals.length === 0) return;
-  // No log takes this without the records, and no state lets go of the names before it reflects them.
+  // The entry depends on the records, so a replica must hold them to log it, and execute them to drop the origins.
   const origins = finals.map(([origin]) => origin);
   orderChange(turn, { kind: 'drop', origins }, VectorTimestamp.of(finals));
 }

@@ -1,6 +1,6 @@
 /**
- * The members layer after each step: it tells others what its disk has now, and takes the next step of whatever is
- * under way. Nothing here depends on which event it was.
+ * Advances the members layer after each step, whatever the event was. Announces what has become durable, and
+ * continues any change in progress.
  */
 
 import { updateCounted } from '../gossip/counted.js';
@@ -14,13 +14,13 @@ import { report } from './report.js';
 import type { MembersState, MembersTurn } from './state.js';
 import { dismissRetired, tellNowAndThen, tellWhenChanged } from './tell.js';
 
-/** A change, a recovery or the own removal waits until this replica, or others, hold certain records. */
+/** Whether a change, a recovery or this replica's removal waits for records, here or at a peer. */
 export const membersAwaitRecords = ({ membership, forced, self }: MembersState): boolean =>
   !membership.isActivated || forced.log.halted !== '' || membership.isRetired(self.memberId);
 
 /**
- * This start may count by now, and a newer configuration may be on the disk: front ends are told of it before
- * anything is answered under it.
+ * Updates the label after a granted start or a newly durable configuration. Notifies front ends before answering
+ * under the new label.
  */
 export function raiseLabel(turn: MembersTurn): void {
   const { state } = turn;
@@ -32,7 +32,7 @@ export function raiseLabel(turn: MembersTurn): void {
   tellWhenChanged(turn);
 }
 
-/** Does what has become possible: the next step of a change that is under way, or the next change. */
+/** Continues the change in progress, or starts the next change. */
 export function advanceMembers(turn: MembersTurn): void {
   const { state } = turn;
   if (state.membership.isFixed || state.tuning.forced === 'off') return;
@@ -44,7 +44,7 @@ export function advanceMembers(turn: MembersTurn): void {
   leave(turn);
 }
 
-/** Looks after things that nobody waits for: with each heartbeat. */
+/** Runs background checks with each heartbeat. */
 export function tendMembership(turn: MembersTurn): void {
   const { state } = turn;
   if (state.membership.isFixed || state.tuning.forced === 'off') return;
@@ -61,7 +61,7 @@ export function tendMembership(turn: MembersTurn): void {
   recoverPair(turn);
 }
 
-/** The newest configuration is durably known to be committed. */
+/** Raises the label once the newest configuration is durably known to be committed. */
 function updateLabel(state: MembersState): void {
   const { label, membership, forced } = state;
   const { epoch } = membership.configuration;

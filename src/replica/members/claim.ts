@@ -1,7 +1,7 @@
 /**
- * Claiming an identity (rules E): a start counts once a majority of the members has noted it durably,
- * and refuses it where somebody knows more of this identity than its disk does: then the disk is a copy
- * of an older one, and what it promised since is forgotten.
+ * Fences off old copies of a data directory (rules E). A start counts once a majority of the members has stored it.
+ * A member refuses a start if it knows more of that identity than the starting disk does. Such a disk is an older
+ * copy, and has forgotten promises.
  */
 
 import { trace } from '../../base/followed-requests.js';
@@ -17,7 +17,7 @@ import type { MemberPeer, MembersState, MembersTurn } from './state.js';
 
 type ReplicaCounterpart = Extract<Counterpart, { role: 'replica' }>;
 
-/** Promises that peers have told of are written down at most this often, ms. */
+/** The least interval between two writes of the peers' reported promises, ms. */
 const NOTE_EVERY_MS = 1000;
 
 const isSameBoot = (one: Boot, other: Boot): boolean =>
@@ -45,9 +45,9 @@ export function objectionTo(
   }
   for (const [origin, count] of knowsClosed(state, counterpart) ? state.received.value() : []) {
     if (memberOfOrigin(origin) !== memberId || state.membership.finalOf(origin) !== null) continue;
-    // Records of the origin that it writes now may overtake its hello, by way of others.
+    // Records of the peer's current origin may overtake its hello through other replicas.
     if (origin === written) continue;
-    // A peer that is ahead of this replica may have dropped the name; a disk from before it has an older start.
+    // A peer that is ahead may have dropped the origin. A disk older than the origin fails the start check above.
     const told = replicaTimestamp.get(origin);
     if (told === 0 || told >= count) continue;
     const detail = `${origin} had made ${count} records, this disk has ${told}`;
@@ -64,9 +64,9 @@ export function objectionTo(
 }
 
 /**
- * Says in words which records an earlier start had told that it held, and this disk lacks; null: none. Others may
- * have collected them since, relying on its word (rule A13). Within one start a hello may be older than what
- * came before it.
+ * Describes records that an earlier start reported and this disk lacks, or returns null. Other members may have
+ * compacted them, relying on that report (rule A13). The same start is exempt, because its hello may be older than
+ * messages that arrived before it.
  */
 function forgottenBy(
   state: MembersState,
@@ -83,11 +83,14 @@ function forgottenBy(
   return null;
 }
 
-/** Every origin that it may have dropped is known to be closed here: what it does not name, it lacks. */
+/**
+ * Whether this replica knows every origin that the peer may have dropped. The peer then lacks any other origin it
+ * omits.
+ */
 const knowsClosed = ({ membership }: MembersState, { epoch }: ReplicaCounterpart): boolean =>
   membership.isActivated && epoch <= membership.configuration.epoch;
 
-/** Notes a start of a peer's process; it is told so once that is durable. */
+/** Stores a peer's start. The grant follows once the note is durable. */
 export function noteStart(turn: MembersTurn, peer: MemberPeer): void {
   const { state } = turn;
   if (state.membership.isFixed || peer.memberId === null || peer.boot === null) return;
@@ -99,7 +102,7 @@ export function noteStart(turn: MembersTurn, peer: MemberPeer): void {
   state.claims.owedGrants.add(peer.name);
 }
 
-/** Tells those whose start is noted durably; writes down what others have promised since. */
+/** Grants the starts whose notes are durable. */
 export function grantClaims(turn: MembersTurn): void {
   const { state } = turn;
   const { claims, forced } = state;
@@ -119,7 +122,7 @@ export function grantClaims(turn: MembersTurn): void {
 export function notePromises(turn: MembersTurn): void {
   const { state, nowMs } = turn;
   const { claims, forced } = state;
-  // A peer that speaks under no epoch may not have heard that it was granted: it is told again.
+  // A peer with epoch 0 may have missed its grant, so send the grant again.
   for (const { name, epoch, link } of state.peers.values()) {
     if (link !== null && epoch === 0) claims.owedGrants.add(name);
   }
@@ -141,12 +144,12 @@ export function onClaimGranted(
   if (isSameBoot(boot, state.self.boot)) state.claims.granted.add(peer.name);
 }
 
-/** Where not all members grant a start, one that has an objection gets so long to tell it, ms. */
+/** How long to wait for objections if only a majority has granted a start, ms. */
 const OBJECTION_MS = 1000;
 
 /**
- * A majority knows of this start, and nobody has anything against it. Two processes that have one identity
- * may each find a majority, as both count themselves: whoever can be reached has its say first.
+ * Claims this start once a majority has granted it and no member objects. Two processes with one identity may each
+ * find a majority, since both count themselves. So every reachable member gets time to object.
  */
 export function updateClaim(turn: MembersTurn): void {
   const { state, nowMs } = turn;
@@ -172,7 +175,7 @@ export function onClaimRefused(turn: MembersTurn, message: ClaimRefused): void {
   const { reason, detail } = message;
   // A disk that has forgotten something ends the identity, also one that has been claimed.
   if (state.label.isClaimed && reason !== 'rolled-back') {
-    // Somebody has not noticed yet that the process before this one ended, which a majority has.
+    // The peer has not yet noticed that the previous process ended, but a majority has.
     if (reason === 'duplicate') return;
     const words = `another process runs as ${self.memberId} (${detail}): this one stops; run one process per data directory, and never run a copy`;
     return void turn.effects.push({ kind: 'halt', message: words });
@@ -189,10 +192,10 @@ export function onClaimRefused(turn: MembersTurn, message: ClaimRefused): void {
   turn.effects.push({ kind: 'end', reason: 'rolled-back', message: words, finals });
 }
 
-/** A process that is really gone is missed by then; one that still runs beside this one is not. */
+/** Within this time peers notice a dead process. If they still hear it, it runs beside this process. */
 const DUPLICATE_MS = 10_000;
 
-/** A start that was refused for another's sake asks again: its connections are made anew. */
+/** Refuses a start and closes the connection. A start refused as a duplicate reconnects and asks again. */
 export function refuseClaim(
   turn: MembersTurn,
   link: LinkId,

@@ -1,6 +1,6 @@
 /**
- * The ends of an identity (rules C5, D6, D7, I): it was removed, holds what is void, lacks what nobody has
- * any more, or runs a program that the others have left behind. What only it has goes to the next one.
+ * Ends an identity (rules C5, D6, D7, I) that was removed, holds void records, lacks compacted records, or runs an
+ * unsupported version. The next identity resubmits the updates that only this identity holds.
  */
 
 import { type MemberId, memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
@@ -17,20 +17,20 @@ const ownOrigins = ({ received, self }: MembersState): Origin[] =>
     memberOfOrigin(origin) === self.memberId ? [origin] : [],
   );
 
-/** How far its own records are known to be held by somebody else. */
+/** Returns how many records of each own origin a peer is known to hold. */
 export const finalsKnownTo = (state: MembersState): Final[] =>
   ownOrigins(state).map((origin) => ({
     origin,
     final: Math.max(0, ...[...state.peers.values()].map((peer) => peer.timestamp.get(origin))),
   }));
 
-/** How far this process's own origins count for others, as far as that is known. */
+/** Returns the known final counts of this identity's origins. */
 const ownFinals = (state: MembersState): Final[] =>
   ownOrigins(state).map((origin) => ({ origin, final: state.membership.finalOf(origin) ?? 0 }));
 
 /**
- * A member that was removed leaves once what it acknowledged has as many copies without it; a primary
- * leads until its own removal is in force.
+ * Ends a removed member once its acknowledged updates have enough copies without it. A primary leads until its own
+ * removal is in force.
  */
 export function leave(turn: MembersTurn): void {
   const { state } = turn;
@@ -45,14 +45,14 @@ export function leave(turn: MembersTurn): void {
 }
 
 /**
- * Others hold what it acknowledged, and can give it to those members who do not hold it yet: whoever began
- * with a snapshot has no records of what that reflects. It may wait in vain to see that, for the timestamps of
- * others lose names that it cannot let go of any more: then it is told (`isDispensable`).
+ * Whether enough members hold this member's acknowledged updates and can pass them on. A member that began with a
+ * snapshot cannot pass on the records in it. This test may never succeed, because peers drop origins that a removed
+ * member cannot drop. The peers then dismiss the member (`isDispensable`).
  */
 function isHeldElsewhere({ membership, peers, self }: MembersState, cut: VectorTimestamp): boolean {
   const { configuration } = membership;
   const past = membership.normalise(cut).timestamp;
-  // Nothing is ever heard here of one that has this one's name.
+  // A replica never hears from a successor with its own name.
   const others = configuration.members.filter(({ name }) => name !== self.name);
   const members = others.map(({ name, id }) => {
     const peer = peers.get(name);
@@ -65,7 +65,7 @@ function isHeldElsewhere({ membership, peers, self }: MembersState, cut: VectorT
   return givers.length >= copiesIn(configuration);
 }
 
-/** Every member holds what was acknowledged before this identity left: nobody can need it any more. */
+/** Whether every member holds all that was acknowledged before this identity left. */
 export function isDispensable(state: MembersState, id: MemberId): boolean {
   const cut = state.membership.settledWith(id);
   if (cut === null) return false;
@@ -74,9 +74,8 @@ export function isDispensable(state: MembersState, id: MemberId): boolean {
 }
 
 /**
- * Ends this identity where it holds a record that is void, for it has shown something that nobody else will ever
- * have (rule D6). That happens only where an operator accepted a loss, or to a learner whose donor has lost its
- * disk since.
+ * Ends this identity if it holds a void record, because it has shown data that no other replica will have
+ * (rule D6). This happens only after an operator accepted a loss, or to a learner whose donor lost its disk.
  */
 export function endWhereVoid(turn: MembersTurn): void {
   const { state } = turn;
@@ -90,7 +89,7 @@ export function endWhereVoid(turn: MembersTurn): void {
   }
 }
 
-/** A member says that this identity is over; `finals` say which of its records live on elsewhere. */
+/** Ends this identity after a member reports its retirement. `finals` names the records that survive elsewhere. */
 export function onRetired(turn: MembersTurn, { id, epoch, isSettled, finals }: Retired): void {
   const { state } = turn;
   const { membership, ending, self } = state;
@@ -100,7 +99,7 @@ export function onRetired(turn: MembersTurn, { id, epoch, isSettled, finals }: R
   const isShared = ownOrigins(state).every(
     (origin) => state.received.get(origin) <= (counts.get(origin) ?? 0),
   );
-  // The log has told it that it is to leave, and it has waited until nobody needs it (C5).
+  // This replica knew of its removal from the log, and has waited until no member needs it (C5).
   if (membership.isRetired(id) && isShared) {
     const message = `was retired in epoch ${epoch}`;
     turn.effects.push({ kind: 'end', reason: 'removed', message, finals });
@@ -111,16 +110,16 @@ export function onRetired(turn: MembersTurn, { id, epoch, isSettled, finals }: R
 }
 
 /**
- * A learner that lacks what nobody has any more took its snapshot too long ago: it takes another. A member
- * lacks nothing that is collected, unless its disk is an older copy and nobody remembers what it told.
+ * Rejoins if the records that this replica lacks are compacted everywhere. A learner's snapshot is then too old. A
+ * member lacks compacted records only if its disk is an older copy and no peer remembers its reports.
  */
 export function beginAnewWhenBehind(turn: MembersTurn): void {
   const { state, nowMs } = turn;
   const { membership, self, received, forced, ending } = state;
   if (membership.isRetired(self.memberId)) return;
-  // Also one whose membership is not known to be committed here: without it nobody might be elected.
+  // An uncommitted membership counts too, because an election may need this replica's vote.
   const isLearner = !isElector(state, self.name);
-  // While nobody leads, or somebody is away, what is missing may be there.
+  // Without a primary, or while a member is away, the missing records may still exist.
   const isLed = primaryHeard(turn) !== null || hearsOfPrimary(state);
   const mayLack = isLed && (isLearner || areAllConnected(state));
   const lacks = [...state.peers.values()].some(({ link, epoch, timestamp, standing }) => {
@@ -147,15 +146,15 @@ const areAllConnected = ({ membership, peers, self }: MembersState): boolean =>
     );
   });
 
-/** Somebody who is connected hears one: it may be a member that is not known here. */
+/** Whether a connected peer hears a primary, which may be a member unknown here. */
 const hearsOfPrimary = ({ peers }: MembersState): boolean =>
   [...peers.values()].some(({ link, standing }) => link !== null && standing?.primary != null);
 
-/** A learner that gets nothing of what it lacks for so long gets no more of it, ms. */
+/** A learner that makes no progress for this long cannot catch up, ms. */
 const BEHIND_MS = 5000;
 const MEMBER_BEHIND_MS = 10_000;
 
-/** Ends a process that cannot run the cluster version in force: what it skipped would make it differ. */
+/** Halts a process that cannot run the cluster's version. Skipping entries would make its state diverge. */
 export function haltWhenOutdated({ state, effects }: MembersTurn): void {
   const { self, membership } = state;
   const { version } = membership.configuration;

@@ -1,7 +1,4 @@
-/**
- * Following what the forced log says of the members (rules C and D): what a change that has come into force
- * means for work under way, and who is a peer now.
- */
+/** Applies the forced log's membership changes to work in progress and to the set of peers (rules C and D). */
 
 import { trace } from '../../base/followed-requests.js';
 import { compareNames, type Name } from '../../base/ids.js';
@@ -10,7 +7,7 @@ import { endWhereVoid } from './ending.js';
 import { type MemberPeer, type MembersState, type MembersTurn, unknownMember } from './state.js';
 import { tellRetired } from './tell.js';
 
-/** Takes what the log says of the members since it was looked at last. */
+/** Processes the membership changes since the last call. */
 export function followLog(turn: MembersTurn): void {
   const { state } = turn;
   if (state.membership === state.followed) return;
@@ -25,7 +22,7 @@ function onChange(turn: MembersTurn, change: MembershipChange): void {
   switch (change.kind) {
     case 'configure':
       activation.reports.clear();
-      // An operator accepts the losses of the very change that he asked for, and of no other one.
+      // An operator accepts the losses of the requested change only.
       activation.isForced = proposals.operators.some(
         ({ force, id }) => force && change.configuration.leaving.includes(id),
       );
@@ -71,7 +68,7 @@ export function addPeer(state: MembersState, name: Name, address: string): Membe
   return peer;
 }
 
-/** Members are known whether or not they can be reached; others only while they are connected. */
+/** Forgets the peers that are neither members nor connected. */
 export function forgetStrangers(state: MembersState): void {
   const { membership, peers } = state;
   const { configuration, previous, proposed } = membership;
@@ -84,7 +81,7 @@ export function forgetStrangers(state: MembersState): void {
   }
 }
 
-/** Peers for all members, of the configurations that this log knows. */
+/** Creates a peer for each member of the configurations in this log. */
 export function knowMembers(state: MembersState): void {
   const { membership, self } = state;
   for (const { members } of membership.electorates.toReversed()) {

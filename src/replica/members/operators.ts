@@ -1,6 +1,6 @@
 /**
- * Requests of operators (`hearsay retire`): the primary takes them, and answers once the change is in force. It
- * waits for a member that is alive, so that nothing of it is lost, and settles one that is gone.
+ * Handles `hearsay retire` at the primary, and answers once the change is in force. The primary waits for a live
+ * member, so that none of its updates is lost, and settles a dead member.
  */
 
 import type { ErrorCode } from '../../base/errors.js';
@@ -12,7 +12,7 @@ import { send, wakeBy } from '../gossip/turn.js';
 import { silentIn, without } from './propose.js';
 import type { MembersTurn, Operator } from './state.js';
 
-/** Clients wait for a minute: they are told what was waited for before they give up. */
+/** Less than a client's timeout of one minute, so that the client learns what the change waited for. */
 const OPERATOR_MS = 55_000;
 
 export function onChangeMembers(turn: MembersTurn, link: LinkId, message: ChangeMembers): void {
@@ -35,7 +35,7 @@ export function onChangeMembers(turn: MembersTurn, link: LinkId, message: Change
   }
   const { members } = membership.configuration;
   const found = members.find((each) => each.name === name);
-  // A member that has left already is answered for again, as it was the first time.
+  // A repeated request for a retired member gets the same answer.
   const id = found?.id ?? membership.retiredAs(name);
   if (id === null) {
     const names = namesOf(membership.configuration);
@@ -44,7 +44,7 @@ export function onChangeMembers(turn: MembersTurn, link: LinkId, message: Change
   if (found !== undefined && members.length === 1) {
     return decline('INVALID', `${name} is the last member and cannot be retired`);
   }
-  // An activation that waits for somebody who is gone blocks every later change: force ends that.
+  // An activation that waits for a dead member blocks all later changes. Force ends the wait.
   if (force) activation.isForced = true;
   proposals.isDue = true;
   const deadlineMs = nowMs + OPERATOR_MS;
@@ -58,7 +58,7 @@ const namesOf = ({ members }: Configuration): string =>
     .toSorted(compareNames)
     .join(', ');
 
-/** Answers those whose change is in force; drops what this replica cannot do any more. */
+/** Answers the operators whose change is in force, and drops the requests that this replica cannot complete. */
 export function answerOperators(turn: MembersTurn): void {
   const { state } = turn;
   const { proposals, membership, forced, self } = state;
@@ -80,7 +80,7 @@ export function answerOperators(turn: MembersTurn): void {
   }
 }
 
-/** Says in words that a change was not in force in time: it is given up, unless it is ordered already. */
+/** Describes a change that timed out. The change is cancelled unless it is already ordered. */
 function tooLate(turn: MembersTurn, { name, id }: Operator): string {
   const { state } = turn;
   const { proposed, configuration } = state.membership;
@@ -103,7 +103,7 @@ export function dropOperatorsOf({ state }: MembersTurn, link: LinkId): void {
   }
 }
 
-/** Says in words whom a change that is under way waits for; null: nobody, or there is none. */
+/** Describes what the change in progress waits for, or returns null. */
 export function waitsFor({ state }: Pick<MembersTurn, 'state'>): string | null {
   const { membership, activation, label, self } = state;
   const { halted } = state.forced.log;

@@ -1,6 +1,6 @@
 /**
- * Which change the primary orders next (rules C): one at a time, each once the one before is in
- * force. What operators ask for comes first, then what keeps the log from growing, then who waits to join.
+ * Chooses the primary's next membership change, once the previous change is in force (rules C). Operators' requests
+ * come first, then changes that bound the log, then joining replicas.
  */
 
 import {
@@ -19,7 +19,7 @@ import { RECENT_MS } from '../order/timing.js';
 import { isHeldByAnyone } from './activate.js';
 import type { MemberPeer, MembersState, MembersTurn } from './state.js';
 
-/** Origins are closed at most this often, ms: a change that nobody waits for. */
+/** The least interval between two closings of origins, ms. No request waits for them. */
 const CLOSE_EVERY_MS = 10_000;
 
 /** A learner this near to the end of the forced log has caught up with it. */
@@ -39,7 +39,7 @@ export function propose(turn: MembersTurn): void {
   if (next !== null) orderChange(turn, { kind: 'configure', configuration: next });
 }
 
-/** Only where a majority of the next members answers: what cannot be committed blocks everything. */
+/** Allows a change only if a majority of the new members answers. A change that cannot commit blocks the log. */
 function ifAnswered(
   { state, nowMs }: MembersTurn,
   next: Configuration | null,
@@ -76,7 +76,7 @@ export function without(state: MembersState, gone: MemberId): Configuration {
   return successor(state, { members: members.filter(({ id }) => id !== gone), leaving: [gone] });
 }
 
-/** The first that an operator wants and that can be done: one that cannot be holds up no other. */
+/** Returns the first requested retirement that is possible, so that an impossible request blocks no other. */
 function retirement(turn: MembersTurn): Configuration | null {
   const { state } = turn;
   const { members } = state.membership.configuration;
@@ -84,7 +84,7 @@ function retirement(turn: MembersTurn): Configuration | null {
     if (!members.some((each) => each.id === id)) continue;
     const next = ifAnswered(turn, without(state, id));
     if (next === null) continue;
-    // A primary that is to leave hands over first; the operator asks the next one.
+    // A leaving primary hands over first. The operator then asks the next primary.
     if (id === state.self.memberId && handOver(turn, 'it is being retired')) return null;
     return next;
   }
@@ -125,32 +125,33 @@ function joining(turn: MembersTurn): Configuration | null {
   return null;
 }
 
-/** A learner has caught up when it answers, and holds and knows what this primary did a moment ago. */
+/** Whether a learner answers, and has reached the primary's logs of a moment ago. */
 function hasCaughtUp({ state, nowMs }: MembersTurn, peer: MemberPeer): boolean {
   const { link, timestamp, versions, standing, answeredAtMs } = peer;
-  // Heard is not enough: the next moment its answers count, and a primary without a majority's steps down.
+  // Heartbeats are not enough. Its answers are about to count, and a primary without a majority's answers steps
+  // down.
   if (link === null || nowMs - answeredAtMs > RECENT_MS) return false;
   const { version } = state.membership.configuration;
   if (versions[0] > version || versions[1] < version) return false;
   const { log, forced, proposals } = state;
   const op = standing?.op ?? 0;
   if (op + NEAR_ENTRIES < forced.log.op) return false;
-  // Records that were collected before it was connected it gets from nobody; nor those that the next start lacks.
+  // The learner cannot get entries that are compacted, or that this replica would lack after a restart.
   if (op < forced.log.base || op < forced.givenUpTo || !log.reaches(timestamp)) return false;
-  // Nor what a name stands for that left the timestamps meanwhile: no log takes that without it.
+  // Nor can it get the records of an origin dropped meanwhile, and it cannot log the `drop` without them.
   const ahead = forced.log.slice(op + 1, forced.log.op);
   if (ahead.some((entry) => entry.kind === 'change' && entry.change.kind === 'drop')) return false;
   const before = proposals.lookedBefore;
   if (before === null || !before.held.leq(timestamp)) return false;
-  // A learner that does not know yet which records are void may still take one, and would have to end.
+  // A learner that does not know which records are void could accept one, and would have to end.
   if ((standing?.commit ?? 0) < before.commit) return false;
   if (state.membership.normalise(timestamp).isVoided) return false;
   return isHeldByMembers(state, peer);
 }
 
 /**
- * Of what its snapshot reflects it has no records: others must have them, or nobody could ever be given
- * what only the donor had.
+ * Whether enough members hold the records in the learner's snapshot. The learner cannot pass those records on, so
+ * the donor must not be their only holder.
  */
 function isHeldByMembers(state: MembersState, { firstHeard }: MemberPeer): boolean {
   if (firstHeard === null) return false;
@@ -166,8 +167,8 @@ function isHeldByMembers(state: MembersState, { firstHeard }: MemberPeer): boole
 }
 
 /**
- * The configuration without a member that keeps the log from being collected at its limit, and cannot be reached
- * (rule A13). All others have to be there: they must report, and until then no other member can be replaced.
+ * Returns the configuration without an unreachable member that blocks compaction at the log's limit (rule A13). All
+ * other members must be connected. They have to report, and no member can be replaced until they do.
  */
 function withoutLaggard(state: MembersState): Configuration | null {
   const { members } = state.membership.configuration;
@@ -179,7 +180,7 @@ function withoutLaggard(state: MembersState): Configuration | null {
   return id === null || !othersAreThere ? null : without(state, id);
 }
 
-/** Members say in their hello where they are now. */
+/** Returns the configuration with the addresses from the members' latest hellos. */
 function withNewAddresses(state: MembersState): Configuration | null {
   const { members } = state.membership.configuration;
   const moved = members.map((member) => {
@@ -209,7 +210,7 @@ function upgraded(state: MembersState): Configuration | null {
   return highest > version ? successor(state, { version: highest }) : null;
 }
 
-/** Origins of earlier starts, once all members are there: each restart leaves one. */
+/** Closes the origins of earlier starts, once all members are connected. Each restart leaves one such origin. */
 function closing(turn: MembersTurn): Configuration | null {
   const { state, nowMs } = turn;
   const { proposals } = state;

@@ -1,9 +1,10 @@
 /**
- * A majority is gone for good (rules F). An operator names who survives and who is lost; one survivor
- * gathers what the others have while all of them stand still, and goes on alone as the next generation.
- * The other survivors then join it anew, each taking over what only it had (D7), so nothing that any
- * survivor holds is lost. What was ordered and not known to be committed may have been acknowledged: it is
- * kept, under the name of the new generation, since the lost may have ordered something else in its place.
+ * Recovers from the permanent loss of a majority (rules F). An operator names the survivors and the lost members.
+ * All survivors pause, and one gathers their data and continues alone as the next generation. The other survivors
+ * rejoin and resubmit what only they hold (D7), so no survivor's data is lost.
+ *
+ * Entries not known to be committed are kept, because they may have been acknowledged. They count under the new
+ * generation's origin, since the lost members may have ordered other entries at those positions.
  */
 
 import { trace } from '../../base/followed-requests.js';
@@ -43,7 +44,7 @@ const AGAIN_MS = 100;
 export function onRecover(turn: MembersTurn, link: LinkId, message: Recover): void {
   const { state, nowMs } = turn;
   const { requestId, plan, survivors } = message;
-  // Asked again: it is answered as it was the first time.
+  // A repeated request gets the same answer.
   if (isCompleted(state, plan)) {
     state.recoveries.recovered = { link, requestId };
     return;
@@ -69,8 +70,8 @@ export function onRecover(turn: MembersTurn, link: LinkId, message: Recover): vo
 }
 
 /**
- * Of two members the other one's disk is gone, and it stands here as a new identity: two of two will never
- * be again. Done without hands, where nobody else can have that disk.
+ * Recovers a cluster of two whose other member lost its disk and returned as a new identity. Such a cluster can
+ * never have a majority again. The recovery is automatic only if no other process can have that disk.
  */
 export function recoverPair(turn: MembersTurn): void {
   const { state, nowMs } = turn;
@@ -81,7 +82,7 @@ export function recoverPair(turn: MembersTurn): void {
   if (!isMember(state) || recoveries.recovery !== null) return;
   const peer = peers.get(other.name);
   const isReplaced = peer?.link != null && peer.memberId !== other.id && peer.joins === 'replace';
-  // A third one may be a member already, and hold what is committed and not here.
+  // A third replica may be a member already, and hold committed entries that are missing here.
   if (!isReplaced || membership.proposed !== null) {
     recoveries.pairBrokenAtMs = null;
     return;
@@ -96,13 +97,13 @@ export function recoverPair(turn: MembersTurn): void {
   });
 }
 
-/** A replacement that is only short of an answer is waited for, ms. */
+/** How long to wait for a replacement that only lacks an answer, ms. */
 const PAIR_PATIENCE_MS = 1000;
 
-/** No operator waits for what is done without hands. */
+/** The link of an automatic recovery, for which no operator waits. */
 const NOBODY: LinkId = -1;
 
-/** Why this recovery must not be, in words, or null. */
+/** Returns the reason to reject this recovery, or null. */
 function objectionTo(
   state: MembersState,
   { survivors, lost, plan }: Recover,
@@ -136,7 +137,7 @@ function objectionTo(
       `${survivors.length} of ${members.length} members are a majority: retire the others one by one`,
     ];
   }
-  // Others may be told only now that it is over; whoever is alone needs nobody.
+  // Other survivors may learn of the abort only now. A sole survivor does not depend on them.
   if (survivors.length > 1 && recoveries.givenUp.includes(plan)) {
     return ['INVALID', `the recovery ${plan} was aborted; start a new one`];
   }
@@ -150,17 +151,17 @@ function objectionTo(
   return null;
 }
 
-/** A learner of the same name is another identity: the one that is lost stays lost. */
+/** Whether this member is reachable. A learner with the same name is another identity, and does not count. */
 const isReached = (state: MembersState, name: Name): boolean =>
   state.peers.get(name)?.link != null && isMemberIn(state, state.membership.configuration, name);
 
-/** Stands still, durably: it takes part in nothing of this generation any more. */
+/** Pauses this replica durably, so that it takes no further part in this generation. */
 function halt(turn: MembersTurn, plan: string): void {
   const { state } = turn;
   if (state.forced.log.halted === plan) return;
   stepBack(turn, 'a recovery has begun');
   writeLog(turn, { halted: plan });
-  // A request that waits for its past would make a record after this replica has told what it holds.
+  // A waiting request would create a record after this replica has reported what it holds.
   declineWaiting(turn, 'UNAVAILABLE', `${state.self.name} is paused for the recovery ${plan}`);
   trace(turn, () => ({ event: 'stands still', detail: `recovery ${plan}` }));
 }
@@ -177,7 +178,7 @@ export function onRecoverHalt(turn: MembersTurn, peer: MemberPeer, { plan }: Rec
   state.recoveries.owesHalted = { to: peer.name, plan };
 }
 
-/** Tells what is here once nothing more can come of this generation. */
+/** Reports what this replica holds, once this generation can add nothing to it. */
 function tellHalted(turn: MembersTurn): void {
   const { state } = turn;
   const { owesHalted } = state.recoveries;
@@ -206,7 +207,7 @@ export function onRecoverHalted(
   if (recovery?.plan === message.plan) recovery.halted.set(peer.name, message);
 }
 
-/** Gathers what the survivors have; with all of it, begins the next generation. */
+/** Gathers the survivors' data, and then begins the next generation. */
 export function advanceRecovery(turn: MembersTurn): void {
   const { state, nowMs } = turn;
   tellHalted(turn);
@@ -276,7 +277,7 @@ function begin(turn: MembersTurn, { plan, link, requestId }: Recovery): void {
   const firstSeq = log.commit + 1;
   const finals = finalsOf(state, leaving);
   const generation = membership.generation + 1;
-  // No epoch of one generation is one of another, whoever went on in the earlier one.
+  // Generations never share an epoch, even if members of the earlier generation have continued.
   const epoch = generation * EPOCHS_A_GENERATION + 1;
   const configuration = {
     ...{ epoch, leaving, closing: [], version: membership.configuration.version },
@@ -300,7 +301,7 @@ function begin(turn: MembersTurn, { plan, link, requestId }: Recovery): void {
   });
 }
 
-/** Everybody else who was, or was to be, a member. */
+/** Returns all other former and proposed members. */
 function othersOf({ membership, self }: MembersState): MemberId[] {
   const { configuration, previous, proposed } = membership;
   const ids = new Set<MemberId>();
@@ -312,7 +313,7 @@ function othersOf({ membership, self }: MembersState): MemberId[] {
   return [...ids];
 }
 
-/** All that is here of others counts, and all that was committed of the order; nothing above. */
+/** Returns the final counts: the other members' records held here, and the committed part of the forced log. */
 function finalsOf({ durable, membership, forced }: MembersState, leaving: readonly MemberId[]) {
   const finals: Final[] = [];
   for (const [origin, count] of durable.value().entries()) {

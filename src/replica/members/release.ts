@@ -1,6 +1,6 @@
 /**
- * The end of a recovery that was not completed (rule F1): whoever stands still for its plan goes on. A
- * connection may be down when that is said: it is kept, and said again to each peer that connects.
+ * Aborts an incomplete recovery, so that the replicas paused for its plan resume (rule F1). A peer may be
+ * disconnected at that time, so the replica repeats the abort to each peer that connects.
  */
 
 import type { ErrorCode } from '../../base/errors.js';
@@ -13,13 +13,13 @@ import { send } from '../gossip/turn.js';
 import { writeLog } from '../order/write-log.js';
 import type { MembersState, MembersTurn, Recovery } from './state.js';
 
-/** Begins or ends carrying a recovery out; meanwhile this replica takes the best log that it is given. */
+/** Sets or clears the recovery that this replica leads. During a recovery it adopts the best log that it receives. */
 export function setRecovery({ recoveries, forced }: MembersState, next: Recovery | null): void {
   recoveries.recovery = next;
   forced.wantsBestLog = next !== null;
 }
 
-/** Ends a plan here and at all peers: those that do not stand still for it take no notice. */
+/** Aborts a plan here and at all peers. Peers that are not paused for the plan ignore the message. */
 export function release(turn: MembersTurn, plan: string, why: string): void {
   const { state } = turn;
   const { recoveries, forced, peerByLink } = state;
@@ -36,20 +36,20 @@ export function release(turn: MembersTurn, plan: string, why: string): void {
   for (const link of peerByLink.keys()) send(turn, link, { kind: 'recover-release', plan });
 }
 
-/** A peer says that a plan is over; whoever was stopped by it may have stopped others. */
+/** Handles a peer's abort of a plan. A replica paused for the plan may have paused other replicas too. */
 export function onRelease(turn: MembersTurn, plan: string): void {
   if (turn.state.forced.log.halted !== plan) return;
   release(turn, plan, `the recovery ${plan} was ended meanwhile; nothing was changed`);
 }
 
-/** A connection begins: its peer may have been away when it was said. */
+/** Reports the aborted plans to a connecting peer, which may have missed them. */
 export function tellGivenUp(turn: MembersTurn, link: LinkId): void {
   for (const plan of turn.state.recoveries.givenUp) {
     send(turn, link, { kind: 'recover-release', plan });
   }
 }
 
-/** An operator ends a recovery: any replica that reaches who stands still for it will do. */
+/** Aborts a recovery for an operator. Any replica that reaches the paused replicas can do so. */
 export function abortRecovery(turn: MembersTurn, link: LinkId, { requestId, plan }: Recover): void {
   const { state } = turn;
   const { membership, self, recoveries, forced } = state;
@@ -71,11 +71,11 @@ export function abortRecovery(turn: MembersTurn, link: LinkId, { requestId, plan
   send(turn, link, { kind: 'members-changed', requestId, epoch, message });
 }
 
-/** The plan by which this generation came about. */
+/** Whether this plan created the current generation. */
 export const isCompleted = ({ membership }: MembersState, plan: string): boolean =>
   membership.generation > 0 && membership.plan === plan;
 
-/** Members that are connected and speak under no label: who stands still is among them. */
+/** Returns the connected members that report no epoch. They include the paused members. */
 const countForNothing = (state: MembersState): Name[] =>
   [...state.peers.values()]
     .filter(({ link, epoch }) => link !== null && epoch === 0)

@@ -1,6 +1,6 @@
 /**
- * Reports of what a member's log held once it had frozen what is closed (rules C4, D3). The
- * label is durable before: from then on nothing is acknowledged under the old one.
+ * Reports what a member's log holds after it has frozen the closing origins (rules C4, D3). The new label is
+ * durable first, so nothing is acknowledged under the old label afterwards.
  */
 
 import { trace } from '../../base/followed-requests.js';
@@ -12,7 +12,7 @@ import { primaryHeard } from '../order/follow.js';
 import { HEARTBEAT_MS } from '../order/timing.js';
 import type { MemberPeer, MembersState, MembersTurn } from './state.js';
 
-/** Tells the primary, again and again until the configuration is activated. */
+/** Reports to the primary repeatedly, until the configuration is activated. */
 export function report(turn: MembersTurn): void {
   const { state, nowMs } = turn;
   const { activation, membership, self } = state;

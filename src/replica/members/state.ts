@@ -1,4 +1,4 @@
-/** The state of the members layer: a part for each thing that it does, on top of the state of the other layers. */
+/** The state of the members layer, with one part for each of its jobs. It extends the state of the lower layers. */
 
 import type { MemberId, Name } from '../../base/ids.js';
 import type { Membership } from '../../log/membership.js';
@@ -16,7 +16,7 @@ export interface Operator {
   readonly name: Name;
   readonly id: MemberId;
   readonly force: boolean;
-  /** The request is given up then. */
+  /** When the request times out. */
   readonly deadlineMs: number;
 }
 
@@ -51,45 +51,45 @@ export interface Activation {
 
 /** Changes that the primary may order next (`propose.ts`, `operators.ts`). */
 export interface Proposals {
-  /** Something has happened that may ask for the next change of the members. */
+  /** An event may have made the next membership change possible. */
   isDue: boolean;
   readonly operators: Operator[];
   /** Members that have asked to leave for a rebuild, each with its donor. */
   readonly rebuilds: Map<MemberId, MemberId>;
-  /** Origins are not closed before. */
+  /** The earliest time to close origins again. */
   nextClosingAtMs: number;
-  /** The durable logs here at the last look, and at the one before: a learner that has as much has caught up. */
+  /** The durable logs at the last two checks. A learner that has reached the earlier check has caught up. */
   looked: Look | null;
   lookedBefore: Look | null;
 }
 
-/** Starts of processes that ask to be counted, this one and others (`claim.ts`). */
+/** The claims of this start and of the peers' starts (`claim.ts`). */
 export interface Claims {
   /** Members that have granted this start, itself included. */
   readonly granted: Set<Name>;
-  /** Since when a majority, though not everybody, has. */
+  /** Since when a majority, but not every member, has granted this start. */
   claimSinceMs: number | null;
   /** Since when another process of this identity is said to run; null while none is. */
   duplicateSinceMs: number | null;
-  /** When it was last heard by somebody. */
+  /** When a peer last reported that other process. */
   duplicateAtMs: number | null;
   /** Connected members whose grants wait for the disk. */
   readonly owedGrants: Set<Name>;
-  /** When promises of others were written down last. */
+  /** When the peers' promises were last stored. */
   notesAtMs: number;
 }
 
-/** Going on without a majority (`recover.ts`, `release.ts`). */
+/** Recovery from the loss of a majority (`recover.ts`, `release.ts`). */
 export interface Recoveries {
-  /** The one that this replica carries out, or null. */
+  /** The recovery that this replica leads, or null. */
   recovery: Recovery | null;
-  /** The operator of one that is being written down. */
+  /** The operator to answer once the recovery is durable. */
   recovered: { readonly link: LinkId; readonly requestId: number } | null;
-  /** The replica to be told what is here, once this one stands still. */
+  /** The replica that is owed a report once this replica has paused. */
   owesHalted: { readonly to: Name; readonly plan: string } | null;
-  /** Plans that were ended here, so many at most: whoever connects is told of them. */
+  /** A bounded list of aborted plans, which is reported to each connecting peer. */
   readonly givenUp: string[];
-  /** Since when the other of two members stands here as another identity. */
+  /** Since when the other of two members is connected as a new identity. */
   pairBrokenAtMs: number | null;
 }
 
@@ -97,24 +97,24 @@ export interface Recoveries {
 export interface Ending {
   /** This identity was removed, and may go. */
   hasLeft: boolean;
-  /** How much this identity has got of what it lacked, and when that changed last. */
+  /** How far this identity has caught up, and when it last made progress. */
   progress: string;
   progressAtMs: number;
 }
 
-/** The last word to front ends about the members (`tell.ts`). */
+/** What was last announced to front ends about the members (`tell.ts`). */
 export interface Telling {
   /** Counts front ends that came and went. */
   frontendsVersion: number;
   told: { readonly label: number; readonly isActivated: boolean; readonly version: number } | null;
-  /** When they were told last without a reason. */
+  /** When the last periodic announcement was sent. */
   toldAtMs: number;
 }
 
-/** Another member, or who wants to become one. */
+/** Another member, or a replica that wants to join. */
 export interface MemberPeer extends OrderPeer {
   boot: Boot | null;
-  /** Changes of its promises, as it said last. */
+  /** The peer's last reported count of promises. */
   promises: number;
   versions: readonly [number, number];
   joins: 'add' | 'replace' | null;
@@ -131,7 +131,7 @@ export const unknownMember = (name: Name, address: string): MemberPeer => ({
 export interface MembersState extends OrderState {
   readonly peers: Map<Name, MemberPeer>;
   readonly peerByLink: Map<LinkId, MemberPeer>;
-  /** The members as of the last look at the log: another value asks for another look. */
+  /** The membership that `followLog` last processed. */
   followed: Membership | null;
   readonly activation: Activation;
   readonly proposals: Proposals;
@@ -143,7 +143,7 @@ export interface MembersState extends OrderState {
 
 export type MembersTurn = Turn<MembersState>;
 
-/** What each member is known to hold; nothing where another identity has its name. */
+/** Returns what each member is known to hold. A member whose name another identity uses holds nothing. */
 export const heldByMembers = ({ membership, peers, self, durable }: MembersState) =>
   membership.configuration.members.map(({ name, id }): VectorTimestamp => {
     if (id === self.memberId) return durable.value();

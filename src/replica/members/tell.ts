@@ -1,6 +1,6 @@
 /**
- * News of the members: for front ends, before anything is answered under a configuration (rule C3), and for
- * identities that are over.
+ * Announces membership changes to retired identities and to front ends. A front end learns of a configuration
+ * before any answer under it (rule C3).
  */
 
 import { isReservedOrigin, type MemberId, memberOf } from '../../base/ids.js';
@@ -35,7 +35,7 @@ const frontendsOf = ({ frontends }: MembersState) =>
     LIMITS.frontendsTold,
   );
 
-/** Tells all front ends where something has changed since they were told last. */
+/** Notifies all front ends if anything has changed since the last announcement. */
 export function tellWhenChanged(turn: MembersTurn): void {
   const { state } = turn;
   const { membership, telling } = state;
@@ -48,7 +48,7 @@ export function tellWhenChanged(turn: MembersTurn): void {
   for (const link of state.frontends.keys()) tellConfiguration(turn, link);
 }
 
-/** A network that loses what was told once must not keep a front end in the past, ms. */
+/** The announcement repeats at this interval, so that a lost message leaves no front end outdated, ms. */
 const TELL_EVERY_MS = 3000;
 
 export function tellNowAndThen(turn: MembersTurn): void {
@@ -58,13 +58,13 @@ export function tellNowAndThen(turn: MembersTurn): void {
   for (const link of state.frontends.keys()) tellConfiguration(turn, link);
 }
 
-/** The message that tells an identity that it is over, and how far its records count (rules D7, F4). */
+/** Builds the message that reports an identity's retirement and its final counts (rules D7, F4). */
 export function retirement(membership: Membership, id: MemberId): Retired {
   const { epoch, leaving } = membership.configuration;
   const settled = [...membership.settled].map(([origin, { final }]) => ({ origin, final }));
   const dropped = [...membership.dropped].map(([origin, final]) => ({ origin, final }));
-  // As many as fit into a message, the newest of the dropped ones. Older ones left the timestamps so long
-  // ago that everybody has collected their records: there is none above their finals.
+  // Send as many as fit into a message, preferring recently dropped origins. All replicas have compacted the
+  // records of older origins, so none lies above its final count.
   const finals = [...settled, ...dropped.reverse()]
     .filter(({ origin }) => memberOf(origin) === id || isReservedOrigin(origin))
     .slice(0, LIMITS.timestampEntries);
@@ -72,7 +72,7 @@ export function retirement(membership: Membership, id: MemberId): Retired {
   return { kind: 'retired', id, epoch, isSettled, finals };
 }
 
-/** Tells connected members of earlier generations that they are members no more. */
+/** Notifies connected members of earlier generations that they are retired. */
 export function tellRetired(turn: MembersTurn): void {
   const { membership, peers } = turn.state;
   for (const { memberId, link } of peers.values()) {
@@ -81,12 +81,12 @@ export function tellRetired(turn: MembersTurn): void {
   }
 }
 
-/** A retired member learns of it from the log, mostly, and goes by itself: it has so much time for that, ms. */
+/** How long a retired member gets to learn of its retirement from the log and leave by itself, ms. */
 const LEARN_MS = 5000;
 
 /**
- * Tells retired members that are still connected that nobody needs them, and hangs up. They may be unable to see
- * it: entries and records that they lack may be collected, and timestamps lose the names that they wait for (C5).
+ * Dismisses and disconnects retired members that no member needs. They may be unable to detect this themselves,
+ * because the entries and records they lack may be compacted, and their origins dropped (C5).
  */
 export function dismissRetired(turn: MembersTurn): void {
   const { state, nowMs } = turn;

@@ -1,6 +1,6 @@
 /**
- * The order layer after each step: it tells others what its disk has now, and does what has become possible.
- * Nothing here depends on which event it was.
+ * Advances the order layer after each step, whatever the event was. Announces what has become durable, and does
+ * what has become possible.
  */
 
 import { trace } from '../../base/followed-requests.js';
@@ -15,7 +15,7 @@ import { advancePending } from './requests.js';
 import type { OrderState, OrderTurn } from './state.js';
 import { writeLog } from './write-log.js';
 
-/** Entries, or requests that want to become some, wait for records that may have come. */
+/** Whether entries or unordered requests wait for causal records. */
 export const orderAwaitsRecords = ({ forced }: OrderState): boolean =>
   forced.early.size > 0 || forced.ready.size > 0;
 
@@ -37,7 +37,7 @@ export function advanceOrder(turn: OrderTurn): void {
   forced.hasReachedDisk = false;
 }
 
-/** The beginning of this member's view is durable: it is primary. */
+/** Makes this member primary, once the start of its view is durable. */
 function serve(turn: OrderTurn): void {
   const { state } = turn;
   const { forced } = state;
@@ -52,10 +52,11 @@ function serve(turn: OrderTurn): void {
 }
 
 /**
- * Lets a member vote again that began with an empty disk, or lost a part of its log, and so has forgotten its
- * promises and acknowledgements. Two things have to be true. All other members know of this start, so that nothing
- * that the earlier one said counts any more. And its log is as far as each of theirs was then: any committed entry
- * is in one of those, and the furthest of them has it.
+ * Restores the vote of a member that lost all or part of its log, and so forgot promises and acknowledgements. Two
+ * conditions must hold:
+ * - All other members know of this start, so messages from the earlier start do not count.
+ * - This log has caught up with each of their logs as of then. The furthest of those logs has every committed
+ *   entry.
  */
 function regainVote(turn: OrderTurn): void {
   const { state } = turn;

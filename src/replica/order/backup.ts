@@ -1,6 +1,6 @@
 /**
- * A backup takes the entries of the primary in their order, each once it has all that the entry depends on, and
- * tells the primary how many are on its disk (rule B3).
+ * A backup appends the primary's entries in order, each once it holds the entry's dependencies. It reports to the
+ * primary how many entries are durable (rule B3).
  */
 
 import { trace } from '../../base/followed-requests.js';
@@ -15,8 +15,8 @@ import type { OrderPeer, OrderTurn } from './state.js';
 import { commitTo, writeLog } from './write-log.js';
 
 /**
- * Appends entries of the present view that came before this log could take them, each when this log holds its
- * `prev` durably or in the same group: a durable entry never depends on what its holder lacks (I15).
+ * Appends the current view's waiting entries. An entry's `prev` must be durable or in the same write, so a durable
+ * entry never depends on records that its holder lacks (I15).
  */
 export function appendEarly(turn: OrderTurn): void {
   const { early, log } = turn.state.forced;
@@ -26,27 +26,30 @@ export function appendEarly(turn: OrderTurn): void {
     if (entry === undefined || !holdsPast(turn, entry)) break;
     early.delete(entry.seq);
     writeLog(turn, { entries: [entry] });
-    // With the entry comes the primary's word of how much was committed when it was ordered.
+    // The entry carries the primary's commit number from when it was ordered.
     commitTo(turn, entry.committed);
   }
   for (const seq of early.keys()) if (seq <= log.op) early.delete(seq);
 }
 
-/** How long what an entry depends on is looked for; the primary's next word begins anew. */
+/** How long an entry's dependencies are fetched. The primary's next message restarts the fetch. */
 const FETCH_FOR_MS = 2000;
 
-/** Whether this log may take an entry: none has one without what that depends on (I15), which is asked for. */
+/**
+ * Whether this replica holds an entry's dependencies, as it must before appending (I15). Fetches any that are
+ * missing.
+ */
 export function holdsPast(turn: OrderTurn, entry: ForcedEntry): boolean {
   const missing = missingBefore(turn, entry);
   if (missing.length > 0) fetchMissing(turn, missing, turn.nowMs + FETCH_FOR_MS);
   return missing.length === 0;
 }
 
-/** Causal records that an entry depends on and that are missing; forced ones stand before it in the log. */
+/** Returns an entry's missing causal dependencies. Forced dependencies precede the entry in the log. */
 const missingBefore = ({ state }: OrderTurn, { prev }: ForcedEntry): MissingRange[] =>
   prev.missingFrom(state.received).filter(({ origin }) => !isReservedOrigin(origin));
 
-/** The primary is told what is durable here, once it is. */
+/** Notes that the primary is owed an answer once the log is durable. */
 export function owe(turn: OrderTurn, peer: OrderPeer, view: Ballot): void {
   turn.state.forced.owesAnswer = { to: peer.name, view };
 }

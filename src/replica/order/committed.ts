@@ -1,4 +1,4 @@
-/** Committed entries outside of any view (rule B10): given, taken, let go. */
+/** Serves, stores and compacts committed entries, independently of views (rule B10). */
 
 import { isReservedOrigin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
@@ -11,7 +11,7 @@ import { stepBack } from './follow.js';
 import type { OrderState, OrderTurn } from './state.js';
 import { commitTo, writeLog } from './write-log.js';
 
-/** Committed entries, where a range of a fetch names some. */
+/** Returns the committed entries that a fetch requests. */
 export function committedIn(
   { state }: OrderTurn,
   ranges: readonly MissingRange[],
@@ -24,8 +24,8 @@ export function committedIn(
 }
 
 /**
- * Committed entries, from whoever has them. One that stands in the place of another entry proves that
- * the other was never committed; and that its view was started, where that is later than this log's.
+ * Stores committed entries from any peer. If a committed entry replaces a local entry, the local entry was never
+ * committed. An entry from a later view proves that this view has started.
  */
 export function storeCommitted(turn: OrderTurn, entries: readonly ForcedEntry[]): void {
   const { state } = turn;
@@ -52,10 +52,10 @@ export function storeCommitted(turn: OrderTurn, entries: readonly ForcedEntry[])
 }
 
 /**
- * A committed entry that is younger than this log's view, or that stands where this log has another one,
- * proves that a later view was started: this log is not that of its view any more, and must not be taken
- * for it, by a bare commit number or by its own primary. Which view that is is not known in the second
- * case; no ballot of this member between its view and the next number was ever used.
+ * Returns the view to promise if a committed entry proves that a later view has started. The proof is an entry from
+ * a later view, or an entry that replaces a local one. Neither a bare commit number nor the old primary may then
+ * treat this log as the old view's log. In the second case the later view is unknown, so this member promises its
+ * own next ballot, which was never used.
  */
 function proofOfLaterView(
   { state }: OrderTurn,
@@ -69,10 +69,7 @@ function proofOfLaterView(
   return { view: { n: log.lnv.n + 1, owner: state.self.memberId } };
 }
 
-/**
- * When an entry may leave the forced log (rule A13): once it is committed, all other members are known to
- * have it on their disks, and a durable snapshot of this replica reflects it.
- */
+/** Compacts committed entries that all other members hold durably and a durable local snapshot reflects (rule A13). */
 export function collectEntries({ state }: OrderTurn): void {
   const { forced, peers } = state;
   const entry = Math.min(collectableEntries(state), forced.savedUpTo, forced.durable.commit);
@@ -82,7 +79,7 @@ export function collectEntries({ state }: OrderTurn): void {
   for (const peer of peers.values()) peer.sentEntries = Math.max(peer.sentEntries, entry);
 }
 
-/** Up to this entry all others have the forced log on their disks, and this state reflects it. */
+/** Returns the last entry that all peers hold durably and the local state reflects. */
 export function collectableEntries(state: OrderState): number {
   if (keepsAll(state)) return state.forced.log.base;
   let upTo = state.forced.executed;

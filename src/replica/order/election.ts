@@ -1,7 +1,7 @@
 /**
- * Views and their primaries (rule B8): *Viewstamped Replication Revisited* section 4.2
- * with the vote restriction of Raft (Ongaro, Ousterhout 2014, section 5.4), so that no logs have to be
- * merged, and with its pre-vote and check-quorum, so that nobody disturbs a primary that works.
+ * Elects primaries (rule B8), following *Viewstamped Replication Revisited* section 4.2. Raft's vote restriction
+ * (Ongaro, Ousterhout 2014, section 5.4) avoids merging logs. Raft's pre-vote and check-quorum keep members from
+ * disturbing a working primary.
  */
 
 import { trace } from '../../base/followed-requests.js';
@@ -18,7 +18,7 @@ import type { OrderPeer, OrderTurn } from './state.js';
 import { BACK_OFF_MAX_MS, ROUND_MS, SUSPECT_MS } from './timing.js';
 import { writeLog } from './write-log.js';
 
-/** The primary is suspected: asks whether others would vote for this member. Changes no state. */
+/** Starts a pre-vote when the primary is suspected. Changes no durable state. */
 export function ask(turn: OrderTurn): void {
   const { forced, self } = turn.state;
   become(turn, 'asking');
@@ -56,7 +56,7 @@ export function askPeer(turn: OrderTurn, peer: OrderPeer): void {
 /** Learners and former members have no part in elections. */
 const hasVote = ({ state }: OrderTurn, { name }: OrderPeer): boolean => isElector(state, name);
 
-/** Takes a ballot of its own; asks for votes once its own promise is durable. */
+/** Stands for election with a new ballot. Requests votes once its own promise is durable. */
 export function stand(turn: OrderTurn): void {
   const { forced, self } = turn.state;
   const n = Math.max(forced.greatestN, forced.log.view.n) + 1;
@@ -67,7 +67,7 @@ export function stand(turn: OrderTurn): void {
   trace(turn, () => ({ event: 'stands for election', detail: `view ${n}` }));
 }
 
-/** The candidate's own promise is durable. */
+/** Requests votes, once the candidate's own promise is durable. */
 export function askForVotes(turn: OrderTurn): void {
   const { state } = turn;
   const { forced } = state;
@@ -81,7 +81,7 @@ export function askForVotes(turn: OrderTurn): void {
   beginView(turn);
 }
 
-/** Members that were retired lead nothing; learners do not ask. */
+/** Retired members cannot be elected. Learners do not stand for election. */
 const isVotable = ({ state }: OrderTurn, { memberId }: OrderPeer): boolean =>
   memberId === null || !state.membership.isRetired(memberId);
 
@@ -100,8 +100,8 @@ export function onVote(turn: OrderTurn, peer: OrderPeer, vote: Vote): void {
   const { log } = forced;
   forced.greatestN = Math.max(forced.greatestN, view.n);
   const isBehind = log.compareTo({ lnv, op }) > 0;
-  // A vote asked for by the primary that is heard: a member has promised a view that nobody leads. Or for
-  // a member that the primary wants to lead.
+  // A member that hears a primary votes in only two cases. The primary itself asks, because a member has promised a
+  // view without a leader. Or the primary is handing over to the candidate.
   const isUndisturbed =
     !handover && hearsPrimary(turn) && (forced.role === 'primary' || forced.primary !== peer.name);
   const isNew = isLater(view, log.view);
@@ -120,7 +120,7 @@ export function onVote(turn: OrderTurn, peer: OrderPeer, vote: Vote): void {
   forced.promise = { to: peer.name, round, view };
 }
 
-/** A promise is told once it is durable. */
+/** Sends the vote once the promise is durable. */
 export function keepPromise(turn: OrderTurn): void {
   const { state } = turn;
   const { forced } = state;
@@ -160,11 +160,11 @@ export function onVoteAnswered(turn: OrderTurn, peer: OrderPeer, message: VoteAn
     if (isQuorum(turn.state, forced.supporters)) stand(turn);
     return;
   }
-  // A star whose centre is behind would never elect anybody: it takes the better log over first.
+  // Copy the better log first. Otherwise a star-shaped network whose centre is behind would never elect a primary.
   if (message.isBehind) askForState(turn, peer, true);
 }
 
-/** A quorum has voted: the log of this member is the log of the view, and a no-op its first entry. */
+/** Starts the view after a quorum has voted. This member's log becomes the view's log, followed by a no-op. */
 function beginView(turn: OrderTurn): void {
   const { state, nowMs } = turn;
   const { forced } = state;
@@ -188,21 +188,21 @@ function beginView(turn: OrderTurn): void {
   writeLog(turn, { lnv: log.view, entries: [noOp] });
 }
 
-/** A member has promised a later view that nobody leads: the primary takes the next one (rule 5). */
+/** Moves the primary to a higher ballot, because a member has promised a later view without a leader (rule B8.6). */
 export function onNack(turn: OrderTurn, peer: OrderPeer, { view }: Nack): void {
   if (!hasVote(turn, peer)) return;
   const { state, nowMs } = turn;
   const { forced } = state;
   forced.greatestN = Math.max(forced.greatestN, view.n);
   if (forced.role !== 'primary' || isLater(forced.log.view, view)) return;
-  // The later view may be that of the member that is to lead.
+  // The later view may belong to the successor in a handover.
   if (forced.handover !== null) return;
   if (nowMs - forced.nackedAtMs < SUSPECT_MS) return;
   forced.nackedAtMs = nowMs;
   stand(turn);
 }
 
-/** Another start of this member: what an earlier one voted for or acknowledged counts no more. */
+/** Discards the votes and acknowledgements of a member's earlier start. */
 export function forgetVotesOf(turn: OrderTurn, name: Name): void {
   const { forced, peers } = turn.state;
   forced.supporters.delete(name);

@@ -1,6 +1,6 @@
 /**
- * Executing committed entries, in their order, each where the state covers its `prev` (rule B4). The service
- * executes one at a time and says what came of it.
+ * Executes committed entries in order, each once the state covers its `prev` (rule B4). The service executes one
+ * entry at a time and returns its result.
  */
 
 import { traceRequest } from '../../base/followed-requests.js';
@@ -17,11 +17,11 @@ import { bringIntoForce } from './write-log.js';
 
 type UpdateEntry = Extract<ForcedEntry, { kind: 'update' }>;
 
-/** The place of an operation: what it depends on, with its own entry of the order. */
+/** Returns an operation's timestamp: its dependencies, plus its own position in the order. */
 const placeOf = ({ membership }: OrderState, { prev, seq }: ForcedEntry): VectorTimestamp =>
   prev.with(membership.orderAt(seq), seq);
 
-/** Executes what can be; answers the requests that waited for it. */
+/** Executes the ready entries, and returns the requests that waited for them. */
 export function executeForced(turn: OrderTurn): Ticket[] {
   const { state } = turn;
   const { forced } = state;
@@ -36,7 +36,7 @@ export function executeForced(turn: OrderTurn): Ticket[] {
       continue;
     }
     if (entry.kind === 'change') {
-      // Others took effect when they were committed.
+      // Other changes took effect when they were committed.
       if (entry.change.kind === 'drop') bringIntoForce(state, entry.seq, entry.change);
       woken.push(...finish(turn, entry));
       continue;
@@ -89,7 +89,7 @@ function conclude(turn: OrderTurn, entry: UpdateEntry, answer: ForcedAnswer): Ti
   return woken;
 }
 
-/** The entry is done; whoever waits for it, or for any entry, is looked at again. */
+/** Completes an entry, and returns the requests that waited for this entry or for any entry. */
 function finish(turn: OrderTurn, entry: ForcedEntry): Ticket[] {
   const { state } = turn;
   const { forced } = state;
@@ -106,7 +106,7 @@ function finish(turn: OrderTurn, entry: ForcedEntry): Ticket[] {
   return [...woken, ...state.waiting.release(order, entry.seq)];
 }
 
-/** An outcome for people, cut short. */
+/** Describes an outcome briefly, for the event log. */
 function wordsOf({ outcome }: Pick<ForcedAnswer, 'outcome'>): string {
   if (outcome.kind === 'refused') return `refused: ${outcome.message}`;
   if (outcome.kind !== 'value') return outcome.kind;

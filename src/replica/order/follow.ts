@@ -1,4 +1,4 @@
-/** Hearing a primary, and who is one (rules B7, H). */
+/** Tracks and follows the primary (rules B7, H). */
 
 import { trace } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
@@ -22,7 +22,7 @@ export function primaryHeard(turn: OrderTurn): Name | null {
   return hearsPrimary(turn) ? forced.primary : null;
 }
 
-/** The forced log in a few numbers, for others: as it is on this disk, and how much is known to be committed. */
+/** Summarises the durable forced log and the known commit number for other processes. */
 export function standingOf(turn: OrderTurn): ForcedStanding {
   const { log, durable, primaryView } = turn.state.forced;
   const { view, lnv, op, mayVote } = durable;
@@ -45,7 +45,7 @@ export function become({ state }: OrderTurn, role: Role): void {
   state.forced.role = role;
 }
 
-/** Stops being what it is in this view, and waits for a primary. */
+/** Gives up any role in this view, and waits for a primary. */
 export function stepBack(turn: OrderTurn, why: string): void {
   const { forced } = turn.state;
   if (forced.role === 'backup') return;
@@ -57,11 +57,11 @@ export function stepBack(turn: OrderTurn, why: string): void {
   suspectLater(turn);
 }
 
-/** A primary of this view is alive: false when a later view was promised, and it is told so. */
+/** Follows a live primary. If a later view was promised, returns false and may send the primary a `nack`. */
 export function follow(turn: OrderTurn, peer: OrderPeer, view: Ballot): boolean {
   const { forced } = turn.state;
   if (isLater(forced.log.view, view)) {
-    // Promised, but its candidate did not come through: the primary takes the next ballot (rule 5).
+    // The promised view never began, so the primary must choose a higher ballot (rule B8.6).
     if (!forced.log.isNormal && peer.link !== null) {
       send(turn, peer.link, { kind: 'nack', view: forced.log.view });
     }

@@ -1,4 +1,4 @@
-/** A request that came to a replica that is not the primary goes on to it (rule B5). */
+/** Forwards forced updates from other replicas to the primary (rule B5). */
 
 import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
@@ -47,7 +47,7 @@ export function forward(turn: OrderTurn, pending: PendingForced): void {
   });
 }
 
-/** The primary, where it is heard here; else somebody who hears one. */
+/** Returns the primary if this replica hears it, else a peer that hears a primary. */
 function wayToPrimary(turn: OrderTurn): Name | null {
   const { state, nowMs } = turn;
   const { forced } = state;

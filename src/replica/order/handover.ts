@@ -1,9 +1,8 @@
 /**
- * A primary that had better not lead any longer lets another member lead (rules H; Raft's leadership
- * transfer: Ongaro 2014, section 3.10). It orders nothing until a member holds all that it holds, asks
- * that one to stand for election, and steps back by voting for it. Members vote although they hear a
- * primary; every other test of a vote stands, so this has no part in safety. When nothing comes of it
- * soon, the primary goes on.
+ * Transfers leadership from an unfit primary (rules H; Ongaro 2014, section 3.10). The primary stops ordering until
+ * a member has its whole log. It asks that member to stand for election, and steps down by voting for it. Members
+ * vote although they hear a primary. All other conditions for a vote still apply, so safety is unaffected. If the
+ * handover times out, the primary resumes.
  */
 
 import { trace } from '../../base/followed-requests.js';
@@ -23,13 +22,13 @@ import {
 } from './timing.js';
 
 /**
- * Lets another member lead, at most once in 10 s and only where one can. Answers whether that is under
- * way now; it is over, whatever came of it, when `state.forced.handover` is null again.
+ * Starts a handover if a successor exists, at most once in 10 s. Returns whether a handover is under way. It has
+ * ended, with any outcome, when `state.forced.handover` is null again.
  */
 export const handOver = (turn: OrderTurn, why: string): boolean =>
   begin(turn, why, ['ACTIVE', 'OVERLOADED']);
 
-/** A primary that is OFFLINE, or has been OVERLOADED for some time, is no good primary. */
+/** Hands over if this primary is OFFLINE, or has been OVERLOADED for some time. */
 export function handOverWhenUnfit(turn: OrderTurn): void {
   const { state, nowMs } = turn;
   const { value } = state.status;
@@ -54,7 +53,7 @@ function begin(turn: OrderTurn, why: string, statuses: readonly StatusValue[]): 
   return true;
 }
 
-/** After each step: a member may have caught up by now, or the time may be up. */
+/** Checks after each step whether a successor has caught up or the handover has timed out. */
 export function advanceHandover(turn: OrderTurn): void {
   const { state, nowMs } = turn;
   const { forced } = state;
@@ -80,7 +79,7 @@ export function advanceHandover(turn: OrderTurn): void {
   send(turn, peer.link, { kind: 'handover', view: log.view });
 }
 
-/** Members that can lead, those of the first status first. */
+/** Returns the members that can lead, in the order of `statuses`. */
 function successors(turn: OrderTurn, statuses: readonly StatusValue[]): OrderPeer[] {
   const { state } = turn;
   const isSound = (peer: OrderPeer): boolean =>
@@ -93,7 +92,7 @@ function successors(turn: OrderTurn, statuses: readonly StatusValue[]): OrderPee
 const isHeard = ({ nowMs }: OrderTurn, { link, standing, answeredAtMs }: OrderPeer): boolean =>
   link !== null && standing?.mayVote === true && nowMs - answeredAtMs < RECENT_MS;
 
-/** The primary of this view asks this member to lead: it stands at once. */
+/** Stands for election at once, because this view's primary has asked for it. */
 export function onHandover(turn: OrderTurn, peer: OrderPeer, { view }: Handover): void {
   const { forced, status } = turn.state;
   const { role, log } = forced;

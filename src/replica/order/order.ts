@@ -1,6 +1,6 @@
 /**
- * The primary gives requests, and changes of the members, their place in the order (rule B2). Whatever has
- * to be waited for is waited for before that, so that no request ever blocks the log (I19).
+ * The primary orders requests and membership changes (rule B2). A request waits for its dependencies before it is
+ * ordered, so no request ever blocks the log (I19).
  */
 
 import { trace, traceRequest } from '../../base/followed-requests.js';
@@ -22,9 +22,9 @@ import { writeLog } from './write-log.js';
 export function order(turn: OrderTurn, pending: PendingForced): void {
   const { state } = turn;
   const { forced, latest } = state;
-  // The log of the view is this log only once its first entry is committed and executed here.
+  // Ordering starts only when the view's no-op is committed and executed here.
   if (forced.executed < forced.noOpSeq) return;
-  // Another member is to lead: it orders what comes now.
+  // During a handover, new requests wait for the successor.
   if (forced.handover !== null) return;
   if (forced.unexecuted.has(numberOf(pending.body))) return;
   if (forced.results.isExpired(pending.body.stamp)) {
@@ -45,8 +45,8 @@ export function order(turn: OrderTurn, pending: PendingForced): void {
 }
 
 /**
- * A stamp that is ahead of this clock may be right, and this clock behind: the replica that was asked
- * besides, and forwards it, has a say too. A stamp that is ahead of both would expire all results.
+ * Rejects a stamp that is too far ahead, since it would expire all results. The primary's clock may be behind, so
+ * the stamp must also be ahead of the forwarding replica's clock.
  */
 function refuseStamp(turn: OrderTurn, pending: PendingForced, ahead: string): void {
   const dueMs = pending.arrivedAtMs + SECOND_OPINION_MS;
@@ -54,7 +54,7 @@ function refuseStamp(turn: OrderTurn, pending: PendingForced, ahead: string): vo
   declineAll(turn, pending, 'INVALID', ahead);
 }
 
-/** Waits until the state covers its past, in either form, and fetches what is missing. Nothing was logged. */
+/** Parks a request, unlogged, until the state covers either form of its dependencies. Fetches the missing records. */
 function park(turn: OrderTurn, pending: PendingForced): void {
   const { forced, self, value, received } = turn.state;
   unpark(turn, pending);
@@ -94,7 +94,7 @@ function append(
   writeLog(turn, { entries: [{ kind: 'update', ...place, body, answered }] });
 }
 
-/** The part of the log that is not committed must fit into one message: the state of a next primary. */
+/** The uncommitted entries must fit into one message, for the state transfer to the next primary. */
 function isFull({ state }: OrderTurn, more: number): boolean {
   const { log, uncommitted } = state.forced;
   while ((uncommitted[0]?.seq ?? Number.POSITIVE_INFINITY) <= log.commit) uncommitted.shift();
@@ -122,7 +122,7 @@ export function orderChange(
   writeLog(turn, { entries: [{ kind: 'change', ...place, change: membershipChange }] });
 }
 
-/** A primary may order a change: its view has begun, and the change before is in force here. */
+/** Whether the primary may order a change: its view has begun, and the previous change is in force here. */
 export function mayOrderChange({ state }: OrderTurn): boolean {
   const { forced, membership } = state;
   if (forced.role !== 'primary' || membership.isFixed || forced.handover !== null) return false;

@@ -1,7 +1,4 @@
-/**
- * Forced updates that were asked for here and have no answer yet: answering whoever asked, and letting
- * them go. An answer is always the one result of the id.
- */
+/** Answers and removes pending forced updates. Every answer for an id carries the same result. */
 
 import { traceRequest } from '../../base/followed-requests.js';
 import type { ErrorCode } from '../../base/errors.js';
@@ -15,7 +12,7 @@ import { send } from '../gossip/turn.js';
 import { sentBefore } from '../gossip/updates.js';
 import type { Asker, OrderTurn, PendingForced } from './state.js';
 
-/** An update was executed: whoever asked for it here is answered at this moment, not at a later look. */
+/** Answers all requests for an update as soon as it is executed. */
 export function answerPending(turn: OrderTurn, id: UpdateId, executed: ForcedAnswer): void {
   const pending = turn.state.forced.pending.get(keyOf(id));
   if (pending === undefined) return;
@@ -48,7 +45,7 @@ export function answer(
   answerWith(turn, pending, { outcome, timestamp, copies, latest });
 }
 
-/** Answers everybody who asked, and forgets the request. */
+/** Answers every waiting connection, and removes the request. */
 export function answerWith(
   turn: OrderTurn,
   pending: PendingForced,
@@ -77,7 +74,10 @@ export function answerWith(
   }
 }
 
-/** Members known to hold an entry durably: what is executed is committed, so a majority does. */
+/**
+ * Counts the members known to hold an entry durably. An executed entry is committed, so at least a majority holds
+ * it.
+ */
 function copiesOf({ state }: OrderTurn, seq: number): number {
   const { forced, membership, peers } = state;
   const majority = majorityIn(membership.configuration);
@@ -87,7 +87,7 @@ function copiesOf({ state }: OrderTurn, seq: number): number {
   return Math.max(majority, holders);
 }
 
-/** Ends a request without an answer: nothing was logged here on its behalf, or it is not known what came of it. */
+/** Declines a request that was not logged here, or whose outcome is unknown. */
 export function declineAll(
   turn: OrderTurn,
   pending: PendingForced,
@@ -117,7 +117,7 @@ function forget({ state }: Pick<OrderTurn, 'state'>, pending: PendingForced): vo
   forced.blocked.delete(pending);
 }
 
-/** A connection is gone: nobody is left to be answered there; a retry comes with a new connection. */
+/** Drops the requests of a closed connection. A retry arrives on a new connection. */
 export function dropAskersOf({ state }: OrderTurn, gone: LinkId): void {
   for (const pending of [...state.forced.pending.values()]) {
     const { askers } = pending;
@@ -128,20 +128,20 @@ export function dropAskersOf({ state }: OrderTurn, gone: LinkId): void {
   }
 }
 
-/** Takes a request off the list of those that wait for their past. */
+/** Stops a request from waiting for its dependencies. */
 export function unpark({ state }: Pick<OrderTurn, 'state'>, pending: PendingForced): void {
   for (const ticket of pending.tickets.splice(0)) state.forced.parked.remove(ticket);
   state.forced.parkedRequests.delete(pending);
 }
 
-/** Looks again at the requests whose past the state covers by now. */
+/** Marks the requests whose dependencies the state covers as ready. */
 export function readyCovered({ state }: OrderTurn): void {
   const { parked, ready } = state.forced;
   if (parked.size === 0) return;
   for (const { pending } of parked.releaseCovered(state.value)) ready.add(pending);
 }
 
-/** Everything that waits is looked at: the view has changed, or some time has passed. */
+/** Marks all pending requests for a new check, after a view change or a timeout. */
 export function readyAll({ state }: Pick<OrderTurn, 'state'>): void {
   for (const pending of state.forced.pending.values()) state.forced.ready.add(pending);
 }

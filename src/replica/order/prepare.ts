@@ -1,7 +1,7 @@
 /**
- * The normal case (rule B3; *Viewstamped Replication Revisited* section 4.1): the primary
- * sends what is durable here to all members; a backup takes it in order, and answers when it is durable
- * there; what a quorum holds is committed. Whoever lacks something asks for it.
+ * Replicates entries in the normal case (rule B3; *Viewstamped Replication Revisited* section 4.1). The primary
+ * sends its durable entries to all members. A backup appends them in order, requests any that it lacks, and answers
+ * once they are durable. An entry that a quorum holds is committed.
  */
 
 import { trace } from '../../base/followed-requests.js';

@@ -1,7 +1,7 @@
 /**
- * Quorums, as a function of this replica's own log (rules C): majorities of the newest configuration
- * in it and, until that is known to be committed, of the one before as well. So any two successive
- * configurations have quorums that meet (one-entry joint consensus).
+ * Computes quorums from this replica's own log (rules C). A quorum needs a majority of the newest configuration.
+ * Until that configuration is known to be committed, it also needs a majority of the previous one. The quorums of
+ * successive configurations therefore intersect (one-entry joint consensus).
  */
 
 import type { Name } from '../../base/ids.js';
@@ -9,7 +9,7 @@ import { majorityIn } from '../../log/membership.js';
 import { isMemberIn } from '../gossip/label.js';
 import type { OrderState } from './state.js';
 
-/** A replica is a member of one of the configurations that decide. */
+/** Whether a replica belongs to a configuration that counts for quorums. */
 export const isElector = (state: OrderState, name: Name): boolean =>
   state.membership.electorates.some((configuration) => isMemberIn(state, configuration, name));
 
@@ -22,7 +22,7 @@ export function isQuorum(state: OrderState, names: ReadonlySet<Name>): boolean {
   });
 }
 
-/** The last entry that a quorum holds, by what each of these holds. */
+/** Returns the last entry that a quorum holds, given each member's log length. */
 export function heldByQuorum(state: OrderState, heldBy: ReadonlyMap<Name, number>): number {
   const each = state.membership.electorates.map((configuration) => {
     const held = configuration.members.map(({ name }) =>
@@ -34,9 +34,9 @@ export function heldByQuorum(state: OrderState, heldBy: ReadonlyMap<Name, number
 }
 
 /**
- * A replica may vote while it has forgotten none of its promises (rule B12), and its start is claimed (E). A
- * candidate must be a member by its own log, a voter need not: the candidate counts the members that its log names,
- * and that log is as far as any voter's. So a new member can vote before it has been sent the change that made it one.
+ * A replica may vote if it remembers all its promises (rule B12) and its start is claimed (E). Only the candidate
+ * must be a member by its own log. It counts the members named in that log, which is as far as any voter's. A new
+ * member can therefore vote before it receives the change that added it.
  */
 export const mayVote = ({ forced, label }: OrderState): boolean =>
   forced.log.mayVote && forced.log.halted === '' && label.isClaimed;
@@ -44,7 +44,7 @@ export const mayVote = ({ forced, label }: OrderState): boolean =>
 export const mayStand = (state: OrderState): boolean =>
   mayVote(state) && isElector(state, state.self.name);
 
-/** A learner acknowledges as well: it is not counted, and the primary sees how near it is. */
+/** A learner acknowledges too. It does not count for quorums, but the primary sees its progress. */
 export const mayAcknowledge = (state: OrderState): boolean =>
   state.forced.log.mayVote &&
   state.forced.log.halted === '' &&

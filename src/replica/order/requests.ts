@@ -1,7 +1,7 @@
 /**
- * Forced updates on their way to an answer (rule B5): a primary orders them, any
- * other replica forwards them to it; whoever executed the update answers. An answer is always the one
- * result of the id: a refusal too is a result at its place in the order.
+ * Handles requests for forced updates (rule B5). The primary orders them, and other replicas forward them to the
+ * primary. Any replica that has executed the update answers. Each id has one result, and a refusal is also a result
+ * with a position in the order.
  */
 
 import { LIMITS } from '../../base/limits.js';
@@ -32,7 +32,7 @@ export interface ForcedRequest {
   readonly deadlineMs: number;
 }
 
-/** A front end, or a replica that is not the primary, wants an update executed in the one order. */
+/** Handles a forced update from a front end or a forwarding replica. */
 export function onForcedRequest(turn: OrderTurn, forcedRequest: ForcedRequest): void {
   const { state } = turn;
   const { link, request, body, deadlineMs } = forcedRequest;
@@ -80,7 +80,7 @@ export function onForcedRequest(turn: OrderTurn, forcedRequest: ForcedRequest): 
 const latestWallMs = ({ request, wallMs }: ForcedRequest): number =>
   request.kind === 'forward' ? Math.max(request.wallMs, wallMs) : wallMs;
 
-/** The same request sent again takes the place of the earlier one. */
+/** Registers a waiting connection. A retry replaces the earlier request. */
 function addAsker({ askers }: PendingForced, asker: Asker): void {
   const isKnown = askers.some(
     ({ link, requestId }) => link === asker.link && requestId === asker.requestId,
@@ -118,8 +118,8 @@ export function onForwarded(turn: OrderTurn, peer: OrderPeer, message: Forwarded
     const { of, ...place } = outcome;
     return answerWith(turn, pending, { outcome: of, ...place });
   }
-  // A replica that was asked earlier may be no primary any more, and it is not known what the others that were
-  // asked will do with the request.
+  // Only the last replica asked counts. An earlier one may have stopped being primary, and other replicas may still
+  // order the request.
   if (pending.forwardedTo.at(-1) !== peer.name) return;
   const isOnlyOne = pending.forwardedTo.every((name) => name === peer.name);
   // The quota may have room again when the second copy arrives.
@@ -128,7 +128,10 @@ export function onForwarded(turn: OrderTurn, peer: OrderPeer, message: Forwarded
   declineAll(turn, pending, code, `${peer.name}: ${outcome.message}`);
 }
 
-/** Ends a request at its deadline, and names what it lacked. Where that is only a primary, others may know one. */
+/**
+ * Fails a request at its deadline, and names what it lacked. If it lacked only a primary, another replica may know
+ * one.
+ */
 function expire(turn: OrderTurn, pending: PendingForced): void {
   const { state } = turn;
   if (pending.tickets.length > 0) {

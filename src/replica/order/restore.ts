@@ -1,4 +1,4 @@
-/** The forced log as the disk has it, at a start. Nobody is primary of an earlier start's view any more. */
+/** Restores the forced log from disk. A restarted replica never resumes as primary of its old view. */
 
 import { isReservedOrigin } from '../../base/ids.js';
 import {
@@ -16,7 +16,7 @@ import type { OrderState, OrderTurn } from './state.js';
 import { START_SPREAD_MS, START_SUSPECT_MS } from './timing.js';
 import { findProposed } from './write-log.js';
 
-/** `kept` is what the snapshot has of the log; null: of releases before it had any. */
+/** `kept` is the snapshot's part of the log, or null for a snapshot of an older release. */
 export function restoreForced(
   turn: OrderTurn,
   kept: KeptOrder | null,
@@ -58,7 +58,7 @@ export function restoreForced(
 const orderedPart = (timestamp: VectorTimestamp): VectorTimestamp =>
   VectorTimestamp.of([...timestamp.entries()].filter(([origin]) => isReservedOrigin(origin)));
 
-/** Takes the committed changes of the members, in their order. A `drop` counts only once it is executed. */
+/** Applies the committed membership changes in order. A `drop` counts only once it is executed. */
 function restoreMembership(state: OrderState, committed: readonly ForcedEntry[]): void {
   for (const entry of committed) {
     if (entry.kind !== 'change' || entry.change.kind === 'drop') continue;

@@ -1,7 +1,4 @@
-/**
- * Catching up: with the primary of a view, or, for whoever lost an election for its log, with a better
- * one (rule B9).
- */
+/** Catches up with the primary's log (rule B9). A candidate that lost because of its log copies a better log. */
 
 import { trace } from '../../base/followed-requests.js';
 import { LIMITS } from '../../base/limits.js';
@@ -66,7 +63,7 @@ export function onState(turn: OrderTurn, peer: OrderPeer, message: State): void 
 const isSequence = (after: number, entries: readonly ForcedEntry[]): boolean =>
   entries.every(({ seq }, index) => seq === after + index + 1);
 
-/** Takes the log of a later view: everything above what is committed here, in one batch (rule 4). */
+/** Adopts the log of a later view. Replaces all uncommitted entries in one transition (rule B9). */
 function adopt(turn: OrderTurn, peer: OrderPeer, message: State): void {
   const { forced } = turn.state;
   const { log } = forced;
@@ -99,7 +96,7 @@ function adopt(turn: OrderTurn, peer: OrderPeer, message: State): void {
   else if (message.isPrimary) owe(turn, peer, lnv);
 }
 
-/** Stands again, with the better log; under another ballot, for that log may be one of a later view. */
+/** Stands for election again with the better log. Uses a new ballot, because that log may belong to a later view. */
 function tryAgainSoon(turn: OrderTurn): void {
   const { forced, random } = turn.state;
   if (forced.role === 'candidate') become(turn, 'backup');

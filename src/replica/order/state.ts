@@ -1,6 +1,6 @@
 /**
- * The state of the order layer (rules B): the forced log in memory and on disk, this member's part in the view,
- * and the requests that wait for their place in the order. It lies on top of the gossip layer's state.
+ * The state of the order layer (rules B), which extends the gossip layer's state. It holds the forced log in memory
+ * and on disk, this member's role, and the requests that wait to be ordered.
  */
 
 import { bytesOf, MeasuredMap } from '../../base/bytes.js';
@@ -25,21 +25,21 @@ import type { GossipState, Peer } from '../gossip/state.js';
 import type { Turn } from '../gossip/turn.js';
 
 /**
- * A primary orders; a backup follows one, or waits for one. Whoever suspects the primary asks whether
- * others would vote for it (`asking`), then for their votes (`candidate`); with those of a quorum it
- * writes down the beginning of its view (`starting`) and is primary once that is on its disk.
+ * A `backup` follows a primary or waits for one. When it suspects the primary, it runs a pre-vote (`asking`) and
+ * then requests votes (`candidate`). With a quorum it writes the start of its view (`starting`), and becomes
+ * `primary` once that is durable.
  */
 export type Role = 'backup' | 'asking' | 'candidate' | 'starting' | 'primary';
 
 /** Another member, as elections and quorums see it. */
 export interface OrderPeer extends Peer {
-  /** Its last word about its forced log, and when that came. */
+  /** The peer's last report on its forced log, and when it arrived. */
   standing: ForcedStanding | null;
   heardAtMs: number;
   status: StatusValue;
-  /** Its first word since it knows of this start, or since it lost its disk. */
+  /** The peer's first report since it learned of this start, or since it lost its disk. */
   firstStanding: ForcedStanding | null;
-  /** Its log holds so many entries of this primary's view durably. */
+  /** How many entries the peer holds durably in this primary's view. */
   match: number;
   /** When it last answered this primary. */
   answeredAtMs: number;
@@ -50,7 +50,7 @@ export interface OrderPeer extends Peer {
 /** A connection that waits for the answer to a forced update: of a front end, or of a replica that forwarded it. */
 export interface Asker {
   readonly link: LinkId;
-  /** Null: a replica, which knows it by its id. */
+  /** Null for a replica, which identifies the request by its update id. */
   readonly requestId: number | null;
   readonly from: string;
 }
@@ -65,18 +65,18 @@ export interface PendingForced {
   /** Why the quota here refuses it. Only the primary's quota counts (rule A18). */
   readonly overQuota: string | undefined;
   answered: number;
-  /** When it came, and the latest wall clock of the replicas it came by, for the test of stamps ahead. */
+  /** When the request arrived, and the latest wall clock of the replicas on its route, for checking its stamp. */
   readonly arrivedAtMs: number;
   wallMs: number;
   deadlineMs: number;
   /** How many replicas it has passed. */
   hops: number;
   readonly askers: Asker[];
-  /** When it was last forwarded, and to whom it ever was, the last one at the end. */
+  /** When the request was last forwarded, and all replicas that it was forwarded to, in order. */
   forwardedAtMs: number;
   readonly forwardedTo: Name[];
   wasForwardedTwice: boolean;
-  /** Where it waits for each form of its past. */
+  /** One ticket for each form of the request's dependencies. */
   readonly tickets: ParkedForced[];
 }
 
@@ -84,7 +84,7 @@ export interface ParkedForced {
   readonly pending: PendingForced;
 }
 
-/** A primary waits for a member whose log is as far as its own, then for that one to stand for election. */
+/** The primary waits for a member to catch up with its log, and then for that member to stand for election. */
 export interface HandoverUnderWay {
   /** Members of these statuses may lead. */
   readonly statuses: readonly StatusValue[];
@@ -118,23 +118,23 @@ export interface ForcedState {
   hasAsked: boolean;
   /** A vote that is given once the promise is durable. */
   promise: { readonly to: Name; readonly round: number; readonly view: Ballot } | null;
-  /** The primary to tell what is durable here. */
+  /** The primary that is owed a report of the durable log. */
   owesAnswer: { readonly to: Name; readonly view: Ballot } | null;
-  /** The last entry that was told to be durable: heartbeats tell it again and again. */
+  /** The last entry reported as durable. Heartbeats repeat the report. */
   answeredOp: number;
   /** The no-op that began this primary's view. */
   noOpSeq: number;
   /** The backups have not been told the commit number yet. */
   commitUntold: boolean;
   nackedAtMs: number;
-  /** This primary lets another member lead: it orders nothing until that is decided. */
+  /** The handover in progress. The primary orders nothing until it ends. */
   handover: HandoverUnderWay | null;
-  /** When it last began to. */
+  /** When the last handover began. */
   handedOverAtMs: number;
   /** This candidate was asked by the primary to stand. */
   isSuccessor: boolean;
   stateAskedAtMs: number;
-  /** Entries of this view that came before the log could take them, by number. */
+  /** Entries of this view that arrived before they could be appended, by number. */
   readonly early: Map<number, ForcedEntry>;
   /** Entries executed, no-ops included; and the last update and the last view among them. */
   executed: number;
@@ -145,24 +145,24 @@ export interface ForcedState {
   /** Updates of the log that were not executed, by session and number. */
   readonly unexecuted: Map<string, Extract<ForcedEntry, { kind: 'update' }>>;
   readonly pending: MeasuredMap<string, PendingForced>;
-  /** Pending ones to look at in this step. */
+  /** Pending requests to check in this step. */
   readonly ready: Set<PendingForced>;
-  /** Pending ones whose past the state does not cover. */
+  /** Pending requests whose dependencies the state does not cover. */
   readonly parked: WaitIndex<ParkedForced>;
   readonly parkedRequests: Set<PendingForced>;
-  /** Pending ones that wait because too much of the log is not committed. */
+  /** Pending requests that wait because too many entries are uncommitted. */
   readonly blocked: Set<PendingForced>;
   /** Updates that this primary has ordered and that are not committed, oldest first. */
   readonly uncommitted: { readonly seq: number; readonly bytes: number }[];
   /** The entry that brought the newest committed configuration. */
   configuredSeq: number;
-  /** A change of the members that this primary has ordered is not in force yet: up to here. */
+  /** The entry of the last membership change that this primary has ordered. The next change waits for it. */
   proposedUpTo: number;
-  /** Changes of the members that have come into force, and that the layer above has not taken yet. */
+  /** Membership changes that are in force, and that the members layer has not processed yet. */
   readonly changes: MembershipChange[];
-  /** Another log that is better is wanted, though this member does not stand for election. */
+  /** This member wants a better log although it is not a candidate. */
   wantsBestLog: boolean;
-  /** A durable snapshot reflects so many entries; one may begin above the second. */
+  /** A durable snapshot reflects `savedUpTo` entries. A snapshot's log may begin after `givenUpTo`. */
   savedUpTo: number;
   givenUpTo: number;
 }
@@ -174,7 +174,7 @@ export interface OrderState extends GossipState {
   /** For pauses that must differ between replicas. */
   readonly random: Random;
   status: ReplicaStatus;
-  /** Since when its value is this one. */
+  /** When the status last changed its value. */
   statusSinceMs: number;
 }
 
@@ -227,7 +227,7 @@ export function emptyForcedState(ttlMs: number, kept: KeptResults, log: KeptForc
   };
 }
 
-/** A member of which nothing was heard yet, beside what the gossip layer knows of it. */
+/** Extends a gossip peer with the order layer's initial fields. */
 export function unheardOf(peer: Peer): OrderPeer {
   return {
     ...peer,

@@ -1,51 +1,51 @@
-/** Times of the forced log (rules H), ms. None of them matters for safety. */
+/** Timeouts and intervals of the forced log (rules H), ms. Safety depends on none of them. */
 
-/** Every connection carries a word of life so often, with who leads and what this replica holds. */
+/** The interval of heartbeats, which report the primary and what this replica holds. */
 export const HEARTBEAT_MS = 300;
 
-/** The same while nothing is new and nobody waits: much less than the silence that others make something of. */
+/** The interval of heartbeats while idle. It is well below the timeouts for silence. */
 export const QUIET_HEARTBEAT_MS = 1000;
 
 /** A member that heard the primary this recently elects no other one. */
 export const RECENT_MS = 2000;
 
-/** A primary that was silent for this long, and a drawn time up to the second more, is suspected. */
+/** A primary is suspected after this much silence, plus a random time up to `SUSPECT_SPREAD_MS`. */
 export const SUSPECT_MS = 3000;
 export const SUSPECT_SPREAD_MS = 2000;
 
-/** At a start nobody has been heard yet; there may be no primary at all, and asking harms nobody. */
+/** The timeout after a start is short, because there may be no primary and a pre-vote is harmless. */
 export const START_SUSPECT_MS = 300;
 export const START_SPREAD_MS = 500;
 
 /** A primary that no majority has answered for this long steps down. */
 export const QUORUM_MS = 3000;
 
-/** A round of votes; the pause between two rounds is drawn from a range that doubles up to the second. */
+/** The length of a voting round. The random pause between rounds doubles up to `BACK_OFF_MAX_MS`. */
 export const ROUND_MS = 1000;
 export const BACK_OFF_MAX_MS = 8000;
 
-/** The primary's process is gone: others stand for election within so long. */
+/** If the primary's process is gone, members stand for election within this time. */
 export const REFUSED_SPREAD_MS = 300;
 
-/** After another log was taken over, the next try follows so soon. */
+/** After copying a better log, a candidate retries within this time. */
 export const RETRY_SPREAD_MS = 200;
 
-/** A tick that is later than this tells of a pause of this process. */
+/** A tick that is later than this reveals a pause of this process. */
 export const PAUSE_MS = 300;
 
-/** State is asked for at most once in so long. */
+/** The least interval between two requests for state. */
 export const STATE_PAUSE_MS = 50;
 
-/** A request is forwarded again when nothing has come of it for so long. */
+/** An unanswered request is forwarded again after this long. */
 export const FORWARD_AGAIN_MS = 500;
 
-/** A stamp that is ahead of the primary's clock is refused when nobody has forwarded it by then. */
+/** How long a stamp that is ahead of the primary's clock waits for a second replica's clock before it is rejected. */
 export const SECOND_OPINION_MS = 300;
 
-/** Results are kept for so long, in time of the stamps: a clock that is an hour off discards nothing. */
+/** How long results are kept, measured by stamps. A clock that is an hour off discards nothing. */
 export const RESULT_TTL_MS = 24 * 3600 * 1000;
 
-/** A primary that is OVERLOADED for this long lets another member lead; it does so at most once in the second. */
+/** A primary that is OVERLOADED for this long hands over, at most once in `HANDOVER_PAUSE_MS`. */
 export const OVERLOADED_PATIENCE_MS = 5000;
 export const HANDOVER_PAUSE_MS = 10_000;
 

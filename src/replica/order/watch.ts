@@ -1,4 +1,4 @@
-/** Watching the primary, and being watched (rules B7, H). */
+/** Detects a failed primary, and a primary that has lost its quorum (rules B7, H). */
 
 import type { Name } from '../../base/ids.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
@@ -25,7 +25,7 @@ import {
 } from './timing.js';
 import { commitTo } from './write-log.js';
 
-/** A peer's heartbeat: from the primary it is also its word of life and its commit number. */
+/** Handles a peer's heartbeat. The primary's heartbeat also proves that it is alive, and carries its commit number. */
 export function onStanding(
   turn: OrderTurn,
   peer: OrderPeer,
@@ -44,7 +44,7 @@ export function onStanding(
     if (follow(turn, peer, primary.view)) onPrimaryStanding(turn, peer, standing);
     return;
   }
-  // The primary says itself that it leads no more.
+  // The primary reports that it has stepped down.
   onPrimaryGone(turn, peer.name);
   if (!hearsPrimary(turn)) onStandingWithoutPrimary(turn, peer, standing);
 }
@@ -61,7 +61,7 @@ function onPrimaryStanding(
   if (op > log.op && !early.has(log.op + 1)) askForState(turn, peer, false);
 }
 
-/** Committed entries come by way of others too; who has forgotten its log takes the best it finds. */
+/** Catches up from other peers while no primary is heard. A member that lost its log copies the best log it finds. */
 function onStandingWithoutPrimary(
   turn: OrderTurn,
   peer: OrderPeer,
@@ -76,13 +76,13 @@ function onStandingWithoutPrimary(
   fetchMissing(turn, [missing], nowMs + FORWARD_AGAIN_MS);
 }
 
-/** Nobody listens at the primary's address: its process is gone, and that is as good as long silence. */
+/** Treats a refused connection to the primary like a timeout, because its process is gone. */
 export function onRefused(turn: OrderTurn, name: Name): void {
   const { state } = turn;
   if (state.peers.get(name)?.link == null) onPrimaryGone(turn, name);
 }
 
-/** The process that led the view is gone, and whoever starts again resumes no view. */
+/** Handles the loss of the primary. A restarted process never resumes its view. */
 export function onPrimaryGone(turn: OrderTurn, name: Name): void {
   const { state, nowMs } = turn;
   const { forced } = state;
@@ -93,7 +93,7 @@ export function onPrimaryGone(turn: OrderTurn, name: Name): void {
   wakeBy(turn, forced.suspectAtMs);
 }
 
-/** The connection to the primary is gone: the driver looks whether its process is. */
+/** Asks the driver whether the primary's process still listens, after the connection is lost. */
 export function probePrimary(turn: OrderTurn): void {
   const { state } = turn;
   const { primary, role } = state.forced;
@@ -118,7 +118,7 @@ export function watchOnTick(turn: OrderTurn): void {
   if (forced.pending.size > 0) readyAll(turn);
 }
 
-/** An OFFLINE replica had better not lead: others go first. */
+/** An OFFLINE replica lets other members stand for election first. */
 const standsBack = ({ state }: OrderTurn): boolean =>
   state.status.value === 'OFFLINE' && state.forced.role === 'backup';
 
@@ -132,9 +132,9 @@ function isAnswered({ state, nowMs }: OrderTurn): boolean {
 }
 
 /**
- * A tick that comes late tells of a pause of this process: what others said meanwhile has not been read,
- * so the pause does not count as their silence. Nothing moves beyond now, or a replica that is paused
- * again and again would never suspect anybody.
+ * Discounts a pause of this process, which a late tick reveals. The peers' messages are still unread, so the pause
+ * must not count as their silence. Times are capped at now, or a replica that pauses repeatedly would never suspect
+ * a primary.
  */
 export function excusePause({ state, nowMs }: OrderTurn, lateMs: number): void {
   const { forced } = state;

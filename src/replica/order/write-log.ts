@@ -1,6 +1,6 @@
 /**
- * Changing the forced log: in memory at once, on disk as one batch a transition. Whatever is told of it
- * is told from what is durable; `advance.ts` looks at that after each step.
+ * Changes the forced log: in memory at once, and on disk with one batch per transition. A replica reports only the
+ * durable log, which `advance.ts` checks after each step.
  */
 
 import type { Origin } from '../../base/ids.js';
@@ -32,7 +32,7 @@ export function writeLog(turn: OrderTurn, transition: ForcedTransition): void {
   if (log.commit > commit) onCommit(turn, commit);
 }
 
-/** A configuration that is in the log and not known to be committed decides already (rules C). */
+/** Finds a logged configuration that is not known to be committed. It already counts for quorums (rules C). */
 export function findProposed(state: OrderState): void {
   const { log } = state.forced;
   let proposed: Configuration | null = null;
@@ -45,8 +45,8 @@ export function findProposed(state: OrderState): void {
 }
 
 /**
- * A change of the members counts at once, for the next quorum is counted by it. All else that it means is the
- * business of the layer above, which takes the change from the list.
+ * Applies a membership change at once, because the next quorum depends on it. Queues the change for the members
+ * layer, which handles all other consequences.
  */
 export function bringIntoForce(state: OrderState, seq: number, change: MembershipChange): void {
   const { forced } = state;
@@ -56,7 +56,7 @@ export function bringIntoForce(state: OrderState, seq: number, change: Membershi
   lookAgain(state);
 }
 
-/** The pasts of requests may mean something else now: all that wait are looked at again with this entry. */
+/** Rechecks all waiting requests with this entry, because the change may alter what their dependencies mean. */
 function lookAgain(state: OrderState): void {
   for (const tickets of state.waitingById.values()) {
     for (const ticket of tickets) state.awaitingTip.add(ticket);
@@ -72,7 +72,7 @@ export function commitTo(turn: OrderTurn, commit: number): void {
   if (seq > log.commit) writeLog(turn, { commit: seq });
 }
 
-/** So many transitions are durable now. */
+/** Applies the next `count` transitions to the durable log. */
 export function onTransitionsDurable(turn: OrderTurn, count: number): void {
   const { state } = turn;
   const { durable, underWay } = state.forced;
@@ -91,7 +91,7 @@ function onCommit(turn: OrderTurn, before: number): void {
   const { state } = turn;
   const { log } = state.forced;
   for (const entry of log.slice(before + 1, log.commit)) {
-    // Names leave the timestamps once the state reflects what they stand for: see execute.ts.
+    // Origins leave the timestamps only once the state reflects their records; see execute.ts.
     if (entry.kind !== 'change' || entry.change.kind === 'drop') continue;
     bringIntoForce(state, entry.seq, entry.change);
   }
