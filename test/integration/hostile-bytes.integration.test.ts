@@ -79,8 +79,8 @@ const FRAMES: readonly (readonly [what: string, bytes: Uint8Array, words: RegExp
     /whole number >= 0, not .?many/,
   ],
   ['a timestamp of an origin that is missing', pack([[], [[0, 1]], []]), /there is no origin 0/],
-  ['an origin that is none', pack([['../etc'], [], []]), /\.\.\/etc.? is no origin/],
-  ['an origin called __proto__', pack([['__proto__'], [], []]), /__proto__.? is no origin/],
+  ['an origin that is none', pack([['../etc'], [], []]), /\.\.\/etc.? is not an origin/],
+  ['an origin called __proto__', pack([['__proto__'], [], []]), /__proto__.? is not an origin/],
 ];
 
 /** What is sent on a bare connection, and what is answered. */

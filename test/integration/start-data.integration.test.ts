@@ -143,7 +143,10 @@ describe('a replica on data that it cannot use', function () {
   it('wrong words end with 2 before any of it', async () => {
     for (const [wrong, pattern] of [
       [[...words(folder), '--listen', 'nowhere'], /--listen/],
-      [words(folder).map((word) => word.replace(/^rm-1=/, 'rm-2=')), /--members must name rm-1/],
+      [
+        words(folder).map((word) => word.replace(/^rm-1=/, 'rm-2=')),
+        /--members must include this replica, rm-1/,
+      ],
       [words(folder, 'RM 1'), /--name|--members/],
       [[...words(folder), '--ephemeral'], /--ephemeral keeps nothing/],
       [[...words(folder), '--gossip', 'maybe'], /--gossip/],

@@ -7,6 +7,7 @@ import { chmodSync, existsSync, mkdirSync, readFileSync, symlinkSync, utimesSync
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
+import { setFlagsFromString } from 'node:v8';
 import treeSitter from '@vscode/tree-sitter-wasm';
 import { expect } from 'chai';
 import { PROJECT, ProjectCopy } from './project-copy.js';
@@ -271,6 +272,8 @@ describe('launch.sh', () => {
 
 describe('launch.ps1', () => {
   const parser = async (): Promise<treeSitter.Parser> => {
+    // Optimising the large grammar takes V8 many seconds, during which the process cannot exit.
+    setFlagsFromString('--liftoff-only');
     await treeSitter.Parser.init();
     const grammar = '@vscode/tree-sitter-wasm/wasm/tree-sitter-powershell.wasm';
     const path = createRequire(import.meta.url).resolve(grammar);
