@@ -100,7 +100,7 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   const { state, nowMs } = turn;
   const { level, target, answers } = pending;
   if (level === 'causal') {
-    if (answerFrom(turn, pending, answers, 'causal')) return;
+    if (answers.size > 0 && answerFrom(turn, pending, answers, 'causal')) return;
   } else if (target !== null) {
     if (answerFrom(turn, pending, freshAnswers(turn, pending, target), 'fresh')) return;
     if (pending.round === 1) return secondRound(turn, pending);
@@ -108,9 +108,17 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   const missing = stillWanted(turn, pending) - awaited(state, pending, nowMs);
   if (missing > 0) askMore(turn, pending, missing);
   // No replica is left to ask, so `auto` falls back to a causal answer.
-  if (level === 'auto' && awaited(state, pending, nowMs) === 0)
+  if (
+    level === 'auto' &&
+    awaited(state, pending, nowMs) === 0 &&
+    !allMembersAnswered(turn, pending)
+  )
     answerFrom(turn, pending, answers, 'causal');
 }
+
+/** If all members answer and too few count, they are starting or changing the epoch. That soon passes. */
+const allMembersAnswered = ({ state }: Turn, { answers }: PendingQuery): boolean =>
+  state.known?.configuration.members.every(({ name }) => answers.has(name)) === true;
 
 /** Answers the client with one of these answers, at once or when it is shared. False if there is none. */
 function answerFrom(
@@ -349,8 +357,9 @@ function finish(
 export function noteCancelled(turn: Turn, pending: PendingQuery): void {
   if (pending.outstanding.size === 0) return;
   const requestId = pending.requestIds.at(-1) as number;
-  const links = [...pending.outstanding.values()].map(({ link }) => link);
-  turn.state.toCancel.set(requestId, new Set(links));
+  const links = new Set<LinkId>();
+  for (const { link } of pending.outstanding.values()) links.add(link);
+  turn.state.toCancel.set(requestId, links);
 }
 
 /** Returns the time from which `auto` and `causal` accept any answer. */

@@ -248,11 +248,27 @@ describe('a query of level auto at the front end', () => {
     expect(reply(frontend.answers(2), 'answered').guarantee).to.equal('causal');
   });
 
-  it('is causal when all there are have answered and too few count', () => {
+  it('is causal at once when a member is away and too few count', () => {
+    const { frontend, first, second, third } = querying('auto');
+    frontend.down(third);
+    frontend.answers(first, { counted: false });
+    expect(reply(frontend.answers(second), 'answered').guarantee).to.equal('causal');
+  });
+
+  it('is fresh when all members answer, and count a moment later', () => {
+    const { frontend, first, second, third } = querying('auto');
+    for (const number of [first, second, third]) frontend.answers(number, { counted: false });
+    frontend.wait(400);
+    frontend.answers(first);
+    expect(reply(frontend.answers(second), 'answered').guarantee).to.equal('fresh');
+  });
+
+  it('is causal after a second when all members answer and too few count', () => {
     const { frontend, first, second, third } = querying('auto');
     frontend.answers(first, { counted: false });
     frontend.answers(second);
-    const answered = reply(frontend.answers(third, { counted: false }), 'answered');
+    frontend.answers(third, { counted: false });
+    const answered = reply(frontend.wait(1060), 'answered');
     expect(answered).to.deep.include({ guarantee: 'causal', value: `of rm-${first}` });
   });
 
