@@ -4,12 +4,19 @@
  * Settles as `begin` does, unless the signal comes first: then it rejects with the signal's reason, as the
  * platform's own functions do, and `giveUp` is called.
  */
-export async function unlessAborted<Result>(
+export function unlessAborted<Result>(
   signal: AbortSignal | undefined,
   begin: () => Promise<Result>,
   giveUp: () => void = () => {},
 ): Promise<Result> {
-  if (signal === undefined) return begin();
+  return signal === undefined ? begin() : raceWith(signal, begin, giveUp);
+}
+
+async function raceWith<Result>(
+  signal: AbortSignal,
+  begin: () => Promise<Result>,
+  giveUp: () => void,
+): Promise<Result> {
   signal.throwIfAborted();
   let onAbort = (): void => {};
   const aborted = new Promise<never>((_, reject) => {

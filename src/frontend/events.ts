@@ -70,7 +70,7 @@ export type FrontendEvent = {
     }
   | { readonly kind: 'client-query'; readonly client: LinkId; readonly request: ClientQuery }
   | { readonly kind: 'client-down'; readonly client: LinkId }
-  /** All available input is processed, so batched output may be sent. */
+  /** The cancellations that have gathered may be sent. */
   | { readonly kind: 'flush' }
   /** The time asked for with a `wake` effect has come. */
   | { readonly kind: 'tick' }

@@ -50,14 +50,22 @@ export function candidates(
   nowMs: number,
 ): Replica[] {
   const seed = hash(session, 0x811c9dc5);
-  const ranked: { readonly replica: Replica; readonly rank: number; readonly score: number }[] = [];
+  const ranked: Replica[] = [];
+  const keys: number[] = [];
   for (const replica of state.replicas.values()) {
     if (!mayBeAsked(state, pending, replica)) continue;
     const rank = isSilent(replica, nowMs) ? 2 : replica.status.value === 'OVERLOADED' ? 1 : 0;
-    ranked.push({ replica, rank, score: hash(replica.name, seed) });
+    const key = rank * 2 ** 32 + hash(replica.name, seed);
+    // An insertion sort, because every request ranks a few replicas, and `sort` is slow to start.
+    let at = ranked.length;
+    for (; at > 0 && (keys[at - 1] as number) > key; at--) {
+      keys[at] = keys[at - 1] as number;
+      ranked[at] = ranked[at - 1] as Replica;
+    }
+    keys[at] = key;
+    ranked[at] = replica;
   }
-  ranked.sort((a, b) => a.rank - b.rank || a.score - b.score);
-  return ranked.map(({ replica }) => replica);
+  return ranked;
 }
 
 /** A replica that declined with a retriable error is asked again after this long. */

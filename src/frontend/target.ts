@@ -23,11 +23,15 @@ export function mergeOf(collected: Iterable<Target>): Target {
     timestamp = timestamp.merge(told.timestamp);
     tip = laterTip(tip, told.tip);
   }
-  const causal = [...timestamp.entries()].filter(([origin]) => !isReservedOrigin(origin));
-  return {
-    timestamp: causal.length === timestamp.size ? timestamp : VectorTimestamp.of(causal),
-    tip,
-  };
+  return { timestamp: causalPart(timestamp), tip };
+}
+
+function causalPart(timestamp: VectorTimestamp): VectorTimestamp {
+  for (const [origin] of timestamp) {
+    if (isReservedOrigin(origin))
+      return VectorTimestamp.of([...timestamp].filter(([each]) => !isReservedOrigin(each)));
+  }
+  return timestamp;
 }
 
 /**

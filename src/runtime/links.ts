@@ -35,7 +35,7 @@ export interface LinkHandlers {
 interface Link {
   readonly id: LinkId;
   readonly connection: Connection;
-  readonly outbox: Message[];
+  outbox: Message[];
   /** The size of the answers to queries in the outbox. */
   answerBytes: number;
   /** The role of the other end, once its hello was accepted. */
@@ -62,7 +62,8 @@ const KEYLESS = new HearsayError(
 export class Links {
   readonly #handlers: LinkHandlers;
   readonly #links = new Map<LinkId, Link>();
-  readonly #dirty = new Set<Link>();
+  /** The links with a message in their outbox. */
+  #dirty: Link[] = [];
   #nextId: LinkId = 1;
 
   /** Counts of what was sent since the start, bytes by the role of the receiver: for metrics. */
@@ -112,8 +113,7 @@ export class Links {
     if (link === undefined) return;
     link.outbox.push(message);
     if (message.kind === 'answer') link.answerBytes += bytesOf(message.outcome);
-    if (this.#dirty.size === 0) this.#handlers.onDirty();
-    this.#dirty.add(link);
+    if (link.outbox.length === 1 && this.#dirty.push(link) === 1) this.#handlers.onDirty();
   }
 
   /** Whether so much waits to be sent on a link that no further query should be answered there. */
@@ -126,7 +126,9 @@ export class Links {
   /** Sends the queued messages: one frame per link, or several if they exceed the frame limits. */
   flush(): void {
     for (const link of this.#dirty) {
-      const messages = link.outbox.splice(0);
+      const messages = link.outbox;
+      if (messages.length === 0) continue;
+      link.outbox = [];
       link.answerBytes = 0;
       for (const frame of framesOf(messages, link.version, this.#handlers)) {
         // Frames that would be cut off anyhow are not queued on top.
@@ -140,7 +142,7 @@ export class Links {
         this.reject(link.id, new HearsayError('OVERLOADED', 'this connection reads too slowly'));
       }
     }
-    this.#dirty.clear();
+    this.#dirty = [];
   }
 
   /** Sends the reason, then closes. UNAVAILABLE is routine and is logged as a detail, not as a warning. */
@@ -220,7 +222,7 @@ export class Links {
 
   #onClose(link: Link, error: string | null): void {
     this.#links.delete(link.id);
-    this.#dirty.delete(link);
+    link.outbox = [];
     if (error !== null && !link.isRejected) {
       this.#report(link, isDeparture(error), `: ${error}`);
     }

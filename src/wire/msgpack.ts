@@ -47,7 +47,9 @@ export function packWellFormed(value: unknown): Uint8Array {
 
 /** Looks for `ED A0..BF 80..BF`. A number may match too, which only costs time. */
 function mayHoldSurrogate(bytes: Uint8Array): boolean {
-  for (let at = bytes.indexOf(0xed); at >= 0; at = bytes.indexOf(0xed, at + 1)) {
+  // Buffer's own `indexOf` costs a call into C++, which is slow for short frames.
+  const next = (from: number): number => Uint8Array.prototype.indexOf.call(bytes, 0xed, from);
+  for (let at = next(0); at >= 0; at = next(at + 1)) {
     if ((bytes[at + 1] ?? 0) >> 5 === 0b101 && (bytes[at + 2] ?? 0) >> 6 === 0b10) return true;
   }
   return false;

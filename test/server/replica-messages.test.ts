@@ -3,11 +3,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { UpdateBody } from '../../src/log/record.js';
-import {
-  isForCore,
-  refusalOfMessage,
-  updateEvent,
-} from '../../src/server/replica/messages.js';
+import { isForCore, refusalOfMessage, updateEvent } from '../../src/server/replica/messages.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Forward } from '../../src/wire/forced-messages.js';
 import type { Hello, Message, MessageKind, Update } from '../../src/wire/messages.js';

@@ -95,6 +95,9 @@ const OTHER_CLUSTER = new HearsayError(
   'this front end has switched to another cluster',
 );
 
+/** The slower replica usually answers within this time, which saves the message that cancels its query. */
+const CANCEL_DELAY_MS = 20;
+
 export class FrontendDriver {
   /** The entry for requests from this process. */
   readonly here: LocalClients;
@@ -112,6 +115,7 @@ export class FrontendDriver {
   readonly #clients: ClientAccess;
   readonly #moves: Moves;
   #listener: Listener | null = null;
+  #willCancel = false;
 
   constructor(components: FrontendComponents, init: FrontendInit) {
     const { service, scheduler, sink } = components;
@@ -130,7 +134,7 @@ export class FrontendDriver {
       step: (event) => step(this.#state, event),
       perform: (effects) => this.#perform(effects),
       beforeFlush: () => {
-        this.#loop.handle({ kind: 'flush', nowMs: this.#loop.nowMs() });
+        this.#cancelLater(scheduler);
         this.#cluster.watch(this.#watchers.size > 0);
       },
       flush: () => this.#links.flush(),
@@ -406,6 +410,15 @@ export class FrontendDriver {
     if (event.kind !== 'cluster-left') return;
     // The clients know the previous cluster. They reconnect, and the next hello names the new cluster.
     for (const client of this.#clients) this.#links.reject(client, OTHER_CLUSTER);
+  }
+
+  #cancelLater(scheduler: Scheduler): void {
+    if (this.#willCancel || this.#state.toCancel.size === 0) return;
+    this.#willCancel = true;
+    scheduler.after(CANCEL_DELAY_MS, () => {
+      this.#willCancel = false;
+      this.#loop.handle({ kind: 'flush', nowMs: this.#loop.nowMs() });
+    });
   }
 
   #perform(effects: readonly FrontendEffect[]): null {

@@ -7,22 +7,23 @@ import type { StateDatabase } from '../../../ports/database.js';
 import type { Json } from '../../../service/contract.js';
 
 export class RoundedIntegers {
-  /** The column of each rounded number that the running query has read; null outside queries. */
-  #columns: Map<number, string> | null = null;
+  /** The column of each rounded number that the running query has read. */
+  readonly #columns = new Map<number, string>();
+  #isInQuery = false;
 
   constructor(database: StateDatabase, warn: (message: string) => void) {
     database.onRounded = (exact, column) => {
       // Some integers are inexact as numbers, yet are printed with the right digits.
       if (String(Number(exact)) === String(exact)) return;
-      if (this.#columns === null) warn(roundedMessage(column));
+      if (!this.#isInQuery) warn(roundedMessage(column));
       else this.#columns.set(Math.abs(Number(exact)), column);
     };
   }
 
   /** Runs a query. Throws if its answer holds a rounded integer, as a number or in text. */
   exactAnswerOf(query: () => Json): Json {
-    const columns = new Map<number, string>();
-    this.#columns = columns;
+    const columns = this.#columns;
+    this.#isInQuery = true;
     try {
       const answer = query();
       if (columns.size === 0) return answer;
@@ -33,7 +34,8 @@ export class RoundedIntegers {
       }
       return answer;
     } finally {
-      this.#columns = null;
+      this.#isInQuery = false;
+      if (columns.size > 0) columns.clear();
     }
   }
 }
