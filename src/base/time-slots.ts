@@ -3,6 +3,8 @@
 export class TimeSlots {
   readonly slots = new Map<number, Set<number>>();
   readonly slotOf = new Map<number, number>();
+  /** One item that stays outside the maps. Most sessions have one request, and V8 reallocates a Map that empties. */
+  lone: { readonly id: number; readonly slot: number } | null = null;
 
   /** The longest delay after an item's due time. */
   readonly #slotMs: number;
@@ -14,7 +16,8 @@ export class TimeSlots {
   /** Schedules or reschedules an item, and returns the time of its slot. */
   put(id: number, atMs: number): number {
     const slot = Math.ceil(atMs / this.#slotMs);
-    if (this.slotOf.get(id) !== slot) {
+    if (this.lone === null ? this.slotOf.size === 0 : this.lone.id === id) this.lone = { id, slot };
+    else if (this.slotOf.get(id) !== slot) {
       this.remove(id);
       this.slotOf.set(id, slot);
       const others = this.slots.get(slot);
@@ -25,6 +28,7 @@ export class TimeSlots {
   }
 
   remove(id: number): void {
+    if (this.lone?.id === id) this.lone = null;
     const slot = this.slotOf.get(id);
     if (slot === undefined) return;
     this.slotOf.delete(id);
@@ -36,6 +40,10 @@ export class TimeSlots {
   /** Removes and returns the due ids, in ascending order. */
   takeDue(nowMs: number): number[] {
     const due: number[] = [];
+    if (this.lone !== null && this.lone.slot * this.#slotMs <= nowMs) {
+      due.push(this.lone.id);
+      this.lone = null;
+    }
     for (const [slot, ids] of this.slots) {
       if (slot * this.#slotMs > nowMs) continue;
       this.slots.delete(slot);
@@ -47,8 +55,14 @@ export class TimeSlots {
     return due.sort((one, other) => one - other);
   }
 
+  get size(): number {
+    return this.slotOf.size + (this.lone === null ? 0 : 1);
+  }
+
   /** When something is due next. */
   get nextMs(): number {
-    return Math.min(...this.slots.keys()) * this.#slotMs;
+    return (
+      Math.min(this.lone?.slot ?? Number.POSITIVE_INFINITY, ...this.slots.keys()) * this.#slotMs
+    );
   }
 }

@@ -31,6 +31,7 @@ export function forgetClosed(
   { prev, alternative }: Readonly<Past>,
   answered: VectorTimestamp,
 ): void {
+  if (prev.leq(answered)) return;
   const hasLeft = (origin: Origin): boolean =>
     answered.get(origin) === 0 && prev.get(origin) > 0 && alternative.get(origin) > 0;
   const isOneForm = state.alternative === state.prev;

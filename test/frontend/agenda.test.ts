@@ -10,7 +10,7 @@ describe('the agenda of a front end', () => {
     expect(pending.size).to.equal(100);
     // All replicas were asked: until one falls silent, or the time is up, nothing is to be done.
     expect(agenda.nextMs - frontend.nowMs).to.be.greaterThan(400);
-    expect(agenda.slotOf.size).to.equal(100);
+    expect(agenda.size).to.equal(100);
   });
 
   it('is empty when no request is under way', () => {
@@ -18,6 +18,6 @@ describe('the agenda of a front end', () => {
     frontend.update();
     frontend.query();
     frontend.wait(20_000);
-    expect(frontend.state.agenda.slots.size).to.equal(0);
+    expect(frontend.state.agenda.size).to.equal(0);
   });
 });
