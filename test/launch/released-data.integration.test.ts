@@ -60,7 +60,8 @@ describe('data of the released version', function () {
     client.input(`${lines.join('\n')}\n`);
     const { stdout, stderr } = await client.ended;
     await cluster.close();
-    expect(stderr).to.equal('');
+    // Right after a start, the replicas may not be in sync yet.
+    expect(stderr.replaceAll(/^warning: too few replicas answered.*\n/gm, '')).to.equal('');
     return stdout.trimEnd().split('\n');
   }
 

@@ -109,7 +109,7 @@ describe('connections of a replica', () => {
   // Seed 2553 of the simulator: the other side took it for the newer one, and was heard by nobody for ever.
   it('an older connection whose hello comes late is closed, and the newer one stays', () => {
     replica.peer(2, ts({}), { link: 22 });
-    const message = 'a newer connection of rm-2 is there';
+    const message = 'a newer connection of rm-2 replaces this one';
     expect(replica.peer(2, ts({}), { link: 12 })).to.deep.equal([
       { kind: 'hang-up', link: 12, message },
     ]);

@@ -93,7 +93,7 @@ describe('words', () => {
         'the name could not be looked up because the DNS gives no answer: h:1',
       );
       expect(describeListenError('h:1', code)).to.match(
-        /^cannot listen on h:1: .* no answer; start/,
+        /^cannot listen on h:1: .* no answer; try again/,
       );
     }
   });

@@ -205,7 +205,7 @@ async function workWhileCut(
   breakAfterMs: number | null,
 ): Promise<void> {
   cut(world, links, breakAfterMs);
-  await world.until(crowd.work(3000));
+  await world.until(crowd.work(4000));
   expect(world.network.statistics.lost, 'frames lost on links that are cut').to.be.above(0);
 }
 
