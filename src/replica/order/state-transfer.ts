@@ -5,12 +5,13 @@ import { LIMITS } from '../../base/limits.js';
 import { asManyAsFit, type ForcedEntry } from '../../log/forced-log.js';
 import { isLater, isSameBallot, laterBallot } from '../../timestamp/ballot.js';
 import type { GetState, State } from '../../wire/forced-messages.js';
+import { fetchMissing } from '../gossip/fetch.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { appendEarly, holdsPast, owe } from './backup.js';
 import { storeCommitted } from './committed.js';
 import { become } from './follow.js';
 import type { OrderPeer, OrderTurn } from './state.js';
-import { RETRY_SPREAD_MS, STATE_PAUSE_MS } from './timing.js';
+import { RECENT_MS, RETRY_SPREAD_MS, STATE_PAUSE_MS } from './timing.js';
 import { commitTo, writeLog } from './write-log.js';
 
 export function askForState(turn: OrderTurn, peer: OrderPeer, takeOver: boolean): void {
@@ -38,6 +39,11 @@ export function onState(turn: OrderTurn, peer: OrderPeer, message: State): void 
   const { forced } = state;
   const { log } = forced;
   const { after, entries, op, lnv, commit, takeOver, isPrimary } = message;
+  if (commit > Math.max(after, log.commit) && entries[0]?.seq !== after + 1) {
+    // The peer joined with a snapshot above these entries. Older members still have them.
+    const missing = { origin: state.membership.order, from: log.commit + 1, to: commit };
+    fetchMissing(turn, [missing], turn.nowMs + RECENT_MS);
+  }
   if (!isSequence(after, entries)) return;
   const commitBefore = log.commit;
   storeCommitted(
