@@ -51,6 +51,7 @@ describe('hearsay up', function () {
     expect([...first.pids().keys()].sort()).to.deep.equal(names);
     expect(stderr.trimEnd().split('\n').at(-1)).to.equal('ready');
     await first.untilAllEnded();
+    expect(readdirSync(join(folder, 'log')).join()).to.include('rm-1');
 
     const second = new HearsayProcess('up', '1', '4', '42', '--data', folder);
     second.input('rating movieId=1');

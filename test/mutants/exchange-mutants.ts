@@ -191,9 +191,6 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
         }),
       }),
     ],
-    test: {
-      file: 'test/server/trimmed-recovery.test.ts',
-      title: 'comes back from any crash with all that it acknowledged',
-    },
+    seed: 5,
   },
 ];

@@ -232,7 +232,10 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
       }),
       firstRefusalOfUpdates(),
     ],
-    test: { file: 'test/world/forced-answers.test.ts', title: 'while another one may yet execute' },
+    test: {
+      file: 'test/frontend/forced-doubts.test.ts',
+      title: 'succeeds with the one that has not refused',
+    },
   },
   {
     id: 'place-not-learned',

@@ -21,10 +21,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof ids>('src/base/ids.ts', { originOf: (originOf) => (id) => originOf(id, '1') }),
     ],
-    test: {
-      file: 'test/world/membership-identities.test.ts',
-      title: 'scenario 6: a disk put back as it was makes another member, and what',
-    },
+    seed: 7,
   },
   {
     id: 'acknowledge-before-sync',

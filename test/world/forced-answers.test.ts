@@ -91,14 +91,13 @@ describe('the answer of a forced update', function () {
     }
   });
 
-  it('the refusal of one replica is not told while another one may yet execute the update', async () => {
+  it('an update succeeds although the primary has a wrong clock and is cut off', async () => {
     for (const seed of SEEDS) {
       const what = `seed ${seed}`;
       const scene = await ForcedScene.open({ seed, replicas: 3 });
       const { world, primary } = scene;
       const caller = await scene.caller();
       ended(await world.until(caller.update('put', { key: 'cell', value: 1 })), 'updated');
-      // It takes the stamp for one of the far future; the one it cannot tell becomes the next primary.
       primary.stepClock(-HOUR_MS);
       await world.run(2000);
       scene.cut([primary], scene.without(primary));
