@@ -5,6 +5,7 @@
  */
 
 import { unreachable } from '../base/assert.js';
+import { NOW } from '../base/operation-description.js';
 import type { ForcedMessage } from '../wire/forced-messages.js';
 import type { ReplicaEvent } from './events.js';
 import { collectRecords } from './gossip/collect.js';
@@ -229,7 +230,9 @@ function onTick(turn: ReplicaTurn): void {
 function onMessage(turn: ReplicaTurn, { link, message }: MessageEvent): void {
   switch (message.kind) {
     case 'query': {
-      const what = message.precondition === null ? 'query' : 'update';
+      // Checks and probes (rule A16) hold up other requests, so they are shed last.
+      const isPlain = message.precondition === null && message.operation !== NOW.name;
+      const what = isPlain ? 'query' : 'update';
       if (isTaken(turn, link, message.requestId, what)) onQueryArrival(turn, link, message);
       return;
     }

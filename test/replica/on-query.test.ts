@@ -61,6 +61,7 @@ describe('a replica that is OVERLOADED', () => {
     expect(message).to.contain('2001 requests in progress');
     const precondition = { session: 'session-1' as SessionId, n: 1 };
     expect(effectsOf(replica.query({ requestId: 3, precondition }), 'read')).to.have.length(1);
+    expect(effectsOf(replica.query({ requestId: 5, operation: '!now' }), 'read')).to.have.length(1);
     replica.update(body(1));
     expect(sends(replica.durable(), 'acknowledged')).to.have.length(1);
     replica.status('ACTIVE');
