@@ -348,7 +348,12 @@ export class ReplicaDriver {
   /** An older member would reject the entry, and with it the rest of the forced log. */
   #expectResolutions(): void {
     const { isFixed, configuration } = this.#state.membership;
-    if (isFixed || configuration.version >= RESOLUTIONS_CLUSTER_VERSION) return;
+    // With static membership the cluster version never rises, so the peers' hellos decide.
+    const met = [...this.#state.peers.values()].filter(({ memberId }) => memberId !== null);
+    const version = isFixed
+      ? Math.min(...met.map(({ versions }) => versions[1]))
+      : configuration.version;
+    if (version >= RESOLUTIONS_CLUSTER_VERSION) return;
     throw new HearsayError(
       'VERSION',
       'upgrade every replica before you retry or discard a failed update',
