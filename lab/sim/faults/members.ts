@@ -104,13 +104,15 @@ const retiredWhileCutOff: FaultKind = {
   },
 };
 
-/** Starts a join or a retirement. Returns null if neither is possible. */
-function beginChange(scene: SimulatedScene): Promise<unknown> | null {
+/** Starts a join or a retirement. Returns null if neither is possible. Resolves to false if the request was lost. */
+function beginChange(scene: SimulatedScene): Promise<boolean> | null {
   const { world, random } = scene;
   const leaver = scene.pickReplicaHost();
   const joins = world.replicas.length <= scene.leastReplicas || random.chance(1, 2);
   if (leaver === undefined || (joins && world.replicas.length >= MEMBERS_MANY)) return null;
-  return joins ? add(scene) : scene.retire(leaver, false);
+  if (joins) return add(scene).then(() => true);
+  const before = world.membershipCounts.configurations;
+  return scene.retire(leaver, false).then(() => world.membershipCounts.configurations > before);
 }
 
 /** The primary dies at some point of a change. */
@@ -133,8 +135,7 @@ const primaryDiesInChange: FaultKind = {
     scene.note(`${primary.name}, the primary, died between two effects of a change`);
     await world.pause(drawMs(random, 0, random.pick([200, 4000])));
     await scene.bringUp(primary);
-    await change;
-    return true;
+    return change;
   },
 };
 
@@ -152,8 +153,7 @@ const partitionInChange: FaultKind = {
     const [left, right] = split(random, processNames(scene));
     scene.note(`partition in a change: ${left.join(' ')} | ${right.join(' ')}`);
     await scene.cut(between(left, right), drawCutMs(scene));
-    await change;
-    return true;
+    return change;
   },
 };
 
