@@ -217,6 +217,11 @@ export class Membership {
     return this.#isLeaving(member) || this.#configuration.closing.includes(origin);
   }
 
+  /** Whether the coming activation may set or lower this origin's final (rules D4, D8). */
+  awaitsFinal(origin: Origin): boolean {
+    return this.isFrozen(origin) || (!this.#isActivated && this.#settled.has(origin));
+  }
+
   #isLeaving(id: MemberId): boolean {
     return !this.#isActivated && this.#configuration.leaving.includes(id);
   }

@@ -25,10 +25,21 @@ export function followMembership(state: GossipState, next: Membership): void {
 }
 
 /** Whether a record from this peer may be stored, given the peer's current epoch. */
-export function mayStore({ membership }: GossipState, from: Peer, origin: Origin, seq: number) {
+export function mayStore(
+  { membership, peers }: GossipState,
+  from: Peer,
+  origin: Origin,
+  seq: number,
+) {
   const final = membership.finalOf(origin);
-  if (final !== null) return seq <= final;
-  return !membership.isFrozen(origin) || from.epoch >= membership.configuration.epoch;
+  if (final !== null && seq > final) return false;
+  const { epoch } = membership.configuration;
+  if (!membership.awaitsFinal(origin) || from.epoch >= epoch) return true;
+  // A retired replica may be the only source of a record that members hold in their snapshots.
+  return (
+    final !== null &&
+    [...peers.values()].some((peer) => peer.epoch >= epoch && peer.timestamp.get(origin) >= seq)
+  );
 }
 
 /**
@@ -37,7 +48,7 @@ export function mayStore({ membership }: GossipState, from: Peer, origin: Origin
  */
 function dropFrozen({ membership, early, missingBodies }: GossipState): void {
   for (const origin of early.origins()) {
-    if (!membership.isFrozen(origin)) continue;
+    if (!membership.awaitsFinal(origin)) continue;
     early.drop(origin, 1);
     missingBodies.delete(origin);
   }

@@ -43,7 +43,7 @@ function reportOf(state: MembersState): VectorTimestamp | null {
   if (memberOf(previous, self.name, self.memberId) === undefined) return null;
   // A record that is not on this disk yet would be held here and missing in the report.
   for (const [origin, count] of received.value().entries()) {
-    if (membership.isFrozen(origin) && count > durable.get(origin)) return null;
+    if (membership.awaitsFinal(origin) && count > durable.get(origin)) return null;
   }
   return durable.value();
 }
