@@ -73,7 +73,7 @@ function Page() {
             ? ''
             : `epoch ${status.epoch}, ${status.view === null ? 'no primary' : `view ${status.view.n}`}`}
           {client?.frontend == null
-            ? ', not connected'
+            ? `${status === null ? '' : ', '}not connected`
             : ` · through ${client.frontend.replace(/^wss?:\/\//, '')}`}
         </p>
         <label class="user">
