@@ -148,7 +148,7 @@ describe('a replica on data that it cannot use', function () {
         /--members must include this replica, rm-1/,
       ],
       [words(folder, 'RM 1'), /--name|--members/],
-      [[...words(folder), '--ephemeral'], /--ephemeral keeps nothing/],
+      [[...words(folder), '--ephemeral'], /--ephemeral cannot be combined with --data/],
       [[...words(folder), '--gossip', 'maybe'], /--gossip/],
       [[...words(folder), 'surplus'], /surplus/],
     ] as const) {
