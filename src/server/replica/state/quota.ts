@@ -14,6 +14,10 @@ import type { ServiceState } from './service-state.js';
 /** The log warns at this share of the quota, as does the alert in deploy/alerts.yml. */
 const WARNING_SHARE = 0.8;
 
+/** Measuring the state takes three statements, so a replica with this much room does it only now and then. */
+const AMPLE_ROOM_BYTES = 2 ** 30;
+const UPDATES_BETWEEN_MEASUREMENTS = 256;
+
 /** A delete may write a stamp into the row that it marks. Such an update may add this much. */
 const TOMBSTONE_BYTES = 128;
 /** Together they may add this share of the state, however far the state is above the quota. */
@@ -45,6 +49,7 @@ interface QuotaInit {
 export class Quota {
   readonly #init: QuotaInit;
   #hasWarned = false;
+  #unmeasuredUpdates = 0;
   /** Bytes granted to tombstones since the state reached the quota. */
   #tombstoneBytes = 0;
 
@@ -55,7 +60,13 @@ export class Quota {
   /** Explains why the update does not fit; undefined if it does. */
   refusalOf(body: UpdateBody): string | undefined {
     const { name, bytes, service, sink } = this.#init;
+    if (this.#unmeasuredUpdates > 0) {
+      this.#unmeasuredUpdates--;
+      return undefined;
+    }
     const { usedBytes } = service;
+    if (bytes * WARNING_SHARE - usedBytes >= AMPLE_ROOM_BYTES)
+      this.#unmeasuredUpdates = UPDATES_BETWEEN_MEASUREMENTS;
     const share = usedBytes / bytes;
     if (share < 1) this.#tombstoneBytes = 0;
     if (share < WARNING_SHARE) {
