@@ -1,44 +1,77 @@
 /** JSON over kept-alive HTTP connections. The benchmark uses the same client for hearsay and for etcd's gateway. */
 
-import { Agent, type IncomingHttpHeaders, type OutgoingHttpHeaders, request } from 'node:http';
+import { Client, type Dispatcher, Pool } from 'undici';
+import { assert } from '../src/base/assert.js';
 import { HOST, type PeerSession } from './beside/peer.js';
 import type { Shape } from './plan.js';
 
+const TIMESTAMP_HEADER = Buffer.from('Hearsay-Timestamp');
+
 interface JsonAnswer {
   readonly body: unknown;
-  readonly headers: IncomingHttpHeaders;
+  /** Empty in etcd's answers. */
+  readonly timestamp: string;
 }
 
 export interface JsonClient {
   /** Rejects unless the status is 200. */
-  post(path: string, body: unknown, headers?: OutgoingHttpHeaders): Promise<JsonAnswer>;
+  post(path: string, body: unknown, headers?: Record<string, string>): Promise<JsonAnswer>;
   close(): void;
 }
 
 export const connectionsFor = (shape: Shape): number => (shape === 'single' ? 1 : 64);
 
 export function openJson(port: number, connections: number): JsonClient {
-  const agent = new Agent({ keepAlive: true, maxSockets: connections });
+  const origin = `http://${HOST}:${port}`;
+  const client = connections === 1 ? new Client(origin) : new Pool(origin, { connections });
   return {
     post: (path, body, headers = {}) =>
       new Promise((resolve, reject) => {
-        const sent = request(
-          { host: HOST, port, path, method: 'POST', agent, headers },
-          (response) => {
-            const pieces: Buffer[] = [];
-            response.on('data', (piece: Buffer) => pieces.push(piece));
-            response.on('error', reject);
-            response.on('end', () => {
-              const text = Buffer.concat(pieces).toString();
-              if (response.statusCode !== 200) reject(new Error(`${path} failed: ${text.trim()}`));
-              else resolve({ body: JSON.parse(text), headers: response.headers });
-            });
-          },
-        );
-        sent.on('error', reject).end(JSON.stringify(body));
+        const request = { path, method: 'POST', headers, body: JSON.stringify(body) } as const;
+        client.dispatch(request, new AnswerReader(path, resolve, reject));
       }),
-    close: () => agent.destroy(),
+    close: () => void client.destroy(),
   };
+}
+
+class AnswerReader implements Dispatcher.DispatchHandlers {
+  readonly onError: (error: Error) => void;
+  readonly #onAnswer: (answer: JsonAnswer) => void;
+  readonly #path: string;
+  readonly #pieces: Buffer[] = [];
+  #status = 0;
+  #timestamp = '';
+
+  constructor(
+    path: string,
+    onAnswer: (answer: JsonAnswer) => void,
+    onError: (error: Error) => void,
+  ) {
+    this.#path = path;
+    this.#onAnswer = onAnswer;
+    this.onError = onError;
+  }
+
+  onConnect(): void {}
+
+  /** `headers` has names and values in turn. */
+  onHeaders(status: number, headers: Buffer[]): boolean {
+    this.#status = status;
+    const at = headers.findIndex((name) => TIMESTAMP_HEADER.equals(name));
+    if (at >= 0) this.#timestamp = String(headers[at + 1]);
+    return true;
+  }
+
+  onData(piece: Buffer): boolean {
+    this.#pieces.push(piece);
+    return true;
+  }
+
+  onComplete(): void {
+    const text = Buffer.concat(this.#pieces).toString();
+    if (this.#status !== 200) this.onError(new Error(`${this.#path} failed: ${text.trim()}`));
+    else this.#onAnswer({ body: JSON.parse(text), timestamp: this.#timestamp });
+  }
 }
 
 /** A session over HTTP: each request carries the timestamp of the latest answer. */
@@ -46,9 +79,10 @@ export function openHttpSession(frontend: string, shape: Shape): PeerSession {
   const client = openJson(Number(new URL(frontend).port), connectionsFor(shape));
   let timestamp = '';
   const post = async (path: string, args: unknown): Promise<unknown> => {
-    const { body, headers } = await client.post(path, args, { 'Hearsay-Timestamp': timestamp });
-    timestamp = String(headers['hearsay-timestamp']);
-    return body;
+    const answer = await client.post(path, args, { 'Hearsay-Timestamp': timestamp });
+    timestamp = answer.timestamp;
+    assert(timestamp !== '', 'every answer carries the session');
+    return answer.body;
   };
   return {
     update: (name, args, { minCopies }) =>
