@@ -31,11 +31,30 @@ export const isMemberId = (text: string): text is MemberId => MEMBER_ID.test(tex
 export const isOrigin = (text: string): text is Origin => ORIGIN.test(text);
 export const isSessionId = (text: string): text is SessionId => SESSION.test(text);
 
+/** Returns V8's single copy of a text. Two such texts compare by address, however long they are. */
+const interned = (text: string): string => Object.keys({ [text]: 0 })[0] ?? text;
+
+/** Recently parsed origins. The same few occur in every request. */
+const recentOrigins = new Map<string, Origin>();
+const RECENT_ORIGINS_MAX = 1024;
+
+/** Returns null if the text is not an origin. */
+export function parseOrigin(text: string): Origin | null {
+  const known = recentOrigins.get(text);
+  if (known !== undefined) return known;
+  if (!isOrigin(text)) return null;
+  if (recentOrigins.size === RECENT_ORIGINS_MAX) recentOrigins.clear();
+  const origin = interned(text) as Origin;
+  recentOrigins.set(origin, origin);
+  return origin;
+}
+
 /** Entries that begin with `!` are reserved for forced operations (rules B). */
 export const isReservedOrigin = (origin: Origin): boolean => origin.startsWith('!');
 
 export const memberIdOf = (name: Name, nonce: string): MemberId => `${name}.${nonce}` as MemberId;
-export const originOf = (member: MemberId, start: string): Origin => `${member}~${start}` as Origin;
+export const originOf = (member: MemberId, start: string): Origin =>
+  interned(`${member}~${start}`) as Origin;
 
 /** The name a person knows an origin or a member id by: `rm-1` for `rm-1.x7~3f`; `!0` stays. */
 export function nameOf(id: Origin | MemberId): Name {

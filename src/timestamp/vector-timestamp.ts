@@ -23,53 +23,89 @@ export interface TimestampView {
   get(origin: Origin): number;
 }
 
+/** Origins and their counts in turn. Every record and message has a timestamp, and a list is much cheaper than a Map. */
+export type FlatEntries = (Origin | number)[];
+
+/** Up to this many entries, a linear search is faster than an index. */
+const FEW = 16;
+
 export class VectorTimestamp implements TimestampView {
-  static readonly zero = new VectorTimestamp(new Map());
+  static readonly zero = new VectorTimestamp([]);
 
-  /** Only counts above 0 are kept, so that equal timestamps have equal maps. */
-  readonly #counts: ReadonlyMap<Origin, number>;
+  /** Names each origin once, with a count above 0. */
+  readonly #entries: Readonly<FlatEntries>;
+  /** Built at the first search of a long timestamp. */
+  #indexes: ReadonlyMap<Origin, number> | null = null;
 
-  private constructor(counts: ReadonlyMap<Origin, number>) {
-    this.#counts = counts;
+  private constructor(entries: FlatEntries) {
+    this.#entries = entries;
   }
 
   /** Makes a timestamp from entries; entries of count 0 vanish. Counts must be safe integers >= 0. */
   static of(entries: Iterable<readonly [Origin, number]>): VectorTimestamp {
-    const counts = new Map<Origin, number>();
+    const flat: FlatEntries = [];
     for (const [origin, count] of entries) {
-      assert(Number.isSafeInteger(count) && count >= 0, `count of ${origin} is ${count}`);
-      if (count > 0) counts.set(origin, count);
+      assert(Number.isSafeInteger(count) && count >= 0, 'a count must be a whole number from 0');
+      flat.push(origin, count);
     }
-    return VectorTimestamp.from(counts);
+    return VectorTimestamp.from(flat);
   }
 
-  /** Wraps a map without copying it. The map must have no count of 0, and must never change afterwards. */
-  static from(counts: ReadonlyMap<Origin, number>): VectorTimestamp {
-    return counts.size === 0 ? VectorTimestamp.zero : new VectorTimestamp(counts);
+  /** Like `of`, but takes over a list whose counts are already checked. Of a repeated origin, the last count stays. */
+  static from(entries: FlatEntries): VectorTimestamp {
+    if (entries.length === 0) return VectorTimestamp.zero;
+    const given = new VectorTimestamp(entries);
+    for (let index = 0; index < given.size; index++) {
+      if (given.countAt(index) > 0 && given.#indexOf(given.originAt(index)) === index) continue;
+      return VectorTimestamp.of(new Map([...given].filter(([, count]) => count > 0)));
+    }
+    return given;
   }
 
   /** The number of entries above 0. */
   get size(): number {
-    return this.#counts.size;
+    return this.#entries.length >> 1;
+  }
+
+  originAt(index: number): Origin {
+    return this.#entries[2 * index] as Origin;
+  }
+
+  countAt(index: number): number {
+    return this.#entries[2 * index + 1] as number;
   }
 
   get(origin: Origin): number {
-    return this.#counts.get(origin) ?? 0;
+    const index = this.#indexOf(origin);
+    return index < 0 ? 0 : this.countAt(index);
+  }
+
+  /** Returns -1 if the timestamp does not name the origin. */
+  #indexOf(origin: Origin): number {
+    if (this.size > FEW) {
+      this.#indexes ??= new Map([...this].map(([each], index) => [each, index]));
+      return this.#indexes.get(origin) ?? -1;
+    }
+    let index = this.size - 1;
+    while (index >= 0 && this.originAt(index) !== origin) index--;
+    return index;
   }
 
   entries(): IterableIterator<[Origin, number]> {
-    return this.#counts.entries();
+    const pairs: [Origin, number][] = new Array(this.size);
+    for (let index = 0; index < this.size; index++)
+      pairs[index] = [this.originAt(index), this.countAt(index)];
+    return pairs.values();
   }
 
   /** Iterates over the entries. Assertion libraries also use this to compare timestamps. */
   [Symbol.iterator](): IterableIterator<[Origin, number]> {
-    return this.#counts.entries();
+    return this.entries();
   }
 
   /** Whether `other` covers this timestamp: no count here exceeds the count in `other`. */
   leq(other: TimestampView): boolean {
-    for (const [origin, count] of this.#counts) if (count > other.get(origin)) return false;
-    return true;
+    return this.firstMissingFrom(other) === null;
   }
 
   compare(other: VectorTimestamp): Ordering {
@@ -89,25 +125,31 @@ export class VectorTimestamp implements TimestampView {
   merge(other: VectorTimestamp): VectorTimestamp {
     if (this === other || other.leq(this)) return this;
     if (this.leq(other)) return other;
-    const counts = copyOf(this.#counts);
-    for (const [origin, count] of other.#counts) {
-      if (count > (counts.get(origin) ?? 0)) counts.set(origin, count);
+    const entries = this.#entries.slice();
+    for (let index = 0; index < other.size; index++) {
+      const origin = other.originAt(index);
+      const count = other.countAt(index);
+      const own = this.#indexOf(origin);
+      if (own < 0) entries.push(origin, count);
+      else if (count > this.countAt(own)) entries[2 * own + 1] = count;
     }
-    return new VectorTimestamp(counts);
+    return new VectorTimestamp(entries);
   }
 
   /** This timestamp with one entry set to `count`, which must be above 0. */
   with(origin: Origin, count: number): VectorTimestamp {
-    assert(Number.isSafeInteger(count) && count > 0, `count of ${origin} is ${count}`);
-    const counts = copyOf(this.#counts);
-    counts.set(origin, count);
-    return new VectorTimestamp(counts);
+    assert(Number.isSafeInteger(count) && count > 0, 'a count must be a whole number from 1');
+    const index = this.#indexOf(origin);
+    const entries = this.#entries.slice();
+    if (index < 0) entries.push(origin, count);
+    else entries[2 * index + 1] = count;
+    return new VectorTimestamp(entries);
   }
 
   /** The updates of this timestamp that `have` lacks, as ranges; empty when `have` covers it. */
   missingFrom(have: TimestampView): MissingRange[] {
     const ranges: MissingRange[] = [];
-    for (const [origin, to] of this.#counts) {
+    for (const [origin, to] of this) {
       const from = have.get(origin) + 1;
       if (from <= to) ranges.push({ origin, from, to });
     }
@@ -116,27 +158,23 @@ export class VectorTimestamp implements TimestampView {
 
   /** Returns the first entry that `have` lacks, or null. A waiter waits for that entry. */
   firstMissingFrom(have: TimestampView): readonly [Origin, number] | null {
-    for (const entry of this.#counts) if (entry[1] > have.get(entry[0])) return entry;
+    for (let index = 0; index < this.size; index++) {
+      const origin = this.originAt(index);
+      if (this.countAt(index) > have.get(origin)) return [origin, this.countAt(index)];
+    }
     return null;
   }
 
   /** A plain object, for JSON and for users: `{"rm-1.x7~3f": 12, "!0": 3}`. */
   toJSON(): Record<string, number> {
     const plain: Record<string, number> = {};
-    for (const [origin, count] of this.#counts) {
+    for (const [origin, count] of this) {
       // Assignment is much faster than `fromEntries`, but would drop this one key.
-      if (origin === '__proto__') return Object.fromEntries(this.#counts);
+      if (origin === '__proto__') return Object.fromEntries(this);
       plain[origin] = count;
     }
     return plain;
   }
-}
-
-/** Twice as fast as the constructor of Map. */
-function copyOf(counts: ReadonlyMap<Origin, number>): Map<Origin, number> {
-  const copy = new Map<Origin, number>();
-  for (const [origin, count] of counts) copy.set(origin, count);
-  return copy;
 }
 
 /** A mutable timestamp, such as a replica's `replicaTS` or `valueTS`. Entries only grow. */

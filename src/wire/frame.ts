@@ -4,9 +4,9 @@
  * object carry it once. Journal groups and snapshots begin with the same tables.
  */
 
-import { type Origin, isOrigin } from '../base/ids.js';
+import { type Origin, parseOrigin } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
-import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { type FlatEntries, VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { packWellFormed } from './msgpack.js';
 import { malformed, shown, tooLarge, Unpacker } from './unpack.js';
 import { NEWEST_PROTOCOL } from './versions.js';
@@ -32,16 +32,10 @@ class Table<Item> {
   }
 }
 
-/** Recently checked origins. The same few occur in every frame. */
-const known = new Set<unknown>();
-const KNOWN_MOST = 1024;
-
 function checkedOrigin(raw: unknown): Origin {
-  if (known.has(raw)) return raw as Origin;
-  if (typeof raw !== 'string' || !isOrigin(raw)) throw malformed(`${shown(raw)} is not an origin`);
-  if (known.size === KNOWN_MOST) known.clear();
-  known.add(raw);
-  return raw;
+  const origin = typeof raw === 'string' ? parseOrigin(raw) : null;
+  if (origin === null) throw malformed(`${shown(raw)} is not an origin`);
+  return origin;
 }
 
 /** Collects the tables while fields are encoded, then packs the frame. */
@@ -65,8 +59,11 @@ export class FrameWriter {
   indexOfTimestamp(timestamp: VectorTimestamp): number {
     const index = this.#timestamps.index(timestamp);
     if (index < this.#encodedTimestamps.length) return index;
-    const encoded: number[] = [];
-    for (const [origin, count] of timestamp) encoded.push(this.#origins.index(origin), count);
+    const encoded: number[] = new Array(2 * timestamp.size);
+    for (let entry = 0; entry < timestamp.size; entry++) {
+      encoded[2 * entry] = this.#origins.index(timestamp.originAt(entry));
+      encoded[2 * entry + 1] = timestamp.countAt(entry);
+    }
     this.#encodedTimestamps.push(encoded);
     this.entries += timestamp.size;
     return index;
@@ -116,17 +113,16 @@ export class FrameReader extends Unpacker {
     if (length > 2 * LIMITS.timestampEntries) {
       throw tooLarge(`a timestamp of more than ${LIMITS.timestampEntries} entries`);
     }
-    if (length === 0) return VectorTimestamp.zero;
-    const counts = new Map<Origin, number>();
-    for (let left = length; left > 0; left -= 2) {
+    const entries: FlatEntries = new Array(length);
+    for (let at = 0; at < length; at += 2) {
       const index = this.value();
       const count = this.value();
       if (typeof index !== 'number' || !Number.isSafeInteger(count) || (count as number) < 0) {
         throw malformed(`a timestamp's count must be a whole number >= 0, not ${shown(count)}`);
       }
-      const origin = this.originAt(index);
-      if (count !== 0) counts.set(origin, count as number);
+      entries[at] = this.originAt(index);
+      entries[at + 1] = count as number;
     }
-    return VectorTimestamp.from(counts);
+    return VectorTimestamp.from(entries);
   }
 }

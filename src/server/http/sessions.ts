@@ -5,7 +5,7 @@
  */
 
 import { HearsayError } from '../../base/errors.js';
-import { isOrigin, isSessionId, type Origin, type SessionId } from '../../base/ids.js';
+import { isSessionId, parseOrigin, type SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Random } from '../../base/random.js';
 import { learn, type Past } from '../../frontend/past.js';
@@ -18,7 +18,7 @@ import {
   type Stamp,
   ZERO_STAMP,
 } from '../../timestamp/stamp.js';
-import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import { type FlatEntries, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
 
 export interface Seen extends Past {
@@ -31,6 +31,8 @@ export interface Seen extends Past {
 const FORM = /^([\w.?-]{1,64})\/([\d.]+)\/(\d{1,3})\/([^/]*)(?:\/([^/]*))?$/;
 
 const WHOLE = /^(?:0|[1-9]\d{0,15})$/;
+
+const STAMP = /^(0|[1-9]\d{0,15})\.(0|[1-9]\d{0,15})$/;
 
 export const nothingSeen = (): Seen => ({
   prev: VectorTimestamp.zero,
@@ -50,7 +52,8 @@ export function seenText(clusterId: string, { prev, alternative, stamp, lane }: 
  */
 export function readSeen(clusterId: string, texts: string): Seen {
   const seen = nothingSeen();
-  for (const text of texts.split(',').map((each) => each.trim())) {
+  for (const each of texts.includes(',') ? texts.split(',') : [texts]) {
+    const text = each.trim();
     if (text === '') continue;
     const [, cluster = '', stamp = '', lane = '', first, second] = FORM.exec(text) ?? [];
     if (first === undefined) throw notGiven(text);
@@ -83,9 +86,9 @@ const stampText = ({ physicalMs, logical }: Stamp): string => `${physicalMs}.${l
 
 /** Returns null if the text is not a stamp. */
 function readStamp(text: string): Stamp | null {
-  const [physical = '', logical = '', ...rest] = text.split('.');
-  if (!WHOLE.test(physical) || !WHOLE.test(logical) || rest.length > 0) return null;
-  const stamp = { physicalMs: Number(physical), logical: Number(logical) };
+  const parts = STAMP.exec(text);
+  if (parts === null) return null;
+  const stamp = { physicalMs: Number(parts[1]), logical: Number(parts[2]) };
   return stamp.physicalMs <= PHYSICAL_MAX_MS && stamp.logical < 2 ** 32 ? stamp : null;
 }
 
@@ -97,19 +100,19 @@ function timestampText(timestamp: VectorTimestamp): string {
 
 /** Scans the text in place, because every request brings two timestamps and `split` is slow. */
 function readTimestamp(text: string, whole: string): VectorTimestamp {
-  const counts = new Map<Origin, number>();
+  const entries: FlatEntries = [];
   for (let start = 0, end = 0; end < text.length; start = end + 1) {
     const plus = text.indexOf('+', start);
     const colon = text.indexOf(':', start);
     end = plus < 0 ? text.length : plus;
-    const origin = text.slice(start, colon);
+    const origin = parseOrigin(text.slice(start, colon));
     const digits = text.slice(colon + 1, end);
     const count = Number(digits);
-    const isEntry = colon >= 0 && isOrigin(origin) && WHOLE.test(digits);
+    const isEntry = colon >= 0 && origin !== null && WHOLE.test(digits);
     if (!isEntry || !Number.isSafeInteger(count)) throw notGiven(whole);
-    if (count > 0) counts.set(origin, count);
+    entries.push(origin, count);
   }
-  return VectorTimestamp.from(counts);
+  return VectorTimestamp.from(entries);
 }
 
 const refuse = (text: string): never => {
