@@ -9,6 +9,7 @@
  */
 
 import { traceRequest } from '../base/followed-requests.js';
+import { insertSorted } from '../base/insert-sorted.js';
 import { laterStamp } from '../timestamp/stamp.js';
 import type { Acknowledged, ClientUpdate, Declined } from '../wire/messages.js';
 import type { Name } from '../base/ids.js';
@@ -21,7 +22,7 @@ import {
   isSilent,
 } from './routing.js';
 import { sendUpdate } from './send-update.js';
-import { addToForms } from './sharing.js';
+import { addToForms, type Copy } from './sharing.js';
 import {
   copiesWanted,
   isMember,
@@ -117,15 +118,21 @@ function countCopies(turn: Turn, { acknowledged }: PendingUpdate): number {
   return count;
 }
 
-/** Returns the acknowledgements that count as copies, with their replicas' names. */
-const copiesOf = (turn: Turn, { acknowledged }: PendingUpdate): (readonly [Name, Acknowledged])[] =>
-  [...acknowledged].filter(([name, message]) => isCopy(turn, name, message));
+/** Returns the acknowledgements that count as copies, sorted by their replicas' names. */
+function copiesOf(turn: Turn, { acknowledged }: PendingUpdate): Copy[] {
+  const copies: Copy[] = [];
+  for (const copy of acknowledged)
+    if (isCopy(turn, copy[0], copy[1])) insertSorted(copies, copy, hasEarlierName);
+  return copies;
+}
+
+const hasEarlierName = (one: Copy, other: Copy): boolean => one[0] < other[0];
 
 /**
  * Returns the acknowledgements for an answer with too few copies. If none counts as a copy, any one is enough. The
  * update is durable at that replica, even if its start is unclaimed or its epoch differs.
  */
-function holders(turn: Turn, pending: PendingUpdate): (readonly [Name, Acknowledged])[] {
+function holders(turn: Turn, pending: PendingUpdate): Copy[] {
   const copies = copiesOf(turn, pending);
   return copies.length > 0 ? copies : [...pending.acknowledged].slice(0, 1);
 }
@@ -223,14 +230,14 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
   const copies = holders(turn, pending);
   // A session's dependencies have two forms, one for the records of each replica in its pair. If either replica
   // fails, the other replica still holds one complete form (A7).
-  const [first, ...others] = copies.toSorted(([one], [other]) => (one < other ? -1 : 1));
+  const [first] = copies;
   if (first === undefined) return;
   for (const { failure } of pending.acknowledged.values()) {
     // Not definite: the update may have succeeded at another replica, and an operator may retry it (A19).
     if (failure !== undefined) return fail(turn, pending, 'REFUSED', failure, false);
   }
   const [, { timestamp, latest }] = first;
-  const second = others.find(([, other]) => !other.timestamp.equals(timestamp));
+  const second = copies.find(([, other]) => !other.timestamp.equals(timestamp));
   if (second !== undefined && !addToForms(turn, pending, first, second)) return;
   conclude(turn, pending);
   const alternative = second?.[1].timestamp;
@@ -249,7 +256,7 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
       requestId: pending.clientRequestId,
       copies: copies.length,
       timestamp,
-      latest: others.reduce((stamp, [, other]) => laterStamp(stamp, other.latest), latest),
+      latest: copies.reduce((stamp, [, other]) => laterStamp(stamp, other.latest), latest),
       result: null,
       ...(alternative === undefined ? {} : { alternative }),
     },

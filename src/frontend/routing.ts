@@ -2,10 +2,14 @@
  * Chooses replicas for a request: ACTIVE before OVERLOADED, silent replicas last, and never OFFLINE. Among equally
  * healthy replicas the nearest come first (rule A20). Rendezvous hashing on the session breaks ties. A session
  * therefore keeps its pair of replicas, and usually finds its own writes there.
+ *
+ * A front end with a replica in its own process gives all sessions one pair, so that their updates share frames and
+ * disk writes. The pair is the own replica and its successor on a hash ring, so each replica is the partner of one other.
  */
 
 import { ERROR_CODES } from '../base/errors.js';
 import type { Name, SessionId } from '../base/ids.js';
+import { insertSorted } from '../base/insert-sorted.js';
 import { type FrontendState, isMember, type Pending, type Replica } from './state.js';
 
 /** A replica that was silent for this long is sorted last, and not waited for alone (rules H). */
@@ -50,25 +54,19 @@ export function candidates(
   nowMs: number,
   favourite: Replica | null = null,
 ): Replica[] {
-  const seed = hash(session, 0x811c9dc5);
-  const ranked: Replica[] = [];
-  const keys: number[] = [];
+  const { ownReplica } = state.self;
+  const seed = hash(ownReplica ?? session);
+  const ranked: { readonly replica: Replica; readonly key: number }[] = [];
   for (const replica of state.replicas.values()) {
     if (!mayBeAsked(state, pending, replica)) continue;
     const rank = isSilent(replica, nowMs) ? 2 : replica.status.value === 'OVERLOADED' ? 1 : 0;
-    const isPreferred = replica === favourite || replica.name === state.self.ownReplica;
-    const lot = isPreferred ? 0 : hash(replica.name, seed);
+    const distance =
+      ownReplica === undefined ? hash(replica.name, seed) : (hash(replica.name) - seed) >>> 0;
+    const lot = replica === favourite ? 0 : distance;
     const key = (rank * state.replicas.size + replica.tier) * 2 ** 32 + lot;
-    // An insertion sort, because every request ranks a few replicas, and `sort` is slow to start.
-    let at = ranked.length;
-    for (; at > 0 && (keys[at - 1] as number) > key; at--) {
-      keys[at] = keys[at - 1] as number;
-      ranked[at] = ranked[at - 1] as Replica;
-    }
-    keys[at] = key;
-    ranked[at] = replica;
+    insertSorted(ranked, { replica, key }, (one, other) => one.key < other.key);
   }
-  return ranked;
+  return ranked.map(({ replica }) => replica);
 }
 
 /** Counts the healthy members that are nearer than this replica. */
@@ -116,7 +114,7 @@ export function isReliable({ replicas }: FrontendState, name: Name, nowMs: numbe
 }
 
 /** FNV-1a with a final mix, so that neighbouring names differ in all bits. */
-function hash(text: string | Name, seed: number): number {
+function hash(text: string | Name, seed = 0x811c9dc5): number {
   let value = seed;
   for (let i = 0; i < text.length; i++) value = Math.imul(value ^ text.charCodeAt(i), 0x01000193);
   value ^= value >>> 15;

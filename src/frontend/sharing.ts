@@ -189,7 +189,7 @@ export function pickAnswerNow(turn: Turn, query: PendingQuery): Given | null {
 }
 
 /** A replica's acknowledgement, which goes into one form of the session's past. */
-type Copy = readonly [Name, Acknowledged];
+export type Copy = readonly [Name, Acknowledged];
 
 /**
  * Adds two copies to the two forms of a session's past (rule A7), or returns false if the update has to wait. After a

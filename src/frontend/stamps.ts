@@ -6,6 +6,7 @@
  */
 
 import { traceRequest } from '../base/followed-requests.js';
+import { insertSorted } from '../base/insert-sorted.js';
 import { LIMITS } from '../base/limits.js';
 import { compareStamps, laterStamp, type Stamp, UNCONFIRMED_LEAD_MS } from '../timestamp/stamp.js';
 import type { Heartbeat } from '../wire/messages.js';
@@ -65,9 +66,8 @@ export function clusterClockMs(state: FrontendState, nowMs: number): number | nu
     const { link, clockAheadMs, roundTripMs } = replica;
     if (link === null || clockAheadMs === null || !isMember(state, replica)) continue;
     // A heartbeat is half a round trip old. Uncorrected, a remote site's updates would lose against earlier updates.
-    clocks.push(clockAheadMs + (roundTripMs ?? 0) / 2);
+    insertSorted(clocks, clockAheadMs + (roundTripMs ?? 0) / 2, (one, other) => one < other);
   }
-  clocks.sort((one, other) => one - other);
   const median = clocks[Math.ceil(clocks.length / 2) - 1];
   return median === undefined ? null : Math.max(0, Math.floor(nowMs + median));
 }

@@ -150,12 +150,16 @@ export class Links {
 
   /** Sends the queued messages: one frame per link, or several if they exceed the frame limits. */
   flush(): void {
+    let last: Encoded | null = null;
     for (const link of this.#dirty) {
-      const messages = link.outbox;
+      const { outbox: messages, version } = link;
       if (messages.length === 0) continue;
       link.outbox = [];
       link.answerBytes = 0;
-      for (const frame of framesOf(messages, link.version, this.#handlers)) {
+      // Both replicas of a pair get the same requests.
+      if (last === null || !isEncodingOf(last, messages, version))
+        last = { messages, version, frames: framesOf(messages, version, this.#handlers) };
+      for (const frame of last.frames) {
         // Frames that would be cut off anyhow are not queued on top.
         if (link.connection.bufferedBytes > LIMITS.bufferedBytes) break;
         if (link.role !== null) this.sent.bytes[link.role] += frame.length;
@@ -280,6 +284,17 @@ export class Links {
     this.#handlers.onTrouble?.({ level, place: name ?? remote, words, line: `${who}${words}` });
   }
 }
+
+interface Encoded {
+  readonly messages: readonly Message[];
+  readonly version: number;
+  readonly frames: readonly Uint8Array[];
+}
+
+const isEncodingOf = (encoded: Encoded, messages: readonly Message[], version: number): boolean =>
+  encoded.version === version &&
+  encoded.messages.length === messages.length &&
+  encoded.messages.every((message, at) => message === messages[at]);
 
 /** Frames for these messages. An answer that is too large becomes an error about its size. */
 function framesOf(
