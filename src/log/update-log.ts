@@ -10,7 +10,7 @@
  * on finds the body there or in `keptAt(base).bodies`.
  */
 
-import { assert } from '../base/assert.js';
+import { assert, InvariantError } from '../base/assert.js';
 import { bytesOf } from '../base/bytes.js';
 import type { Origin, SessionId } from '../base/ids.js';
 import {
@@ -123,14 +123,14 @@ export class UpdateLog {
   /** The record at a position, `base` to `length` - 1. */
   at(position: number): LogRecord {
     const record = this.#records[position - this.#base];
-    assert(record !== undefined, `no record at position ${position}`);
+    assert(record !== undefined, 'the position is outside the log');
     return record;
   }
 
   /** The update that the record at a position belongs to. */
   heldAt(position: number): HeldUpdate {
     const held = this.#held[position - this.#base];
-    assert(held !== undefined, `no record at position ${position}`);
+    assert(held !== undefined, 'the position is outside the log');
     return held;
   }
 
@@ -147,7 +147,7 @@ export class UpdateLog {
   /** The update that the record with this name belongs to; it must be in the log. */
   heldBy(origin: Origin, seq: number): HeldUpdate {
     const position = this.#positionOf(origin, seq);
-    assert(position !== undefined, `no record ${origin}:${seq}`);
+    assert(position !== undefined, 'the record is not in the log');
     return this.heldAt(position);
   }
 
@@ -159,7 +159,8 @@ export class UpdateLog {
       this.#origins.set(record.origin, records);
     }
     const last = records.collected + records.positions.length;
-    assert(record.seq === last + 1, `${record.origin}:${record.seq} does not follow ${last}`);
+    if (record.seq !== last + 1)
+      throw new InvariantError(`${record.origin}:${record.seq} does not follow ${last}`);
     const position = this.length;
     records.positions.push(position);
     const known = this.find(record.body);

@@ -8,6 +8,9 @@ import { entriesOf, type Level } from './level-database.js';
 /** Bounds how long trimming can delay an append. */
 const GROUPS_A_BATCH = 1000;
 
+/** Names the encodings, because the library otherwise copies the options for every write. */
+const DURABLY = { sync: true, keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
+
 export interface OpenedGroups {
   readonly level: Level;
   /** The last trimmed group. */
@@ -52,7 +55,7 @@ export class GroupLog {
     const key = groupKey('group', number);
     const value = encodeGroup(number, bytes);
     if (this.#noteIsStored) await this.#appendAndForgetDamage(key, value);
-    else await this.#level.put(key, value, { sync: true });
+    else await this.#level.put(key, value, DURABLY);
     this.lastGroup = number;
   }
 
@@ -96,10 +99,15 @@ export type KeyKind = keyof typeof PREFIXES;
 
 /** Sorts by number within its kind. */
 export function groupKey(kind: KeyKind, number: number): Buffer {
-  const key = Buffer.alloc(KEY_BYTES);
-  key.write(PREFIXES[kind]);
-  key.writeBigUInt64BE(BigInt(number), 1);
+  const key = Buffer.allocUnsafe(KEY_BYTES);
+  key[0] = PREFIXES[kind].charCodeAt(0);
+  writeUint64(key, number, 1);
   return key;
+}
+
+function writeUint64(to: Buffer, number: number, offset: number): void {
+  to.writeUInt32BE(Math.floor(number / 2 ** 32), offset);
+  to.writeUInt32BE(number % 2 ** 32, offset + 4);
 }
 
 /** Bounds of all keys of one kind, from `firstNumber` on. */
@@ -116,7 +124,7 @@ export function groupNumber(key: Buffer): number {
 
 export function encodeGroup(number: number, bytes: Uint8Array): Buffer {
   const value = Buffer.allocUnsafe(HEADER_BYTES + bytes.length);
-  value.writeBigUInt64BE(BigInt(number - 1), CHECKSUM_BYTES);
+  writeUint64(value, number - 1, CHECKSUM_BYTES);
   value.set(bytes, HEADER_BYTES);
   value.writeUInt32BE(checksum(number, value), 0);
   return value;
