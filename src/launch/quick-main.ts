@@ -28,11 +28,16 @@ const kind = KINDS.get(process.argv[2] ?? '') ?? 'client';
 const file = fileURLToPath(new URL(BUNDLE, import.meta.url));
 const compiledFile = `${file}.${kind}.${process.version}`;
 
-/**
- * Node.js 20 optimizes SQLite's largest functions after a few statements, which takes longer than the
- * rest of a replica's start. This budget defers the work until there is load, as later versions do.
- */
-if (process.version.startsWith('v20.')) setFlagsFromString('--wasm-tiering-budget=200000000');
+/** V8's flags change between versions, so these apply only to the version on which they were measured. */
+const NODE_20_FLAGS = [
+  // Optimizing SQLite's largest functions takes longer than the rest of a start. Defer that until there is load.
+  '--wasm-tiering-budget=200000000',
+  // V8 has more than four kinds of string. With the default of 4, encoders look up `charCodeAt` for every character.
+  '--max-valid-polymorphic-map-count=10',
+  // The same code makes the log's long-lived objects and the requests' short-lived ones, so V8 guesses lifetimes wrongly.
+  '--no-allocation-site-pretenuring',
+];
+if (process.version.startsWith('v20.')) for (const flag of NODE_20_FLAGS) setFlagsFromString(flag);
 
 function compiledBefore(): Buffer | undefined {
   try {
