@@ -26,6 +26,8 @@ const SHOWN_LENGTH = 24;
 export function readJson(text: string): Reading {
   // Most texts are plain words.
   if (!/^\s*(?:["{[\d-]|true|false|null)/.test(text)) return TEXT;
+  const plain = readPlainly(text);
+  if (plain !== null) return plain;
   const { error, loss } = look(text);
   let value: unknown;
   try {
@@ -35,6 +37,20 @@ export function readJson(text: string): Reading {
   }
   return loss === undefined ? { kind: 'value', value } : mistaken(text, loss);
 }
+
+/** Skips the slow search for losses if the text is as `JSON.stringify` writes it, and has few brackets and digits. */
+function readPlainly(text: string): Reading | null {
+  if (NEEDS_A_LOOK.test(text)) return null;
+  try {
+    const value: unknown = JSON.parse(text);
+    return JSON.stringify(value) === text ? { kind: 'value', value } : null;
+  } catch {
+    return null;
+  }
+}
+
+/** Matches a number that may be rounded, or enough brackets to exceed the limit on nesting. */
+const NEEDS_A_LOOK = new RegExp(`\\d{16}|^(?:[^[{]*[[{]){${LIMITS.nesting + 1}}`);
 
 const ONLY_BRACKETS = /^[\]}\s]+$/;
 

@@ -167,6 +167,7 @@ export class HttpConnection {
     }
     const ended = new RequestEnd();
     response.on('close', () => ended.abort());
+    await endOfInput();
     const answer = await service.answer({
       method,
       path,
@@ -199,6 +200,22 @@ export class HttpConnection {
     }
     return response.writeHead(answer.status, headers);
   }
+}
+
+let inputEnded: Promise<void> | null = null;
+
+/**
+ * Resolves once all readable sockets have been parsed. Their requests then pass each stage together, so the
+ * stage's code stays in the processor's caches. Nothing is sent to replicas before that moment anyway.
+ */
+function endOfInput(): Promise<void> {
+  inputEnded ??= new Promise((resolve) => {
+    setImmediate(() => {
+      inputEnded = null;
+      resolve();
+    });
+  });
+  return inputEnded;
 }
 
 /** Answers a CORS preflight from an allowed origin. Browsers send no token with a preflight. */
@@ -244,6 +261,8 @@ function headersOf(answer: HttpAnswer): Record<string, string> {
 
 /** Returns null for an oversized body. Such a body is drained, so that the client can receive the answer. */
 function readBody(request: IncomingMessage): Promise<Uint8Array | null> {
+  if (request.complete && !request.destroyed && request.readableLength <= LIMITS.httpBodyBytes)
+    return Promise.resolve((request.read() as Uint8Array | null) ?? new Uint8Array());
   return new Promise((resolve, reject) => {
     const pieces: Uint8Array[] = [];
     let size = 0;

@@ -143,8 +143,8 @@ export class Calls {
     const seen = this.#seenBy(request);
     const past = { prev: seen.prev, alternative: seen.alternative };
     const key = keyOf(request, seen);
-    const found = await this.#complete(call, key !== null);
-    if (found.kind === 'failed') return this.#failed(found, seen);
+    const found = call.operation.hasLookup ? await this.#complete(call, key !== null) : null;
+    if (found?.kind === 'failed') return this.#failed(found, seen);
     const identity = key ?? this.#numbers.next(seen.lane, seen.stamp);
     const answer = await this.#ask(call, {
       kind: 'client-update',
@@ -159,7 +159,7 @@ export class Calls {
       alternative: past.alternative,
       minCopies: options.minCopies,
       operation: call.operation.name,
-      args: found.args,
+      args: found?.args ?? call.args,
       user: call.user,
       timeoutMs: options.timeoutMs,
       ...durabilityOf(options),
@@ -188,8 +188,7 @@ export class Calls {
     hasKey: boolean,
   ): Promise<Failed | { readonly kind: 'looked-up'; readonly args: Arguments }> {
     const { operation, args, user } = call;
-    const { name, hasLookup } = operation;
-    if (!hasLookup) return { kind: 'looked-up', args };
+    const { name } = operation;
     try {
       this.#init.service.parse('update', name, args, user);
       return { kind: 'looked-up', args };

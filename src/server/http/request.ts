@@ -125,10 +125,11 @@ export function userOf(
 
 /** Settles like `work`, or rejects with UNAUTHORIZED as soon as the request's token ends. */
 export function whileAuthorized<Result>(
-  { signal }: HttpRequest,
+  { signal, visitor = null }: HttpRequest,
   work: Promise<Result>,
   { mayWrite }: { readonly mayWrite: boolean },
 ): Promise<Result> {
+  if (visitor === null) return work;
   return new Promise((resolve, reject) => {
     signal.addEventListener('abort', () => {
       const reason: unknown = signal.reason;
