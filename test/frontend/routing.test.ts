@@ -35,14 +35,32 @@ describe('routing at the front end', () => {
     expect([...firsts.values()].every((count) => count >= 60 && count <= 140)).to.equal(true);
   });
 
-  it('pairs the replica of its own process with any other, while that replica is up', () => {
+  const pairsBeside = (ownReplica: string, frontend: TestFrontend): string[] => {
+    Object.assign(frontend.state.self, { ownReplica });
+    const pairs = Array.from({ length: 30 }, (_, i) => pairAt(frontend, sessionOf(i)).join());
+    return [...new Set(pairs)];
+  };
+
+  it('gives all sessions one pair with its own replica, and each replica one partner', () => {
+    const owners = ['1', '2', '3', '4', '5'];
+    const pairs = owners
+      .flatMap((own) => pairsBeside(`rm-${own}`, new TestFrontend({ members: 5 })))
+      .map((pair) => pair.split(','));
+    expect(pairs.map(([first]) => first)).to.deep.equal(owners);
+    expect(pairs.map(([, second]) => second)).to.have.members(owners);
+  });
+
+  it('replaces its own replica, or the partner, while that replica is down', () => {
     const frontend = new TestFrontend({ members: 3 });
-    Object.assign(frontend.state.self, { ownReplica: 'rm-2' });
-    const pairs = () =>
-      new Set(Array.from({ length: 30 }, (_, i) => pairAt(frontend, sessionOf(i)).join()));
-    expect([...pairs()]).to.have.members(['2,1', '2,3']);
+    const [usual] = pairsBeside('rm-2', frontend);
+    const [partner, third] = usual === '2,1' ? [1, 3] : [3, 1];
     frontend.down(2);
-    expect([...pairs()]).to.have.members(['1,3', '3,1']);
+    expect(pairsBeside('rm-2', frontend)).to.deep.equal([`${partner},${third}`]);
+    frontend.up(2);
+    frontend.down(partner);
+    expect(pairsBeside('rm-2', frontend)).to.deep.equal([`2,${third}`]);
+    frontend.up(partner);
+    expect(pairsBeside('rm-2', frontend)).to.deep.equal([usual]);
   });
 
   it('moves only the sessions of a replica that is away, and back again', () => {

@@ -5,6 +5,7 @@ import type { Connection } from '../../src/ports/transport.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { ZERO_STAMP } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
+import { decodeFrame } from '../../src/wire/codec.js';
 import type { Message } from '../../src/wire/messages.js';
 
 describe('links', () => {
@@ -60,6 +61,29 @@ describe('links', () => {
     expect([links.isCongested(link), closed]).to.deep.equal([true, null]);
     bufferedBytes = 0;
     expect(links.isCongested(link)).to.equal(false);
+  });
+
+  it('send each peer its own messages, also if another peer gets some of the same', () => {
+    const [one, two] = [1, 2].map((serial): Message => ({ kind: 'cancel', requestIds: [serial] }));
+    const outboxes = [[one, two], [one, two], [one], [two], [two, one]] as Message[][];
+    const received = outboxes.map((messages) => {
+      const decoded: Message[] = [];
+      const id = links.add({
+        ...{
+          remote: 'peer',
+          bufferedBytes: 0,
+          onFrame() {},
+          onClose() {},
+          accepted() {},
+          close() {},
+        },
+        send: (frame) => void decoded.push(...decodeFrame(frame)),
+      });
+      for (const message of messages) links.send(id, message);
+      return decoded;
+    });
+    links.flush();
+    expect(received).to.deep.equal(outboxes);
   });
 
   it('queue nothing more on a connection that is cut off for what is queued', () => {
