@@ -1,4 +1,4 @@
-/** Decides which connections a listener admits, and logs those that it turns away. */
+/** Decides which connections a listener admits. */
 
 import { assert } from '../base/assert.js';
 
@@ -21,14 +21,12 @@ export interface AdmissionInit {
  */
 export class Admission<Guest> {
   readonly #init: AdmissionInit;
-  /** Newcomers with their arrival times, oldest first. */
-  readonly #newcomers = new Map<Guest, number>();
+  readonly #tickets = new Map<Guest, Ticket<Guest>>();
+  readonly #newcomers = new Line<Guest>();
   /** Newcomers that wait for an answer have no deadline. */
-  readonly #waiting = new Set<Guest>();
-  /** Accepted guests with their addresses. */
-  readonly #accepted = new Map<Guest, string>();
-  /** Idle guests with the times of their last answers, oldest first. */
-  readonly #idle = new Map<Guest, number>();
+  readonly #waiting = new Line<Guest>();
+  readonly #accepted = new Line<Guest>();
+  readonly #idle = new Line<Guest>();
   readonly #placesTaken = new Map<string, number>();
 
   constructor(init: AdmissionInit) {
@@ -37,7 +35,7 @@ export class Admission<Guest> {
   }
 
   get size(): number {
-    return this.#newcomers.size + this.#waiting.size + this.#accepted.size + this.#idle.size;
+    return this.#tickets.size;
   }
 
   /** True when no more guests can be accepted. */
@@ -45,34 +43,45 @@ export class Admission<Guest> {
     return this.#accepted.size >= this.#init.capacity - this.#init.reserve;
   }
 
-  get hasNewcomers(): boolean {
-    return this.#newcomers.size > 0;
+  /** Whether any guest is a newcomer or idle. */
+  get hasDeadlines(): boolean {
+    return this.#newcomers.size + this.#idle.size > 0;
   }
 
-  get idle(): ReadonlyMap<Guest, number> {
-    return this.#idle;
+  /** Returns the idle guests with the times of their last answers. */
+  listIdle(): (readonly [Guest, number])[] {
+    const idle: (readonly [Guest, number])[] = [];
+    for (let ticket = this.#idle.first; ticket !== null; ticket = ticket.next) {
+      idle.push([ticket.guest, ticket.sinceMs]);
+    }
+    return idle;
   }
 
   isAccepted(guest: Guest): boolean {
-    return this.#accepted.has(guest);
+    return this.#tickets.get(guest)?.line === this.#accepted;
   }
 
   /** Adds a newcomer. Returns the guest to evict for it, or null. */
   arrive(guest: Guest, nowMs: number): Guest | null {
     const oldest = this.size < this.#init.capacity ? null : this.#nextToEvict();
     if (oldest !== null) this.leave(oldest);
-    this.#newcomers.set(guest, nowMs);
+    const line = this.#newcomers;
+    const ticket = { guest, line, sinceMs: nowMs, place: '', previous: null, next: null };
+    this.#tickets.set(guest, ticket);
+    line.add(ticket);
     return oldest;
   }
 
-  /** A newcomer has asked for something, and has all the time that the answer takes. */
+  /** Suspends the deadline of a newcomer while its answer is prepared. */
   wait(guest: Guest): void {
-    if (this.#newcomers.delete(guest)) this.#waiting.add(guest);
+    const ticket = this.#tickets.get(guest);
+    if (ticket?.line === this.#newcomers) this.#move(ticket, this.#waiting);
   }
 
   /** Restarts the deadline, within which the guest must read the answer. */
   endWait(guest: Guest, nowMs: number): void {
-    if (this.#waiting.delete(guest)) this.#newcomers.set(guest, nowMs);
+    const ticket = this.#tickets.get(guest);
+    if (ticket?.line === this.#waiting) this.#move(ticket, this.#newcomers, nowMs);
   }
 
   /** True if no further guest from this address can be accepted. */
@@ -83,101 +92,103 @@ export class Admission<Guest> {
 
   /** Accepts a newcomer. Returns false if the listener or the address has reached its limit. */
   accept(guest: Guest, place = ''): boolean {
-    if (this.#accepted.has(guest)) return true;
-    if (this.isFullFor(place) || !this.#newcomers.delete(guest)) return false;
-    this.#accepted.set(guest, place);
+    const ticket = this.#tickets.get(guest);
+    if (ticket?.line === this.#accepted) return true;
+    if (ticket?.line !== this.#newcomers || this.isFullFor(place)) return false;
+    this.#move(ticket, this.#accepted);
+    ticket.place = place;
     this.#placesTaken.set(place, (this.#placesTaken.get(place) ?? 0) + 1);
     return true;
   }
 
   /** Makes a guest idle, which frees its slot among the accepted guests. */
   rest(guest: Guest, nowMs: number): void {
-    if (this.leave(guest)) this.#idle.set(guest, nowMs);
+    const ticket = this.#tickets.get(guest);
+    if (ticket !== undefined) this.#move(ticket, this.#idle, nowMs);
   }
 
   /** Makes a guest a newcomer again. A newcomer keeps its deadline. */
   renew(guest: Guest, nowMs: number): void {
-    if (!this.#newcomers.has(guest) && this.leave(guest)) this.#newcomers.set(guest, nowMs);
+    const ticket = this.#tickets.get(guest);
+    if (ticket !== undefined && ticket.line !== this.#newcomers)
+      this.#move(ticket, this.#newcomers, nowMs);
   }
 
-  /** Removes a guest. Returns false if the guest had already left. */
-  leave(guest: Guest): boolean {
-    const place = this.#accepted.get(guest);
-    if (place === undefined) {
-      return (
-        this.#idle.delete(guest) || this.#newcomers.delete(guest) || this.#waiting.delete(guest)
-      );
-    }
-    this.#accepted.delete(guest);
-    const left = (this.#placesTaken.get(place) ?? 0) - 1;
-    if (left > 0) this.#placesTaken.set(place, left);
-    else this.#placesTaken.delete(place);
-    return true;
+  /** Removes a guest, unless it has already left. */
+  leave(guest: Guest): void {
+    const ticket = this.#tickets.get(guest);
+    if (ticket === undefined) return;
+    this.#tickets.delete(guest);
+    this.#leaveLine(ticket);
   }
 
   /** Takes out the newcomers whose time is up, oldest first. */
   takeOverdue(nowMs: number): Guest[] {
     const overdue: Guest[] = [];
-    for (const [guest, sinceMs] of this.#newcomers) {
-      if (nowMs - sinceMs < this.#init.patienceMs) break;
-      overdue.push(guest);
-      this.#newcomers.delete(guest);
+    for (;;) {
+      const { first } = this.#newcomers;
+      if (first === null || nowMs - first.sinceMs < this.#init.patienceMs) return overdue;
+      overdue.push(first.guest);
+      this.leave(first.guest);
     }
-    return overdue;
+  }
+
+  #move(ticket: Ticket<Guest>, to: Line<Guest>, sinceMs = ticket.sinceMs): void {
+    this.#leaveLine(ticket);
+    ticket.sinceMs = sinceMs;
+    to.add(ticket);
+  }
+
+  #leaveLine(ticket: Ticket<Guest>): void {
+    const { line, place } = ticket;
+    line.remove(ticket);
+    if (line !== this.#accepted) return;
+    const left = (this.#placesTaken.get(place) ?? 0) - 1;
+    if (left > 0) this.#placesTaken.set(place, left);
+    else this.#placesTaken.delete(place);
   }
 
   #nextToEvict(): Guest | null {
     // Idle guests must not squeeze newcomers out of the reserve.
-    if (this.#newcomers.size + this.#waiting.size < this.#init.reserve) {
-      for (const guest of this.#idle.keys()) return guest;
-    }
-    for (const guest of this.#newcomers.keys()) return guest;
-    for (const guest of this.#waiting) return guest;
-    return null;
+    const isReserveFree = this.#newcomers.size + this.#waiting.size < this.#init.reserve;
+    const idle = isReserveFree ? this.#idle.first : null;
+    return (idle ?? this.#newcomers.first ?? this.#waiting.first)?.guest ?? null;
   }
 }
 
-/** The kinds, and how many of them are called when they are counted. */
-const NUISANCES = {
-  silent: 'connections that sent no hello in time',
-  evicted: 'connections without hello that had to make room',
-  'foreign-page': 'connections of pages of other hosts',
-  unprotected: 'requests from a proxy to this front end without tokens',
-  'no-tls': 'connections without proper TLS',
-  'no-certificate': 'connections without a certificate that is trusted',
-  full: 'connections refused at the connection limit',
-  'not-http': 'connections that sent neither HTTP nor WebSocket',
-  'bad-upgrade': 'malformed WebSocket requests',
-  text: 'text frames',
-  'bad-frame': 'broken or too large frames',
-  'long-hello': 'connections that sent too much before a hello',
-  'slow-reader': 'connections closed because they do not read',
-  'accept-failed': 'connections that could not be accepted',
-} as const;
+/** A guest's place in one of the lines. */
+interface Ticket<Guest> {
+  readonly guest: Guest;
+  line: Line<Guest>;
+  /** When a newcomer or an idle guest entered its line. */
+  sinceMs: number;
+  /** The address of an accepted guest. */
+  place: string;
+  previous: Ticket<Guest> | null;
+  next: Ticket<Guest> | null;
+}
 
-export type Nuisance = keyof typeof NUISANCES;
+/** Guests in order of entry, as a linked list. Each HTTP request changes lines three times, which is slow with Maps. */
+class Line<Guest> {
+  size = 0;
+  first: Ticket<Guest> | null = null;
+  #last: Ticket<Guest> | null = null;
 
-/** Logs the first bad connection of each kind in a period and counts the rest, so that peers cannot flood the log. */
-export class NuisanceReporter {
-  readonly #log: (what: string) => void;
-  readonly #counts = new Map<Nuisance, number>();
-
-  constructor(log: (what: string) => void) {
-    this.#log = log;
+  add(ticket: Ticket<Guest>): void {
+    ticket.line = this;
+    ticket.previous = this.#last;
+    ticket.next = null;
+    if (this.#last === null) this.first = ticket;
+    else this.#last.next = ticket;
+    this.#last = ticket;
+    this.size++;
   }
 
-  /** `what` describes the incident and names the peer. */
-  report(kind: Nuisance, what: string): void {
-    const before = this.#counts.get(kind) ?? 0;
-    this.#counts.set(kind, before + 1);
-    if (before === 0) this.#log(what);
-  }
-
-  /** Logs how many incidents of each kind were left out. */
-  endPeriod(): void {
-    for (const [kind, count] of this.#counts) {
-      if (count > 1) this.#log(`${count - 1} more ${NUISANCES[kind]}`);
-    }
-    this.#counts.clear();
+  remove({ previous, next }: Ticket<Guest>): void {
+    if (previous === null) this.first = next;
+    else previous.next = next;
+    if (next === null) this.#last = previous;
+    else next.previous = previous;
+    this.size--;
   }
 }

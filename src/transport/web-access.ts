@@ -4,7 +4,7 @@ import type { IncomingMessage } from 'node:http';
 import { BlockList, isIP } from 'node:net';
 import type { WebPolicy } from '../ports/transport.js';
 import { isLoopbackHost, parseUrl } from './address.js';
-import type { Nuisance } from './admission.js';
+import type { Nuisance } from './nuisances.js';
 import { closeMessage } from './words.js';
 
 const PROXY_HEADERS = [

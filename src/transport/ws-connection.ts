@@ -8,7 +8,7 @@ import type { SecureContextOptions } from 'node:tls';
 import { WebSocket } from 'ws';
 import { LIMITS } from '../base/limits.js';
 import type { CloseReason, Connection } from '../ports/transport.js';
-import type { Nuisance } from './admission.js';
+import type { Nuisance } from './nuisances.js';
 import type { Pulse } from './heartbeat.js';
 import { expectFits, type TransportLimits } from './limits.js';
 import {

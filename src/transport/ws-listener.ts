@@ -12,7 +12,7 @@ import { FatalError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { Listener, ListenInit } from '../ports/transport.js';
 import { ADDRESS_FORM, formatAddress, parseAddress } from './address.js';
-import { Admission, type Nuisance, NuisanceReporter } from './admission.js';
+import { Admission } from './admission.js';
 import type { Heartbeat } from './heartbeat.js';
 import {
   answerSocket,
@@ -23,6 +23,7 @@ import {
 } from './http.js';
 import { type Lane, Lanes, LANES_HEADER, LANES_VERSION } from './lanes.js';
 import type { TransportLimits } from './limits.js';
+import { type Nuisance, NuisanceReporter } from './nuisances.js';
 import { certificateTrouble, createTlsServer, type TlsAccess } from './tls.js';
 import { proxyHostOf, WebAccess } from './web-access.js';
 import { describeListenError, errorCodeOf, isUnansweredName } from './words.js';
@@ -405,7 +406,7 @@ export class WebSocketListener implements Listener {
     this.#sweepTimer = null;
     const { helloMs, httpIdleMs } = this.#limits;
     const nowMs = performance.now();
-    for (const [guest, sinceMs] of this.#admission.idle) {
+    for (const [guest, sinceMs] of this.#admission.listIdle()) {
       if (guest.http?.hasPartialHeader === true) this.#admission.renew(guest, nowMs);
       else if (nowMs - sinceMs >= httpIdleMs) guest.socket.destroy();
     }
@@ -415,7 +416,7 @@ export class WebSocketListener implements Listener {
       turnAway(guest, `no hello within ${helloMs} ms`);
     }
     this.#nuisances.endPeriod();
-    if (this.#admission.hasNewcomers || this.#admission.idle.size > 0) this.#sweepSoon();
+    if (this.#admission.hasDeadlines) this.#sweepSoon();
   }
 
   #nameOf(socket: Duplex): string {

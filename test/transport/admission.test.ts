@@ -59,6 +59,23 @@ describe('Admission', () => {
     expect(admission.size).to.equal(1);
   });
 
+  it('evicts the longest idle guest, and gives each request a new deadline', () => {
+    const admission = open();
+    for (const guest of ['a', 'b', 'c', 'd']) admission.arrive(guest, 0);
+    for (const [at, guest] of ['c', 'a', 'd', 'b'].entries()) {
+      expect(admission.accept(guest)).to.equal(true);
+      admission.rest(guest, at);
+    }
+    admission.renew('a', 50);
+    admission.renew('a', 90);
+    expect(admission.arrive('e', 95)).to.equal('c');
+    expect(admission.listIdle()).to.deep.equal([
+      ['d', 2],
+      ['b', 3],
+    ]);
+    expect([admission.takeOverdue(149), admission.takeOverdue(150)]).to.deep.equal([[], ['a']]);
+  });
+
   it('keeps its bounds whatever comes, and evicts newcomers in order of arrival', () => {
     const step = fc.oneof(
       fc.constant({ kind: 'arrive' as const }),

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { formatAddress, parseAddress } from '../../src/transport/address.js';
-import { NuisanceReporter } from '../../src/transport/admission.js';
+import { NuisanceReporter } from '../../src/transport/nuisances.js';
 import {
   closeMessage,
   describeDialError,

@@ -1,0 +1,46 @@
+/** Logs the connections that a listener turns away, without letting them flood the log. */
+
+/** The kinds, and how many of them are called when they are counted. */
+const NUISANCES = {
+  silent: 'connections that sent no hello in time',
+  evicted: 'connections without hello that had to make room',
+  'foreign-page': 'connections of pages of other hosts',
+  unprotected: 'requests from a proxy to this front end without tokens',
+  'no-tls': 'connections without proper TLS',
+  'no-certificate': 'connections without a certificate that is trusted',
+  full: 'connections refused at the connection limit',
+  'not-http': 'connections that sent neither HTTP nor WebSocket',
+  'bad-upgrade': 'malformed WebSocket requests',
+  text: 'text frames',
+  'bad-frame': 'broken or too large frames',
+  'long-hello': 'connections that sent too much before a hello',
+  'slow-reader': 'connections closed because they do not read',
+  'accept-failed': 'connections that could not be accepted',
+} as const;
+
+export type Nuisance = keyof typeof NUISANCES;
+
+/** Logs the first bad connection of each kind in a period and counts the rest, so that peers cannot flood the log. */
+export class NuisanceReporter {
+  readonly #log: (what: string) => void;
+  readonly #counts = new Map<Nuisance, number>();
+
+  constructor(log: (what: string) => void) {
+    this.#log = log;
+  }
+
+  /** `what` describes the incident and names the peer. */
+  report(kind: Nuisance, what: string): void {
+    const before = this.#counts.get(kind) ?? 0;
+    this.#counts.set(kind, before + 1);
+    if (before === 0) this.#log(what);
+  }
+
+  /** Logs how many incidents of each kind were left out. */
+  endPeriod(): void {
+    for (const [kind, count] of this.#counts) {
+      if (count > 1) this.#log(`${count - 1} more ${NUISANCES[kind]}`);
+    }
+    this.#counts.clear();
+  }
+}
