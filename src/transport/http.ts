@@ -7,9 +7,11 @@ import { IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { HearsayError } from '../base/errors.js';
+import { indexOrEnd } from '../base/index-or-end.js';
 import { LIMITS } from '../base/limits.js';
 import { RequestEnd } from '../base/request-signal.js';
-import type { HttpAnswer, HttpService, ListenInit } from '../ports/transport.js';
+import type { HttpAnswer, HttpRequest, HttpService, ListenInit } from '../ports/transport.js';
+import { Waves } from './waves.js';
 
 const plain = (status: number, body: string): HttpAnswer => ({
   status,
@@ -23,6 +25,8 @@ const FAILED = plain(500, 'the request failed; see the log of this process');
 
 /** The pause between life signs in a stream. Some proxies close a connection after half a minute of silence. */
 const LIFE_MS = 15_000;
+
+const requestWaves = new Waves();
 
 /** The listener's handlers for HTTP. */
 export interface HttpSide {
@@ -110,16 +114,18 @@ export class HttpConnection {
   #begin(response: ServerResponse): void {
     const { req: request } = response;
     const { service, onFailure } = this.#side;
-    const path = pathOf(request.url ?? '/');
+    const { path, query } = targetOf(request.url ?? '/');
+    const ended = new RequestEnd();
     this.#deadlines.begin();
-    response.on('finish', () => {
+    response.on('close', () => {
+      ended.abort();
       // Node discards the rest of an unread body, which must still arrive within the deadline.
       if (request.complete) this.#next();
       else request.on('end', () => this.#next());
     });
     const answered =
       service !== null && isUnder(path, service)
-        ? this.#askService(response, path, service)
+        ? this.#askService(response, service, { path, query }, ended)
         : this.#askEndpoint(response, path);
     answered.catch((error: unknown) => {
       onFailure(`${request.method} ${path}`, error);
@@ -152,9 +158,14 @@ export class HttpConnection {
     this.#writeHead(response, answer).end(answer.body);
   }
 
-  async #askService(response: ServerResponse, path: string, service: HttpService): Promise<void> {
+  async #askService(
+    response: ServerResponse,
+    service: HttpService,
+    { path, query }: Target,
+    ended: RequestEnd,
+  ): Promise<void> {
     const { req: request } = response;
-    const { method = 'GET', url = '', headers } = request;
+    const { method = 'GET', headers } = request;
     const origin = this.#side.allowedOriginOf(request);
     const objection = this.#side.objectionTo(request);
     if (method === 'OPTIONS' && 'access-control-request-method' in headers) {
@@ -165,13 +176,11 @@ export class HttpConnection {
       this.#writeHead(response, answer, origin).end(answer.body);
       return;
     }
-    const ended = new RequestEnd();
-    response.on('close', () => ended.abort());
-    await endOfInput();
+    await requestWaves.join();
     const answer = await service.answer({
       method,
       path,
-      query: /\?([^#]*)/.exec(url)?.[1] ?? '',
+      query,
       headers,
       objection,
       signal: ended,
@@ -202,22 +211,6 @@ export class HttpConnection {
   }
 }
 
-let inputEnded: Promise<void> | null = null;
-
-/**
- * Resolves once all readable sockets have been parsed. Their requests then pass each stage together, so the
- * stage's code stays in the processor's caches. Nothing is sent to replicas before that moment anyway.
- */
-function endOfInput(): Promise<void> {
-  inputEnded ??= new Promise((resolve) => {
-    setImmediate(() => {
-      inputEnded = null;
-      resolve();
-    });
-  });
-  return inputEnded;
-}
-
 /** Answers a CORS preflight from an allowed origin. Browsers send no token with a preflight. */
 const preflight = ({ headers }: IncomingMessage): HttpAnswer => ({
   ...plain(200, 'allowed'),
@@ -228,15 +221,20 @@ const preflight = ({ headers }: IncomingMessage): HttpAnswer => ({
   },
 });
 
-/** Returns the path without query and trailing slashes. Proxies may send an absolute URL. */
-const pathOf = (url: string): string =>
-  url
-    .replace(/^https?:\/\/[^/?]*/i, '')
-    .replace(/[?#].*$/, '')
-    .replace(/(?<!\/)\/+$/, '') || '/';
+type Target = Pick<HttpRequest, 'path' | 'query'>;
+
+/** Splits a request's URL, and drops the path's trailing slashes. Proxies may send an absolute URL. */
+function targetOf(url: string): Target {
+  const relative = url[0] === '/' ? url : url.replace(/^https?:\/\/[^/?]*/i, '');
+  const target = relative.slice(0, indexOrEnd(relative, '#'));
+  const queryAt = indexOrEnd(target, '?');
+  let end = queryAt;
+  while (target[end - 1] === '/') end--;
+  return { path: target.slice(0, end) || '/', query: target.slice(queryAt + 1) };
+}
 
 const isUnder = (path: string, { path: own }: HttpService): boolean =>
-  path === own || path.startsWith(`${own}/`);
+  path.startsWith(own) && (path.length === own.length || path[own.length] === '/');
 
 /** Answers on a bare socket and closes it, after an unreadable request or a refused upgrade. */
 export function answerSocket(socket: Duplex, status: number, words: string): void {

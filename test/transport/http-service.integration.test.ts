@@ -47,6 +47,20 @@ describe('the HTTP service of a listener', () => {
     expect(elsewhere.status).to.equal(404);
   });
 
+  it('gets the path and query of any form of URL', async () => {
+    const targets = {
+      '/v1/a//?b=/?c#d': '"/v1/a","b=/?c"',
+      '/v1/a#b?c': '"/v1/a",""',
+      'HTTP://proxy.example:80/v1/?a': '"/v1","a"',
+    };
+    for (const [target, expected] of Object.entries(targets)) {
+      const peer = await RawPeer.connect(listener.address);
+      peer.socket.write(`GET ${target} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`);
+      await eventually(() => peer.isClosed, target);
+      expect(peer.text).to.include(`["GET",${expected},""]`);
+    }
+  });
+
   it('is told that a page of another host asks', async () => {
     answer = async ({ objection }) => json(objection);
     const headers = { Origin: 'https://shop.example' };
