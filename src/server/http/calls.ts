@@ -169,7 +169,7 @@ export class Calls {
     // If the result was freed long ago, so was its position in the order.
     if (answer.repeated !== true) forgetClosed(seen, past, answer.timestamp);
     learn(seen, answer.timestamp, answer.alternative);
-    seen.stamp = [answer.latest, identity.stamp].reduce(laterStamp, seen.stamp);
+    seen.stamp = laterStamp(seen.stamp, laterStamp(answer.latest, identity.stamp));
     const { result, copies, repeated } = answer;
     const done = { result: result ?? null, copies, ...(repeated === true ? { repeated } : {}) };
     return jsonAnswer(done, this.#headersFor(seen));

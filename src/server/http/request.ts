@@ -1,6 +1,7 @@
 /** Reads an HTTP request: its options, its user and its arguments. The transport has already checked the token. */
 
 import { HearsayError } from '../../base/errors.js';
+import { indexOrEnd } from '../../base/index-or-end.js';
 import { LIMITS } from '../../base/limits.js';
 import type { HttpRequest } from '../../ports/transport.js';
 import { alternatives, show } from '../../service/messages.js';
@@ -28,21 +29,9 @@ const LEVELS: readonly string[] = ['auto', 'causal', 'fresh'] satisfies Consiste
 
 /** Reads `user=42&consistency=fresh`. Throws HearsayError INVALID. */
 export function readOptions(query: string, allowed: readonly (keyof HttpOptions)[]): HttpOptions {
-  const given = new Map<string, string>();
-  for (const pair of query.split('&')) {
-    if (pair === '') continue;
-    const equals = pair.indexOf('=');
-    const name = equals < 0 ? pair : pair.slice(0, equals);
-    if (!allowed.some((each) => each === name)) {
-      const message = `there is no option ${show(name)} here; ${alternatives(name, allowed)}`;
-      const where = allowed.includes('args') ? 'args, as args={"key":"value"}' : 'the body';
-      throw new HearsayError('INVALID', `${message}; arguments are JSON in ${where}`);
-    }
-    if (given.has(name)) throw new HearsayError('INVALID', `${name} is given twice`);
-    given.set(name, decoded(name, pair.slice(name.length + 1)));
-  }
-  const user = given.get('user') ?? '';
-  const consistency = given.get('consistency') ?? 'auto';
+  const given = givenIn(query, allowed);
+  const user = given.user ?? '';
+  const consistency = given.consistency ?? 'auto';
   if (user.length > LIMITS.stringLength) {
     throw new HearsayError('TOO_LARGE', `user is longer than ${LIMITS.stringLength} characters`);
   }
@@ -53,13 +42,34 @@ export function readOptions(query: string, allowed: readonly (keyof HttpOptions)
   return {
     user,
     consistency: consistency as Consistency,
-    timeoutMs: wholeIn(given, 'timeoutMs', LIMITS.timeoutMs) ?? 10_000,
-    minCopies: wholeIn(given, 'minCopies', 2) ?? 1,
-    minZones: wholeIn(given, 'minZones', 2) ?? 1,
-    copies: wholeIn(given, 'copies', 2) ?? 2,
-    args: given.get('args') ?? '',
-    lastEventId: given.get('lastEventId') ?? '',
+    timeoutMs: whole('timeoutMs', given.timeoutMs, LIMITS.timeoutMs) ?? 10_000,
+    minCopies: whole('minCopies', given.minCopies, 2) ?? 1,
+    minZones: whole('minZones', given.minZones, 2) ?? 1,
+    copies: whole('copies', given.copies, 2) ?? 2,
+    args: given.args ?? '',
+    lastEventId: given.lastEventId ?? '',
   };
+}
+
+type GivenOptions = Partial<Record<keyof HttpOptions, string>>;
+
+function givenIn(query: string, allowed: readonly (keyof HttpOptions)[]): GivenOptions {
+  const given: GivenOptions = {};
+  for (let start = 0, end = 0; start < query.length; start = end + 1) {
+    end = indexOrEnd(query, '&', start);
+    const pair = query.slice(start, end);
+    if (pair === '') continue;
+    const written = pair.slice(0, indexOrEnd(pair, '='));
+    const name = allowed.find((each) => each === written);
+    if (name === undefined) {
+      const message = `there is no option ${show(written)} here; ${alternatives(written, allowed)}`;
+      const where = allowed.includes('args') ? 'args, as args={"key":"value"}' : 'the body';
+      throw new HearsayError('INVALID', `${message}; arguments are JSON in ${where}`);
+    }
+    if (name in given) throw new HearsayError('INVALID', `${name} is given twice`);
+    given[name] = decoded(name, pair.slice(name.length + 1));
+  }
+  return given;
 }
 
 function decoded(name: string, text: string): string {
@@ -72,8 +82,7 @@ function decoded(name: string, text: string): string {
   }
 }
 
-function wholeIn(given: ReadonlyMap<string, string>, name: string, most: number): number | null {
-  const text = given.get(name);
+function whole(name: string, text: string | undefined, most: number): number | null {
   if (text === undefined) return null;
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= 1 && value <= most) return value;
@@ -81,9 +90,8 @@ function wholeIn(given: ReadonlyMap<string, string>, name: string, most: number)
   throw new HearsayError('INVALID', message);
 }
 
-/** The arguments in a body; an empty one has none. Throws HearsayError INVALID or TOO_LARGE. */
-export async function readArguments(request: HttpRequest): Promise<Arguments> {
-  const bytes = await request.readBody();
+/** The arguments in a body; an empty one has none. Throws HearsayError INVALID, or TOO_LARGE for null. */
+export function readArguments(bytes: Uint8Array | null): Arguments {
   if (bytes === null) {
     const message = `the body is larger than the ${LIMITS.httpBodyBytes} bytes that are allowed`;
     throw new HearsayError('TOO_LARGE', message);
@@ -125,11 +133,10 @@ export function userOf(
 
 /** Settles like `work`, or rejects with UNAUTHORIZED as soon as the request's token ends. */
 export function whileAuthorized<Result>(
-  { signal, visitor = null }: HttpRequest,
+  { signal }: HttpRequest,
   work: Promise<Result>,
   { mayWrite }: { readonly mayWrite: boolean },
 ): Promise<Result> {
-  if (visitor === null) return work;
   return new Promise((resolve, reject) => {
     signal.addEventListener('abort', () => {
       const reason: unknown = signal.reason;

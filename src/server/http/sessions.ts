@@ -6,6 +6,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { isSessionId, parseOrigin, type SessionId } from '../../base/ids.js';
+import { indexOrEnd } from '../../base/index-or-end.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Random } from '../../base/random.js';
 import { learn, type Past } from '../../frontend/past.js';
@@ -29,10 +30,6 @@ export interface Seen extends Past {
 }
 
 const FORM = /^([\w.?-]{1,64})\/([\d.]+)\/(\d{1,3})\/([^/]*)(?:\/([^/]*))?$/;
-
-const WHOLE = /^(?:0|[1-9]\d{0,15})$/;
-
-const STAMP = /^(0|[1-9]\d{0,15})\.(0|[1-9]\d{0,15})$/;
 
 export const nothingSeen = (): Seen => ({
   prev: VectorTimestamp.zero,
@@ -86,33 +83,45 @@ const stampText = ({ physicalMs, logical }: Stamp): string => `${physicalMs}.${l
 
 /** Returns null if the text is not a stamp. */
 function readStamp(text: string): Stamp | null {
-  const parts = STAMP.exec(text);
-  if (parts === null) return null;
-  const stamp = { physicalMs: Number(parts[1]), logical: Number(parts[2]) };
-  return stamp.physicalMs <= PHYSICAL_MAX_MS && stamp.logical < 2 ** 32 ? stamp : null;
+  const dot = indexOrEnd(text, '.');
+  const physicalMs = wholeIn(text, 0, dot, PHYSICAL_MAX_MS);
+  const logical = wholeIn(text, dot + 1, text.length, 2 ** 32 - 1);
+  return physicalMs === null || logical === null ? null : { physicalMs, logical };
 }
 
 function timestampText(timestamp: VectorTimestamp): string {
   let text = '';
-  for (const [origin, count] of timestamp) text += `${text === '' ? '' : '+'}${origin}:${count}`;
+  for (let index = 0; index < timestamp.size; index++) {
+    text += `${index === 0 ? '' : '+'}${timestamp.originAt(index)}:${timestamp.countAt(index)}`;
+  }
   return text;
 }
 
-/** Scans the text in place, because every request brings two timestamps and `split` is slow. */
-function readTimestamp(text: string, whole: string): VectorTimestamp {
+function readTimestamp(text: string, header: string): VectorTimestamp {
   const entries: FlatEntries = [];
   for (let start = 0, end = 0; end < text.length; start = end + 1) {
-    const plus = text.indexOf('+', start);
-    const colon = text.indexOf(':', start);
-    end = plus < 0 ? text.length : plus;
+    end = indexOrEnd(text, '+', start);
+    const colon = indexOrEnd(text, ':', start);
     const origin = parseOrigin(text.slice(start, colon));
-    const digits = text.slice(colon + 1, end);
-    const count = Number(digits);
-    const isEntry = colon >= 0 && origin !== null && WHOLE.test(digits);
-    if (!isEntry || !Number.isSafeInteger(count)) throw notGiven(whole);
+    const count = wholeIn(text, colon + 1, end, Number.MAX_SAFE_INTEGER);
+    if (origin === null || count === null) throw notGiven(header);
     entries.push(origin, count);
   }
   return VectorTimestamp.from(entries);
+}
+
+const ZERO = '0'.charCodeAt(0);
+
+/** Reads digits without a leading zero. Returns null for any other text, and for a number above `most`. */
+function wholeIn(text: string, start: number, end: number, most: number): number | null {
+  if (start >= end || (text.charCodeAt(start) === ZERO && end > start + 1)) return null;
+  let value = 0;
+  for (let at = start; at < end; at++) {
+    const digit = text.charCodeAt(at) - ZERO;
+    value = 10 * value + digit;
+    if (digit < 0 || digit > 9 || value > most) return null;
+  }
+  return value;
 }
 
 const refuse = (text: string): never => {
@@ -198,7 +207,7 @@ export class UpdateNumbers {
     // A stamp by a clock that was ahead would make replicas reject all later updates of the lane.
     if (lane.given.physicalMs - timeMs > LIMITS.stampAheadMs) lane.given = ZERO_STAMP;
     lane.n++;
-    lane.given = nextStamp([seen, latest].reduce(laterStamp, lane.given), clockMs);
+    lane.given = nextStamp(laterStamp(lane.given, laterStamp(seen, latest)), clockMs);
     const { session, n, given: stamp, answered } = lane;
     return { session, n, stamp, answered };
   }

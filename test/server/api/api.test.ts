@@ -227,7 +227,9 @@ describe('the HTTP service of a front end', () => {
   it('ends a waiting update with its token, and leaves the outcome open', async () => {
     const token = new AbortController();
     frontend.ask = () =>
-      new Promise(() => token.abort(new HearsayError('UNAUTHORIZED', 'revoked')));
+      new Promise(() =>
+        setImmediate(() => token.abort(new HearsayError('UNAUTHORIZED', 'revoked'))),
+      );
     const update = async () =>
       (await ask(apiOf('kv'), '/v1/update/set', { body: {}, signal: token.signal })).body;
     expect(await update()).to.include('"revoked","definite":false');

@@ -51,7 +51,13 @@ describe('what a session over HTTP has seen', () => {
     expect(() => readSeen('cluster-2', text)).to.throw(
       /belongs to cluster cluster-1.*leave it out/,
     );
-    const wrong = ['x', text.replace('12', '-1'), text.replace('12', '9007199254740993')];
+    const counts = ['', '-1', '012', '1e3', '1:2', '9007199254740993'];
+    const stamps = ['', '.', '.05', '.5.5', '.4294967296'];
+    const wrong = [
+      'x',
+      ...counts.map((count) => text.replace('12', count)),
+      ...stamps.map((logical) => text.replace('.5/', `${logical}/`)),
+    ];
     for (const each of [...wrong, text.replace('rm-1.', 'RM-1.'), `${text}/`, text.slice(12)]) {
       expect(codeOf(each), each).to.equal('INVALID');
     }
