@@ -26,31 +26,68 @@ const SHOWN_LENGTH = 24;
 export function readJson(text: string): Reading {
   // Most texts are plain words.
   if (!/^\s*(?:["{[\d-]|true|false|null)/.test(text)) return TEXT;
-  const plain = readPlainly(text);
-  if (plain !== null) return plain;
+  const members = countPlainMembers(text);
+  const value = members === null ? undefined : parsed(text);
+  // A repeated name is the only way for a member to get lost.
+  if (value !== undefined && membersOf(value) === members) return { kind: 'value', value };
+  return readCarefully(text);
+}
+
+function readCarefully(text: string): Reading {
   const { error, loss } = look(text);
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
+  const value = parsed(text);
+  if (value === undefined)
     return error === undefined ? TEXT : mistaken(text, { ...error, quotable: text });
-  }
   return loss === undefined ? { kind: 'value', value } : mistaken(text, loss);
 }
 
-/** Skips the slow search for losses if the text is as `JSON.stringify` writes it, and has few brackets and digits. */
-function readPlainly(text: string): Reading | null {
-  if (NEEDS_A_LOOK.test(text)) return null;
+/** Returns undefined if the text is not JSON. */
+function parsed(text: string): unknown {
   try {
-    const value: unknown = JSON.parse(text);
-    return JSON.stringify(value) === text ? { kind: 'value', value } : null;
+    return JSON.parse(text);
   } catch {
-    return null;
+    return undefined;
   }
 }
 
-/** Matches a number that may be rounded, or enough brackets to exceed the limit on nesting. */
-const NEEDS_A_LOOK = new RegExp(`\\d{16}|^(?:[^[{]*[[{]){${LIMITS.nesting + 1}}`);
+/** A double keeps every decimal number with this many digits. */
+const EXACT_DIGITS = 15;
+
+/**
+ * Counts the members of all objects in a JSON text, much faster than `look`. Returns null if the text is too deep, or
+ * has a number with an exponent or with too many digits.
+ */
+function countPlainMembers(text: string): number | null {
+  let members = 0;
+  let depth = 0;
+  let digits = 0;
+  for (let at = 0; at < text.length; at++) {
+    const character = text.charAt(at);
+    if (character >= '0' && character <= '9') digits++;
+    else if (digits > 0 && (character === 'e' || character === 'E')) return null;
+    else if (character !== '.') digits = 0;
+    if (character === '"') at = closingQuote(text, at);
+    else if (character === ':') members++;
+    else if (character === '{' || character === '[') depth++;
+    else if (character === '}' || character === ']') depth--;
+    if (digits > EXACT_DIGITS || depth > LIMITS.nesting) return null;
+  }
+  return members;
+}
+
+function closingQuote(text: string, opening: number): number {
+  let at = opening + 1;
+  while (at < text.length && text[at] !== '"') at += text[at] === '\\' ? 2 : 1;
+  return at;
+}
+
+function membersOf(value: unknown): number {
+  if (typeof value !== 'object' || value === null) return 0;
+  const items = Object.values(value);
+  let members = Array.isArray(value) ? 0 : items.length;
+  for (const item of items) members += membersOf(item);
+  return members;
+}
 
 const ONLY_BRACKETS = /^[\]}\s]+$/;
 

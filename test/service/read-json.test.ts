@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import fc from 'fast-check';
 import { HearsayError } from '../../src/base/errors.js';
 import { readJson } from '../../src/service/read-json.js';
 
@@ -86,6 +87,20 @@ describe('reading JSON that somebody typed', () => {
     expect(problemOf('{"a":3.14159265358979323846}')).to.equal(
       'holds 3.14159265358979323846, but it would become 3.141592653589793, at character 6, after {"a":',
     );
+  });
+
+  it('finds a repeated name among any texts, spaces and nesting', () => {
+    const aText = fc.string({ unit: fc.constantFrom(...'"\\:{}[],1e. '.split('')) });
+    const anObject = fc.dictionary(aText, fc.oneof(aText, fc.integer(), fc.array(aText)));
+    fc.assert(
+      fc.property(aText, anObject, fc.nat(2), (name, inner, indent) => {
+        const text = JSON.stringify({ [name]: [inner] }, null, indent);
+        expect(readJson(text)).to.deep.equal({ kind: 'value', value: { [name]: [inner] } });
+        const repeated = `{${JSON.stringify(name)}: 0,${text.slice(1)}`;
+        expect(problemOf(`[${text}, ${repeated}]`)).to.include(' twice');
+      }),
+    );
+    expect(problemOf('{"a":1,"\\u0061":2}')).to.include('"a" twice');
   });
 
   it('bounds how deep it looks', () => {
