@@ -5,6 +5,7 @@
  * V8 compiles as usual.
  */
 
+import { executionAsyncResource } from 'node:async_hooks';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
@@ -38,6 +39,10 @@ const NODE_20_FLAGS = [
   '--no-allocation-site-pretenuring',
 ];
 if (process.version.startsWith('v20.')) for (const flag of NODE_20_FLAGS) setFlagsFromString(flag);
+
+// If an idle process collects its last tick object, V8 forgets that object's hidden class. `nextTick` is then ten times
+// slower for good, and each HTTP request calls it about eight times. So one such object stays alive.
+process.nextTick(() => Reflect.set(globalThis, Symbol('kept tick'), executionAsyncResource()));
 
 function compiledBefore(): Buffer | undefined {
   try {
