@@ -40,7 +40,8 @@ function codecOf(kind) {
   const appended = all.filter(({ added }) => added);
   const required = original.filter(({ isOptional }) => !isOptional);
   const optional = all.filter((field) => !required.includes(field));
-  const encode = ({ key }) => `shape.${key}.encode(message.${key}, to)`;
+  const encode = ({ key, added }) =>
+    `${added ? `to.version >= ${added.version} && ` : ''}shape.${key}.encode(message.${key}, to)`;
   const read = ({ key, at, added }) =>
     added
       ? `count > ${at} ? shape.${key}.read(from) : ${JSON.stringify(added.fallback)}`
@@ -48,10 +49,11 @@ function codecOf(kind) {
   return [
     `'${kind}': ({ shape }) => ({`,
     'encode: (message, to) => {',
-    `const encoded = [${original.map(encode).join()}];`,
-    ...appended.map(
-      (field) => `if (to.version >= ${field.added.version}) encoded.push(${encode(field)});`,
-    ),
+    // A literal has the exact size, whereas `push` would copy the list into a larger one.
+    `const encoded = [${all.map(encode).join()}];`,
+    ...appended
+      .toReversed()
+      .map(({ added }) => `if (to.version < ${added.version}) encoded.pop();`),
     'return encoded; },',
     'read: (from) => {',
     appended.length === 0

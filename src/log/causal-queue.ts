@@ -75,6 +75,7 @@ export class CausalQueue<Item extends Sequenced> {
    * returns false, the record stays queued until `retry`.
    */
   take(accept: (item: Item) => boolean): void {
+    if (this.#candidates.size === 0) return;
     for (const origin of this.#candidates) {
       this.#candidates.delete(origin);
       this.#takeFrom(origin, accept);

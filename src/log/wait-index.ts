@@ -18,6 +18,8 @@ interface Queue<Item> {
   removed: number;
 }
 
+const NONE: readonly never[] = [];
+
 export class WaitIndex<Item> {
   readonly #queues = new Map<Origin, Queue<Item>>();
   /** Where each item waits; an item in a heap but not here has been removed. */
@@ -63,9 +65,9 @@ export class WaitIndex<Item> {
   }
 
   /** Releases the items that wait for at most `count` of `origin`, least count first. */
-  release(origin: Origin, count: number): Item[] {
-    const queue = this.#queues.get(origin);
-    if (queue === undefined) return [];
+  release(origin: Origin, count: number): readonly Item[] {
+    const queue = this.#queues.size === 0 ? undefined : this.#queues.get(origin);
+    if (queue === undefined) return NONE;
     const woken: Item[] = [];
     for (;;) {
       const first = queue.heap[0];

@@ -92,7 +92,7 @@ export class VectorTimestamp implements TimestampView {
   }
 
   entries(): IterableIterator<[Origin, number]> {
-    const pairs: [Origin, number][] = new Array(this.size);
+    const pairs = new Array<[Origin, number]>(this.size);
     for (let index = 0; index < this.size; index++)
       pairs[index] = [this.originAt(index), this.countAt(index)];
     return pairs.values();
@@ -105,7 +105,7 @@ export class VectorTimestamp implements TimestampView {
 
   /** Whether `other` covers this timestamp: no count here exceeds the count in `other`. */
   leq(other: TimestampView): boolean {
-    return this.firstMissingFrom(other) === null;
+    return this.#firstAbove(other) < 0;
   }
 
   compare(other: VectorTimestamp): Ordering {
@@ -158,11 +158,16 @@ export class VectorTimestamp implements TimestampView {
 
   /** Returns the first entry that `have` lacks, or null. A waiter waits for that entry. */
   firstMissingFrom(have: TimestampView): readonly [Origin, number] | null {
+    const index = this.#firstAbove(have);
+    return index < 0 ? null : [this.originAt(index), this.countAt(index)];
+  }
+
+  /** Returns -1 if `other` covers this timestamp. */
+  #firstAbove(other: TimestampView): number {
     for (let index = 0; index < this.size; index++) {
-      const origin = this.originAt(index);
-      if (this.countAt(index) > have.get(origin)) return [origin, this.countAt(index)];
+      if (this.countAt(index) > other.get(this.originAt(index))) return index;
     }
-    return null;
+    return -1;
   }
 
   /** A plain object, for JSON and for users: `{"rm-1.x7~3f": 12, "!0": 3}`. */

@@ -1,7 +1,7 @@
 /**
  * A frame is `[origins, timestamps, messages]` in MessagePack. Origins are texts, and each timestamp is a flat list
- * `[origin index, count, …]`. Messages refer to both tables by index, so a hundred answers with the same timestamp
- * object carry it once. Journal groups and snapshots begin with the same tables.
+ * `[origin index, count, …]`. Messages refer to both tables by index, so a hundred answers in a row with the same
+ * timestamp object carry it once. Journal groups and snapshots begin with the same tables.
  */
 
 import { type Origin, parseOrigin } from '../base/ids.js';
@@ -11,23 +11,23 @@ import { packWellFormed } from './msgpack.js';
 import { malformed, shown, tooLarge, Unpacker } from './unpack.js';
 import { NEWEST_PROTOCOL } from './versions.js';
 
-/** Below this size, a linear search is faster than a Map. */
+/** Up to this many items, a linear search is faster than a Map. */
 const FEW = 8;
 
 /** Numbers items in the order of their first use. */
 class Table<Item> {
   readonly items: Item[] = [];
-  /** Built once the table has FEW items. */
   #indexes: Map<Item, number> | null = null;
 
-  /** Returns the item's index, and adds the item if it is new. */
-  index(item: Item): number {
+  /** Returns the item's index, and adds the item if it is new. A small item is repeated unless it is recent. */
+  index(item: Item, isSmall = false): number {
     const { items } = this;
-    const known = this.#indexes === null ? items.indexOf(item) : this.#indexes.get(item);
-    if (known !== undefined && known >= 0) return known;
-    const index = items.push(item) - 1;
-    if (items.length === FEW) this.#indexes = new Map(items.map((each, at) => [each, at]));
-    else this.#indexes?.set(item, index);
+    const recent = items.indexOf(item, -FEW);
+    if (recent >= 0) return recent;
+    if (isSmall) return items.push(item) - 1;
+    this.#indexes ??= new Map();
+    const index = this.#indexes.get(item) ?? items.push(item) - 1;
+    this.#indexes.set(item, index);
     return index;
   }
 }
@@ -57,9 +57,9 @@ export class FrameWriter {
   }
 
   indexOfTimestamp(timestamp: VectorTimestamp): number {
-    const index = this.#timestamps.index(timestamp);
+    const index = this.#timestamps.index(timestamp, timestamp.size < FEW);
     if (index < this.#encodedTimestamps.length) return index;
-    const encoded: number[] = new Array(2 * timestamp.size);
+    const encoded = new Array<number>(2 * timestamp.size);
     for (let entry = 0; entry < timestamp.size; entry++) {
       encoded[2 * entry] = this.#origins.index(timestamp.originAt(entry));
       encoded[2 * entry + 1] = timestamp.countAt(entry);

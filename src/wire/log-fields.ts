@@ -70,9 +70,11 @@ export const record: Field<TravellingRecord> = {
   encode: (value, to) => {
     const source = to.indexOfOrigin(value.origin);
     const prev = to.indexOfTimestamp(value.prev);
-    return isAlias(value)
-      ? [source, value.seq, prev, value.id.session, value.id.n, value.id.digest]
-      : withBody([source, value.seq, prev, value.body.session, value.body.n], value.body, to);
+    if (isAlias(value))
+      return [source, value.seq, prev, value.id.session, value.id.n, value.id.digest];
+    // Not `withBody`, because a literal is much faster than a list that grows.
+    const { session: by, n, stamp: at, operation, args: given, user } = value.body;
+    return [source, value.seq, prev, by, n, stamp.encode(at, to), operation, given, user];
   },
   read: (from) => {
     const length = from.list('expected a record');

@@ -24,8 +24,9 @@ export const UNROLLED: {
         shape.user.encode(message.user, to),
         shape.minCopies.encode(message.minCopies, to),
         shape.timeoutMs.encode(message.timeoutMs, to),
+        to.version >= 4 && shape.durability.encode(message.durability, to),
       ];
-      if (to.version >= 4) encoded.push(shape.durability.encode(message.durability, to));
+      if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
@@ -79,8 +80,9 @@ export const UNROLLED: {
         shape.user.encode(message.user, to),
         shape.timeoutMs.encode(message.timeoutMs, to),
         shape.holders.encode(message.holders, to),
+        to.version >= 4 && shape.repeats.encode(message.repeats, to),
       ];
-      if (to.version >= 4) encoded.push(shape.repeats.encode(message.repeats, to));
+      if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
@@ -124,8 +126,9 @@ export const UNROLLED: {
         shape.timestamp.encode(message.timestamp, to),
         shape.latest.encode(message.latest, to),
         shape.epoch.encode(message.epoch, to),
+        to.version >= 4 && shape.failure.encode(message.failure, to),
       ];
-      if (to.version >= 4) encoded.push(shape.failure.encode(message.failure, to));
+      if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
@@ -193,9 +196,11 @@ export const UNROLLED: {
         shape.args.encode(message.args, to),
         shape.user.encode(message.user, to),
         shape.timeoutMs.encode(message.timeoutMs, to),
+        to.version >= 4 && shape.acceptsOneCopy.encode(message.acceptsOneCopy, to),
+        to.version >= 4 && shape.watch.encode(message.watch, to),
       ];
-      if (to.version >= 4) encoded.push(shape.acceptsOneCopy.encode(message.acceptsOneCopy, to));
-      if (to.version >= 4) encoded.push(shape.watch.encode(message.watch, to));
+      if (to.version < 4) encoded.pop();
+      if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
@@ -241,8 +246,9 @@ export const UNROLLED: {
         shape.args.encode(message.args, to),
         shape.user.encode(message.user, to),
         shape.timeoutMs.encode(message.timeoutMs, to),
+        to.version >= 4 && shape.wantsTables.encode(message.wantsTables, to),
       ];
-      if (to.version >= 4) encoded.push(shape.wantsTables.encode(message.wantsTables, to));
+      if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
@@ -287,11 +293,15 @@ export const UNROLLED: {
         shape.executedView.encode(message.executedView, to),
         shape.latest.encode(message.latest, to),
         shape.outcome.encode(message.outcome, to),
+        to.version >= 4 && shape.unshared.encode(message.unshared, to),
+        to.version >= 4 && shape.digest.encode(message.digest, to),
+        to.version >= 4 && shape.committed.encode(message.committed, to),
+        to.version >= 4 && shape.tables.encode(message.tables, to),
       ];
-      if (to.version >= 4) encoded.push(shape.unshared.encode(message.unshared, to));
-      if (to.version >= 4) encoded.push(shape.digest.encode(message.digest, to));
-      if (to.version >= 4) encoded.push(shape.committed.encode(message.committed, to));
-      if (to.version >= 4) encoded.push(shape.tables.encode(message.tables, to));
+      if (to.version < 4) encoded.pop();
+      if (to.version < 4) encoded.pop();
+      if (to.version < 4) encoded.pop();
+      if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { InvariantError } from '../../src/base/assert.js';
+import type { Origin } from '../../src/base/ids.js';
 import { TimestampBuilder, VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { anOrigin, aTimestamp, entries, ORIGINS } from './arbitraries.js';
 
@@ -29,6 +30,26 @@ describe('VectorTimestamp', () => {
       }),
     );
     expect(VectorTimestamp.of([['!0' as never, 0]])).to.equal(VectorTimestamp.zero);
+  });
+
+  it('behaves like a map at any length, also if an origin is given twice', () => {
+    const origins = Array.from({ length: 60 }, (_, start) => `rm-1.x7~${start}` as Origin);
+    const aList = fc.array(fc.tuple(fc.constantFrom(...origins), aCount), {
+      maxLength: 80,
+      size: 'max',
+    });
+    fc.assert(
+      fc.property(aList, aList, (one, other) => {
+        const [ours, theirs] = [new Map(one), new Map(other)];
+        const timestamp = VectorTimestamp.of(one);
+        const merged = timestamp.merge(VectorTimestamp.of(other));
+        expect([...timestamp]).to.deep.equal([...ours]);
+        expect(merged.size).to.equal(new Map([...one, ...other]).size);
+        expect(origins.map((origin) => merged.get(origin))).to.deep.equal(
+          origins.map((origin) => Math.max(ours.get(origin) ?? 0, theirs.get(origin) ?? 0)),
+        );
+      }),
+    );
   });
 
   it('takes no count that could poison a comparison', () => {

@@ -125,27 +125,31 @@ export class ServiceState {
    */
   checkRecords(records: readonly TravellingRecord[]): void {
     for (const record of records) {
-      if (!isAlias(record)) this.#check(record.body, 'causal', `${record.origin}:${record.seq}`);
+      if (!isAlias(record)) this.#check(record.body, 'causal', record.origin, record.seq);
     }
   }
 
   /** The same for entries of the forced log. */
   checkEntries(entries: readonly ForcedEntry[]): void {
     for (const entry of entries) {
-      if (entry.kind === 'update') this.#check(entry.body, 'forced', `!:${entry.seq}`);
+      if (entry.kind === 'update') this.#check(entry.body, 'forced', '!', entry.seq);
     }
   }
 
-  #check({ operation, args, user }: UpdateBody, ordering: string, which: string): void {
-    const cannot = `record ${which} cannot be executed here`;
+  #check(
+    { operation, args, user }: UpdateBody,
+    ordering: string,
+    origin: string,
+    seq: number,
+  ): void {
     try {
       this.#parseUpdate(operation, args, user);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      throw new HearsayError('INVALID', `${cannot}: ${error.message}`);
+      throw notExecutable(origin, seq, error.message);
     }
     if (this.orderingOf(operation) === ordering) return;
-    throw new HearsayError('INVALID', `${cannot}: ${operation} is not ${ordering}`);
+    throw notExecutable(origin, seq, `${operation} is not ${ordering}`);
   }
 
   /** Executes a causal update. Throws FatalError if the machine fails. */
@@ -347,6 +351,9 @@ export class ServiceState {
     this.#hashing = null;
   }
 }
+
+const notExecutable = (origin: string, seq: number, reason: string): HearsayError =>
+  new HearsayError('INVALID', `record ${origin}:${seq} cannot be executed here: ${reason}`);
 
 /** Whether parsing kept every value as it came. Schemas copy objects and lists, so those count as changed. */
 function isUnchanged(parsed: Arguments, given: Arguments): boolean {
