@@ -49,7 +49,7 @@ function codecOf(kind) {
   return [
     `'${kind}': ({ shape }) => ({`,
     'encode: (message, to) => {',
-    // A literal has the exact size, whereas `push` would copy the list into a larger one.
+    // `push` would copy the list into a larger one. Newer fields come last, so `pop` removes exactly those.
     `const encoded = [${all.map(encode).join()}];`,
     ...appended
       .toReversed()

@@ -51,15 +51,10 @@ export class VectorTimestamp implements TimestampView {
     return VectorTimestamp.from(flat);
   }
 
-  /** Like `of`, but takes over a list whose counts are already checked. Of a repeated origin, the last count stays. */
+  /** Like `of`, but takes over a list whose counts are already checked. A repeated origin gets its last count above 0. */
   static from(entries: FlatEntries): VectorTimestamp {
-    if (entries.length === 0) return VectorTimestamp.zero;
-    const given = new VectorTimestamp(entries);
-    for (let index = 0; index < given.size; index++) {
-      if (given.countAt(index) > 0 && given.#indexOf(given.originAt(index)) === index) continue;
-      return VectorTimestamp.of(new Map([...given].filter(([, count]) => count > 0)));
-    }
-    return given;
+    const kept = entries.length <= 2 * FEW && isCanonical(entries) ? entries : canonical(entries);
+    return kept.length === 0 ? VectorTimestamp.zero : new VectorTimestamp(kept);
   }
 
   /** The number of entries above 0. */
@@ -180,6 +175,27 @@ export class VectorTimestamp implements TimestampView {
     }
     return plain;
   }
+}
+
+/** Whether each origin occurs once, with a count above 0. Takes quadratic time. */
+function isCanonical(entries: FlatEntries): boolean {
+  for (let at = 0; at < entries.length; at += 2) {
+    if (entries[at + 1] === 0) return false;
+    for (let earlier = 0; earlier < at; earlier += 2)
+      if (entries[earlier] === entries[at]) return false;
+  }
+  return true;
+}
+
+function canonical(entries: FlatEntries): FlatEntries {
+  const counts = new Map<Origin, number>();
+  for (let at = 0; at < entries.length; at += 2) {
+    if (entries[at + 1] !== 0) counts.set(entries[at] as Origin, entries[at + 1] as number);
+  }
+  if (2 * counts.size === entries.length) return entries;
+  const kept: FlatEntries = [];
+  for (const [origin, count] of counts) kept.push(origin, count);
+  return kept;
 }
 
 /** A mutable timestamp, such as a replica's `replicaTS` or `valueTS`. Entries only grow. */

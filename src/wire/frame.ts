@@ -4,27 +4,33 @@
  * timestamp object carry it once. Journal groups and snapshots begin with the same tables.
  */
 
-import { type Origin, parseOrigin } from '../base/ids.js';
+import { isOrigin, type Origin, parseOrigin } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { type FlatEntries, VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { packWellFormed } from './msgpack.js';
 import { malformed, shown, tooLarge, Unpacker } from './unpack.js';
 import { NEWEST_PROTOCOL } from './versions.js';
 
-/** Up to this many items, a linear search is faster than a Map. */
-const FEW = 8;
+/** A table searches this many of its latest items before it uses a Map. */
+const RECENT_ITEMS = 8;
+
+/** Nearly every update has a short timestamp of its own. Repeating the odd one costs less than a Map of all of them. */
+const SHORT_TIMESTAMP_ENTRIES = 7;
+
+/** Interning is slow for a new text, so a frame of countless origins must not cause it for each. */
+const INTERNED_ORIGINS = 64;
 
 /** Numbers items in the order of their first use. */
 class Table<Item> {
   readonly items: Item[] = [];
   #indexes: Map<Item, number> | null = null;
 
-  /** Returns the item's index, and adds the item if it is new. A small item is repeated unless it is recent. */
-  index(item: Item, isSmall = false): number {
+  /** Returns the item's index, and adds the item if it is new. With `mayRepeat`, only recent items are found. */
+  index(item: Item, mayRepeat = false): number {
     const { items } = this;
-    const recent = items.indexOf(item, -FEW);
+    const recent = items.indexOf(item, -RECENT_ITEMS);
     if (recent >= 0) return recent;
-    if (isSmall) return items.push(item) - 1;
+    if (mayRepeat) return items.push(item) - 1;
     this.#indexes ??= new Map();
     const index = this.#indexes.get(item) ?? items.push(item) - 1;
     this.#indexes.set(item, index);
@@ -32,10 +38,13 @@ class Table<Item> {
   }
 }
 
-function checkedOrigin(raw: unknown): Origin {
-  const origin = typeof raw === 'string' ? parseOrigin(raw) : null;
-  if (origin === null) throw malformed(`${shown(raw)} is not an origin`);
-  return origin;
+function checkedOrigin(raw: unknown, index: number): Origin {
+  if (typeof raw === 'string') {
+    const interned = index < INTERNED_ORIGINS ? parseOrigin(raw) : null;
+    if (interned !== null) return interned;
+    if (isOrigin(raw)) return raw;
+  }
+  throw malformed(`${shown(raw)} is not an origin`);
 }
 
 /** Collects the tables while fields are encoded, then packs the frame. */
@@ -57,7 +66,7 @@ export class FrameWriter {
   }
 
   indexOfTimestamp(timestamp: VectorTimestamp): number {
-    const index = this.#timestamps.index(timestamp, timestamp.size < FEW);
+    const index = this.#timestamps.index(timestamp, timestamp.size <= SHORT_TIMESTAMP_ENTRIES);
     if (index < this.#encodedTimestamps.length) return index;
     const encoded = new Array<number>(2 * timestamp.size);
     for (let entry = 0; entry < timestamp.size; entry++) {
@@ -84,7 +93,7 @@ export class FrameReader extends Unpacker {
   tables(): void {
     const origins: Origin[] = [];
     for (let left = this.list('expected a list of origins'); left > 0; left--) {
-      origins.push(checkedOrigin(this.value()));
+      origins.push(checkedOrigin(this.value(), origins.length));
     }
     this.#origins = origins;
     const timestamps: VectorTimestamp[] = [];
