@@ -11,7 +11,6 @@ import { indexOrEnd } from '../base/index-or-end.js';
 import { LIMITS } from '../base/limits.js';
 import { RequestEnd } from '../base/request-signal.js';
 import type { HttpAnswer, HttpRequest, HttpService, ListenInit } from '../ports/transport.js';
-import { Waves } from './waves.js';
 
 const plain = (status: number, body: string): HttpAnswer => ({
   status,
@@ -25,8 +24,6 @@ const FAILED = plain(500, 'the request failed; see the log of this process');
 
 /** The pause between life signs in a stream. Some proxies close a connection after half a minute of silence. */
 const LIFE_MS = 15_000;
-
-const requestWaves = new Waves();
 
 /** The listener's handlers for HTTP. */
 export interface HttpSide {
@@ -117,6 +114,7 @@ export class HttpConnection {
     const { path, query } = targetOf(request.url ?? '/');
     const ended = new RequestEnd();
     this.#deadlines.begin();
+    // Node emits `close` after a complete answer too.
     response.on('close', () => {
       ended.abort();
       // Node discards the rest of an unread body, which must still arrive within the deadline.
@@ -176,7 +174,6 @@ export class HttpConnection {
       this.#writeHead(response, answer, origin).end(answer.body);
       return;
     }
-    await requestWaves.join();
     const answer = await service.answer({
       method,
       path,
@@ -259,8 +256,6 @@ function headersOf(answer: HttpAnswer): Record<string, string> {
 
 /** Returns null for an oversized body. Such a body is drained, so that the client can receive the answer. */
 function readBody(request: IncomingMessage): Promise<Uint8Array | null> {
-  if (request.complete && !request.destroyed && request.readableLength <= LIMITS.httpBodyBytes)
-    return Promise.resolve((request.read() as Uint8Array | null) ?? new Uint8Array());
   return new Promise((resolve, reject) => {
     const pieces: Uint8Array[] = [];
     let size = 0;

@@ -47,7 +47,7 @@ describe('the HTTP service of a listener', () => {
     expect(elsewhere.status).to.equal(404);
   });
 
-  it('gets the path and query of any form of URL', async () => {
+  it('gets the path and query of any form of URL, from a client that half-closes', async () => {
     const targets = {
       '/v1/a//?b=/?c#d': '"/v1/a","b=/?c"',
       '/v1/a#b?c': '"/v1/a",""',
@@ -55,7 +55,7 @@ describe('the HTTP service of a listener', () => {
     };
     for (const [target, expected] of Object.entries(targets)) {
       const peer = await RawPeer.connect(listener.address);
-      peer.socket.write(`GET ${target} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`);
+      peer.socket.end(`GET ${target} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`);
       await eventually(() => peer.isClosed, target);
       expect(peer.text).to.include(`["GET",${expected},""]`);
     }

@@ -7,6 +7,7 @@ import { HearsayError } from '../../base/errors.js';
 import { RealScheduler, SystemRandom } from '../../runtime/system.js';
 import { settingsOf } from '../../service/settings.js';
 import { Api } from '../http/api.js';
+import { Waves } from '../http/waves.js';
 import { processEndpoints } from '../shared/endpoints.js';
 import { pageFile } from '../http/page-files.js';
 import { FRONTEND_METRICS, OperationMeter } from './metrics.js';
@@ -93,7 +94,13 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
         (await answers(path)) ?? (page ? pageFile(path, options.pageUser) : null),
     },
   );
-  const api = new Api({ service, scheduler, random, frontend: driver.here });
+  const api = new Api({
+    service,
+    scheduler,
+    random,
+    frontend: driver.here,
+    waves: new Waves(scheduler),
+  });
   const release = async (): Promise<void> => {
     await discovery?.close();
     await sinks.close();

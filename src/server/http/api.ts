@@ -1,10 +1,12 @@
 /** Routes the HTTP API: queries and updates as JSON, for programs in any language. */
 
 import { HearsayError } from '../../base/errors.js';
+import type { OperationDescription } from '../../base/operation-description.js';
 import type { HttpAnswer, HttpRequest, HttpService } from '../../ports/transport.js';
 import {
   argumentsIn,
   type HttpOptions,
+  expectAuthorized,
   expectOpen,
   readArguments,
   readOptions,
@@ -14,6 +16,7 @@ import {
 import { errorAnswer, isEventSource, jsonAnswer, reconnectAnswer } from './answers.js';
 import { type CallInit, Calls } from './calls.js';
 import { openApiOf } from './openapi.js';
+import type { Waves } from './waves.js';
 
 type Route = 'query' | 'update' | 'lookup' | 'watch';
 
@@ -26,14 +29,21 @@ const OPTIONS: Readonly<Record<Route, readonly (keyof HttpOptions)[]>> = {
 
 const isRoute = (what: string): what is Route => Object.hasOwn(OPTIONS, what);
 
+export interface ApiInit extends CallInit {
+  /** Without it, each request goes to the front end at once. */
+  readonly waves?: Pick<Waves, 'join'>;
+}
+
 export class Api implements HttpService {
   readonly path = '/v1';
-  readonly #init: CallInit;
+  readonly #init: ApiInit;
   readonly #calls: Calls;
+  readonly #operations: ReadonlyMap<string, OperationDescription>;
 
-  constructor(init: CallInit) {
+  constructor(init: ApiInit) {
     this.#init = init;
     this.#calls = new Calls(init);
+    this.#operations = new Map(init.service.operations.map((each) => [each.name, each]));
   }
 
   /** Ends all watched queries. */
@@ -75,15 +85,19 @@ export class Api implements HttpService {
     const options = readOptions(request.query, OPTIONS[what]);
     const user = userOf(request, options.user);
     const kind = what === 'query' || what === 'watch' ? 'query' : 'update';
-    const { service } = this.#init;
-    const operation = service.operations.find((each) => each.name === name && each.kind === kind);
-    const args = what === 'watch' ? argumentsIn(options.args) : await readArguments(request);
-    if (operation === undefined) return errorAnswer(unknownTo(service, kind, name), {}, 404);
+    const { service, waves } = this.#init;
+    const operation = this.#operations.get(name);
+    const args =
+      what === 'watch' ? argumentsIn(options.args) : readArguments(await request.readBody());
+    if (operation?.kind !== kind) return errorAnswer(unknownTo(service, kind, name), {}, 404);
     expectOpen(request);
     if (!request.accepted()) {
       const message = 'no room for another connection: try again in 1 s';
       throw new HearsayError('OVERLOADED', message, { definite: true });
     }
+    if (what !== 'watch') await waves?.join();
+    // A client that has left meanwhile may still want its update, so only the end of the token stops the request.
+    expectAuthorized(request);
     const answer = this.#calls[what]({ request, operation, args, options, user });
     return whileAuthorized(request, answer, { mayWrite: what === 'update' });
   }

@@ -90,7 +90,7 @@ function whole(name: string, text: string | undefined, most: number): number | n
   throw new HearsayError('INVALID', message);
 }
 
-/** The arguments in a body; an empty one has none. Throws HearsayError INVALID, or TOO_LARGE for null. */
+/** Reads the arguments in a body. Null stands for an oversized body. Throws HearsayError INVALID or TOO_LARGE. */
 export function readArguments(bytes: Uint8Array | null): Arguments {
   if (bytes === null) {
     const message = `the body is larger than the ${LIMITS.httpBodyBytes} bytes that are allowed`;
@@ -147,9 +147,14 @@ export function whileAuthorized<Result>(
   });
 }
 
-/** Throws if the token ended, or the client left, while the request was being read. */
-export function expectOpen({ signal }: HttpRequest): void {
-  if (!signal.aborted) return;
+/** Throws if the request's token has ended. */
+export function expectAuthorized({ signal }: HttpRequest): void {
   if (signal.reason instanceof HearsayError) throw signal.reason;
+}
+
+/** Throws if the token ended, or the client left, while the request was being read. */
+export function expectOpen(request: HttpRequest): void {
+  if (!request.signal.aborted) return;
+  expectAuthorized(request);
   throw new HearsayError('UNAVAILABLE', 'the client closed the connection', { definite: true });
 }

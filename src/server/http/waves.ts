@@ -1,30 +1,36 @@
 /**
- * Groups requests that arrive close together. A wave passes each stage as a whole, so its requests share frames and
- * disk writes, and the stage's code stays in the processor's caches. No timer is involved: a wave leaves as soon as a
- * turn of the event loop adds nothing to it.
+ * Groups HTTP requests that arrive close together. The requests of one group, a wave, reach the front end together, so
+ * they share frames and disk writes. A wave is released as soon as a turn of the event loop adds no request to it.
  */
 
-/** A wave of this size leaves at the end of the turn, so that steady traffic cannot hold it back. */
+import type { Scheduler } from '../../ports/scheduler.js';
+
+/** A wave of this size is released at the end of the turn, so that steady traffic cannot delay it for long. */
 export const FULL_WAVE = 64;
 
 export class Waves {
+  readonly #scheduler: Pick<Scheduler, 'soon'>;
   #size = 0;
-  #left: Promise<void> | null = null;
+  #released: Promise<void> | null = null;
 
-  /** Resolves when the current wave leaves. */
-  join(): Promise<void> {
-    this.#size++;
-    this.#left ??= new Promise((leave) => this.#leaveUnlessAbove(0, leave));
-    return this.#left;
+  constructor(scheduler: Pick<Scheduler, 'soon'>) {
+    this.#scheduler = scheduler;
   }
 
-  #leaveUnlessAbove(earlierSize: number, leave: () => void): void {
-    setImmediate(() => {
+  /** Resolves when the current wave is released. */
+  join(): Promise<void> {
+    this.#size++;
+    this.#released ??= new Promise((release) => this.#releaseUnlessGrown(0, release));
+    return this.#released;
+  }
+
+  #releaseUnlessGrown(earlierSize: number, release: () => void): void {
+    this.#scheduler.soon(() => {
       if (this.#size > earlierSize && this.#size < FULL_WAVE)
-        return this.#leaveUnlessAbove(this.#size, leave);
+        return this.#releaseUnlessGrown(this.#size, release);
       this.#size = 0;
-      this.#left = null;
-      leave();
+      this.#released = null;
+      release();
     });
   }
 }

@@ -5,7 +5,7 @@ import { HearsayError } from '../../../src/base/errors.js';
 import type { Origin } from '../../../src/base/ids.js';
 import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
-import { Api } from '../../../src/server/http/api.js';
+import { Api, type ApiInit } from '../../../src/server/http/api.js';
 import type { ClientAnswer, ClientRequest } from '../../../src/server/frontend/admission.js';
 import type { HttpAnswer } from '../../../src/ports/transport.js';
 import { serviceByName } from '../../../src/service/registry.js';
@@ -50,12 +50,13 @@ describe('the HTTP service of a front end', () => {
     scheduler = new VirtualScheduler();
   });
 
-  const apiOf = (service: string): Api =>
+  const apiOf = (service: string, more: Pick<ApiInit, 'waves'> = {}): Api =>
     new Api({
       service: serviceByName(service),
       scheduler,
       random: new SeededRandom(1),
       frontend,
+      ...more,
     });
 
   const errorOf = ({ status, body }: HttpAnswer): string => {
@@ -234,6 +235,27 @@ describe('the HTTP service of a front end', () => {
       (await ask(apiOf('kv'), '/v1/update/set', { body: {}, signal: token.signal })).body;
     expect(await update()).to.include('"revoked","definite":false');
     expect(await update(), 'ended before it was sent').to.include('"revoked","definite":true');
+  });
+
+  it('drops an update whose token ends in its wave, but not one whose client leaves', async () => {
+    const update = (reason: unknown) => {
+      const ended = new AbortController();
+      const waves = { join: async () => ended.abort(reason) };
+      return ask(apiOf('kv', { waves }), '/v1/update/set', { body: {}, signal: ended.signal });
+    };
+    const refused = await update(new HearsayError('UNAUTHORIZED', 'revoked'));
+    expect(refused.body).to.include('"revoked","definite":true');
+    expect(frontend.asked).to.have.length(0);
+    await update(null);
+    expect(frontend.asked).to.have.length(1);
+  });
+
+  it('makes no request wait for a wave before it is accepted', async () => {
+    const api = apiOf('kv', { waves: { join: () => Promise.reject(new Error('waited')) } });
+    expect((await ask(api, '/v1/key')).status).to.equal(200);
+    expect((await ask(api, '/v1/update/set', { body: '{' })).status).to.equal(400);
+    const full = await ask(api, '/v1/update/set', { body: {}, accepted: () => false });
+    expect(full.status).to.equal(503);
   });
 
   it('tells errors by their codes, and the place of a refusal that has one', async () => {

@@ -1,10 +1,10 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect } from 'chai';
-import { FULL_WAVE, Waves } from '../../src/transport/waves.js';
+import { FULL_WAVE, Waves } from '../../../src/server/http/waves.js';
 
 /** Lets this many requests join in each turn, and returns the sizes of the waves. */
 async function wavesOf(arrivals: readonly number[]): Promise<number[]> {
-  const waves = new Waves();
+  const waves = new Waves({ soon: setImmediate });
   const sizes = new Map<Promise<void>, number>();
   for (const count of arrivals) {
     // Sockets are read before the turn's immediates run.
@@ -24,11 +24,11 @@ describe('waves of requests', () => {
     expect(await wavesOf([1, 3, 1, 2])).to.deep.equal([7]);
   });
 
-  it('leave when the input pauses', async () => {
+  it('are released when the input pauses', async () => {
     expect(await wavesOf([1, 0, 0, 2, 1, 0, 0, 1])).to.deep.equal([1, 3, 1]);
   });
 
-  it('leave under steady traffic', async () => {
+  it('are released under steady traffic', async () => {
     const sizes = await wavesOf(Array.from({ length: 4 * FULL_WAVE }, () => 1));
     expect(Math.max(...sizes)).to.be.within(FULL_WAVE, FULL_WAVE + 1);
   });
