@@ -4,7 +4,7 @@
  * therefore keeps its pair of replicas, and usually finds its own writes there.
  *
  * A front end with a replica in its own process gives all sessions one pair, so that their updates share frames and
- * disk writes. The pair is the own replica and its successor on a hash ring, so each replica is the partner of one other.
+ * disk writes. Ties then go to the own replica and its successors on a hash ring, which spreads the partners evenly.
  */
 
 import { ERROR_CODES } from '../base/errors.js';

@@ -30,6 +30,7 @@ export interface Connection {
   onFrame: (frame: Uint8Array) => void;
   /** Called once; `error` says why, in words, when the end was not a normal one. */
   onClose: (error: string | null) => void;
+  /** Never changes the frame, because the caller may send it on other connections too. */
   send(frame: Uint8Array): void;
   /** The peer has said a proper hello: this connection no longer counts as a silent one. */
   accepted(): void;

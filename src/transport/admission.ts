@@ -156,7 +156,7 @@ export class Admission<Guest> {
   }
 }
 
-/** A guest's place in one of the lines. */
+/** A guest's entry in one of the lines. */
 interface Ticket<Guest> {
   readonly guest: Guest;
   line: Line<Guest>;
