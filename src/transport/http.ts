@@ -233,6 +233,34 @@ function targetOf(url: string): Target {
 const isUnder = (path: string, { path: own }: HttpService): boolean =>
   path.startsWith(own) && (path.length === own.length || path[own.length] === '/');
 
+/** Explains an error code of Node's HTTP parser. */
+export function describeUnreadable(code: string): { status: number; words: string } {
+  switch (code) {
+    case 'HPE_HEADER_OVERFLOW':
+      return {
+        status: 431,
+        words: `the HTTP header is longer than ${LIMITS.httpHeaderBytes} bytes`,
+      };
+    case 'HPE_INVALID_EOF_STATE':
+      return { status: 400, words: 'the connection ended before the HTTP request was complete' };
+    case 'HPE_INVALID_CHUNK_SIZE':
+      return {
+        status: 400,
+        words: 'each chunk of an HTTP body must begin with its size in hexadecimal',
+      };
+    case 'HPE_INVALID_CONTENT_LENGTH':
+    case 'HPE_UNEXPECTED_CONTENT_LENGTH':
+    case 'HPE_INVALID_TRANSFER_ENCODING':
+      return {
+        status: 400,
+        words:
+          'an HTTP body needs either one Content-Length in digits, or Transfer-Encoding: chunked',
+      };
+    default:
+      return { status: 400, words: 'this is neither HTTP nor WebSocket' };
+  }
+}
+
 /** Answers on a bare socket and closes it, after an unreadable request or a refused upgrade. */
 export function answerSocket(socket: Duplex, status: number, words: string): void {
   const answer = plain(status, words);

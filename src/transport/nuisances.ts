@@ -9,7 +9,7 @@ const NUISANCES = {
   'no-tls': 'connections without proper TLS',
   'no-certificate': 'connections without a certificate that is trusted',
   full: 'connections refused at the connection limit',
-  'not-http': 'connections that sent neither HTTP nor WebSocket',
+  'not-http': 'connections that sent no valid HTTP request',
   'bad-upgrade': 'malformed WebSocket requests',
   text: 'text frames',
   'bad-frame': 'broken or too large frames',

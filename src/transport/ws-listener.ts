@@ -16,6 +16,7 @@ import { Admission } from './admission.js';
 import type { Heartbeat } from './heartbeat.js';
 import {
   answerSocket,
+  describeUnreadable,
   HttpConnection,
   type HttpDeadlines,
   type HttpSide,
@@ -374,13 +375,10 @@ export class WebSocketListener implements Listener {
       socket.destroy();
       return;
     }
-    const tooLong = code === 'HPE_HEADER_OVERFLOW';
-    const words = tooLong
-      ? `the HTTP header is longer than ${LIMITS.httpHeaderBytes} bytes`
-      : 'this is neither HTTP nor WebSocket';
+    const { status, words } = describeUnreadable(code);
     this.#report('not-http', `${this.#nameOf(socket)}: ${words} (${code})`);
     const http = this.#guests.get(socket)?.http;
-    if (http?.owesAnswer !== true) return answerSocket(socket, tooLong ? 431 : 400, words);
+    if (http?.owesAnswer !== true) return answerSocket(socket, status, words);
     // The client would take a 400 for the answer to its earlier request, and conclude that it had no effect.
     http.closeAfterAnswer();
     socket.pause();

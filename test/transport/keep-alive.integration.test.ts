@@ -73,6 +73,28 @@ describe('a kept-alive HTTP connection', () => {
     await send(peer, post('next'), '<next>');
   });
 
+  it('explains a cut or malformed body, and runs nothing', async () => {
+    await listen();
+    const head = 'POST /v1 HTTP/1.1\r\nHost: x\r\n';
+    const chunked = 'Transfer-Encoding: chunked\r\n';
+    const explanations = {
+      [post('whole').slice(0, -2)]: 'ended before the HTTP request was complete',
+      [`${head}${chunked}\r\nfive\r\n`]: 'its size in hexadecimal',
+      [`${head}Content-Length: five\r\n\r\n`]: 'one Content-Length in digits',
+      [post('whole', 'Content-Length: 4\r\n')]: 'one Content-Length in digits',
+      [post('whole', chunked)]: 'one Content-Length in digits',
+    };
+    for (const [request, explanation] of Object.entries(explanations)) {
+      const peer = await RawPeer.connect(listener.address);
+      peer.socket.end(request);
+      await eventually(() => peer.isClosed, 'the end of the connection');
+      expect(peer.text)
+        .to.match(/^HTTP\/1\.1 400 /)
+        .and.include(explanation);
+    }
+    expect(bodies).to.deep.equal([]);
+  });
+
   it('runs pipelined requests in turn', async () => {
     await listen();
     const peer = await usedPeer();
