@@ -113,7 +113,9 @@ export async function readToken(
   token: string | undefined,
 ): Promise<Admitted> {
   if (token === undefined || token === '') {
-    throw unauthorized(`a token is needed here (--token, or HEARSAY_TOKEN): ${REMEDY}`);
+    throw unauthorized(
+      `a token is needed here (--token, HEARSAY_TOKEN, or the HTTP header "Authorization: Bearer TOKEN"): ${REMEDY}`,
+    );
   }
   const text = token.trim();
   const admitted = provider?.mayHaveSigned(text)

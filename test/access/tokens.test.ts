@@ -32,7 +32,9 @@ describe('a token', () => {
   });
 
   it('is needed, and counts for its time only', async () => {
-    expect(await refusal(undefined)).to.match(/a token is needed here \(--token/);
+    expect(await refusal(undefined)).to.match(
+      /a token is needed here \(--token.*Authorization: Bearer/,
+    );
     const token = await makeToken(key, wish({ untilMs: Date.now() - 2000 }), 'a');
     expect(await refusal(token)).to.match(/has expired: .*hearsay token make/);
   });
