@@ -68,7 +68,11 @@ export const FRONTEND_METRICS: readonly Metric<FrontendReading>[] = [
       })),
     ['member'],
   ),
-  gauge('hearsay_connections', 'Open connections.', ({ figures }) => figures.connections),
+  gauge(
+    'hearsay_connections',
+    'Open connections, except plain HTTP.',
+    ({ figures }) => figures.connections,
+  ),
   counter(
     'hearsay_sent_bytes_total',
     'Bytes sent, by receiver role.',

@@ -235,7 +235,11 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     ofDisk('sizeBytes'),
   ),
   // Connections.
-  gauge('hearsay_connections', 'Open connections.', ({ figures }) => figures.connections),
+  gauge(
+    'hearsay_connections',
+    'Open connections, except plain HTTP.',
+    ({ figures }) => figures.connections,
+  ),
   counter(
     'hearsay_sent_bytes_total',
     'Bytes sent, by receiver role.',
