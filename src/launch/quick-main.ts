@@ -40,8 +40,8 @@ const NODE_20_FLAGS = [
 ];
 if (process.version.startsWith('v20.')) for (const flag of NODE_20_FLAGS) setFlagsFromString(flag);
 
-// If an idle process collects its last tick object, V8 forgets that object's hidden class. `nextTick` is then ten times
-// slower for good, and each HTTP request calls it about eight times. So one such object stays alive.
+// If an idle process collects its last tick object, V8 forgets that object's hidden class. `nextTick` then stays slow, and
+// each HTTP request calls it several times. So this keeps one tick object alive.
 process.nextTick(() => Reflect.set(globalThis, Symbol('kept tick'), executionAsyncResource()));
 
 function compiledBefore(): Buffer | undefined {

@@ -66,7 +66,7 @@ export class WaitIndex<Item> {
 
   /** Releases the items that wait for at most `count` of `origin`, least count first. */
   release(origin: Origin, count: number): readonly Item[] {
-    const queue = this.#queues.size === 0 ? undefined : this.#queues.get(origin);
+    const queue = this.#queues.get(origin);
     if (queue === undefined) return NONE;
     const woken: Item[] = [];
     for (;;) {
