@@ -97,9 +97,9 @@ function bundlePage() {
   }
 }
 
-/** The threads in which the command plays seeds and saves pages, and what npm runs before an update (keep-data.mjs). */
+/** The threads in which the command plays seeds, saves pages and limits service code, and what npm runs before an update (keep-data.mjs). */
 const besides = [
-  ...['lab/sim/worker-main.ts', 'src/launch/default-data.ts'],
+  ...['lab/sim/worker-main.ts', 'src/launch/default-data.ts', 'src/watchdog/watchdog-main.ts'],
   ...['src/storage/pages/disk-main.ts', 'src/storage/pages/postgres-main.ts'],
 ].filter((path) => existsSync(join(root, path)));
 const program = join(dist, PROGRAM);
@@ -108,9 +108,12 @@ const command = existsSync(join(root, 'src/launch/quick-main.ts'))
   : null;
 if (command !== null) bundlePrograms(command);
 
-const entries = ['src/index.ts', 'src/testing.ts', 'src/storage/pages/disk-main.ts'].filter(
-  (path) => existsSync(join(root, path)),
-);
+const entries = [
+  'src/index.ts',
+  'src/testing.ts',
+  'src/storage/pages/disk-main.ts',
+  'src/watchdog/watchdog-main.ts',
+].filter((path) => existsSync(join(root, path)));
 if (entries.length > 0) bundleLibrary(entries, LIBRARY, 'node');
 if (existsSync(join(root, 'src/browser.ts'))) {
   bundleLibrary(['src/browser.ts'], BROWSER_LIBRARY, 'browser');

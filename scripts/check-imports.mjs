@@ -42,6 +42,7 @@ const ADAPTERS = [
   'storage',
   'transport',
   'runtime/system',
+  'watchdog',
   'server/shared/adapters',
   'server/metrics/serve',
   'node:*',
@@ -70,11 +71,12 @@ const TABLE = {
     typesOnly: true,
   },
   observe: { may: ['base', 'timestamp', 'ports', 'type:wire/messages'] },
+  watchdog: { may: ['type:ports', 'node:inspector', 'node:v8', 'node:worker_threads'] },
   storage: {
     may: [
       ...['ports', 'base', 'timestamp', 'log', 'sql.js', 'classic-level', 'csv-parse'],
       ...['yauzl', 'fflate'],
-      ...['node:buffer', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
+      ...['node:buffer', 'node:crypto', 'node:fs', 'node:module', 'node:path', 'node:zlib'],
     ],
   },
   'storage/pages': {
@@ -83,6 +85,7 @@ const TABLE = {
         'ports',
         'base',
         'storage',
+        'watchdog/signals',
         '@sqlite.org/sqlite-wasm',
         'pg',
         'pg-connection-string',

@@ -12,7 +12,7 @@ import { basename, join } from 'node:path';
 import { build } from 'esbuild';
 
 /** Packages that can be bundled once they are told where the files are that they look for beside their own. */
-const PLACED = /node_modules[\\/](sql\.js[\\/]dist|classic-level)[\\/][\w-]+\.js$/;
+const PLACED = /node_modules[\\/]classic-level[\\/][\w-]+\.js$/;
 
 /** Modules that import what is not in the bundle. */
 const IMPORTING = /src[\\/](launch[\\/]own-service|storage[\\/]pages[\\/]paged-database)\.ts$/;

@@ -13,7 +13,7 @@ import { movieSource } from './workloads/movies.js';
 
 export async function makeComponents(): Promise<PlayComponents> {
   return {
-    openDatabase: openSqlDatabase,
+    openDatabase: () => openSqlDatabase(),
     settled: () => new Promise((resolve) => setImmediate(resolve)),
     services: {
       kv: await simulated(kv, NO_SOURCE),

@@ -82,9 +82,12 @@ export class HearsayError extends Error {
 export class FatalError extends Error {
   override readonly name = 'FatalError';
   readonly exitStatus = 4;
+  /** Service code ran out of memory or stack. A replica that can interrupt such code continues (rule A24). */
+  readonly isExhaustion: boolean;
 
-  constructor(message: string, options: { cause?: unknown } = {}) {
+  constructor(message: string, options: { cause?: unknown; isExhaustion?: boolean } = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
+    this.isExhaustion = options.isExhaustion ?? false;
   }
 
   /** Also matches errors from another copy of this package. */

@@ -68,12 +68,20 @@ export interface TableTracking {
   takeChanged(): readonly string[];
 }
 
+/** Lets a database continue after code was stopped in the middle of a statement. */
+export interface Recovery {
+  /** Readies the database for one interruption. After the first call, every write must be inside `atomically`. */
+  prepare(): Promise<void>;
+  /** Discards the work that was interrupted or that exhausted SQLite, and keeps all earlier writes. */
+  recover(): void;
+}
+
 /** The database as the replica's driver uses it, with transactions and snapshots. */
 export interface StateDatabase extends Database {
   /** @default every update repeats every watched query */
   readonly tracking?: TableTracking;
-  /** Reading rows for longer than this throws HearsayError TOO_LARGE. @default null */
-  timeLimitMs?: number | null;
+  /** @default the database must not be interrupted */
+  readonly recovery?: Recovery;
   /** Called for each INTEGER that `all` or `get` returns rounded, because no JavaScript number equals it. */
   onRounded?: (exact: bigint, column: string) => void;
   /** @default the state is in memory, and is lost with the process */

@@ -4,16 +4,18 @@
  * a missing parameter also throws, although sql.js would ignore it.
  */
 
-import { FatalError, HearsayError } from '../base/errors.js';
-import type { Growth, SqlRow, SqlValue, StateDatabase } from '../ports/database.js';
+import { FatalError } from '../base/errors.js';
+import type { Growth, Recovery, SqlRow, SqlValue, StateDatabase } from '../ports/database.js';
 import { GrowthMeter } from './growth-meter.js';
 import {
   expectStackRoom,
   isEngineFailure,
+  isExhaustion,
   loadSqlJs,
   missingFunctionError,
   type SqlConnection,
   type SqlEngine,
+  type SqlEngineOptions,
   sqliteMessage,
   type SqlStatement,
 } from './sql-engine.js';
@@ -50,15 +52,16 @@ interface Prepared {
 }
 
 /** Makes an empty database. Loads the WebAssembly module on the first call of the process. */
-export async function openSqlDatabase(): Promise<SqlDatabase> {
-  return new SqlDatabase(await loadSqlJs());
+export async function openSqlDatabase(options?: SqlEngineOptions): Promise<SqlDatabase> {
+  return new SqlDatabase(await loadSqlJs(options));
 }
 
-/** Small answers never look at the clock. */
-const ROWS_BETWEEN_LOOKS = 1024;
+/** The settings that `exec` may change, and that a replacing connection needs too. */
+const SETTINGS = `SELECT printf('PRAGMA foreign_keys = %d; PRAGMA cache_size = %d', foreign_keys, cache_size)
+  FROM pragma_foreign_keys, pragma_cache_size`;
 
 export class SqlDatabase implements StateDatabase {
-  timeLimitMs: number | null = null;
+  readonly recovery?: Recovery;
   onRounded: (exact: bigint, column: string) => void = () => {};
   readonly tracking: TableTracker = new TableTracker(() => this.#open());
   readonly #engine: SqlEngine;
@@ -71,8 +74,13 @@ export class SqlDatabase implements StateDatabase {
   /** All writes of the open transaction; null if there is none, or if it has writes from outside `atomically`. */
   #redo: RedoList | null = null;
   #isAtomic = false;
+  /** The length of the redo list when the running `atomically` began. */
+  #earlierWrites = 0;
+  /** Restores the connection's settings. Null while the connection has not been readied for an interruption. */
+  #settings: string | null = null;
   /** Set once the state may lack writes. The database is of no further use then. */
   #fault: FatalError | null = null;
+  #hasFailedInUpdate = false;
   #statementsRun = 0;
   /** Stays installed from one `growthBy` to the next, until something is written for good. */
   #meter: GrowthMeter | null = null;
@@ -82,19 +90,21 @@ export class SqlDatabase implements StateDatabase {
     this.#connection = openConnection(engine, null);
     this.#begin = this.#connection.prepare('BEGIN');
     this.#commit = this.#connection.prepare('COMMIT');
+    const { spare } = engine;
+    if (spare === undefined) return;
+    this.recovery = {
+      prepare: () => {
+        this.#readyForInterruption();
+        return spare.load();
+      },
+      recover: () => this.#continueOn(spare.takeOver(this.#connection)),
+    };
   }
 
   all<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row[] {
     return this.#execute(sql, params, ({ statement, columns }) => {
       const rows: Row[] = [];
-      let untilMs = Number.POSITIVE_INFINITY;
-      while (statement.step()) {
-        rows.push(this.#rowOf(statement, columns) as Row);
-        if (rows.length % ROWS_BETWEEN_LOOKS > 0 || this.timeLimitMs === null) continue;
-        const nowMs = performance.now();
-        untilMs = Math.min(untilMs, nowMs + this.timeLimitMs);
-        if (nowMs >= untilMs) throw tooLong(this.timeLimitMs, rows.length);
-      }
+      while (statement.step()) rows.push(this.#rowOf(statement, columns) as Row);
       return rows;
     });
   }
@@ -163,6 +173,8 @@ export class SqlDatabase implements StateDatabase {
     this.#redo = null;
     this.#naming(sql, () => this.#open().exec(sql));
     this.tracking.onUnknownWrites();
+    // The redo list cannot repeat a script.
+    if (this.#settings !== null) this.#readyForInterruption();
   }
 
   begin(): void {
@@ -178,6 +190,7 @@ export class SqlDatabase implements StateDatabase {
     this.#redo ??= new RedoList();
     const { writes } = this.#redo;
     const earlier = writes.length;
+    this.#earlierWrites = earlier;
     this.#isAtomic = true;
     try {
       const result = work();
@@ -194,6 +207,36 @@ export class SqlDatabase implements StateDatabase {
     } finally {
       this.#isAtomic = false;
     }
+  }
+
+  /** From here on the file holds only committed transactions, and the redo list holds the open one. */
+  #readyForInterruption(): void {
+    this.commit();
+    const statement = this.#open().prepare(SETTINGS);
+    statement.step();
+    this.#settings = `${String(statement.get()[0])}; PRAGMA cache_spill = OFF`;
+    statement.free();
+    this.#connection.exec(this.#settings);
+  }
+
+  /** Repeats the open transaction on a new connection, without the writes of an unfinished `atomically`. */
+  #continueOn(connection: SqlConnection): void {
+    const isUnfinished = this.#isAtomic || this.#hasFailedInUpdate;
+    const writes = this.#redo?.writes.slice(0, isUnfinished ? this.#earlierWrites : undefined);
+    this.#fault = null;
+    this.#isAtomic = false;
+    this.#hasFailedInUpdate = false;
+    this.#forgetConnection();
+    this.tracking.onInterrupted();
+    try {
+      connection.exec(`${PRAGMAS}${this.#settings}`);
+    } catch (cause) {
+      throw this.#fail(cause);
+    }
+    this.#use(connection);
+    this.begin();
+    this.#restartWith(writes ?? []);
+    this.commit();
   }
 
   growthBy(work: () => void): Growth {
@@ -242,24 +285,29 @@ export class SqlDatabase implements StateDatabase {
 
   protected reopen(bytes: Uint8Array | null): void {
     const connection = openConnection(this.#engine, bytes);
-    this.#letGo();
+    this.#forgetConnection();
+    this.#connection.close();
+    this.#use(connection);
+    this.tracking.onUnknownWrites();
+  }
+
+  #use(connection: SqlConnection): void {
     this.#connection = connection;
     this.#begin = connection.prepare('BEGIN');
     this.#commit = connection.prepare('COMMIT');
-    this.tracking.onUnknownWrites();
   }
 
   close(): void {
     this.#closed = true;
-    this.#letGo();
+    this.#forgetConnection();
+    this.#connection.close();
   }
 
-  #letGo(): void {
+  #forgetConnection(): void {
     this.#meter = null;
     this.#inTransaction = false;
     this.#redo = null;
     this.#prepared.clear();
-    this.#connection.close();
   }
 
   #open(): SqlConnection {
@@ -313,6 +361,8 @@ export class SqlDatabase implements StateDatabase {
 
   /** Throws FatalError if an update failed for a reason that peers may not share. Skipping it would diverge. */
   #stopIfLocal(cause: unknown): void {
+    // A trap damages the module, so even a query must lead to a recovery.
+    if (this.#settings !== null && isExhaustion(cause)) throw this.#fail(cause);
     if (!this.#isAtomic) return;
     const failure = isEngineFailure(cause) ? cause : missingFunctionError(cause);
     if (failure !== null) throw this.#fail(failure);
@@ -358,10 +408,12 @@ export class SqlDatabase implements StateDatabase {
   #fail(cause: unknown): FatalError {
     const remedy =
       'nothing acknowledged is lost: check memory and storage, then restart this replica';
+    const message = `SQLite failed: ${sqliteMessage(cause)}; ${remedy}`;
+    this.#hasFailedInUpdate = this.#isAtomic;
     this.#fault =
       cause instanceof FatalError
         ? cause
-        : new FatalError(`SQLite failed: ${sqliteMessage(cause)}; ${remedy}`, { cause });
+        : new FatalError(message, { cause, isExhaustion: isExhaustion(cause) });
     return this.#fault;
   }
 
@@ -385,12 +437,6 @@ export class SqlDatabase implements StateDatabase {
     this.#prepared.clear();
   }
 }
-
-const tooLong = (limitMs: number, rows: number): HearsayError =>
-  new HearsayError(
-    'TOO_LARGE',
-    `the answer takes more than ${limitMs} ms, after ${rows} rows; ask for less at a time`,
-  );
 
 function openConnection(engine: SqlEngine, bytes: Uint8Array | null): SqlConnection {
   // A Buffer's `slice` shares its memory, and sql.js takes its copy by `slice`: hand it a plain array.
@@ -455,8 +501,8 @@ function firstEntry<Key, Value>(map: ReadonlyMap<Key, Value>): [Key, Value] | un
 
 /** Makes an Error that names the SQL text. sql.js throws strings, too. */
 function named(sql: string, cause: unknown): Error {
-  // These concern an unreachable database or too many rows, not the statement.
-  if (cause instanceof FatalError || cause instanceof HearsayError) return cause;
+  // This concerns an unreachable database, not the statement.
+  if (cause instanceof FatalError) return cause;
   return new Error(`${sqliteMessage(cause)}, in SQL: ${sql}`, { cause });
 }
 

@@ -1,8 +1,10 @@
 /** The interface between `SqlDatabase` and a build of SQLite, and its implementation on sql.js. */
 
-import initSqlJs, { type Statement } from 'sql.js';
+import type { Database, SqlJsStatic, Statement } from 'sql.js';
 import { FatalError, isMachineFailure, thrownText } from '../base/errors.js';
 import type { SqlValue } from '../ports/database.js';
+import { ReplaceableModule } from './replaceable-module.js';
+import { loadSqlJsModule, openWithFile } from './sql-js-module.js';
 
 export interface SqlStatement {
   bind(values: readonly SqlValue[]): unknown;
@@ -32,6 +34,19 @@ export interface SqlConnection {
 export interface SqlEngine {
   /** Opens the database in `bytes`, or an empty one. Throws if the bytes are not a database. */
   open(bytes: Uint8Array | null): SqlConnection;
+  /** Present if the database has the WebAssembly module to itself. */
+  readonly spare?: {
+    load(): Promise<void>;
+    /** Opens the file of a connection on the spare module, and never calls the former module again. */
+    takeOver(connection: SqlConnection): SqlConnection;
+  };
+}
+
+export interface SqlEngineOptions {
+  /** The edition of the service. Edition 1 has the old extension functions of sql.js. @default 1 */
+  readonly edition?: 1 | 2 | undefined;
+  /** The database gets a WebAssembly module of its own, so that it can recover from an interruption. @default false */
+  readonly isInterruptible?: boolean;
 }
 
 type ColumnBytes = (statement: number, column: number) => number;
@@ -44,22 +59,52 @@ type FullStatement = Statement & {
 
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
 
-/** Wraps sql.js so that it returns text exactly as stored. The first call loads the WebAssembly module. */
-export async function loadSqlJs(): Promise<SqlEngine> {
-  const sqlJs = await initSqlJs();
+/** The modules that databases share, by edition. */
+const shared = new Map<number, Promise<SqlJsStatic>>();
+
+export async function loadSqlJs({
+  edition = 1,
+  isInterruptible = false,
+}: SqlEngineOptions = {}): Promise<SqlEngine> {
+  const load = (): Promise<SqlJsStatic> => loadSqlJsModule(edition === 1);
+  if (isInterruptible) return interruptibleEngine(new ReplaceableModule(await load(), load));
+  const loading = shared.get(edition) ?? load();
+  shared.set(edition, loading);
+  const sqlJs = await loading;
+  return { open: (bytes) => connectionOf(sqlJs, new sqlJs.Database(bytes)) };
+}
+
+function interruptibleEngine(module: ReplaceableModule<SqlJsStatic>): SqlEngine {
+  const files = new WeakMap<SqlConnection, () => Buffer>();
+  function open(bytes: Uint8Array | null): SqlConnection {
+    const { database, file } = openWithFile(module.current, bytes);
+    const connection = connectionOf(module.current, database);
+    files.set(connection, file);
+    return connection;
+  }
+  return {
+    open,
+    spare: {
+      load: () => module.loadSpare(),
+      takeOver(connection) {
+        module.replace();
+        // sql.js copies by `slice`, which shares the memory of a Buffer. So even a large state moves at once.
+        return open(files.get(connection)?.() ?? null);
+      },
+    },
+  };
+}
+
+/** Wraps sql.js so that it returns text exactly as stored. */
+function connectionOf(sqlJs: SqlJsStatic, database: Database): SqlConnection {
   const columnBytes = Reflect.get(sqlJs, '_sqlite3_column_bytes') as ColumnBytes;
   return {
-    open(bytes): SqlConnection {
-      const database = new sqlJs.Database(bytes);
-      return {
-        prepare: (sql) => exactStatement(database.prepare(sql) as FullStatement, columnBytes),
-        exec: (sql) => database.exec(sql),
-        create_function: (name, call) => database.create_function(name, call),
-        getRowsModified: () => database.getRowsModified(),
-        export: () => database.export(),
-        close: () => database.close(),
-      };
-    },
+    prepare: (sql) => exactStatement(database.prepare(sql) as FullStatement, columnBytes),
+    exec: (sql) => database.exec(sql),
+    create_function: (name, call) => database.create_function(name, call),
+    getRowsModified: () => database.getRowsModified(),
+    export: () => database.export(),
+    close: () => database.close(),
   };
 }
 
@@ -119,6 +164,11 @@ export const sqliteMessage = (thrown: unknown): string =>
 export const isEngineFailure = (thrown: unknown): boolean =>
   isMachineFailure(thrown) ||
   ENGINE_MESSAGES.has(sqliteMessage(thrown)) ||
+  (thrown instanceof Error && ENGINE_ERRORS.has(thrown.name));
+
+/** Whether a statement took all of SQLite's memory or stack. Unlike a storage error, an argument can cause this. */
+export const isExhaustion = (thrown: unknown): boolean =>
+  sqliteMessage(thrown) === 'out of memory' ||
   (thrown instanceof Error && ENGINE_ERRORS.has(thrown.name));
 
 /** The functions that sql.js has, and the build for pages lacks. */

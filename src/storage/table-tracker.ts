@@ -37,6 +37,11 @@ export class TableTracker implements TableTracking {
     }
   }
 
+  /** Ends a `recordReads` that was interrupted. */
+  onInterrupted(): void {
+    this.#read = null;
+  }
+
   takeChanged(): readonly string[] {
     if (this.#changed.size === 0) return [];
     const tables = [...this.#changed];

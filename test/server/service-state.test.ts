@@ -2,7 +2,6 @@
 
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { LIMITS } from '../../src/base/limits.js';
 import type { UpdateBody } from '../../src/log/record.js';
 import { ServiceState } from '../../src/server/replica/state/service-state.js';
 import type { StateDatabase } from '../../src/ports/database.js';
@@ -78,28 +77,6 @@ describe('ServiceState', () => {
       expect(state.bodyOf({ ...request, ...change }).digest).not.to.equal(body.digest);
     }
     refusalOf(() => state.bodyOf({ ...request, args: {} }));
-  });
-
-  it('gives queries, and nobody else, so much time', () => {
-    const times: unknown[] = [];
-    const database = {
-      timeLimitMs: null as number | null,
-      get: () => void times.push(database.timeLimitMs),
-      all: () => [],
-    };
-    const asked = new ServiceState(kv, database as unknown as StateDatabase, {
-      tellFault: () => times.push('a fault'),
-    });
-    const query = {
-      kind: 'query',
-      requestId: 1,
-      prev: VectorTimestamp.zero,
-      collect: false,
-    } as const;
-    const what = { operation: 'get', args: { key: 'k' }, user: '', timeoutMs: 1000 };
-    expect(() => asked.read({ ...query, ...what, precondition: null })).not.to.throw();
-    expect(times).to.deep.equal([LIMITS.queryMs]);
-    expect(database.timeLimitMs).to.equal(null);
   });
 
   it('looks at no state, also where the update has a precondition: the front end has asked (A9)', () => {

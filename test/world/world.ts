@@ -14,7 +14,7 @@ export class World extends SimulatedWorld {
     super(
       { trace: true, ...init },
       {
-        openDatabase: openSqlDatabase,
+        openDatabase: () => openSqlDatabase(),
         settled: () => new Promise((resolve) => setImmediate(resolve)),
       },
     );

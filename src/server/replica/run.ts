@@ -195,14 +195,13 @@ function stateStorage({
   data,
   name,
 }: ReplicaOptions): Pick<LifeComponents, 'openDatabase' | 'openFormerState'> {
-  if (data === null) return { openDatabase: openSqlDatabase };
+  const openInMemory = () => openSqlDatabase({ isInterruptible: true });
+  if (data === null) return { openDatabase: openInMemory };
   const folder = join(data, name, 'state');
   const places = () => import('../../storage/pages/state-places.js');
   return {
     openDatabase: async (member) =>
-      state === 'memory'
-        ? openSqlDatabase()
-        : (await places()).openStateIn(state, { folder, member }),
+      state === 'memory' ? openInMemory() : (await places()).openStateIn(state, { folder, member }),
     async openFormerState(member) {
       const candidates = [existsSync(folder) ? 'disk' : undefined, previousState];
       for (const candidate of candidates) {

@@ -6,6 +6,7 @@
 import type { Sqlite3Static } from '@sqlite.org/sqlite-wasm';
 import { type ByteSource, MemorySpool, type Spool } from '../../base/byte-source.js';
 import type { KeptState, StateDatabase } from '../../ports/database.js';
+import { ReplaceableModule } from '../replaceable-module.js';
 import { SqlDatabase } from '../sql-database.js';
 import type { SqlEngine } from '../sql-engine.js';
 import { headOf, NO_STATE, PAGE_BYTES, PageFile, type PageStore, pagesIn } from './page-file.js';
@@ -13,13 +14,23 @@ import { PageView } from './page-view.js';
 import { PagedConnection } from './sqlite-connection.js';
 import { SqliteFiles } from './sqlite-files.js';
 
-/** One module for all databases of the process, as each takes memory. */
-let loading: Promise<{ readonly sqlite: Sqlite3Static; readonly files: SqliteFiles }> | null = null;
+interface SqliteModule {
+  readonly sqlite: Sqlite3Static;
+  readonly files: SqliteFiles;
+}
 
-async function load(): Promise<{ readonly sqlite: Sqlite3Static; readonly files: SqliteFiles }> {
+async function load(): Promise<SqliteModule> {
   const { default: init } = await import('@sqlite.org/sqlite-wasm');
   const sqlite = await init();
   return { sqlite, files: new SqliteFiles(sqlite) };
+}
+
+/** The module of all databases that are never interrupted, since each module takes memory. */
+let shared: Promise<SqliteModule> | null = null;
+
+async function engineOn(file: PageFile, isInterruptible: boolean): Promise<PageEngine> {
+  const module = await (isInterruptible ? load() : (shared ??= load()));
+  return new PageEngine(new ReplaceableModule(module, load), file, isInterruptible);
 }
 
 /** Opens the state that `store` has, or an empty one. It closes the store with itself. */
@@ -27,12 +38,11 @@ export async function openPagedDatabase(
   store: PageStore,
   limits = UNSAVED_LIMITS,
   newSpool = (): Spool => new MemorySpool(),
+  isInterruptible = false,
 ): Promise<StateDatabase> {
-  loading ??= load();
-  const { sqlite, files } = await loading;
   try {
     const file = new PageFile(store, headOf(store) === null ? 0 : store.pageCount);
-    return new PagedDatabase(new PageEngine(sqlite, files, file), store, limits, newSpool);
+    return new PagedDatabase(await engineOn(file, isInterruptible), store, limits, newSpool);
   } catch (error) {
     store.close();
     throw error;
@@ -41,12 +51,10 @@ export async function openPagedDatabase(
 
 /** Opens an SQLite file without loading it. Writes stay in memory. */
 export async function openImage(image: ByteSource): Promise<StateDatabase> {
-  loading ??= load();
-  const { sqlite, files } = await loading;
   const read = (first: number, count: number): Uint8Array[] =>
     pagesIn(image.subarray(first * PAGE_BYTES, (first + count) * PAGE_BYTES));
   const file = new PageFile({ read }, Math.ceil(image.length / PAGE_BYTES));
-  return new SqlDatabase(new PageEngine(sqlite, files, file));
+  return new SqlDatabase(await engineOn(file, false));
 }
 
 /** How much of a state may be in memory and nowhere else. */
@@ -69,20 +77,28 @@ const BATCH_BYTES = 8 * 1024 * 1024;
 const SMALLER_CACHE = 'PRAGMA cache_size = -32768';
 
 class PageEngine implements SqlEngine {
-  readonly #sqlite: Sqlite3Static;
-  readonly #files: SqliteFiles;
+  readonly spare?: NonNullable<SqlEngine['spare']>;
+  readonly #module: ReplaceableModule<SqliteModule>;
   /** The file that the next connection opens. */
   file: PageFile;
 
-  constructor(sqlite: Sqlite3Static, files: SqliteFiles, file: PageFile) {
-    this.#sqlite = sqlite;
-    this.#files = files;
+  constructor(module: ReplaceableModule<SqliteModule>, file: PageFile, isInterruptible: boolean) {
+    this.#module = module;
     this.file = file;
+    if (!isInterruptible) return;
+    this.spare = {
+      load: () => module.loadSpare(),
+      takeOver: () => {
+        module.replace();
+        return this.open(null);
+      },
+    };
   }
 
   open(bytes: Uint8Array | null): PagedConnection {
     if (bytes !== null) this.file.write(0, bytes);
-    const connection = new PagedConnection(this.#sqlite, this.#files, this.file);
+    const { sqlite, files } = this.#module.current;
+    const connection = new PagedConnection(sqlite, files, this.file);
     connection.exec(`PRAGMA page_size = ${PAGE_BYTES}`);
     return connection;
   }

@@ -5,6 +5,7 @@
  */
 
 import type { Sqlite3Result, Sqlite3Static } from '@sqlite.org/sqlite-wasm';
+import { shielded } from '../../watchdog/signals.js';
 import type { PageFile } from './page-file.js';
 
 export const VFS_NAME = 'hearsay-pages';
@@ -54,7 +55,8 @@ export class SqliteFiles {
           xRead: (file, target, length, offset) =>
             this.#trying(capi.SQLITE_IOERR_READ, () => {
               const bytes = wasm.heap8u().subarray(target, target + length);
-              const got = this.#fileOf(file).read(numberOf(offset), bytes);
+              // A store that was stopped halfway could answer the next read with these pages.
+              const got = shielded(() => this.#fileOf(file).read(numberOf(offset), bytes));
               if (got === length) return OK;
               bytes.fill(0, got);
               return capi.SQLITE_IOERR_SHORT_READ;

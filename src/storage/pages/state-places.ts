@@ -18,7 +18,7 @@ const openStore = (state: string, place: DiskPlace): Promise<PageStore> =>
 
 export async function openStateIn(state: string, place: DiskPlace): Promise<StateDatabase> {
   const newSpool = (): FileSpool => new FileSpool(dirname(place.folder));
-  return openPagedDatabase(await openStore(state, place), UNSAVED_LIMITS, newSpool);
+  return openPagedDatabase(await openStore(state, place), UNSAVED_LIMITS, newSpool, true);
 }
 
 /** Returns null if the place has no complete state, and then deletes what an interrupted move left there. */

@@ -196,7 +196,6 @@ export class ServiceState {
    */
   read(query: Query): Outcome {
     if (query.operation === NOW.name) return { kind: 'value', value: null };
-    this.#database.timeLimitMs = LIMITS.queryMs;
     try {
       return this.#read(query);
     } catch (error) {
@@ -209,8 +208,6 @@ export class ServiceState {
       const what = `${query.operation} of the service ${this.#service.name} failed`;
       const message = `${what}: ${failureText(error)}; this is a bug in the service`;
       throw new HearsayError('INVALID', message, { cause: error });
-    } finally {
-      this.#database.timeLimitMs = null;
     }
   }
 

@@ -1,0 +1,25 @@
+/** Stops synchronous code that runs too long or takes too much memory (rule A24). */
+
+export interface Allowance {
+  /** Time during which the process runs. A pause of the whole process does not count. */
+  readonly ms: number;
+  /** How far the memory of the process may grow. */
+  readonly bytes: number;
+  /** Whether waiting for pages from the disk or from PostgreSQL counts as time. */
+  readonly countsStorage: boolean;
+}
+
+/** The part of an allowance that was exceeded. */
+export type Excess = 'time' | 'memory';
+
+export interface Watchdog {
+  /** The most memory that service code can take without ending the process. */
+  readonly spareBytes: number;
+  /**
+   * Runs `batch`, and returns null. If a `limit` inside it is exceeded, the rest of the batch is abandoned, and the
+   * result is the excess. No `catch` or `finally` block of the abandoned code runs. A call costs some microseconds.
+   */
+  supervise(batch: () => void): Excess | null;
+  /** Runs `work`, which is the only code that can be stopped. Call it inside `supervise`. It costs nearly nothing. */
+  limit<Result>(allowance: Allowance, work: () => Result): Result;
+}

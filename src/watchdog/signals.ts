@@ -1,0 +1,50 @@
+/**
+ * The memory that the main thread shares with the watchdog's thread. One word holds the number of the current run of
+ * limited work, and its phase. Both threads change it atomically, so the watchdog can stop only the run that it timed.
+ */
+
+/** Positions in the shared words. */
+export const [STATE, MS, KIBIBYTES, COUNTS_STORAGE, EXCESS, IS_PARKED] = [0, 1, 2, 3, 4, 5];
+const WORDS = 6;
+
+/** The run has ended. */
+export const IDLE = 0;
+export const RUNNING = 1;
+/** The run is in a section that must not be cut. */
+export const SHIELDED = 2;
+/** The run has exceeded its allowance in such a section, and is stopped at the section's end. */
+export const DUE = 3;
+export const STOPPING = 4;
+
+/** Runs are numbered in these steps, which leaves the low bits for the phase. */
+export const RUN_STEP = 8;
+export const phaseOf = (state: number): number => state & (RUN_STEP - 1);
+export const runOf = (state: number): number => state & -RUN_STEP;
+
+export const [TIME, MEMORY] = [1, 2];
+
+export const signals = new Int32Array(new SharedArrayBuffer(4 * WORDS));
+
+/** Changes the phase of a run. Returns false if the run or its phase is another. */
+export const changePhase = (words: Int32Array, run: number, from: number, to: number): boolean =>
+  Atomics.compareExchange(words, STATE, run | from, run | to) === (run | from);
+
+/** Never returns. The watchdog has decided to stop the run, and its order is on the way. */
+export function awaitStop(run: number): never {
+  Atomics.store(signals, STATE, run | STOPPING);
+  Atomics.notify(signals, STATE);
+  for (;;) Atomics.wait(signals, STATE, run | STOPPING, 1);
+}
+
+/** Runs `section` to its end, even if the limited work around it is overdue. */
+export function shielded<Result>(section: () => Result): Result {
+  const state = Atomics.load(signals, STATE);
+  if (phaseOf(state) === IDLE) return section();
+  const run = runOf(state);
+  if (!changePhase(signals, run, RUNNING, SHIELDED)) awaitStop(run);
+  try {
+    return section();
+  } finally {
+    if (!changePhase(signals, run, SHIELDED, RUNNING)) awaitStop(run);
+  }
+}
