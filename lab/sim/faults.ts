@@ -2,7 +2,7 @@
 
 import { clockFaults, farClockJump } from './faults/clocks.js';
 import { diskFaults } from './faults/disks.js';
-import { failingApply } from './faults/failing-apply.js';
+import { failingApply, overrunningApply } from './faults/failing-apply.js';
 import type { FaultKind } from './faults/fault.js';
 import { founderFaults } from './faults/founders.js';
 import { identityFaults } from './faults/identities.js';
@@ -28,4 +28,5 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   ...founderFaults,
   rebuild,
   ...siteFaults,
+  overrunningApply,
 ];

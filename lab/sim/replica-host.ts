@@ -18,6 +18,7 @@ import { MemoryDisk } from '../../src/storage/memory-journal.js';
 import { MemoryPlace, type MemoryResidence } from '../../src/storage/memory-place.js';
 import type { LogAudit } from './audit/log-audit.js';
 import { Host, type Surroundings } from './host.js';
+import { SimulatedWatchdog } from './simulated-watchdog.js';
 
 export interface ReplicaHostInit {
   readonly machine: Name;
@@ -155,6 +156,7 @@ export class ReplicaHost extends Host {
         },
         service,
         sink: sinkOf(name),
+        watchdog: new SimulatedWatchdog(name),
         loopDelayMs: () => 0,
       },
       {

@@ -121,11 +121,22 @@ export const LIMITS = {
   reconnectMaxMs: 2000,
   /** Bytes a slow reader may leave unread before its connection is closed. */
   bufferedBytes: 32 * 1024 * 1024,
-  /**
-   * How long a query may read rows, ms. It blocks its replica meanwhile. SQLite can be interrupted only between
-   * rows.
-   */
+  /** How long a query or check may run. It blocks its replica meanwhile (rule A26). */
   queryMs: 2000,
+  /** Replaces `queryMs` for a caller whose query has recently overrun. */
+  probationQueryMs: 100,
+  /** Such callers that a replica remembers. */
+  probationCallers: 1000,
+  /** Memory that a query may take. A replica with a heap of less than 1 GiB allows half of its heap instead. */
+  queryBytes: 512 * 1024 * 1024,
+  /** How long an `apply` may run before the members decide its fate (rule A27). Less than `deadPeerMs`. */
+  applyMs: 8000,
+  /** Like `queryBytes`, for an `apply`. SQLite itself ends at 2 GiB. */
+  applyBytes: 1024 * 1024 * 1024,
+  /** Slow and overrunning updates whose fate a replica remembers. A snapshot soon makes the oldest needless. */
+  overrunUpdates: 1000,
+  /** An operation that blocks its replica for this long is logged and counted. */
+  slowMs: 250,
   /** Longest deadline a request may name. */
   timeoutMs: 60_000,
   /** A stamp this far ahead of the replica's clock is refused (rule A8). */

@@ -54,6 +54,9 @@ export const COLLECT_AGAIN_MS = 300;
 /** Ask two replicas even if one is enough, and use the faster answer. */
 const ASKED_AT_ONCE = 2;
 
+/** A replica has answered or stopped a query after this long. */
+const RUNNING_MS = LIMITS.queryMs + 1000;
+
 export function startQuery(turn: Turn, client: LinkId, request: ClientQuery): void {
   start(turn, client, request, request.consistency, null, 'causal');
 }
@@ -178,6 +181,7 @@ function stillWanted(turn: Turn, pending: PendingQuery): number {
 
 /** Asks up to `count` more replicas. */
 export function askMore(turn: Turn, pending: PendingQuery, count: number): void {
+  if (mayBlockReplicas(turn, pending)) return;
   const { state, nowMs } = turn;
   // A quorum read that crosses sites includes the primary, whose report spares the wait for uncommitted entries.
   const primary =
@@ -199,6 +203,20 @@ export function askMore(turn: Turn, pending: PendingQuery, count: number): void 
     before: message.prev,
     detail: pending.level,
   }));
+}
+
+/**
+ * Whether the query itself may be the reason why its replicas do not answer (rule A26). It would then block every
+ * further replica too, so it waits until the asked replicas must have stopped it.
+ */
+function mayBlockReplicas({ state, nowMs }: Turn, { answers, outstanding }: PendingQuery): boolean {
+  if (answers.size > 0 || outstanding.size < ASKED_AT_ONCE) return false;
+  let blocked = 0;
+  for (const [name, { atMs }] of outstanding) {
+    const heardAtMs = state.replicas.get(name)?.lastHeardMs ?? 0;
+    if (heardAtMs < atMs + state.hedgeAfterMs && nowMs < atMs + RUNNING_MS) blocked++;
+  }
+  return blocked >= ASKED_AT_ONCE;
 }
 
 /** The name of a request in the gossip log: `query average`, `check create`. */
@@ -409,7 +427,7 @@ export function tickQuery(turn: Turn, pending: PendingQuery): void {
 
 /** Whether a quorum read found too few members in sync, or waits for records that only a silent member holds. */
 export function isStuck(turn: Turn, pending: PendingQuery): boolean {
-  if (pending.level === 'causal') return false;
+  if (pending.level === 'causal' || mayBlockReplicas(turn, pending)) return false;
   if (pending.target === null) return awaited(turn.state, pending, turn.nowMs) === 0;
   for (const replica of turn.state.replicas.values()) {
     if (replica.memberId !== null && pending.collected.has(replica.memberId)) {

@@ -18,6 +18,7 @@ export const DRIVER_KINDS = [
   'follow-table',
   'get-backup',
   'get-failed-updates',
+  'overrun',
   'rebuild',
   'state-check',
   'snapshot-turn',

@@ -87,7 +87,7 @@ export class CoreLoop<Event, Effect> {
     if (this.#isStopped) return;
     this.#driver.beforeFlush?.();
     this.#willFlush = false;
-    this.#driver.flush?.();
+    if (!this.#isStopped) this.#driver.flush?.();
   }
 
   stop(): void {

@@ -45,6 +45,7 @@ import { entries, FORCED_MESSAGES, requestedUpdate, standing, tip } from './forc
 import { HELLO_MESSAGES } from './hello-messages.js';
 import { record } from './log-fields.js';
 import { MEMBERSHIP_MESSAGES } from './membership-messages.js';
+import { OVERRUN_MESSAGES } from './overrun-messages.js';
 
 const STATUS_VALUES = ['ACTIVE', 'OVERLOADED', 'OFFLINE'] as const;
 
@@ -422,6 +423,7 @@ export const MESSAGES = {
   ...HELLO_MESSAGES,
   ...FORCED_MESSAGES,
   ...MEMBERSHIP_MESSAGES,
+  ...OVERRUN_MESSAGES,
 };
 
 type Messages = MessagesOf<typeof MESSAGES>;

@@ -1,7 +1,7 @@
 /** Protocol versions. Each connection uses the highest version that both ends speak. */
 
 /** The lowest and the highest version that this code speaks. */
-export const PROTOCOL_VERSIONS = [3, 4] as const;
+export const PROTOCOL_VERSIONS = [3, 5] as const;
 
 export const [OLDEST_PROTOCOL, NEWEST_PROTOCOL] = PROTOCOL_VERSIONS;
 

@@ -97,15 +97,25 @@ describe('a causal query at the front end', () => {
     expect(cancel?.message.requestIds).to.have.length(LIMITS.frontendRequests);
   });
 
-  it('goes to another replica when one goes down, declines or is slow', () => {
+  it('goes to another replica when one goes down or declines', () => {
     const leaving = querying();
     expect(asked(leaving.frontend.down(leaving.first), 'query')).to.deep.equal([leaving.third]);
     const declining = querying();
     const effects = declining.frontend.declines(declining.first, 'OVERLOADED');
     expect(asked(effects, 'query')).to.deep.equal([declining.third]);
-    const slow = querying();
-    expect(asked(slow.frontend.wait(140), 'query')).to.deep.equal([]);
-    expect(asked(slow.frontend.wait(60), 'query')).to.deep.equal([slow.third]);
+  });
+
+  it('goes to a third replica once its replicas are heard, since they do not run it (A26)', () => {
+    const { frontend, third } = querying();
+    expect(asked(frontend.wait(140), 'query')).to.deep.equal([]);
+    expect(asked(frontend.wait(1200), 'query')).to.deep.equal([third]);
+  });
+
+  it('goes to no third replica while it may be blocking two (A26)', () => {
+    const { frontend, first, second, third } = querying({ timeoutMs: 10_000 });
+    frontend.hushed.add(first).add(second);
+    expect(asked(frontend.wait(2900), 'query')).to.deep.equal([]);
+    expect(asked(frontend.wait(300), 'query')).to.deep.equal([third]);
   });
 
   it('fails at once where a replica says that no replica can take it', () => {

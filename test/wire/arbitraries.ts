@@ -64,6 +64,7 @@ const anEvent = fc.record(
 const aRange = fc.record({ origin: anOrigin, from: positive, to: positive });
 const records = fc.array(aRecord, { maxLength: 8 });
 const entries = fc.array(anEntry, { maxLength: 8 });
+const updateMark = fc.record({ session, n: positive, digest, position: whole });
 const counted = fc.boolean();
 
 /** A field that may be absent. */
@@ -372,6 +373,11 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     step: fc.constantFrom('ask', 'grant'),
     ticket: whole,
     name,
+  }),
+  overrun: of('overrun', {
+    update: updateMark,
+    report: fc.constantFrom('stuck', 'gave-up', 'executed', 'failed'),
+    stuckAt: fc.option(updateMark),
   }),
   'hold-log': of('hold-log', { name, forMs: whole }),
   'state-check': of('state-check', { position: digest, hash: fc.option(digest) }),

@@ -248,8 +248,8 @@ describe('a service that fails', () => {
     await expectEverywhere(['a b 1']);
   });
 
-  it('for lack of memory stops the replica', async () => {
-    await errorOf('add', 'huge');
-    expect(world.halted[0]).to.contain('add ran out of memory');
+  it('for lack of memory at every replica fails the update, and stops no replica', async () => {
+    expect(await errorOf('add', 'huge')).to.include({ code: 'REFUSED' });
+    await expectEverywhere([]);
   });
 });

@@ -1,15 +1,17 @@
 /**
- * Updates whose `apply` writes and then throws, among the updates of the workloads (rule A19). They count their
- * runs in a table of their own, so the checkers of histories need not know them.
+ * Updates whose `apply` writes and then throws (rule A19), never ends, or is slow at one replica (rule A27). They
+ * count their runs in a table of their own, so the checkers of histories need not know them.
  */
 
 import { HearsayError } from '../../../src/base/errors.js';
+import { LIMITS } from '../../../src/base/limits.js';
 import { NOW, type OperationDescription } from '../../../src/base/operation-description.js';
 import { FailedUpdates } from '../../../src/server/replica/state/failed-updates.js';
 import type { Database, StateDatabase } from '../../../src/ports/database.js';
 import type { Arguments, Ordering } from '../../../src/service/contract.js';
 import type { Service } from '../../../src/service/define.js';
 import { RETRY } from '../../../src/wire/failed-updates.js';
+import { spend } from '../simulated-watchdog.js';
 import type { World } from '../world.js';
 import type { FaultKind } from './fault.js';
 
@@ -18,6 +20,8 @@ const ORDERINGS: ReadonlyMap<string, Ordering> = new Map([
   ['trap', 'causal'],
   ['forcedTrap', 'forced'],
   ['disarm', 'causal'],
+  ['slow', 'causal'],
+  ['slowForced', 'forced'],
 ]);
 
 const TABLE = 'CREATE TABLE hearsay_traps (operation TEXT NOT NULL, key TEXT NOT NULL)';
@@ -25,10 +29,15 @@ const TABLE = 'CREATE TABLE hearsay_traps (operation TEXT NOT NULL, key TEXT NOT
 function runTrap(db: Database, operation: string, args: Arguments): null {
   const key = String(args['key']);
   db.run('INSERT INTO hearsay_traps VALUES (?, ?)', [operation, key]);
+  if (operation.startsWith('slow')) {
+    spend((replica) => (replica === args['at'] ? 3 * LIMITS.applyMs : 0));
+    return null;
+  }
   const disarmed = db.get("SELECT 1 FROM hearsay_traps WHERE operation = 'disarm' AND key = ?", [
     key,
   ]);
   if (disarmed !== undefined) return null;
+  if (args['isEndless'] === true) spend(() => Number.POSITIVE_INFINITY);
   if (args['inSql'] === true) db.run('INSERT OR ROLLBACK INTO hearsay_traps VALUES (NULL, NULL)');
   throw new Error('the trap is armed');
 }
@@ -95,12 +104,40 @@ export const failingApply: FaultKind = {
   },
 };
 
+export const overrunningApply: FaultKind = {
+  name: 'overrunning apply',
+  inOneSeedOf: 8,
+  replicasAtLeast: 1,
+  async strike(scene) {
+    const { world, random } = scene;
+    const key = random.nonce(8);
+    const operation = random.pick(['trap', 'forcedTrap', 'slow', 'slowForced']);
+    const isSlow = operation.startsWith('slow');
+    const { name: at } = random.pick(world.replicas);
+    const host = world.newClient([], { timeoutMs: 1500 }, `overrun-${key}`);
+    try {
+      await host.client.ready();
+      scene.note(`${operation} ${key} is sent, and ${isSlow ? `is slow at ${at}` : 'never ends'}`);
+      await host.client.update(operation, { key, at, isEndless: !isSlow });
+      if (!isSlow) throw new Error(`${operation} ${key} never ends, and its client saw success`);
+      return true;
+    } catch (error) {
+      return expectedError(error).code === 'REFUSED';
+    } finally {
+      host.vanish();
+    }
+  },
+};
+
 function expectedError(error: unknown): HearsayError {
   if (error instanceof HearsayError) return error;
   throw error;
 }
 
-/** At rest, every replica has each causal trap exactly once, run or kept as failed, and no forced trap's write. */
+/**
+ * At rest, every replica has each causal trap exactly once, run or kept as failed, and no forced trap's write. A slow
+ * update has run at all replicas or at none.
+ */
 export function trapProblems({ replicas }: World): string[] {
   const held = replicas.flatMap(({ name, database }) =>
     database === null ? [] : [{ name, traps: trapsIn(database) }],
@@ -123,6 +160,9 @@ function trapsIn(database: StateDatabase): string[] {
   const kept = new FailedUpdates(database).page('').updates;
   return [
     ...run.map(({ trap }) => trap),
-    ...kept.map(({ operation, args }) => `${operation} ${String(args['key'])}`),
+    ...kept.map(
+      ({ operation, args }) =>
+        `${operation === 'slow' ? 'failed ' : ''}${operation} ${String(args['key'])}`,
+    ),
   ];
 }

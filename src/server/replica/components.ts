@@ -10,6 +10,7 @@ import type { EventSink } from '../../ports/event-sink.js';
 import type { Journal } from '../../ports/journal.js';
 import type { Scheduler } from '../../ports/scheduler.js';
 import type { HttpAnswer, KeepConnected, Transport } from '../../ports/transport.js';
+import type { Watchdog } from '../../ports/watchdog.js';
 import type { ReplicaEffect } from '../../replica/effects.js';
 import type { ReplicaEvent } from '../../replica/events.js';
 import type {
@@ -43,6 +44,8 @@ export interface ReplicaComponents {
   readonly loopDelayMs: () => number;
   /** Subscribes to faults that the launcher injects. */
   readonly followDisturbance?: FollowDisturbance;
+  /** A watchdog that can stop SQLite needs a database with `recovery`. @default service code has no limits */
+  readonly watchdog?: Watchdog | undefined;
   /** Absent if metrics are off. */
   readonly meter?: ReplicaMeter;
 }

@@ -7,7 +7,7 @@
 import { unreachable } from '../../base/assert.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
-import type { UpdateBody } from '../../log/record.js';
+import type { ForcedResult } from '../../log/results-table.js';
 import { STARTED } from '../../observe/trace.js';
 import type { TimerHandle } from '../../ports/scheduler.js';
 import type { Listener } from '../../ports/transport.js';
@@ -54,6 +54,9 @@ import { TableNotices } from './state/table-notices.js';
 import { StateHasher } from './state/hasher.js';
 import { ClockWarning, StatusKeeper } from './health.js';
 import { TombstoneSweeper } from './state/tombstone-sweeper.js';
+import { type ServiceWork, serviceWork } from './work/service-work.js';
+import type { Work } from './work/work-queue.js';
+import { Standings } from './work/standings.js';
 
 /** How often the core gets the wall clock, and periodic work runs. */
 const CLOCK_PERIOD_MS = 1000;
@@ -69,6 +72,7 @@ export class ReplicaDriver {
   readonly #loop: ReplicaContext['loop'];
   readonly #state: ReplicaState;
   readonly #service: ServiceState;
+  readonly #work: ServiceWork;
   readonly #disk: ReplicaDisk;
   readonly #links: Links;
   readonly #watchers: Watchers;
@@ -97,15 +101,18 @@ export class ReplicaDriver {
       components.loading,
     );
     components.service.bringForward(database);
+    await database.recovery?.prepare();
+    const standings = await Standings.read(journal);
     const identity = identityOf(init, recovered.snapshot);
     const nowMs = components.scheduler.monotonicMs();
     const random = components.random.child('core');
     const found = { ...recovered, willResubmit: (init.resubmit ?? []).length > 0 };
     const { state, effects } = startReplica(identity, init.tuning, found, nowMs, random);
-    const driver = new ReplicaDriver(components, init, state, recovered);
+    const driver = new ReplicaDriver(components, init, state, recovered, standings);
     if (init.tuning.trace) driver.#watchers.note({ event: STARTED });
-    driver.#loop.perform(effects);
+    driver.#work.queue.replay(() => driver.#loop.perform(effects));
     driver.#loop.flush();
+    if (standings.isNew && components.watchdog !== undefined) await standings.save();
     if (!driver.#loop.isStopped) await driver.#open();
     return driver;
   }
@@ -115,6 +122,7 @@ export class ReplicaDriver {
     init: ReplicaInit,
     state: ReplicaState,
     recovered: RecoveredReplica,
+    standings: Standings,
   ) {
     const { scheduler, sink } = components;
     this.#components = components;
@@ -125,7 +133,10 @@ export class ReplicaDriver {
     this.#loop = new CoreLoop<ReplicaEvent, ReplicaEffect>(scheduler, {
       step: (event) => step(state, event),
       perform: (effects) => this.#perform(effects),
-      beforeFlush: () => this.#notices.flush(),
+      beforeFlush: () => {
+        this.#runWork();
+        this.#notices.flush();
+      },
       flush: () => this.#flush(),
       halt: (error) => this.#halt(error),
     });
@@ -178,6 +189,14 @@ export class ReplicaDriver {
       onWriteFailure: (error) => this.#onWriteFailure(error),
     };
     this.#context = context;
+    this.#work = serviceWork(context, {
+      database: components.database,
+      standings,
+      troubles: this.#troubles,
+      acknowledge: (effect) => this.#acknowledge(effect),
+      forget: (beforeMs) => this.#forget(beforeMs),
+      onExecuted: (result) => this.#onExecuted(result),
+    });
     this.#disk = new ReplicaDisk(context, recovered);
     this.#watchers = new Watchers({ ...context, host: init.name });
     const { schemaHash, visibleStatements } = components.service;
@@ -190,7 +209,11 @@ export class ReplicaDriver {
     });
     this.#sweeper = new TombstoneSweeper(context);
     this.#hasher = new StateHasher(scheduler, this.#service);
-    this.#quota = new Quota({ ...context, name: init.name, bytes: state.tuning.quotaBytes });
+    this.#quota = new Quota({
+      ...context,
+      name: init.name,
+      bytes: state.tuning.quotaBytes,
+    });
     this.#rebuilder = new Rebuilder(context);
     this.#resubmission = new Resubmission(context, this.#disk.writer);
     this.#clockWarning = new ClockWarning(init.name, sink);
@@ -227,7 +250,7 @@ export class ReplicaDriver {
 
   /** Describes what a membership change or this start waits for; null if nothing. */
   get waitsFor(): string | null {
-    return waitsFor({ state: this.#state });
+    return this.#work.queue.waitsFor ?? waitsFor({ state: this.#state });
   }
 
   /** All client updates, if this replica founded the cluster and has been alone in it since. */
@@ -237,7 +260,13 @@ export class ReplicaDriver {
 
   /** Figures for /metrics. */
   get figures(): ReplicaFigures {
-    return replicaFigures(this.#context, this.#disk, this.#comparison, this.#executed);
+    return replicaFigures(
+      this.#context,
+      this.#disk,
+      this.#comparison,
+      this.#executed,
+      this.#work.operations,
+    );
   }
 
   /** Refuses new requests, hands over the primary role, answers open requests, and closes. */
@@ -255,8 +284,10 @@ export class ReplicaDriver {
   async close(): Promise<void> {
     if (this.#loop.isStopped) return;
     await this.#disk.writer.drained();
+    const isSettled = this.#service.settle();
     this.#stop('this replica is stopping');
-    await this.#disk.finish(this.#executed);
+    // Without a new snapshot, the next start replays the log.
+    await this.#disk.finish(isSettled ? this.#executed : 0);
     await this.#release();
   }
 
@@ -293,6 +324,7 @@ export class ReplicaDriver {
     this.#loop.handle({ kind: 'clock', wallMs: scheduler.wallMs(), nowMs: this.#loop.nowMs() });
     this.#onConfigured();
     if (this.#loop.isStopped) return;
+    this.#work.verdicts.tick();
     this.#disk.tick();
     this.#comparison.tick();
     this.#rebuilder.tick();
@@ -333,6 +365,8 @@ export class ReplicaDriver {
         return this.#comparison.onCheck(link, message);
       case 'snapshot-turn':
         return this.#disk.turns.onMessage(link, message);
+      case 'overrun':
+        return this.#work.verdicts.onMessage(link, message);
       case 'hold-log':
         return this.#disk.hold.extend(message.name, message.forMs);
       case 'rebuild':
@@ -368,6 +402,7 @@ export class ReplicaDriver {
     const { service, links, scheduler, loop } = this.#context;
     const wallMs = scheduler.wallMs();
     try {
+      if (request.kind === 'update') this.#expectNoVerdict();
       if (request.kind === 'update' && RESOLUTIONS.has(request.operation))
         this.#expectResolutions();
       const hasPeers = this.#state.peers.size > 0;
@@ -380,6 +415,13 @@ export class ReplicaDriver {
       if (request.kind === 'forward') links.reject(link, error);
       else links.send(link, declined(request.requestId, error));
     }
+  }
+
+  /** Another replica may be able to execute the update sooner. */
+  #expectNoVerdict(): void {
+    const { waitsFor: verdict } = this.#work.queue;
+    if (verdict !== null)
+      throw new HearsayError('OVERLOADED', `${this.#init.name} waits for ${verdict}`);
   }
 
   /** An older member would reject the entry, and with it the rest of the forced log. */
@@ -407,19 +449,21 @@ export class ReplicaDriver {
     if (message.kind === 'get-snapshot' && this.#state.membership.isForming) {
       return links.reject(link, new HearsayError('UNAVAILABLE', describeForming(this.#state)));
     }
-    if (this.isMember) return this.#disk.onRequest(link, message);
-    const error = new HearsayError('UNAVAILABLE', `${init.name} is not a member yet`);
+    if (this.isMember && this.#service.settle()) return this.#disk.onRequest(link, message);
+    const why = this.isMember ? 'has updates left to execute' : 'is not a member yet';
+    const error = new HearsayError('UNAVAILABLE', `${init.name} ${why}`);
     if (message.kind === 'get-snapshot') links.reject(link, error);
     else links.send(link, declined(message.requestId, error));
   }
 
-  /** Performs a step's effects. A forced update is executed last, and its result is the core's next event. */
-  #perform(effects: readonly ReplicaEffect[]): ReplicaEvent | null {
-    let forced: UpdateBody | null = null;
+  /** Performs a step's effects. Those that call the service are queued until the turn ends. */
+  #perform(effects: readonly ReplicaEffect[]): null {
+    let hasForced = false;
     for (const effect of effects) {
       switch (effect.kind) {
         case 'send':
-          this.#send(effect);
+          if (effect.update === undefined) this.#links.send(effect.link, effect.message);
+          else this.#queue(effect);
           break;
         case 'append':
           this.#disk.writer.append({ kind: 'record', record: effect.record });
@@ -430,14 +474,13 @@ export class ReplicaDriver {
           this.#loop.flushSoon();
           break;
         case 'apply':
-          this.#service.apply(effect.body);
-          this.#onApplied();
+        case 'read':
+        case 'forget':
+          this.#queue(effect);
           break;
         case 'execute':
-          forced = effect.body;
-          break;
-        case 'read':
-          this.#read(effect);
+          this.#queue(effect);
+          hasForced = true;
           break;
         case 'wake':
           this.#loop.wakeAt(effect.atMs);
@@ -454,12 +497,8 @@ export class ReplicaDriver {
         case 'configured':
           this.#components.scheduler.soon(() => this.#onConfigured());
           break;
-        case 'forget':
-          // Deleting tombstones restarts a hash, so a long one would never end. The next call deletes them.
-          if (!this.#comparison.isHashing) this.#sweeper.sweep(effect.beforeMs);
-          this.#notices.afterForget();
-          break;
         case 'hang-up':
+          this.#work.queue.run();
           this.#links.flush();
           this.#links.close(effect.link, { kind: 'normal', message: effect.message });
           break;
@@ -476,10 +515,22 @@ export class ReplicaDriver {
           unreachable(effect);
       }
     }
-    if (forced === null || this.#loop.isStopped) return null;
-    const result = this.#service.execute(forced);
-    this.#onApplied();
-    return { kind: 'executed', result, nowMs: this.#loop.nowMs() };
+    // The core orders no further entry until it has the result.
+    if (hasForced) this.#work.queue.run();
+    return null;
+  }
+
+  #queue(work: Work): void {
+    this.#work.queue.add(work);
+    this.#loop.flushSoon();
+  }
+
+  #runWork(): void {
+    try {
+      this.#work.queue.run();
+    } catch (error) {
+      this.#loop.fail(error);
+    }
   }
 
   #probe(peer: Name): void {
@@ -488,24 +539,8 @@ export class ReplicaDriver {
     );
   }
 
-  /** Small queries can have large answers: one frame of them could fill the heap before anything is sent. */
-  #read({ link, query, basis }: Extract<ReplicaEffect, { kind: 'read' }>): void {
-    const links = this.#links;
-    if (!links.isCongested(link)) {
-      const service = this.#service;
-      return links.send(
-        link,
-        query.wantsTables === true
-          ? service.answerWithTables(query, basis)
-          : service.answer(query, basis),
-      );
-    }
-    const message = `${this.#init.name} has too many answers waiting to be sent; try again in 1 s`;
-    links.send(link, { kind: 'declined', requestId: query.requestId, code: 'OVERLOADED', message });
-  }
-
-  /** Queues a message. An acknowledgement also reports if the update's `apply` failed (rule A19). */
-  #send({ link, message, update }: Extract<ReplicaEffect, { kind: 'send' }>): void {
+  /** Sends an acknowledgement, which also reports if the update's `apply` failed (rule A19). */
+  #acknowledge({ link, message, update }: Extract<ReplicaEffect, { kind: 'send' }>): void {
     const links = this.#links;
     if (update === undefined || message.kind !== 'acknowledged') return links.send(link, message);
     const { failed } = this.#service;
@@ -515,9 +550,15 @@ export class ReplicaDriver {
     links.send(link, failureNotice(message, update, failure, links.versionOf(link)));
   }
 
-  #onApplied(): void {
+  #forget(beforeMs: number): void {
+    // Deleting tombstones restarts a hash, so a long one would never end. The next call deletes them.
+    if (!this.#comparison.isHashing) this.#sweeper.sweep(beforeMs);
+    this.#notices.afterForget();
+  }
+
+  #onExecuted(result: ForcedResult | null): void {
     this.#executed++;
-    this.#loop.flushSoon();
+    if (result !== null) this.#loop.handle({ kind: 'executed', result, nowMs: this.#loop.nowMs() });
   }
 
   #onRepaired(): void {
@@ -539,6 +580,7 @@ export class ReplicaDriver {
 
   /** The report of this replica for `hearsay status`. */
   report(withHash: boolean): Record<string, unknown> {
+    this.#runWork();
     return replicaReport(this.#context, {
       address: this.#ownAddress,
       status: this.#status.current,
@@ -571,6 +613,7 @@ export class ReplicaDriver {
 
   #stop(message: string): void {
     this.#loop.stop();
+    this.#work.queue.stop();
     this.#meetings.stop();
     this.#disk.stop();
     this.#status.stop();

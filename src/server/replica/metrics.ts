@@ -27,6 +27,11 @@ const ofComparisons =
       value: value(member),
     }));
 
+const ofOperations =
+  (key: 'slowOperations' | 'stoppedOperations') =>
+  ({ figures }: ReplicaReading): readonly Sample[] =>
+    [...figures[key]].map(([operation, value]) => ({ labels: { operation }, value }));
+
 const ofDisk =
   (key: 'freeBytes' | 'sizeBytes') =>
   ({ disk }: ReplicaReading): readonly Sample[] =>
@@ -48,6 +53,18 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     'hearsay_apply_errors_total',
     'Errors thrown by apply or forget of the service; each was rolled back.',
     ({ figures }) => figures.applyErrors,
+  ),
+  counter(
+    'hearsay_slow_operations_total',
+    'Queries, checks and updates that blocked this replica for 250 ms or more.',
+    ofOperations('slowOperations'),
+    ['operation'],
+  ),
+  counter(
+    'hearsay_stopped_operations_total',
+    'Runs of service code that were stopped at their limit of time or memory.',
+    ofOperations('stoppedOperations'),
+    ['operation'],
   ),
   gauge(
     'hearsay_waiting_requests',

@@ -11,6 +11,7 @@ import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import type { ReplicaStatus } from '../../wire/messages.js';
 import type { ReplicaDisk } from './disk/disk.js';
 import type { ReplicaContext } from './components.js';
+import type { SlowOperations } from './work/slow-operations.js';
 import type { StateComparison } from './state/comparison.js';
 
 interface ReportBasis {
@@ -80,6 +81,7 @@ export function replicaFigures(
   { writer, donor }: ReplicaDisk,
   comparison: StateComparison,
   executed: number,
+  operations: SlowOperations,
 ) {
   return {
     epoch: state.label.epoch,
@@ -87,6 +89,8 @@ export function replicaFigures(
     updatesExecuted: executed,
     failedUpdates: service.failedCount,
     applyErrors: service.failures,
+    slowOperations: operations.slow,
+    stoppedOperations: operations.stopped,
     logRecords: state.log.size,
     logLimit: state.tuning.logLimit,
     stateBytes: service.usedBytes,

@@ -19,6 +19,7 @@ import type { Service } from '../../service/define.js';
 import { MemoryPlace } from '../../storage/memory-place.js';
 import { ReplicaDirectory } from '../../storage/replica-directory.js';
 import { openSqlDatabase } from '../../storage/sql-database.js';
+import { threadWatchdog } from '../../watchdog/thread-watchdog.js';
 import { processEndpoints } from '../shared/endpoints.js';
 import { ReplicaMeter } from './meter.js';
 import { REPLICA_METRICS, type ReplicaReading } from './metrics.js';
@@ -110,6 +111,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         ...stateStorage(options),
         service,
         sink: sinks.sink,
+        watchdog: threadWatchdog(),
         loopDelayMs: () => loopDelay.sampleMs(),
         ...(options.followDisturbance === undefined
           ? {}

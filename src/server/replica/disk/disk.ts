@@ -129,6 +129,7 @@ export class ReplicaDisk {
   /** Whether the state may be captured now. Pages on disk or in PostgreSQL are captured without a pause. */
   #mayCopy(): boolean {
     const { service, state } = this.#context;
+    if (!service.settle()) return false;
     if (!service.isInMemory || service.usedBytes < SMALL_STATE_BYTES) return true;
     return this.turns.acquire() || isLogNearlyFull(state);
   }

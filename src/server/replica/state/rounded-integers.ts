@@ -34,9 +34,14 @@ export class RoundedIntegers {
       }
       return answer;
     } finally {
-      this.#isInQuery = false;
-      if (columns.size > 0) columns.clear();
+      this.endQuery();
     }
+  }
+
+  /** Also called for a query that was stopped. */
+  endQuery(): void {
+    this.#isInQuery = false;
+    if (this.#columns.size > 0) this.#columns.clear();
   }
 }
 

@@ -1,6 +1,7 @@
 /** The service's state at one replica: executes updates and runs queries on its database. */
 
 import type { HeldBytes } from '../../../base/byte-source.js';
+import { bytesOf } from '../../../base/bytes.js';
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { NOW } from '../../../base/operation-description.js';
@@ -28,10 +29,28 @@ import { NO_DATABASE } from '../disk/snapshot.js';
 import type { FailedUpdates } from './failed-updates.js';
 import { RoundedIntegers } from './rounded-integers.js';
 import type { TroubleLog } from '../../../runtime/trouble-log.js';
+import type { Supervisor } from '../work/supervisor.js';
 import { UpdateRunner } from './update-runner.js';
 
 /** No other process reads the state, so many turns share a transaction and write each page once. */
 const UPDATES_A_TRANSACTION = 1000;
+
+/** A transaction keeps its pages in memory, and is repeated after an interruption. So slow updates end it sooner. */
+const WORK_A_TRANSACTION_MS = 50;
+
+/** An answer that takes this much memory cannot fit into a message, even if it has only empty objects. */
+const ANSWER_BYTES_MAX = 64 * LIMITS.messageBytes;
+
+/** The limits of service code, and the work that the state has yet to do. */
+export interface Supervision {
+  readonly supervisor: Pick<Supervisor, 'attempt' | 'limit'>;
+  readonly queue: { readonly isCurrent: boolean; run(): void };
+}
+
+const UNSUPERVISED: Supervision = {
+  supervisor: { attempt: (_, work) => work(), limit: (work) => work() },
+  queue: { isCurrent: true, run: () => {} },
+};
 
 export interface FrozenState {
   readonly image: Uint8Array;
@@ -40,6 +59,7 @@ export interface FrozenState {
 }
 
 export class ServiceState {
+  supervision = UNSUPERVISED;
   readonly #service: Service;
   readonly #database: StateDatabase;
   readonly #rounded: RoundedIntegers;
@@ -48,6 +68,7 @@ export class ServiceState {
   #hash: string | null = null;
   #hashing: Generator<undefined, string> | null = null;
   #uncommitted = 0;
+  #uncommittedMs = 0;
   /** Null after a write. */
   #usedBytes: number | null = null;
   #hashRestarts = 0;
@@ -62,7 +83,9 @@ export class ServiceState {
     this.#rounded = new RoundedIntegers(database, (message) =>
       troubles.tellFault('reading an integer', message),
     );
-    this.#runner = new UpdateRunner(service, database, troubles);
+    this.#runner = new UpdateRunner(service, database, troubles, (work) =>
+      this.supervision.supervisor.limit(work),
+    );
   }
 
   /** The causal updates whose `apply` failed here. */
@@ -164,10 +187,38 @@ export class ServiceState {
     return this.#runner.applyForced(body);
   }
 
-  /** Returns what an update would add to the state, and leaves the state as it is. */
+  /** Fails an update that the members have given up (rule A27). Returns its result if it is forced. */
+  fail(body: UpdateBody, kind: 'apply' | 'execute'): ForcedResult | null {
+    this.#begin();
+    return this.#runner.fail(body, kind === 'execute');
+  }
+
+  /** Called after each update, with the time that it took. */
+  onWritten(tookMs: number): void {
+    this.#uncommittedMs += tookMs;
+    if (this.#uncommittedMs >= WORK_A_TRANSACTION_MS) this.#commitNow();
+  }
+
+  /** Runs the queued work. Returns false if the state is still behind the core's valueTS. */
+  settle(): boolean {
+    const { queue } = this.supervision;
+    if (!queue.isCurrent) queue.run();
+    return queue.isCurrent;
+  }
+
+  /** Forgets what was under way when service code was stopped. */
+  onInterrupted(): void {
+    this.#rounded.endQuery();
+    this.#usedBytes = null;
+    // Ending the hash would call the damaged module.
+    if (this.#hashing !== null) this.#hashRestarts++;
+    this.#hashing = null;
+  }
+
+  /** Returns what an update would add to the state, and leaves the state as it is. Throws HearsayError. */
   growthBy(body: UpdateBody): Growth {
     this.#stopHashing();
-    return this.#runner.growthBy(body);
+    return this.supervision.supervisor.attempt(body.operation, () => this.#runner.growthBy(body));
   }
 
   /** The size of the state, which the quota bounds. */
@@ -197,7 +248,7 @@ export class ServiceState {
   read(query: Query): Outcome {
     if (query.operation === NOW.name) return { kind: 'value', value: null };
     try {
-      return this.#read(query);
+      return this.supervision.supervisor.limit(() => this.#read(query));
     } catch (error) {
       if (error instanceof FatalError) throw error;
       if (error instanceof HearsayError) {
@@ -217,7 +268,13 @@ export class ServiceState {
       const value = this.#rounded.exactAnswerOf(() =>
         this.#service.query(this.#database, operation, parsed, user),
       );
-      return { kind: 'value', value };
+      // An answer may repeat one value so often that encoding it would exhaust the memory.
+      if (bytesOf(value) <= ANSWER_BYTES_MAX) return { kind: 'value', value };
+      const most = `the ${LIMITS.messageBytes} bytes of a message`;
+      throw new HearsayError(
+        'TOO_LARGE',
+        `the answer of ${operation} exceeds ${most}; ask for less at a time`,
+      );
     }
     const parsed = this.#service.parse('update', operation, args, user);
     const refusal = this.#service.check(this.#database, operation, parsed, user);
@@ -266,8 +323,12 @@ export class ServiceState {
 
   /** Commits the shared transaction if that is due. Called after each turn. */
   commit(): void {
-    if (this.#uncommitted < UPDATES_A_TRANSACTION) return;
+    if (this.#uncommitted >= UPDATES_A_TRANSACTION) this.#commitNow();
+  }
+
+  #commitNow(): void {
     this.#uncommitted = 0;
+    this.#uncommittedMs = 0;
     this.#database.commit();
   }
 
@@ -300,7 +361,7 @@ export class ServiceState {
 
   /** The hash of the current state; null until `readForHash` has finished. */
   get hash(): string | null {
-    return this.#hash;
+    return this.supervision.queue.isCurrent ? this.#hash : null;
   }
 
   /** How often an unfinished hash was lost. An update that the quota refuses does that without changing the state. */
@@ -310,6 +371,7 @@ export class ServiceState {
 
   /** Continues hashing. Returns false if time ran out first. Any change of the state restarts the hash. */
   readForHash(isTimeUp: () => boolean): boolean {
+    if (!this.settle()) return true;
     while (this.#hash === null && !this.#isClosed) {
       this.#hashing ??= this.#service.hashing(this.#database);
       const step = this.#nextOf(this.#hashing);

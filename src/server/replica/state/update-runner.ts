@@ -5,6 +5,7 @@
 
 import { bytesOf } from '../../../base/bytes.js';
 import { FatalError, isMachineFailure } from '../../../base/errors.js';
+import { LIMITS } from '../../../base/limits.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../../ports/database.js';
@@ -19,15 +20,28 @@ import { FailedUpdates } from './failed-updates.js';
 
 const NO_GROWTH: Growth = { rows: 0, bytes: 0, deletedRows: 0 };
 
+/** Every replica stores the same text, whichever limit the update exceeded there. */
+const OVERRAN = `it exceeded the limit of ${LIMITS.applyMs} ms or of memory; look for an endless loop, or split the update`;
+
+/** Runs service code within its allowance. */
+type Limit = <Result>(work: () => Result) => Result;
+
 export class UpdateRunner {
   readonly failed: FailedUpdates;
   /** How often the service's code has thrown since the start. */
   failures = 0;
   readonly #service: Service;
   readonly #database: StateDatabase;
+  readonly #limit: Limit;
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
 
-  constructor(service: Service, database: StateDatabase, troubles: Pick<TroubleLog, 'tellFault'>) {
+  constructor(
+    service: Service,
+    database: StateDatabase,
+    troubles: Pick<TroubleLog, 'tellFault'>,
+    limit: Limit,
+  ) {
+    this.#limit = limit;
     this.#service = service;
     this.#database = database;
     this.#troubles = troubles;
@@ -47,7 +61,9 @@ export class UpdateRunner {
   }
 
   #apply(body: UpdateBody): void {
-    this.#service.apply(this.#database, body.operation, copyOf(body.args), contextOf(body));
+    this.#limit(() =>
+      this.#service.apply(this.#database, body.operation, copyOf(body.args), contextOf(body)),
+    );
   }
 
   /**
@@ -83,16 +99,31 @@ export class UpdateRunner {
 
   /** Executes a forced update. An error becomes the update's result. */
   applyForced(body: UpdateBody): ForcedResult {
-    const { operation, args } = body;
+    const { operation } = body;
     if (operation === RETRY.name || operation === DISCARD.name) return this.#resolve(body);
     try {
-      return this.#database.atomically(() =>
-        this.#service.applyForced(this.#database, operation, copyOf(args), contextOf(body)),
-      );
+      return this.#database.atomically(() => this.#applyForced(body));
     } catch (error) {
-      const what = `${operation} of the service ${this.#service.name} failed and changed nothing`;
-      return { kind: 'refused', message: `${what}: ${this.#report(operation, error)}` };
+      return this.#refusalOf(operation, error);
     }
+  }
+
+  #applyForced(body: UpdateBody): ForcedResult {
+    return this.#limit(() =>
+      this.#service.applyForced(this.#database, body.operation, copyOf(body.args), contextOf(body)),
+    );
+  }
+
+  #refusalOf(operation: string, error: unknown): ForcedResult {
+    const what = `${operation} of the service ${this.#service.name} failed and changed nothing`;
+    return { kind: 'refused', message: `${what}: ${this.#report(operation, error)}` };
+  }
+
+  /** Fails an update without running it, as if its `apply` had thrown. */
+  fail(body: UpdateBody, isForced: boolean): ForcedResult | null {
+    if (isForced) return this.#refusalOf(body.operation, OVERRAN);
+    this.failed.keep(body, this.#report(body.operation, OVERRAN));
+    return null;
   }
 
   /** Tries an update and rolls it back. Returns what executing it would add to the state. */
@@ -100,10 +131,9 @@ export class UpdateRunner {
     const { operation, args } = body;
     if (operation === RETRY.name || operation === DISCARD.name) return NO_GROWTH;
     const isCausal = this.#service.orderingOf(operation) === 'causal';
-    const call = [this.#database, operation, copyOf(args), contextOf(body)] as const;
     try {
       return this.#database.growthBy(() =>
-        isCausal ? this.#service.apply(...call) : this.#service.applyForced(...call),
+        isCausal ? this.#apply(body) : this.#applyForced(body),
       );
     } catch (error) {
       if (error instanceof FatalError) throw error;
@@ -118,7 +148,9 @@ export class UpdateRunner {
     this.failed.forgetDiscarded(horizon);
     try {
       this.#database.atomically(() =>
-        this.#service.forget(this.#database, oldest < horizon ? oldest : horizon),
+        this.#limit(() =>
+          this.#service.forget(this.#database, oldest < horizon ? oldest : horizon),
+        ),
       );
     } catch (error) {
       this.#report('forget', error);
@@ -140,7 +172,7 @@ export class UpdateRunner {
     if (isMachineFailure(error)) {
       throw new FatalError(
         `${operation} ran out of memory (${text}); restart this replica with more memory`,
-        { cause: error },
+        { cause: error, isExhaustion: true },
       );
     }
     this.failures++;

@@ -1,0 +1,152 @@
+/**
+ * Decides the fate of an update whose `apply` overran here (rule A27). One replica cannot tell an endless `apply`
+ * from its own slowness, so it asks the other members. The update fails only if no member has executed it.
+ */
+
+import type { Name } from '../../../base/ids.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { Scheduler } from '../../../ports/scheduler.js';
+import { isMember, isMemberIn } from '../../../replica/gossip/label.js';
+import type { GossipState } from '../../../replica/gossip/state.js';
+import type { LinkId, Links } from '../../../runtime/links.js';
+import {
+  type OverrunMessage,
+  OVERRUN_PROTOCOL,
+  type UpdateMark,
+} from '../../../wire/overrun-messages.js';
+import { keyOf, type Standing, type Standings } from './standings.js';
+
+/** The wait for absent members: enough for a member to overrun itself, lose its connections and return. */
+const PATIENCE_MS = LIMITS.applyMs + LIMITS.deadPeerMs + LIMITS.reconnectMaxMs;
+
+export interface VerdictsInit {
+  readonly state: GossipState;
+  readonly standings: Standings;
+  readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
+  readonly links: Pick<Links, 'send' | 'versionOf'>;
+  /** Whether the update's turn at this replica is over. */
+  readonly isPast: (update: UpdateMark) => boolean;
+  /** Called when the awaited update has the standing `ends` or `failed`. */
+  readonly onVerdict: () => void;
+  readonly onWriteFailure: (error: unknown) => void;
+}
+
+interface Question {
+  readonly update: UpdateMark;
+  /** The update has overrun here although a member had executed it. */
+  readonly hasRetried: boolean;
+  readonly sinceMs: number;
+  /** The members that have given the update up. */
+  readonly voters: Set<Name>;
+}
+
+export class Verdicts {
+  readonly #init: VerdictsInit;
+  #question: Question | null = null;
+
+  constructor(init: VerdictsInit) {
+    this.#init = init;
+  }
+
+  /** Asks the members about an update. `onVerdict` follows later. */
+  ask(update: UpdateMark): void {
+    const { standings, scheduler, state } = this.#init;
+    const hasRetried = standings.of(update) === 'ends';
+    const sinceMs = scheduler.monotonicMs();
+    const question: Question = { update, hasRetried, sinceMs, voters: new Set() };
+    this.#question = question;
+    this.#keep(update, hasRetried ? 'ends' : 'gave-up', () => {
+      if (isMember(state)) question.voters.add(state.self.name);
+      this.tick();
+    });
+  }
+
+  /** Repeats the open question. Called each second. */
+  tick(): void {
+    const question = this.#question;
+    if (question === null) return;
+    const { state, links } = this.#init;
+    // An earlier release has no limit, and executes the update however long that takes.
+    const hasOldPeer = [...state.peerByLink.keys()].some(
+      (link) => links.versionOf(link) < OVERRUN_PROTOCOL,
+    );
+    if (hasOldPeer) return this.#decide(question.update, 'ends');
+    this.#sendToAll(question.update, 'stuck');
+    this.#count(question);
+  }
+
+  onMessage(link: LinkId, { update, report, stuckAt }: OverrunMessage): void {
+    const { state, standings, isPast } = this.#init;
+    const question = this.#questionOn(update);
+    const name = state.peerByLink.get(link)?.name;
+    switch (report) {
+      case 'stuck':
+        return this.#answer(link, update);
+      case 'failed':
+        return isPast(update) ? undefined : this.#decide(update, 'failed');
+      case 'executed': {
+        if (question === null) return;
+        // Each has executed what the other is stuck at. So the order decides, and more time would not help.
+        const isMutual = stuckAt !== null && isPast(stuckAt) && standings.of(stuckAt) !== 'failed';
+        return this.#decide(update, isMutual && question.hasRetried ? 'failed' : 'ends');
+      }
+      default:
+        if (question === null || name === undefined) return;
+        if (isMemberIn(state, state.membership.configuration, name)) question.voters.add(name);
+        return this.#count(question);
+    }
+  }
+
+  /** A replica that has yet to try the update does not answer. */
+  #answer(link: LinkId, update: UpdateMark): void {
+    const { standings, isPast } = this.#init;
+    const standing = standings.of(update);
+    if (standing === 'failed') return this.#send(link, update, 'failed');
+    if (isPast(update)) return this.#send(link, update, 'executed');
+    if (standing === 'ends' || (standing === undefined && this.#question === null)) return;
+    // A stuck replica gives up untried. Otherwise replicas that are stuck at different updates would wait for ever.
+    this.#keep(update, 'gave-up', () => this.#send(link, update, 'gave-up'));
+  }
+
+  #count({ update, hasRetried, sinceMs, voters }: Question): void {
+    const { state, scheduler } = this.#init;
+    const { members } = state.membership.configuration;
+    const isLate = scheduler.monotonicMs() - sinceMs >= PATIENCE_MS;
+    if (hasRetried) {
+      if (isLate || members.length === 1) this.#decide(update, 'ends');
+      return;
+    }
+    const votes = members.filter(({ name }) => voters.has(name)).length;
+    if (votes === members.length || (isLate && 2 * votes > members.length))
+      this.#decide(update, 'failed');
+  }
+
+  #decide(update: UpdateMark, standing: 'ends' | 'failed'): void {
+    const wasAwaited = this.#questionOn(update) !== null;
+    if (wasAwaited) this.#question = null;
+    this.#keep(update, standing, () => {
+      if (!wasAwaited) return;
+      if (standing === 'failed') this.#sendToAll(update, 'failed');
+      this.#init.onVerdict();
+    });
+  }
+
+  #questionOn(update: UpdateMark): Question | null {
+    const question = this.#question;
+    return question !== null && keyOf(question.update) === keyOf(update) ? question : null;
+  }
+
+  #keep(update: UpdateMark, standing: Standing, onDurable: () => void): void {
+    const { standings, onWriteFailure } = this.#init;
+    standings.set(update, standing).then(onDurable, onWriteFailure);
+  }
+
+  #sendToAll(update: UpdateMark, report: OverrunMessage['report']): void {
+    for (const link of this.#init.state.peerByLink.keys()) this.#send(link, update, report);
+  }
+
+  #send(link: LinkId, update: UpdateMark, report: OverrunMessage['report']): void {
+    const stuckAt = this.#question?.update ?? null;
+    this.#init.links.send(link, { kind: 'overrun', update, report, stuckAt });
+  }
+}

@@ -1,0 +1,217 @@
+/**
+ * Runs the effects that call service code, in their order and within their limits (rules A26 and A27). Supervision
+ * costs more than a small update, so all effects of one turn share it. The state is therefore briefly behind the
+ * core's valueTS. It stays behind while an update awaits its verdict.
+ */
+
+import { FatalError, HearsayError } from '../../../base/errors.js';
+import { LIMITS } from '../../../base/limits.js';
+import { numberOf, type UpdateBody } from '../../../log/record.js';
+import type { ForcedResult } from '../../../log/results-table.js';
+import type { Scheduler } from '../../../ports/scheduler.js';
+import type { ReplicaEffect } from '../../../replica/effects.js';
+import type { ReplicaState } from '../../../replica/state.js';
+import { RESOLUTIONS } from '../../../wire/failed-updates.js';
+import type { UpdateMark } from '../../../wire/overrun-messages.js';
+import type { ServiceState } from '../state/service-state.js';
+import type { QueryRunner } from './query-runner.js';
+import type { SlowOperations } from './slow-operations.js';
+import { keyOf, type Standings } from './standings.js';
+import type { Overrun, Supervisor } from './supervisor.js';
+import type { Verdicts } from './verdicts.js';
+
+type EffectOf<Kind> = Extract<ReplicaEffect, { kind: Kind }>;
+type Write = EffectOf<'apply' | 'execute'>;
+
+/** A `send` is an acknowledgement, which reports how the update's `apply` ended. */
+export type Work = EffectOf<'apply' | 'execute' | 'read' | 'send' | 'forget'>;
+
+/** A replay may be this much slower than the first run, and must not fail an update that succeeded then. */
+const REPLAY_MARGIN = 8;
+
+export interface WorkQueueInit {
+  readonly state: ReplicaState;
+  readonly service: Pick<ServiceState, 'apply' | 'execute' | 'fail' | 'onWritten'>;
+  readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
+  readonly supervisor: Supervisor;
+  readonly queries: QueryRunner;
+  readonly standings: Standings;
+  readonly verdicts: Pick<Verdicts, 'ask'>;
+  readonly operations: SlowOperations;
+  readonly acknowledge: (effect: EffectOf<'send'>) => void;
+  readonly forget: (beforeMs: number) => void;
+  /** Called after each update, with its result if it is forced. */
+  readonly onExecuted: (result: ForcedResult | null) => void;
+  readonly onWriteFailure: (error: unknown) => void;
+}
+
+export class WorkQueue {
+  readonly #init: WorkQueueInit;
+  #queue: Work[] = [];
+  /** The index of the next work in the queue. */
+  #next = 0;
+  /** The core has not counted this update yet. It runs last, so that no answer shows more than its timestamp. */
+  #forced: EffectOf<'execute'> | null = null;
+  #unexecuted = 0;
+  #isRunning = false;
+  #isStopped = false;
+  /** The update that awaits a verdict. */
+  #awaited: UpdateBody | null = null;
+  /** The multiple of the allowance for work that has overrun. Each overrun doubles it. */
+  readonly #factors = new WeakMap<Write, number>();
+  #forgetFactor = 1;
+  #margin = 1;
+
+  constructor(init: WorkQueueInit) {
+    this.#init = init;
+  }
+
+  /** Whether the state reflects all updates that the core has executed. */
+  get isCurrent(): boolean {
+    return this.#unexecuted === 0;
+  }
+
+  /** Describes the verdict that all work waits for; null if there is none. */
+  get waitsFor(): string | null {
+    const body = this.#awaited;
+    if (body === null) return null;
+    return `the members' verdict on update ${numberOf(body)} (${body.operation}), which does not end here`;
+  }
+
+  add(work: Work): void {
+    if (work.kind === 'read' && this.#awaited !== null) return this.#declineRead(work);
+    if (work.kind === 'apply' || work.kind === 'execute') this.#unexecuted++;
+    if (work.kind === 'execute') this.#forced = work;
+    else this.#queue.push(work);
+    if (this.#awaited !== null && this.#queue.length > LIMITS.logRecords) {
+      throw new FatalError(`too many updates wait for ${this.waitsFor}; restart this replica`);
+    }
+  }
+
+  /** Runs the work of a start. The log of an earlier release may hold updates that ran without a limit. */
+  replay(start: () => void): void {
+    this.#margin = this.#init.standings.isNew ? REPLAY_MARGIN : 1;
+    start();
+    this.run();
+    this.#margin = 1;
+  }
+
+  /** Runs as much work as possible. Does nothing if it is called from that work. */
+  run(): void {
+    if (this.#isRunning) return;
+    this.#isRunning = true;
+    try {
+      while (this.#nextWork() !== null) {
+        const overrun = this.#init.supervisor.run(() => this.#runBatch());
+        if (overrun !== null) this.#onOverrun(overrun);
+      }
+    } finally {
+      this.#isRunning = false;
+    }
+    this.#init.queries.onTurnEnded();
+    this.#queue = this.#queue.slice(this.#next);
+    this.#next = 0;
+  }
+
+  onVerdict(): void {
+    this.#awaited = null;
+  }
+
+  /** Whether the update's turn at this replica is over. */
+  isPast(update: UpdateMark): boolean {
+    const { executed, forced } = this.#init.state;
+    if (update.position > 0) return update.position <= forced.executed;
+    const key = keyOf(update);
+    return (
+      executed.has(update.session, update.n) &&
+      !this.#queue.some((work) => work.kind === 'apply' && keyOf(work.body) === key)
+    );
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+  }
+
+  #nextWork(): Work | null {
+    if (this.#awaited !== null || this.#isStopped || !this.#init.supervisor.isReady) return null;
+    return this.#queue[this.#next] ?? this.#forced;
+  }
+
+  #runBatch(): void {
+    const { scheduler, supervisor, queries, acknowledge, forget } = this.#init;
+    for (let work = this.#nextWork(); work !== null; work = this.#nextWork()) {
+      if (work.kind === 'apply' || work.kind === 'execute') {
+        this.#write(work, scheduler.monotonicMs());
+        continue;
+      }
+      if (work.kind === 'read') queries.run(work);
+      else if (work.kind === 'send') acknowledge(work);
+      else {
+        supervisor.allowUpdate(this.#forgetFactor);
+        forget(work.beforeMs);
+      }
+      this.#next++;
+    }
+  }
+
+  #write(work: Write, beganMs: number): void {
+    const { service, scheduler, supervisor, standings, operations, onWriteFailure } = this.#init;
+    const { body } = work;
+    const standing = standings.of(body);
+    if (standing === 'gave-up') return this.#awaitVerdict(work);
+    if (standing === 'failed') return this.#finish(work, service.fail(body, work.kind));
+    supervisor.allowUpdate(this.#factors.get(work) ?? this.#margin);
+    const result = work.kind === 'apply' ? service.apply(body) : service.execute(body);
+    const tookMs = scheduler.monotonicMs() - beganMs;
+    service.onWritten(tookMs);
+    operations.onRun(body.operation, tookMs);
+    if (tookMs >= LIMITS.applyMs / REPLAY_MARGIN) standings.set(body, 'ends').catch(onWriteFailure);
+    this.#finish(work, result ?? null);
+  }
+
+  #finish(work: Write, result: ForcedResult | null): void {
+    if (work.kind === 'apply') this.#next++;
+    else this.#forced = null;
+    this.#unexecuted--;
+    this.#init.onExecuted(result);
+  }
+
+  /** The work that overran is still the next work. */
+  #onOverrun(overrun: Overrun): void {
+    const { supervisor, queries, standings, operations } = this.#init;
+    const work = this.#queue[this.#next] ?? this.#forced;
+    const what = supervisor.describe(overrun);
+    if (work?.kind === 'apply' || work?.kind === 'execute') {
+      const { body } = work;
+      // More time cannot help, and a peer with more memory has executed the update.
+      if (overrun instanceof FatalError && standings.of(body) === 'ends') throw overrun;
+      const line = `${body.operation} of the service ${what} in update ${numberOf(body)}, and was undone`;
+      operations.onStopped(body.operation, line);
+      // A retry acts only where the update has failed, and its result is always null (rule A19).
+      if (RESOLUTIONS.has(body.operation))
+        return this.#finish(work, { kind: 'value', value: null });
+      this.#factors.set(work, 2 * (this.#factors.get(work) ?? this.#margin));
+      return this.#awaitVerdict(work);
+    }
+    this.#next++;
+    if (work?.kind === 'read') return queries.onOverrun(work, what);
+    this.#forgetFactor *= 2;
+    operations.onStopped('forget', `forget of the service ${what}; give its tombstones an index`);
+  }
+
+  #awaitVerdict({ kind, body }: Write): void {
+    const { state, verdicts } = this.#init;
+    const { session, n, digest } = body;
+    this.#awaited = body;
+    verdicts.ask({ session, n, digest, position: kind === 'execute' ? state.forced.executing : 0 });
+    const waiting = this.#queue.slice(this.#next);
+    this.#queue = waiting.filter((work) => work.kind !== 'read');
+    this.#next = 0;
+    for (const work of waiting) if (work.kind === 'read') this.#declineRead(work);
+  }
+
+  #declineRead(read: EffectOf<'read'>): void {
+    const message = `${this.#init.state.self.name} waits for ${this.waitsFor}`;
+    this.#init.queries.decline(read, new HearsayError('OVERLOADED', message));
+  }
+}
