@@ -18,16 +18,18 @@ export class SlowOperations {
   onRun(operation: string, tookMs: number): boolean {
     if (tookMs < LIMITS.slowMs) return false;
     const blocked = `${operation} of the service blocked this replica for ${Math.round(tookMs)} ms`;
-    this.#note(this.slow, operation, 'slow', `${blocked}; add an index, or handle fewer rows`);
+    const line = `${blocked}; add an index, or handle fewer rows`;
+    count(this.slow, operation);
+    this.#troubles.tell({ level: 'warn', place: `slow ${operation}`, words: '', line });
     return true;
   }
 
   onStopped(operation: string, line: string): void {
-    this.#note(this.stopped, operation, 'stopped', line);
+    count(this.stopped, operation);
+    this.#troubles.tell({ level: 'warn', place: `stopped ${operation}`, words: line, line });
   }
+}
 
-  #note(counts: Map<string, number>, operation: string, words: string, line: string): void {
-    counts.set(operation, (counts.get(operation) ?? 0) + 1);
-    this.#troubles.tell({ level: 'warn', place: `${words} ${operation}`, words, line });
-  }
+function count(counts: Map<string, number>, operation: string): void {
+  counts.set(operation, (counts.get(operation) ?? 0) + 1);
 }
