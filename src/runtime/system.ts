@@ -9,6 +9,9 @@ import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 /** The longest delay that setTimeout takes; a longer one would fire at once. About 25 days. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
+/** While service code runs, the global `Date` shows the time of its update. */
+const SystemDate = Date;
+
 /**
  * The machine's clocks and Node's timers. A pending timer keeps the process alive, so cancel timers that are not
  * needed.
@@ -26,7 +29,7 @@ export class RealScheduler implements Scheduler {
   }
 
   wallMs(): number {
-    return Date.now() + this.#clockOffsetMs;
+    return SystemDate.now() + this.#clockOffsetMs;
   }
 
   after(delayMs: number, run: () => void): TimerHandle {
