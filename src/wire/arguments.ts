@@ -26,6 +26,25 @@ export function checkArguments(args: unknown): asserts args is Arguments {
   }
 }
 
+/**
+ * Copies arguments without their undefined properties, which mean "absent" as in `JSON.stringify`. Values that are not
+ * JSON stay for `checkArguments` to reject. Throws HearsayError TOO_LARGE for a cycle.
+ */
+export const copyArguments = (args: Arguments): Arguments => copyOf(args, null, 0) as Arguments;
+
+function copyOf(value: unknown, argument: string | null, depth: number): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (depth >= LIMITS.nesting) throw tooDeepError(argument ?? '');
+  if (Array.isArray(value)) return value.map((item) => copyOf(item, argument, depth + 1));
+  if (!isPlainMap(value)) return value;
+  const copy: Record<string, unknown> = {};
+  for (const key of Object.keys(value)) {
+    if (key === '__proto__') return value;
+    if (value[key] !== undefined) copy[key] = copyOf(value[key], argument ?? key, depth + 1);
+  }
+  return copy;
+}
+
 /** Returns a lower bound of the length as JSON. `argument` names the value in errors. */
 function sizeOf(value: unknown, argument: string, depth: number): number {
   switch (typeof value) {
@@ -45,10 +64,7 @@ function sizeOf(value: unknown, argument: string, depth: number): number {
       throw notJsonError(`a value of type ${typeof value}`, argument);
   }
   if (value === null) return 4;
-  if (depth >= LIMITS.nesting) {
-    const message = `argument ${argument} has more than ${LIMITS.nesting} levels`;
-    throw new HearsayError('TOO_LARGE', message);
-  }
+  if (depth >= LIMITS.nesting) throw tooDeepError(argument);
   let size = 2;
   if (Array.isArray(value)) {
     for (const item of value) size += sizeOf(item, argument, depth + 1);
@@ -68,6 +84,9 @@ function isPlainMap(value: unknown): value is Readonly<Record<string, unknown>> 
     typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
   );
 }
+
+const tooDeepError = (argument: string): HearsayError =>
+  new HearsayError('TOO_LARGE', `argument ${argument} has more than ${LIMITS.nesting} levels`);
 
 function notJsonError(what: string, argument: string, remedy = ''): HearsayError {
   return new HearsayError(
