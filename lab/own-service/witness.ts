@@ -78,7 +78,10 @@ export class Witness {
         db.exec(TABLE);
       },
       // What it would find is among the arguments that were drawn.
-      lookUp: async (operation, args, user) => service.parse('update', operation, args, user),
+      lookUp: async (operation, args, user, outside) =>
+        service.operations.some(({ name, onlyGenerates }) => name === operation && onlyGenerates)
+          ? service.lookUp(operation, args, user, outside)
+          : service.parse('update', operation, args, user),
       query: (db, operation, args, user) => this.#query(db, operation, args, user),
       apply: (db, operation, args, context) =>
         this.#execute(db, { operation, args, context, ordering: 'causal' }, () => {

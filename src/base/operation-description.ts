@@ -27,8 +27,10 @@ export interface OperationDescription {
   readonly checkConsistency?: 'auto' | 'causal' | undefined;
   /** How updates are ordered; null: a query. */
   readonly ordering: 'causal' | 'forced' | null;
-  /** The front end looks further arguments up, outside the cluster, before the update is sent. */
+  /** The front end completes the arguments before the update is sent: it looks them up, or generates them. */
   readonly hasLookup: boolean;
+  /** The lookup only fills in generated values, such as an id, and asks no outside service. */
+  readonly onlyGenerates?: boolean | undefined;
   /** Only the user named by `--admin` may do it. */
   readonly administrator: boolean;
 }

@@ -15,6 +15,7 @@ import type { Transport } from '../ports/transport.js';
 import { withoutScheme } from '../runtime/address-book.js';
 import { CoreLoop } from '../runtime/core-loop.js';
 import { ABOVE_CORE_IDS, Questions } from '../runtime/questions.js';
+import { copyArguments } from '../wire/arguments.js';
 import { DURABILITY_PROTOCOL, durabilityOf } from '../wire/durability.js';
 import { FAILED_UPDATES_PROTOCOL, type FailedUpdatesPage } from '../wire/failed-updates.js';
 import type {
@@ -189,7 +190,16 @@ export class SessionClient implements PageClient, BackupClient {
     const { consistency, copies, timeoutMs } = withDefaults({ ...this.#defaults, ...options });
     const kind = 'query';
     return this.#call(options.signal, (call) => {
-      return { kind, call, operation, args, timeoutMs, consistency, copies, watch };
+      return {
+        kind,
+        call,
+        operation,
+        args: copyArguments(args),
+        timeoutMs,
+        consistency,
+        copies,
+        watch,
+      };
     });
   }
 
@@ -205,10 +215,12 @@ export class SessionClient implements PageClient, BackupClient {
       kind: 'update',
       call,
       operation,
-      args,
+      // The caller may change its object while the update waits or is retried.
+      args: copyArguments(args),
       timeoutMs,
       minCopies,
       hasLookup: known?.hasLookup ?? false,
+      onlyGenerates: known?.onlyGenerates ?? false,
       isForced: known?.ordering === 'forced',
       ...durabilityOf(chosen),
     }));

@@ -66,8 +66,14 @@ export class Backlog<Call extends Timed> {
   }
 
   /** Removes the oldest call that can still be answered in time, and passes older calls to `onLate`. */
-  next(nowMs: number, onLate: (timed: Call) => void): Call | null {
-    for (let first = this.waiting.shift(); first !== undefined; first = this.waiting.shift()) {
+  next(
+    nowMs: number,
+    onLate: (timed: Call) => void,
+    mustWait: (timed: Call) => boolean,
+  ): Call | null {
+    for (let first = this.waiting[0]; first !== undefined; first = this.waiting[0]) {
+      if (mustWait(first.timed)) return null;
+      this.waiting.shift();
       const { call, deadlineMs } = first.timed;
       const neededMs = this.#neededMs(call.timeoutMs);
       if (nowMs + neededMs < deadlineMs) return first.timed;

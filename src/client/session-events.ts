@@ -29,6 +29,8 @@ export type SessionCall = {
       readonly durability?: ClientUpdate['durability'];
       /** A front end has to look up the rest of its arguments before it is sent. */
       readonly hasLookup: boolean;
+      /** The lookup only generates values and ends at once, so later updates wait for it. */
+      readonly onlyGenerates?: boolean;
       /** The order of a forced update does not depend on its stamp. */
       readonly isForced: boolean;
     }

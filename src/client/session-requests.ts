@@ -30,8 +30,11 @@ export interface Turn {
 export const isLookup = ({ call, identity }: OpenRequest): boolean =>
   call.kind === 'update' && identity === null;
 
+const onlyGenerates = (call: SessionCall): boolean =>
+  call.kind === 'update' && call.onlyGenerates === true;
+
 export const patienceMs = (open: OpenRequest): number =>
-  isLookup(open) ? LOOKUP_PATIENCE_MS : FRONTEND_PATIENCE_MS;
+  isLookup(open) && !onlyGenerates(open.call) ? LOOKUP_PATIENCE_MS : FRONTEND_PATIENCE_MS;
 
 /** Half of what a front end accepts, because the front end rounds each request up. */
 const PIPELINE_BYTES = LIMITS.connectionBytes / 2;
@@ -45,6 +48,10 @@ export function hasRoom(state: SessionState, kind: SessionCall['kind']): boolean
     (kind === 'query' || (state.pipeline && state.bytesUnderWay < PIPELINE_BYTES))
   );
 }
+
+/** Whether an update would get its number before an earlier update, whose values are still being generated. */
+export const wouldOvertake = ({ generating }: SessionState, call: SessionCall): boolean =>
+  generating.size > 0 && call.kind === 'update' && !onlyGenerates(call);
 
 /** Many open requests count as overload once the oldest has used this fraction of its timeout. */
 const MANY_REQUESTS = 32;
@@ -104,6 +111,7 @@ function openRequest(
     lastError: null,
   };
   state.open.set(request.requestId, request);
+  if (identity === null && onlyGenerates(call)) state.generating.add(request.requestId);
   state.bytesUnderWay += request.bytes;
   send(turn, request);
   planNext(turn, request);
@@ -187,7 +195,7 @@ function messageOf(
 }
 
 /** Schedules a retry if the deadline allows one. Returns whether it did. */
-export function retryLater(turn: Turn, open: OpenRequest, error: SessionError): boolean {
+export function retryLater(turn: Turn, open: OpenRequest, error: SessionError | null): boolean {
   if (open.deadlineMs - turn.nowMs <= open.pauseMs) return false;
   open.lastError = error;
   open.sentAtMs = null;
@@ -208,6 +216,7 @@ export function failCall(turn: Turn, open: OpenRequest, error: SessionError): vo
 export function forget(state: SessionState, { requestId, bytes }: OpenRequest): void {
   state.bytesUnderWay -= bytes;
   state.open.delete(requestId);
+  state.generating.delete(requestId);
   state.agenda.remove(requestId);
 }
 
@@ -225,8 +234,18 @@ export function close(turn: Turn, open: OpenRequest, hasEffect: boolean): void {
   const backlog = state.backlogs[kind];
   backlog.underWay--;
   if (kind === 'update' && backlog.underWay === 0) state.given = state.stamp;
+  beginWaiting(turn, kind);
+}
+
+/** Starts the waiting calls for which there is room, in their order. */
+export function beginWaiting(turn: Turn, kind: SessionCall['kind']): void {
+  const { state } = turn;
   while (hasRoom(state, kind)) {
-    const next = backlog.next(turn.nowMs, (late) => failUnsent(turn, late));
+    const next = state.backlogs[kind].next(
+      turn.nowMs,
+      (late) => failUnsent(turn, late),
+      ({ call }) => wouldOvertake(state, call),
+    );
     if (next === null) return;
     begin(turn, next);
   }

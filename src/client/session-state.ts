@@ -73,6 +73,8 @@ export interface SessionState extends SessionInit, Past {
   connected: boolean;
   nextRequestId: number;
   readonly open: Map<number, OpenRequest>;
+  /** The ids of the open lookups that only generate values, oldest first. */
+  readonly generating: Set<number>;
   /** When each open request is next due. */
   readonly agenda: TimeSlots;
   /** Queries never wait for updates. An update's lookup counts as the update. */
@@ -108,6 +110,7 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
     connected: false,
     nextRequestId: 1,
     open: new Map(),
+    generating: new Set(),
     agenda: new TimeSlots(LATE_MS),
     backlogs: { update: new Backlog(), query: new Backlog() },
     queueDueMs: Number.POSITIVE_INFINITY,

@@ -22,6 +22,7 @@ import type { SessionCall, SessionEffect, SessionEvent, SessionMessage } from '.
 import {
   begin,
   beginUpdate,
+  beginWaiting,
   close,
   failCall,
   forget,
@@ -34,6 +35,7 @@ import {
   send,
   type Turn,
   wakeBy,
+  wouldOvertake,
 } from './session-requests.js';
 import { noteWay, setClock, stampAnew } from './session-stamps.js';
 import type { OpenRequest, SessionState } from './session-state.js';
@@ -102,7 +104,7 @@ function onCall(turn: Turn, call: SessionCall, wallMs: number): void {
   narrowIfOverdue(turn);
   const timed = { call, deadlineMs: nowMs + call.timeoutMs, wallMs };
   const hasToWait = state.backlogs[call.kind].waiting.length > 0 || !hasRoom(state, call.kind);
-  if (hasToWait) enqueue(turn, timed);
+  if (hasToWait || wouldOvertake(state, call)) enqueue(turn, timed);
   else begin(turn, timed);
 }
 
@@ -162,8 +164,16 @@ function onMessage(turn: Turn, message: SessionMessage): void {
 function onLookedUp(turn: Turn, lookup: OpenRequest, { args }: LookedUp): void {
   if (!isLookup(lookup)) return;
   if (turn.nowMs >= lookup.deadlineMs) return failCall(turn, lookup, timedOut(lookup));
+  const { generating } = turn.state;
+  const [oldest] = generating;
+  if (generating.has(lookup.requestId) && lookup.requestId !== oldest) {
+    // An earlier update is being retried, and must get the earlier number. Generating again is harmless.
+    if (!retryLater(turn, lookup, lookup.lastError)) failCall(turn, lookup, timedOut(lookup));
+    return;
+  }
   forget(turn.state, lookup);
   beginUpdate(turn, lookup, args);
+  beginWaiting(turn, 'update');
 }
 
 function onFailed(turn: Turn, open: OpenRequest, message: Failed): void {

@@ -9,6 +9,7 @@ import type { ArgumentDescription } from '../base/operation-description.js';
 import { unknownArgument } from './arguments.js';
 import type { Arguments, Json } from './contract.js';
 import { failureText } from './failure-text.js';
+import { hasVaryingDefault } from './generated-values.js';
 import { show } from './messages.js';
 
 /** The part of a zod issue that messages are made from. */
@@ -16,6 +17,9 @@ type Issue = z.core.$ZodIssue;
 
 /** zod's default message for a `refine`. */
 const NO_MESSAGE = 'Invalid input';
+
+const hasOwnMessage = ({ code, message }: Issue): boolean =>
+  code === 'custom' && message !== NO_MESSAGE;
 
 export class ArgumentCheck {
   readonly #operation: string;
@@ -58,10 +62,11 @@ export class ArgumentCheck {
       const taker = place === '' ? this.#operation : place;
       return unknownArgument(taker, issue.keys[0] ?? '', Object.keys(shape?.properties ?? {}));
     }
+    if (hasOwnMessage(issue)) return place === '' ? issue.message : `${place} ${issue.message}`;
     if (place === '') {
-      return `the arguments of ${this.#operation} must be an object, not ${show(raw)}`;
+      const rule = issue.code === 'invalid_type' ? 'be an object' : 'satisfy its schema';
+      return `the arguments of ${this.#operation} must ${rule}, not ${show(raw)}`;
     }
-    if (issue.code === 'custom' && issue.message !== NO_MESSAGE) return `${place} ${issue.message}`;
     const allowed = shape === undefined ? issue.message : allowedBy(shape);
     if (came === undefined) return `${this.#operation} needs ${place}: ${allowed}`;
     return `${place} must be ${allowed}, not ${show(came)}`;
@@ -78,11 +83,12 @@ export class UserCheck {
 
   /** Throws HearsayError INVALID if `user` is missing or invalid. */
   check(operation: string, user: string): void {
-    if (
-      user !== '' &&
-      (this.#schema === undefined || safeParse(this.#schema, user, 'the user').success)
-    )
-      return;
+    if (user !== '') {
+      const issue = this.#schema && safeParse(this.#schema, user, 'the user').error?.issues[0];
+      if (issue === undefined) return;
+      if (hasOwnMessage(issue) && this.#schema?.description === undefined)
+        throw new HearsayError('INVALID', failureText(`the user ${issue.message}`));
+    }
     const allowed = this.#schema === undefined ? 'any name' : allowedBy(shapeOf(this.#schema));
     throw new HearsayError(
       'INVALID',
@@ -148,7 +154,14 @@ export interface Shape {
 
 /** Returns the shape of a schema's input, before defaults apply. */
 function shapeOf(schema: z.ZodType): Shape {
-  return z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }) as Shape;
+  return z.toJSONSchema(schema, {
+    io: 'input',
+    unrepresentable: 'any',
+    override({ zodSchema, jsonSchema }) {
+      // A form or a generated client would send this one sample with every call.
+      if (hasVaryingDefault(zodSchema)) delete jsonSchema.default;
+    },
+  }) as Shape;
 }
 
 /** The arguments that an object schema takes, in its order. */

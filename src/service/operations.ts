@@ -7,7 +7,9 @@ import type { OperationDescription } from '../base/operation-description.js';
 import { ArgumentCheck, describeArguments } from './argument-check.js';
 import type { Arguments, Outside, Query, Update } from './contract.js';
 import { failureText } from './failure-text.js';
+import { GeneratedValues, isSame } from './generated-values.js';
 import { alternatives, show } from './messages.js';
+import { definitionOf, partsOf, SAME, type AnySchema, schemasIn } from './schema-parts.js';
 
 export type OperationKind = OperationDescription['kind'];
 
@@ -23,6 +25,8 @@ export interface Operation<Definition extends Query | Update> {
   readonly given: ArgumentCheck;
   /** All arguments: those that the client gives and those that a lookup finds. */
   readonly complete: ArgumentCheck;
+  /** The values that the schemas of `given` and `complete` generate. Null for a query, which needs no fixed body. */
+  readonly generated: Readonly<Record<'given' | 'complete', GeneratedValues>> | null;
 }
 
 export type Operations<Definition extends Query | Update> = ReadonlyMap<
@@ -48,10 +52,15 @@ export function operationsOf<Definition extends Query | Update>(
     );
     const given = new ArgumentCheck(name, definition.args);
     const found = update?.lookup?.found;
-    const complete =
-      found === undefined
-        ? given
-        : new ArgumentCheck(name, withFound(name, definition.args, found));
+    const whole = found === undefined ? definition.args : withFound(name, definition.args, found);
+    const complete = found === undefined ? given : new ArgumentCheck(name, whole);
+    let generated: Operation<Definition>['generated'] = null;
+    if (update !== undefined) {
+      const inGiven = new GeneratedValues(definition.args, (raw) => given.parse(raw));
+      const inWhole = found && new GeneratedValues(whole, (raw) => complete.parse(raw));
+      generated = { given: inGiven, complete: inWhole ?? inGiven };
+    }
+    const onlyGenerates = found === undefined && generated?.given.areExpected === true;
     let described: OperationDescription['arguments'] | null = null;
     const description: OperationDescription = {
       name,
@@ -65,11 +74,12 @@ export function operationsOf<Definition extends Query | Update>(
       anonymous: definition.anonymous ?? false,
       hasCheck: update?.check !== undefined,
       ordering: update?.ordering ?? null,
-      hasLookup: found !== undefined,
+      hasLookup: found !== undefined || onlyGenerates,
+      ...(onlyGenerates ? { onlyGenerates } : {}),
       administrator: update?.administrator ?? false,
       ...(checkConsistency === 'auto' ? {} : { checkConsistency }),
     };
-    operations.set(name, { definition, description, given, complete });
+    operations.set(name, { definition, description, given, complete, generated });
   }
   return operations;
 }
@@ -115,24 +125,67 @@ export function unknownOperation(
   return new HearsayError('INVALID', `${service} has no ${kind} ${show(operation)}; ${there}`);
 }
 
+/** Warns of arguments such as `DONE.optional()`, if `DONE` has a default: zod fills that default in. */
+export function defaultWarnings(updates: Operations<Update>): string[] {
+  return [...updates].flatMap(([name, { definition }]) =>
+    [...schemasIn(definition.args)]
+      .filter(([schema]) => definitionOf(schema).type === 'optional' && hasDefault(schema))
+      .map(
+        ([, place]) =>
+          `the argument ${place} of ${name} is optional but has a default, so apply gets the default if a caller omits it; ` +
+          'to leave it out, remove the default with .unwrap(), or else remove .optional()',
+      ),
+  );
+}
+
+function hasDefault(schema: AnySchema): boolean {
+  const definition = definitionOf(schema);
+  if (definition.type === 'lazy' || definition.type === 'object') return false;
+  return (
+    'defaultValue' in definition ||
+    partsOf(schema).some(([step, part]) => step === SAME && hasDefault(part))
+  );
+}
+
 /**
- * Validates the client's arguments and adds the lookup's results. The update has no number yet, so every error is
- * definite. A lookup error that is not a HearsayError becomes UNAVAILABLE.
+ * Validates the client's arguments, and adds generated values and the lookup's results. The update has no number yet,
+ * so every error is definite. A lookup error that is not a HearsayError becomes UNAVAILABLE.
  */
 export async function completeArguments(
-  { definition, description, given, complete }: Operation<Update>,
+  { definition, description, given, complete, generated }: Operation<Update>,
   rawArgs: unknown,
   outside: Outside,
 ): Promise<Arguments> {
-  const args = given.parse(rawArgs);
-  if (definition.lookup === undefined) return args;
+  assert(generated !== null, `${description.name} is an update`);
+  const raw = generated.given.complete(rawArgs as Arguments);
+  const args = given.parse(raw);
+  if (definition.lookup === undefined)
+    return generated.given.areExpected ? raw : stable(given, raw, args);
   let found: Arguments;
   try {
     found = await definition.lookup.look(args, outside);
   } catch (error) {
     throw definiteError(description.name, error);
   }
-  return complete.parse({ ...args, ...found });
+  const all = generated.complete.complete({ ...stable(given, raw, args), ...found });
+  return stable(complete, all, complete.parse(all));
+}
+
+/** Prefers each parsed argument, unless the replica's parse would transform it a second time. */
+function stable(check: ArgumentCheck, raw: Arguments, parsed: Arguments): Arguments {
+  let again: Arguments;
+  try {
+    again = check.parse(parsed);
+  } catch (error) {
+    if (error instanceof HearsayError) return raw;
+    throw error;
+  }
+  return Object.fromEntries(
+    Object.entries(parsed).map(([name, value]) => [
+      name,
+      isSame(value, again[name]) ? value : raw[name],
+    ]),
+  );
 }
 
 function definiteError(operation: string, cause: unknown): HearsayError {

@@ -64,6 +64,7 @@ const operation: z.ZodType<OperationDescription> = z.object({
   checkConsistency: z.enum(['auto', 'causal']).optional(),
   ordering: z.enum(['causal', 'forced']).nullable(),
   hasLookup: z.boolean(),
+  onlyGenerates: z.boolean().optional(),
   administrator: z.boolean(),
 });
 

@@ -206,3 +206,28 @@ describe('a lookup', () => {
     expect(session.state.open.size).to.equal(0);
   });
 });
+
+describe('pipelined updates with generated values', () => {
+  const GENERATES = { hasLookup: true, onlyGenerates: true, timeoutMs: 9000 };
+
+  it('are completed together, and a later update waits for their numbers', () => {
+    const session = new TestSession({ pipeline: true });
+    for (const call of [1, 2]) sentLookup(session.update(call, GENERATES));
+    expect(sentUpdates(session.update(3, { args: { call: 3 } }))).to.deep.equal([]);
+    const effects = [1, 2].flatMap((call) => session.lookedUp(call, { call }));
+    expect(sentUpdates(effects).map(({ n, args }) => [n, args['call']])).to.deep.equal([
+      [1, 1],
+      [2, 2],
+      [3, 3],
+    ]);
+  });
+
+  it('keep their order if the first lookup is answered last', () => {
+    const session = new TestSession({ pipeline: true });
+    for (const call of [1, 2]) session.update(call, GENERATES);
+    expect(sentUpdates(session.lookedUp(2, { call: 2 }))).to.deep.equal([]);
+    expect(sentUpdate(session.lookedUp(1, { call: 1 }))).to.include({ n: 1 });
+    expect(sentLookup(session.wait(100))).to.include({ requestId: 2 });
+    expect(sentUpdate(session.lookedUp(2, { call: 2 }))).to.include({ n: 2 });
+  });
+});

@@ -421,6 +421,7 @@ export class FrontendDriver {
     }
     switch (request.kind) {
       case 'client-lookup':
+        if (operation.onlyGenerates === true) return this.#lookups.generate(client, request);
         return this.#lookups.ask(client, request);
       case 'client-query':
         if (request.watch !== undefined) return this.#live.ask(client, request, request.watch);

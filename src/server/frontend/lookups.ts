@@ -1,5 +1,5 @@
 /**
- * Looks up the data that updates need from outside the cluster. Each lookup is answered by its deadline, and a
+ * Completes updates with generated values, and with data from outside the cluster. Each lookup is answered by its deadline, and a
  * later result is dropped. A lookup counts against the limits until it really ends, so a client cannot evade them
  * by disconnecting or by a short deadline.
  */
@@ -9,7 +9,7 @@ import { LIMITS } from '../../base/limits.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
 import type { Outside } from '../../service/contract.js';
 import type { Service } from '../../service/define.js';
-import { checkArguments } from '../../wire/arguments.js';
+import { checkArguments, copyArguments } from '../../wire/arguments.js';
 import type { ClientLookup, Failed, LookedUp } from '../../wire/messages.js';
 import type { LinkId } from '../../runtime/links.js';
 import { refusalOf } from './admission.js';
@@ -61,6 +61,11 @@ export class FrontendLookups {
     });
   }
 
+  /** Fills in generated values. This ends within the turn, so it needs no limit or deadline. */
+  generate(client: LinkId, request: ClientLookup): void {
+    void this.#lookUp(request).then((message) => this.#init.send(client, message));
+  }
+
   /** Drops the results of all open lookups. */
   close(): void {
     for (const lookup of this.#underWay) {
@@ -78,7 +83,7 @@ export class FrontendLookups {
   async #lookUp({ requestId, operation, args, user }: ClientLookup): Promise<LookedUp | Failed> {
     const { service, outside } = this.#init;
     try {
-      const complete = await service.lookUp(operation, args, user, outside);
+      const complete = copyArguments(await service.lookUp(operation, args, user, outside));
       checkArguments(complete);
       return { kind: 'looked-up', requestId, args: complete };
     } catch (error) {

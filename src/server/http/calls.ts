@@ -9,6 +9,7 @@ import type { OperationDescription } from '../../base/operation-description.js';
 import type { HttpAnswer, HttpRequest } from '../../ports/transport.js';
 import { ChangingAnswers } from '../../runtime/changing-answers.js';
 import type { Service } from '../../service/define.js';
+import { atTime } from '../../service/update-time.js';
 import { forgetClosed, learn } from '../../frontend/past.js';
 import { compareStamps, laterStamp } from '../../timestamp/stamp.js';
 import { durabilityOf } from '../../wire/durability.js';
@@ -143,7 +144,7 @@ export class Calls {
     const seen = this.#seenBy(request);
     const past = { prev: seen.prev, alternative: seen.alternative };
     const key = keyOf(request, seen);
-    const found = call.operation.hasLookup ? await this.#complete(call, key !== null) : null;
+    const found = call.operation.hasLookup ? await this.#complete(call, key) : null;
     if (found?.kind === 'failed') return this.#failed(found, seen);
     const identity = key ?? this.#numbers.next(seen.lane, seen.stamp);
     const answer = await this.#ask(call, {
@@ -185,23 +186,33 @@ export class Calls {
   /** Completes the arguments by a lookup, if they need one. */
   async #complete(
     call: Call,
-    hasKey: boolean,
+    key: UpdateIdentity | null,
   ): Promise<Failed | { readonly kind: 'looked-up'; readonly args: Arguments }> {
-    const { operation, args, user } = call;
-    const { name } = operation;
-    try {
-      this.#init.service.parse('update', name, args, user);
-      return { kind: 'looked-up', args };
-    } catch (error) {
-      if (!(error instanceof HearsayError)) throw error;
-      if (hasKey) {
-        const remedy = `with a key, send ${name} the result of POST /v1/lookup/${name}, so that every retry has the same arguments`;
-        throw new HearsayError('INVALID', `${error.message}; ${remedy}`);
-      }
+    const { name } = call.operation;
+    // A retry must get the verdict of the first attempt.
+    const timeMs = key?.stamp.physicalMs ?? this.#init.frontend.stamps.clockMs;
+    const lack = atTime(timeMs, '', () => this.#lackOf(call));
+    if (lack === null) return { kind: 'looked-up', args: call.args };
+    if (key !== null) {
+      const remedy = `with a key, send ${name} the result of POST /v1/lookup/${name}, so that every retry has the same arguments`;
+      throw new HearsayError('INVALID', `${lack}; ${remedy}`);
     }
     const found = await this.#ask(call, { kind: 'client-lookup', requestId, ...asked(call) });
     assert(found.kind === 'failed' || found.kind === 'looked-up', `${found.kind} for a lookup`);
     return found;
+  }
+
+  /** Says what the arguments lack, or returns null if they are complete. */
+  #lackOf({ operation: { name, onlyGenerates }, args, user }: Call): string | null {
+    const { service } = this.#init;
+    try {
+      service.parse('update', name, args, user);
+    } catch (error) {
+      if (!(error instanceof HearsayError) || onlyGenerates === true) throw error;
+      return error.message;
+    }
+    const generated = service.generatedArgument?.(name, args);
+    return generated === undefined ? null : `${name} generates a value for ${generated}`;
   }
 
   #ask({ request }: Call, asked: ClientRequest): Promise<ClientAnswer> {

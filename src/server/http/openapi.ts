@@ -226,14 +226,15 @@ const watchOf = ({ name, about }: OperationDescription, { content }: Json): Json
 
 function argumentsOf(
   service: Service,
-  { name, arguments: known, hasLookup }: OperationDescription,
+  { name, arguments: known, hasLookup, onlyGenerates }: OperationDescription,
 ): { readonly body: Json; readonly definitions: Json } {
   const { schema, definitions } = hoistDefinitions(
     name,
     service.schemaOf?.(name) ?? { type: 'object' },
   );
   // What a lookup finds may be given as well.
-  const own = hasLookup ? { ...schema, additionalProperties: true } : schema;
+  const own =
+    hasLookup && onlyGenerates !== true ? { ...schema, additionalProperties: true } : schema;
   const required = known.some((each) => each.required);
   return { body: { required, content: jsonBody(own) }, definitions };
 }

@@ -1,0 +1,70 @@
+/** Walks the schemas that a zod schema is made of. */
+
+import type { z } from 'zod';
+
+export type AnySchema = z.core.$ZodType;
+
+/** A part validates the same value as its parent. */
+export const SAME = Symbol('same');
+/** A part validates each element or property that has no part of its own. */
+export const EACH = Symbol('each');
+
+export type Part = readonly [step: string | typeof SAME | typeof EACH, schema: AnySchema];
+
+export const definitionOf = (schema: AnySchema): z.core.$ZodTypes['_zod']['def'] =>
+  // oxlint-disable-next-line no-underscore-dangle -- zod documents this field for libraries
+  (schema as z.core.$ZodTypes)._zod.def;
+
+export function partsOf(schema: AnySchema): Part[] {
+  const definition = definitionOf(schema);
+  const each = (part: AnySchema | null | undefined): Part[] => (part ? [[EACH, part]] : []);
+  const same = (...parts: readonly AnySchema[]): Part[] => parts.map((part) => [SAME, part]);
+  switch (definition.type) {
+    case 'object':
+      return [...Object.entries(definition.shape), ...each(definition.catchall)];
+    case 'tuple':
+      return [...Object.entries(definition.items), ...each(definition.rest)];
+    case 'array':
+      return each(definition.element);
+    case 'record':
+      return each(definition.valueType);
+    case 'union':
+      return same(...definition.options);
+    case 'intersection':
+      return same(definition.left, definition.right);
+    case 'pipe':
+      return same(definition.in, definition.out);
+    case 'lazy':
+      // Unlike the getter in the definition, this field returns the same schema each time.
+      // oxlint-disable-next-line no-underscore-dangle -- as above
+      return same((schema as z.core.$ZodLazy)._zod.innerType);
+    default:
+      return 'innerType' in definition ? same(definition.innerType) : [];
+  }
+}
+
+/** Returns a schema and all schemas inside it, each with the first place that it validates, such as `items[].id`. */
+export function schemasIn(root: AnySchema): ReadonlyMap<AnySchema, string> {
+  const places = new Map([[root, '']]);
+  for (const [schema, place] of places) {
+    for (const [step, part] of knownPartsOf(schema)) {
+      if (!places.has(part)) places.set(part, placeAfter(place, step));
+    }
+  }
+  return places;
+}
+
+/** A lazy schema throws if it refers to a constant that its module has not reached. */
+function knownPartsOf(schema: AnySchema): Part[] {
+  try {
+    return partsOf(schema);
+  } catch {
+    return [];
+  }
+}
+
+function placeAfter(place: string, step: Part[0]): string {
+  if (step === SAME) return place;
+  if (step === EACH) return `${place}[]`;
+  return place === '' ? step : `${place}.${step}`;
+}
