@@ -17,7 +17,10 @@ const LOAD_LIMIT_MS = 20_000;
 const TYPESCRIPT = /\.[cm]?tsx?$/i;
 
 const MEMBERS: Readonly<
-  Record<Exclude<keyof Service, 'schemaOf' | 'visibleStatements' | 'warnings'>, string>
+  Record<
+    Exclude<keyof Service, 'generatedArgument' | 'schemaOf' | 'visibleStatements' | 'warnings'>,
+    string
+  >
 > = {
   name: 'string',
   version: 'number',

@@ -78,8 +78,8 @@ interface OperationBase<Args extends z.ZodObject> {
    * are rejected; use `z.strictObject` for nested objects too.
    *
    * Give each argument a `.describe(…)` that completes "ARGUMENT must be …", for help and error messages. The
-   * message of a `refine` is shown as "ARGUMENT MESSAGE" instead. `.meta({ title })` states the argument's
-   * purpose.
+   * message of a `refine` is shown as "ARGUMENT MESSAGE" instead, or alone if it refines the whole object.
+   * `.meta({ title })` states the argument's purpose.
    */
   readonly args: Args;
   /** The operation needs no user. @default false */
@@ -218,7 +218,7 @@ export interface ServiceInput<
    * @default none: data of earlier versions are rejected
    */
   readonly migrations?: Readonly<Record<number, string>>;
-  /** Causal tables that merge by themselves. Updates write them with `db.put`, `patch`, `add` and `remove`. */
+  /** Causal tables that merge by themselves. Updates write them with `db.put`, `ensure`, `patch`, `add` and `remove`. */
   readonly tables?: Tables;
   /** Forced tables, and causal tables that the service merges by hand. All table names must differ. */
   readonly schema?: Schema;

@@ -5,7 +5,6 @@
 
 import type { z } from 'zod';
 import { assert } from '../base/assert.js';
-import { digestOf } from '../base/digest.js';
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { OperationDescription } from '../base/operation-description.js';
@@ -37,6 +36,7 @@ import { type MergedTables, mergedTablesOf } from './merged/tables.js';
 import { show } from './messages.js';
 import {
   completeArguments,
+  defaultWarnings,
   known,
   type Operation,
   type OperationKind,
@@ -50,6 +50,7 @@ import { Migrations } from './sql/migrations.js';
 import { allRowsOf, schemaHashOf, tablesOf } from './sql/schema.js';
 import { hashingOfState, hashOfState } from './sql/state-hash.js';
 import { StatementGuard } from './sql/statement-guard.js';
+import { fractionOf, timeOfStamp } from './update-time.js';
 
 /** The outcome of a forced update. A refusal changed nothing. */
 export type Decision =
@@ -86,6 +87,11 @@ export interface Service {
    * none. Throws HearsayError INVALID for an unknown operation, invalid arguments or an invalid user.
    */
   parse(kind: OperationKind, operation: string, rawArgs: unknown, user: string): Arguments;
+  /**
+   * Returns the name of an argument for which each `parse` of the update would generate another value. Throws
+   * HearsayError INVALID for some invalid arguments. Absent if an older copy of the package defined the service.
+   */
+  generatedArgument?(operation: string, rawArgs: Arguments): string | undefined;
   /** Runs an update's precondition on parsed arguments. Returns undefined if it holds. */
   check(db: Database, operation: string, args: Arguments, user: string): Refusal | undefined;
   /** Runs a query. Throws HearsayError REFUSED if the service refuses. */
@@ -203,7 +209,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     oldestVersion: migrations.oldest,
     visibleStatements: visibleState,
     schemaHash: schemaHashOf(name, version, schema, definition.foreignKeys),
-    warnings: foreignKeys.warnings,
+    warnings: [...foreignKeys.warnings, ...defaultWarnings(updates)],
     operations: Object.freeze(
       [...queries.values(), ...updates.values()].map(({ description }) => description),
     ),
@@ -220,6 +226,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       const operations = kind === 'query' ? queries : updates;
       return asked<Query | Update>(kind, operations, operation, user).complete.parse(rawArgs);
     },
+
+    generatedArgument: (operation, rawArgs) =>
+      updates.get(operation)?.generated?.complete.missingIn(rawArgs),
 
     check(db, operation, args, user) {
       const { definition: update } = known(updates, operation);
@@ -358,13 +367,6 @@ function checkHeader(definition: ServiceInput<Schemas, Schemas>): void {
   }
 }
 
-/** A stamp's text begins with its milliseconds, in base 36. */
-const TIME_DIGITS = 9;
-/** 52 bits: a double holds them exactly. */
-const RANDOM_DIGITS = 13;
-
-const encoder = new TextEncoder();
-
 /**
  * Derives the time and random numbers of `apply` from the update, so that all replicas agree. Later releases
  * replay old logs, so this derivation must never change.
@@ -375,10 +377,7 @@ function applyContextOf({ user, stamp, id }: UpdateContext): ApplyContext {
     user,
     stamp,
     id,
-    timeMs: Number.parseInt(stamp.slice(0, TIME_DIGITS), 36) || 0,
-    random() {
-      const digest = digestOf(encoder.encode(`${id} ${stamp} ${draws++}`));
-      return Number.parseInt(digest.slice(0, RANDOM_DIGITS), 16) / 16 ** RANDOM_DIGITS;
-    },
+    timeMs: timeOfStamp(stamp),
+    random: () => fractionOf(`${id} ${stamp} ${draws++}`),
   };
 }
