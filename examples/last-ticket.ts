@@ -81,7 +81,7 @@ const tickets = defineService({
       ordering: 'causal',
       args: z.object({ show: SHOW }),
       apply(db, { show }) {
-        db.put('applause', { show });
+        db.ensure('applause', { show });
         db.add('applause', { show }, { hands: 1 });
       },
     },

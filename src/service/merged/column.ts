@@ -3,13 +3,14 @@
 import { z } from 'zod';
 import { assert, InvariantError } from '../../base/assert.js';
 import type { SqlValue } from '../../ports/database.js';
+import { generatesValues } from '../generated-values.js';
 import { show } from '../messages.js';
+import { schemasIn } from '../schema-parts.js';
+import { usesTimeOrChance } from '../update-time.js';
 
 type Shape = z.core.JSONSchema.JSONSchema;
 
 const JSON_TEXT = 'JSON TEXT';
-
-const CURRENT_WITHIN_MS = 3000;
 
 const SQL_TYPES: Readonly<Record<string, string>> = {
   string: 'TEXT',
@@ -25,11 +26,13 @@ export class Column {
   readonly declaration: string;
   /** Whether every row must give a text, number or boolean for this column. */
   readonly canBeKey: boolean;
+  /** The default uses the clock or `Math.random`, so each write computes it, and SQLite does not know it. */
+  readonly hasComputedDefault: boolean;
+  /** The value of an omitted column. Undefined if the column is required or its default is computed. */
+  readonly constantDefault: SqlValue | undefined;
   readonly #title: string;
   readonly #schema: z.ZodType;
   readonly #type: string;
-  /** Computed once, because zod's default may be a function. Undefined if the column is required. */
-  readonly #default: SqlValue | undefined;
 
   /** Throws InvariantError if SQLite has no type for the schema's values. */
   constructor(table: string, name: string, schema: z.ZodType) {
@@ -46,23 +49,26 @@ export class Column {
       `${this.#title} must have one type: text, number, boolean, array or object; store a date as a number`,
     );
     this.#type = type;
+    assert(
+      ![...schemasIn(schema).keys()].some(generatesValues),
+      `the default of ${this.#title} would differ between replicas: write () => Date.now() or () => Math.random(), ` +
+        'use the id from the context of apply, or move the default into args',
+    );
     const omitted = (): SqlValue | undefined => {
       const { success, data } = schema.safeParse(undefined);
       return success ? this.#stored(data) : undefined;
     };
-    this.#default = omitted();
-    assert(
-      omitted() === this.#default && hasConstantDefaults(schema),
-      `the default of ${this.#title} must be a constant: take ids and times from the context of apply`,
-    );
-    const isNullable = kinds.includes('null') || this.#default === null;
-    this.canBeKey = !isNullable && this.#default === undefined && type !== JSON_TEXT;
-    this.declaration = `"${name}" ${type}${isNullable ? '' : ' NOT NULL'}${defaultClause(this.#default)}`;
+    const sample = omitted();
+    this.hasComputedDefault = sample !== undefined && usesTimeOrChance(omitted);
+    this.constantDefault = this.hasComputedDefault ? undefined : sample;
+    const isNullable = kinds.includes('null') || this.constantDefault === null;
+    this.canBeKey = !isNullable && sample === undefined && type !== JSON_TEXT;
+    this.declaration = `"${name}" ${type}${isNullable ? '' : ' NOT NULL'}${defaultClause(this.constantDefault)}`;
   }
 
   /** Validates a value and returns it as SQLite stores it. Throws InvariantError. */
   parse(value: unknown): SqlValue {
-    if (value === undefined && this.#default !== undefined) return this.#default;
+    if (value === undefined && this.constantDefault !== undefined) return this.constantDefault;
     const { success, data, error } = this.#schema.safeParse(value);
     if (success) return this.#stored(data);
     throw new InvariantError(
@@ -80,31 +86,6 @@ export class Column {
 
 function kindsOf({ type, anyOf, oneOf }: Shape): string[] {
   return (anyOf ?? oneOf)?.flatMap(kindsOf) ?? [type ?? 'any'].flat();
-}
-
-/** Also checks the defaults inside arrays and objects, which each replica computes during `apply`. */
-function hasConstantDefaults(schema: z.ZodType): boolean {
-  const defaults = defaultsIn(schema);
-  return (
-    JSON.stringify(defaults) === JSON.stringify(defaultsIn(schema)) && !defaults.some(isCurrentTime)
-  );
-}
-
-function defaultsIn(schema: z.ZodType): unknown[] {
-  const defaults: unknown[] = [];
-  z.toJSONSchema(schema, {
-    unrepresentable: 'any',
-    override: ({ jsonSchema }) => void defaults.push(jsonSchema.default),
-  });
-  return defaults;
-}
-
-/** Recognises a clock's value in ms, in seconds or as text. Two quick readings are equal, and look like a constant. */
-function isCurrentTime(value: unknown): boolean {
-  // oxlint-disable-next-line no-restricted-globals -- a definition reads the real clock, also in the simulator
-  const [nowMs, parsedMs] = [Date.now(), Date.parse(String(value))];
-  const readings = typeof value === 'number' ? [value, value * 1000] : [parsedMs];
-  return readings.some((ms) => Math.abs(ms - nowMs) < CURRENT_WITHIN_MS);
 }
 
 function defaultClause(value: SqlValue | undefined): string {

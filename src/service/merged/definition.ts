@@ -41,6 +41,8 @@ type Amounts<Table> = Table extends { readonly counters: readonly (infer Name ex
 export interface MergedDatabase<Tables extends TableDefinitions> extends Database {
   /** Creates a row, or replaces all its columns. An omitted column gets its default. Counters keep their values. */
   put<Name extends keyof Tables>(table: Name, row: Row<Tables[Name]>): void;
+  /** Creates a row like `put`, but only if the row is missing. An existing row stays as it is. */
+  ensure<Name extends keyof Tables>(table: Name, row: Row<Tables[Name]>): void;
   /** Changes the given columns of a row, if the row exists. Undefined values are skipped. */
   patch<Name extends keyof Tables>(
     table: Name,
@@ -53,7 +55,7 @@ export interface MergedDatabase<Tables extends TableDefinitions> extends Databas
     key: Key<Tables[Name]>,
     amounts: Amounts<Tables[Name]>,
   ): void;
-  /** Deletes a row. This wins over a concurrent `patch` or `add`. Only a later `put` creates the row again. */
+  /** Deletes a row. This wins over a concurrent `patch` or `add`. Only a later `put` or `ensure` creates the row again. */
   remove<Name extends keyof Tables>(table: Name, key: Key<Tables[Name]>): void;
 }
 

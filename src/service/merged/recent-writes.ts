@@ -20,8 +20,11 @@ export const RECENT_WRITES_SCHEMA = `
   ) WITHOUT ROWID;
   CREATE INDEX IF NOT EXISTS ${RECENT_WRITES}_by_stamp ON ${RECENT_WRITES} (stamp)`;
 
-/** `create` marks the put that created the current row, in a table with counters. */
-type Kind = 'put' | 'patch' | 'add' | 'remove' | 'create';
+/**
+ * `create` marks the write that created the current row. A table without counters needs the mark only while no put
+ * has followed an `ensure`. An `ensure` has one entry for the row, and one for each column that is not at its default.
+ */
+type Kind = 'put' | 'ensure' | 'patch' | 'add' | 'remove' | 'create';
 
 interface Entry {
   readonly stamp: string;
@@ -32,6 +35,8 @@ const OF_ROW = `FROM ${RECENT_WRITES} WHERE table_name = ? AND row_key = ?`;
 const OF_KIND = `${OF_ROW} AND kind = ? AND column_name = ?`;
 const LAST = `SELECT stamp ${OF_KIND} ORDER BY stamp DESC LIMIT 1`;
 const AFTER = `SELECT stamp, value ${OF_KIND} AND stamp > ? ORDER BY stamp`;
+const NEXT = `${AFTER} LIMIT 1`;
+const AT = `SELECT value ${OF_KIND} AND stamp = ?`;
 const INSERT = `INSERT INTO ${RECENT_WRITES} VALUES (?, ?, ?, ?, ?, ?)`;
 const DELETE_KIND = `DELETE ${OF_KIND}`;
 const DELETE_BEFORE = `DELETE ${OF_ROW} AND stamp < ?`;
@@ -56,14 +61,27 @@ export class RecentWrites {
     return this.#db.all<Entry>(AFTER, [...this.#row, kind, column, stamp]);
   }
 
+  /** Returns the first stamp of a kind that is later than `stamp`. */
+  next(stamp: string, kind: Kind): string | undefined {
+    return this.#db.get<Entry>(NEXT, [...this.#row, kind, '', stamp])?.stamp;
+  }
+
+  valueAt(stamp: string, kind: Kind, column: string): SqlValue | undefined {
+    return this.#db.get<Entry>(AT, [...this.#row, kind, column, stamp])?.value;
+  }
+
   /** Skips initial data, which has the empty stamp: no write can be older. */
   append(stamp: string, kind: Kind, column = '', value: SqlValue = null): void {
     if (stamp !== '') this.#db.run(INSERT, [...this.#row, kind, column, stamp, value]);
   }
 
   replace(stamp: string, kind: Kind, column = '', value: SqlValue = null): void {
-    this.#db.run(DELETE_KIND, [...this.#row, kind, column]);
+    this.drop(kind, column);
     this.append(stamp, kind, column, value);
+  }
+
+  drop(kind: Kind, column = ''): void {
+    this.#db.run(DELETE_KIND, [...this.#row, kind, column]);
   }
 
   dropBefore(stamp: string): void {

@@ -1,11 +1,12 @@
 /**
  * Merges a write into a row. In whatever order writes arrive, the row ends as if they had run in stamp order:
  *
- * - It exists if a put follows the last remove. The first such put created it.
- * - A column has the value of the last put, or of the last patch after that put.
+ * - It exists if a put or ensure follows the last remove. The first such write created it.
+ * - A column has the value of the last put, or else of the creating ensure. A later patch replaces that value.
  * - A counter is the sum of the additions after the row's creation.
  *
- * A patch or addition is remembered even if the row is missing, because an earlier put may still arrive.
+ * A patch or addition is remembered even if the row is missing, because an earlier put may still arrive. An ensure
+ * is remembered even if the row exists, because an earlier remove may still arrive.
  */
 
 import type { Database, SqlValue } from '../../ports/database.js';
@@ -28,10 +29,13 @@ export class MergedRow {
   /** `values` has a value for each of the table's columns. */
   put(stamp: string, values: readonly SqlValue[]): void {
     if (stamp < this.#writes.last('remove')) return;
-    const isLatest = stamp >= this.#writes.last('put');
+    const lastPut = this.#writes.last('put');
+    const isLatest = stamp >= lastPut;
     if (this.#table.counters.length === 0) {
       if (!isLatest) return;
-      this.#writes.replace(stamp, 'put');
+      // Without an earlier put there is no entry to replace, but an ensure may have left its mark.
+      this.#writes.drop(lastPut === '' ? 'create' : 'put');
+      this.#writes.append(stamp, 'put');
       return this.#setColumns(stamp, values);
     }
     const creates = !this.#table.has(this.#db, this.#key) || stamp < this.#writes.last('create');
@@ -41,12 +45,26 @@ export class MergedRow {
     if (creates) this.#countFrom(stamp);
   }
 
+  ensure(stamp: string, values: readonly SqlValue[]): void {
+    if (stamp < this.#writes.last('remove')) return;
+    this.#writes.append(stamp, 'ensure');
+    for (const [index, { name, constantDefault }] of this.#table.columns.entries()) {
+      const value = values[index];
+      if (value !== constantDefault) this.#writes.append(stamp, 'ensure', name, value);
+    }
+    if (this.#table.has(this.#db, this.#key) && stamp >= this.#writes.last('create')) return;
+    if (this.#writes.last('put') === '') this.#setColumns(stamp, values);
+    this.#countFrom(stamp);
+  }
+
   patch(stamp: string, changes: readonly (readonly [string, SqlValue])[]): void {
-    if (stamp < this.#writes.last('put')) return;
+    const lastPut = this.#writes.last('put');
+    if (stamp < lastPut) return;
+    const existed = lastPut !== '' || stamp >= this.#writes.last('create');
     for (const [column, value] of changes) {
       if (stamp < this.#writes.last('patch', column)) continue;
       this.#writes.replace(stamp, 'patch', column, value);
-      this.#table.set(this.#db, this.#key, column, value);
+      if (existed) this.#table.set(this.#db, this.#key, column, value);
     }
   }
 
@@ -64,9 +82,22 @@ export class MergedRow {
     if (stamp < this.#writes.last('remove')) return;
     this.#writes.dropBefore(stamp);
     this.#writes.append(stamp, 'remove');
-    const [nextPut] = this.#writes.after(stamp, 'put');
-    if (nextPut === undefined) this.#table.delete(this.#db, this.#key);
-    else if (this.#table.counters.length > 0) this.#countFrom(nextPut.stamp);
+    const put = this.#writes.next(stamp, 'put');
+    const ensure = this.#writes.next(stamp, 'ensure');
+    if (put !== undefined) {
+      const creation = ensure !== undefined && ensure < put ? ensure : put;
+      if (this.#table.counters.length > 0) this.#countFrom(creation);
+    } else if (ensure !== undefined) {
+      this.#setColumns(ensure, this.#ensuredValues(ensure));
+      this.#countFrom(ensure);
+    } else this.#table.delete(this.#db, this.#key);
+  }
+
+  #ensuredValues(stamp: string): SqlValue[] {
+    return this.#table.columns.map((column) => {
+      const value = this.#writes.valueAt(stamp, 'ensure', column.name);
+      return value === undefined ? column.parse(undefined) : value;
+    });
   }
 
   #setColumns(stamp: string, values: readonly SqlValue[]): void {

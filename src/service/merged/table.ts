@@ -19,6 +19,7 @@ const FIELDS = ['key', 'columns', 'counters', 'indexes'];
 const CONSTRAINT = /^(?:unique|check|references|foreign|constraint)/i;
 
 export type Fields = Readonly<Record<string, unknown>>;
+type Use = 'key' | 'put' | 'ensure' | 'patch' | 'add';
 export type RowKey = readonly SqlValue[];
 
 export class MergedTable {
@@ -31,7 +32,7 @@ export class MergedTable {
   readonly schema: string;
   readonly visibleState: string;
   readonly #key: readonly Column[];
-  readonly #names: Readonly<Record<'key' | 'put' | 'patch' | 'add', readonly string[]>>;
+  readonly #names: Readonly<Record<Use, readonly string[]>>;
   readonly #where: string;
   readonly #upsert: string;
 
@@ -52,7 +53,7 @@ export class MergedTable {
 
     const [keys, others] = [Object.keys(key), Object.keys(columns)];
     const written = [...keys, ...others];
-    this.#names = { key: keys, put: written, patch: others, add: counters };
+    this.#names = { key: keys, put: written, ensure: written, patch: others, add: counters };
     const declarations = [
       ...[...this.#key, ...this.columns].map(({ declaration }) => declaration),
       ...counters.map((counter) => `"${counter}" ${COUNTER_TYPE} NOT NULL DEFAULT 0`),
@@ -73,7 +74,7 @@ export class MergedTable {
   }
 
   /** Throws InvariantError unless `fields` is an object whose names are all allowed in this use. */
-  expectFields(use: 'key' | 'put' | 'patch' | 'add', fields: Fields): void {
+  expectFields(use: Use, fields: Fields): void {
     const allowed = this.#names[use];
     const isObject = typeof fields === 'object' && fields !== null;
     if (isObject && Object.keys(fields).every((name) => allowed.includes(name))) return;

@@ -29,7 +29,7 @@ export function mergedTablesOf(definitions: TableDefinitions, schema: Schema): M
 /** Enough for the writes of one update. */
 const WRITE_DIGITS = 5;
 
-/** Implements `put`, `patch`, `add` and `remove` for one update. Each validates all its input before it writes. */
+/** Implements `put`, `ensure`, `patch`, `add` and `remove` for one update. Each validates all its input before it writes. */
 export class TableWriter {
   readonly #tables: MergedTables;
   readonly #db: Database;
@@ -43,10 +43,11 @@ export class TableWriter {
   }
 
   put(name: string, row: Fields): void {
-    const table = this.#table(name);
-    table.expectFields('put', row);
-    const values = table.columns.map((column) => column.parse(row[column.name]));
-    new MergedRow(this.#db, table, table.keyOf(row)).put(this.#nextStamp(), values);
+    this.#writeRow('put', name, row);
+  }
+
+  ensure(name: string, row: Fields): void {
+    this.#writeRow('ensure', name, row);
   }
 
   patch(name: string, key: Fields, changes: Fields): void {
@@ -73,6 +74,13 @@ export class TableWriter {
 
   remove(name: string, key: Fields): void {
     this.#row(this.#table(name), key).remove(this.#nextStamp());
+  }
+
+  #writeRow(method: 'put' | 'ensure', name: string, row: Fields): void {
+    const table = this.#table(name);
+    table.expectFields(method, row);
+    const values = table.columns.map((column) => column.parse(row[column.name]));
+    new MergedRow(this.#db, table, table.keyOf(row))[method](this.#nextStamp(), values);
   }
 
   #table(name: string): MergedTable {

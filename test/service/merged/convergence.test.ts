@@ -45,9 +45,10 @@ function specified(table: string, writes: readonly Write[]): Row[] {
   for (const [method, , key, values] of writes.filter(([, name]) => name === table)) {
     const row = rows.get(key.id);
     const counters = table === 'tasks' ? { likes: row?.likes ?? 0 } : {};
-    if (method === 'put') rows.set(key.id, { ...key, done: false, ...values, ...counters });
+    if (method === 'put' || (method === 'ensure' && row === undefined))
+      rows.set(key.id, { ...key, done: false, ...values, ...counters });
     else if (method === 'remove') rows.delete(key.id);
-    else if (row === undefined) continue;
+    else if (row === undefined || method === 'ensure') continue;
     else if (method === 'patch') Object.assign(row, values);
     else row.likes = Number(row.likes) + Number(values?.likes);
   }
@@ -109,16 +110,17 @@ describe('merged tables converge', function () {
   it('for every history of four writes to a row, in every order', async () => {
     const open = opened(await openSqlDatabase());
     const key = { id: 'a' };
-    const choices = (n: number): Write[] => [
-      ['put', 'tasks', key, { title: `put ${n}` }],
-      ['patch', 'tasks', key, { title: `patch ${n}` }],
-      ['add', 'tasks', key, { likes: 10 ** n }],
-      ['remove', 'tasks', key],
+    const choices = (n: number): Write[][] => [
+      ...(['put', 'ensure', 'patch'] as const).map((method) =>
+        ['tasks', 'notes'].map((table): Write => [method, table, key, { title: `${method} ${n}` }]),
+      ),
+      [['add', 'tasks', key, { likes: 10 ** n }]],
+      ['tasks', 'notes'].map((table): Write => ['remove', table, key]),
     ];
     const numbers = [0, 1, 2, 3];
     let histories: Write[][][] = [[]];
     for (const n of numbers)
-      histories = histories.flatMap((start) => choices(n).map((write) => [...start, [write]]));
+      histories = histories.flatMap((start) => choices(n).map((writes) => [...start, writes]));
     for (const updates of histories) {
       for (const order of permutations(numbers)) expectSpecified(open, updates, order);
     }

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import { z } from 'zod';
 import { tablesIn } from '../../../src/launch/backups.js';
@@ -6,6 +7,8 @@ import { Quota } from '../../../src/server/replica/state/quota.js';
 import { defineUpdate } from '../../../src/service/contract.js';
 import { defineService } from '../../../src/service/define.js';
 import type { MergedDatabase, TableDefinition } from '../../../src/service/merged/definition.js';
+import { atWriteTime } from '../../../src/service/timed-service.js';
+import { stampTextFrom } from '../../../src/timestamp/stamp.js';
 import { OpenService, openService, sourceOf } from '../support.js';
 import { type Changes, NOTES, TASKS, tasksService, type Write } from './tasks.js';
 
@@ -165,7 +168,7 @@ describe('a merged table', () => {
       'must be a zod schema': withTasks({ key: { id: 'text' } }),
       'repeats a name': withColumns({ likes: z.int() }),
       'store a date as a number': withColumns({ due: z.date() }),
-      'must be a constant': withColumns({ rank: z.number().default(Math.random) }),
+      'would differ between replicas': withColumns({ rank: z.number().default(Math.random) }),
       'cannot name a table or column': withColumns({ 'a"b': z.int() }),
       'unknown column "titel"': withTasks({ indexes: [['titel']] }),
       'is reserved': { tables: { hearsay_writes: NOTES } },
@@ -180,14 +183,45 @@ describe('a merged table', () => {
     for (const column of [
       z.int().default(Date.now),
       z.int().default(Date.now()),
-      z.int().default(() => Math.floor(Date.now() / 1000)),
-      z.string().default(() => new Date().toISOString()),
+      z.string().default(() => randomUUID()),
+      z.string().catch(() => randomUUID()),
       z.array(z.object({ rank: z.number().default(Math.random) })),
       z.object({ at: z.int().default(Date.now) }),
     ]) {
-      expect(() => tasksService(withColumns({ column }))).to.throw('must be a constant');
+      expect(() => tasksService(withColumns({ column }))).to.throw('write () => Date.now()');
     }
     tasksService(withColumns({ since: z.string().default('2020-01-01T00:00:00Z') }));
+  });
+
+  it('computes a default from the write time of each put, and keeps it out of the schema', async () => {
+    const columns = {
+      year: z.int().default(() => new Date().getUTCFullYear()),
+      rank: z.number().default(() => Math.random()),
+      meta: z.object({ atMs: z.int().default(() => Date.now()) }).prefault({}),
+    };
+    const [one, other] = [tasksService(withColumns(columns)), tasksService(withColumns(columns))];
+    expect(one.schemaHash).to.equal(other.schemaHash);
+    const timeMs = Date.UTC(2001, 5);
+    const rows = [];
+    for (const service of [one, other]) {
+      const open = await openService(atWriteTime(service));
+      open.update('write', { writes: [PUT] }, '', stampTextFrom(timeMs));
+      rows.push(open.db.get('SELECT * FROM tasks'));
+    }
+    expect(rows[0]).to.include({ year: 2001, meta: `{"atMs":${timeMs}}` });
+    expect(rows[1]).to.deep.equal(rows[0]);
+  });
+
+  it('opens a table in which an earlier build stored one reading of a computed default', async () => {
+    const frozen = { year: z.int().default(2001), day: z.string().default("it's, Monday") };
+    const open = await openService(tasksService(withColumns(frozen)));
+    open.update('write', { writes: [PUT] });
+    const before = rowsOf(open);
+    const year = z.int().default(() => new Date().getUTCFullYear());
+    tasksService(withColumns({ year, day: z.string().default(() => Date()) })).bringForward(
+      open.db,
+    );
+    expect(rowsOf(open)).to.deep.equal(before);
   });
 
   it('is in the visible state, with all other tables by default', () => {
@@ -304,6 +338,12 @@ describe('the migration of a merged table', () => {
         migrations: {},
       },
       'needs .default(…)': withColumns({ due: z.int() }),
+      'needs a constant default': withColumns({
+        due: z
+          .int()
+          .nullable()
+          .default(() => Date.now()),
+      }),
       'title cannot change its type': withColumns({ title: z.int() }),
       'done cannot change its type or default': withColumns({ done: z.boolean().default(true) }),
       'DROP COLUMN title': withTasks({ columns: { done: TASKS.columns.done } }),

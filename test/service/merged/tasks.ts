@@ -14,7 +14,7 @@ export const NOTES = defineTable({
 export const TASKS = defineTable({ ...NOTES, counters: ['likes'] });
 
 export type Write = [
-  method: 'put' | 'patch' | 'add' | 'remove',
+  method: 'put' | 'ensure' | 'patch' | 'add' | 'remove',
   table: string,
   key: Row,
   values?: Row,
@@ -33,7 +33,11 @@ export function tasksService(
   const apply = (db: object, { writes }: { writes: Write[] }): null => {
     const methods = db as Record<Write[0], (...given: unknown[]) => void>;
     for (const [method, table, key, values] of writes.flatMap(translate)) {
-      methods[method](table, method === 'put' ? { ...key, ...values } : key, values);
+      methods[method](
+        table,
+        method === 'put' || method === 'ensure' ? { ...key, ...values } : key,
+        values,
+      );
     }
     return null;
   };
@@ -64,6 +68,8 @@ export function randomWrites(random: Random): Write[] {
     const title = `title ${random.below(100)}`;
     return random.pick<Write>([
       ['put', table, key, { title }],
+      ['ensure', table, key, { title }],
+      ['ensure', table, key, { title, done: true }],
       ['patch', table, key, { title }],
       ['patch', table, key, { done: random.chance(2, 3) }],
       ['add', 'tasks', key, { likes: random.below(100) - 20 }],

@@ -1,0 +1,31 @@
+/**
+ * Opens tables of earlier builds, which stored one reading of a computed default, such as the current year, as the
+ * column's SQL default.
+ */
+
+import type { StateDatabase } from '../../ports/database.js';
+import type { MergedTable } from './table.js';
+
+const REBUILT = 'hearsay_rebuilt';
+
+/** Removes such defaults and keeps all rows. The caller renews the indexes. */
+export function dropFrozenDefaults(db: StateDatabase, { name, columns }: MergedTable): void {
+  const computed = columns.filter((column) => column.hasComputedDefault);
+  if (computed.length === 0) return;
+  const stored = db.get<{ sql: string }>(
+    "SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?",
+    [name],
+  )?.sql;
+  if (stored === undefined) return;
+  let sql = stored;
+  for (const { declaration } of computed) {
+    const frozen = new RegExp(`${declaration} DEFAULT (?:'(?:[^']|'')*'|[^,]+)`);
+    sql = sql.replace(frozen, declaration);
+  }
+  if (sql === stored) return;
+  db.exec(`
+    CREATE TABLE ${REBUILT} ${sql.slice(sql.indexOf('('))};
+    INSERT INTO ${REBUILT} SELECT * FROM "${name}";
+    DROP TABLE "${name}";
+    ALTER TABLE ${REBUILT} RENAME TO "${name}"`);
+}
