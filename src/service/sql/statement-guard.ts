@@ -204,7 +204,7 @@ export class StatementGuard {
   #readViolation(table: string | undefined, access: Access): string | undefined {
     if (access === 'merge' && table === RECENT_WRITES) return undefined;
     if (access === 'apply-causal' && this.#merged.has(table ?? '')) {
-      return `reads the merged table ${table} with SQL, so replicas could diverge: use db.put, db.patch, db.add or db.remove, and read in \`check\``;
+      return `reads the merged table ${table} with SQL, so replicas could diverge: use db.put, db.ensure, db.patch, db.add or db.remove, and read in \`check\``;
     }
     const kind = table === undefined ? undefined : this.#tables.get(table);
     if (kind === undefined) {
@@ -260,6 +260,10 @@ class GuardedDatabase implements Database {
 
   put(table: string, row: Fields): void {
     this.#expectWriter().put(table, row);
+  }
+
+  ensure(table: string, row: Fields): void {
+    this.#expectWriter().ensure(table, row);
   }
 
   patch(table: string, key: Fields, changes: Fields): void {
