@@ -82,7 +82,7 @@ export class MergedMigration {
   }
 
   /** Creates the table, or gives it its new columns. Throws InvariantError for any other difference. */
-  extend({ name, layout }: MergedTable): void {
+  extend({ name, layout, columns }: MergedTable): void {
     const db = this.#db;
     db.exec(RECENT_WRITES_SCHEMA);
     const [stored, wanted] = [sqlOf(db, name), `CREATE TABLE "${name}" ${layout}`];
@@ -95,6 +95,12 @@ export class MergedMigration {
     // ADD COLUMN would append, and `SELECT *` must list columns in the same order at every replica.
     db.exec(`CREATE TABLE ${REBUILT} ${layout}`);
     const before = columnsOf(db, name);
+    for (const column of columns.filter(({ hasComputedDefault }) => hasComputedDefault)) {
+      assert(
+        before.some((old) => old.name.toLowerCase() === column.name.toLowerCase()),
+        `the new column ${name}.${column.name} needs a constant default or .optional(), for the existing rows`,
+      );
+    }
     const mayCount = before.some(isCounter) || this.#counting.has(name.toLowerCase());
     expectExtension(name, before, columnsOf(db, REBUILT), mayCount);
     const kept = listOf(before.map((column) => column.name));

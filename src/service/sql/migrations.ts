@@ -8,6 +8,7 @@ import { assert } from '../../base/assert.js';
 import { FatalError, thrownText } from '../../base/errors.js';
 import type { StateDatabase } from '../../ports/database.js';
 import type { Schema, Schemas, ServiceInput } from '../contract.js';
+import { dropFrozenDefaults } from '../merged/frozen-defaults.js';
 import { MergedMigration } from '../merged/migration.js';
 import { MERGED_MARK } from '../merged/table.js';
 import type { MergedTables } from '../merged/tables.js';
@@ -100,6 +101,7 @@ export class Migrations {
     db.commit();
     db.exec('PRAGMA foreign_keys = OFF');
     db.begin();
+    for (const table of this.#merged.values()) dropFrozenDefaults(db, table);
     const merged = new MergedMigration(db, this.#merged);
     for (let to = written + 1; to <= this.#version; to++) this.#step(db, to, merged);
     this.#expectTables(db, written);
