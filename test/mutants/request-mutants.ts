@@ -184,10 +184,14 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
       wrap<typeof serviceState>('src/server/replica/state/service-state.ts', {
         ServiceState: (ServiceState) =>
           class extends ServiceState {
-            override bodyOf(update: Parameters<serviceState.ServiceState['bodyOf']>[0]) {
-              const outcome = this.read({ ...update, precondition: update } as unknown as Query);
-              if (outcome.kind === 'refused') throw new HearsayError('REFUSED', outcome.message);
-              return super.bodyOf(update);
+            constructor(...given: ConstructorParameters<typeof ServiceState>) {
+              super(...given);
+              const bodyOf = this.bodies.bodyOf.bind(this.bodies);
+              this.bodies.bodyOf = (update) => {
+                const outcome = this.read({ ...update, precondition: update } as unknown as Query);
+                if (outcome.kind === 'refused') throw new HearsayError('REFUSED', outcome.message);
+                return bodyOf(update);
+              };
             }
           },
       }),

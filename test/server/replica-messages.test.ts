@@ -59,7 +59,7 @@ const FOR_DRIVER: readonly MessageKind[] = [
 const message = (kind: MessageKind, fields: object = {}): Message =>
   ({ kind, ...fields }) as unknown as Message;
 
-const takesAll = { checkRecords() {}, checkEntries() {} };
+const takesAll = { checkRecords() {}, checkEntries() {}, checkForward() {} };
 
 describe('messages to a replica', () => {
   it('are taken from those whose business they are', () => {
@@ -89,12 +89,13 @@ describe('messages to a replica', () => {
       throw unsound;
     };
     const entries = [aNoOp(1)];
-    const carriers: [MessageKind, object, 'checkRecords' | 'checkEntries'][] = [
+    const carriers: [MessageKind, object, keyof typeof takesAll][] = [
       ['gossip', { records: [] }, 'checkRecords'],
       ['fetched', { records: [], entries: [] }, 'checkRecords'],
       ['fetched', { records: [], entries }, 'checkEntries'],
       ['prepare', { entries }, 'checkEntries'],
       ['state', { entries }, 'checkEntries'],
+      ['forward', {}, 'checkForward'],
     ];
     for (const [kind, fields, check] of carriers) {
       const service = { ...takesAll, [check]: refuse };

@@ -88,7 +88,7 @@ describe('a replica with a mistaken service', () => {
   afterEach(() => state.close());
 
   const bodyOf = (operation: string, given: Arguments = {}, n = 1) =>
-    state.bodyOf({
+    state.bodies.bodyOf({
       operation,
       args: given,
       user: 'ann',

@@ -38,28 +38,36 @@ describe('ServiceState', () => {
   it('takes causal records, and aliases, which have no body', () => {
     const { session: by, n, digest } = FORCED;
     const alias = { ...record(CAUSAL), body: undefined, id: { session: by, n, digest } };
-    state.checkRecords([record(CAUSAL), alias]);
+    state.bodies.checkRecords([record(CAUSAL), alias], true);
   });
 
   it('takes forced entries, and no-ops', () => {
-    state.checkEntries([aNoOp(6), entry(FORCED)]);
+    state.bodies.checkEntries([aNoOp(6), entry(FORCED)], true);
   });
 
   it('refuses a forced update as a record: replicas would not agree on its place', () => {
-    const message = refusalOf(() => state.checkRecords([record(CAUSAL), record(FORCED)]));
+    const message = refusalOf(() =>
+      state.bodies.checkRecords([record(CAUSAL), record(FORCED)], true),
+    );
     expect(message).to.contain(`${ORIGIN}:3`).and.contain('put is not causal');
   });
 
   it('refuses a causal update as an entry of the one order', () => {
-    const message = refusalOf(() => state.checkEntries([entry(FORCED), entry(CAUSAL)]));
+    const message = refusalOf(() =>
+      state.bodies.checkEntries([entry(FORCED), entry(CAUSAL)], true),
+    );
     expect(message).to.contain('!:7').and.contain('set is not forced');
   });
 
   it('refuses what cannot be executed at all, in either', () => {
     for (const change of [{ operation: 'nonsense' }, { args: { key: 7 } }]) {
-      const inRecord = refusalOf(() => state.checkRecords([record({ ...CAUSAL, ...change })]));
+      const inRecord = refusalOf(() =>
+        state.bodies.checkRecords([record({ ...CAUSAL, ...change })], true),
+      );
       expect(inRecord).to.contain('cannot be executed here');
-      const inEntry = refusalOf(() => state.checkEntries([entry({ ...FORCED, ...change })]));
+      const inEntry = refusalOf(() =>
+        state.bodies.checkEntries([entry({ ...FORCED, ...change })], true),
+      );
       expect(inEntry).to.contain('cannot be executed here');
     }
   });
@@ -69,14 +77,14 @@ describe('ServiceState', () => {
     const who = { session: session(1), n: 1, stamp: { physicalMs: 5, logical: 0 } };
     const how = { answered: 0, prev: VectorTimestamp.zero, timeoutMs: 1000 };
     const request: Update = { kind: 'update', requestId: 1, holders: [], ...who, ...what, ...how };
-    const body = state.bodyOf(request);
+    const body = state.bodies.bodyOf(request);
     const args = { value: { b: 2, a: 1 }, key: 'k' };
     const forward: Forward = { kind: 'forward', wallMs: 7, hops: 1, ...who, ...how, ...what, args };
-    expect(state.bodyOf(forward)).to.deep.equal(body);
+    expect(state.bodies.bodyOf(forward)).to.deep.equal(body);
     for (const change of [{ user: 'bob' }, { args: { key: 'k', value: 2 } }]) {
-      expect(state.bodyOf({ ...request, ...change }).digest).not.to.equal(body.digest);
+      expect(state.bodies.bodyOf({ ...request, ...change }).digest).not.to.equal(body.digest);
     }
-    refusalOf(() => state.bodyOf({ ...request, args: {} }));
+    refusalOf(() => state.bodies.bodyOf({ ...request, args: {} }));
   });
 
   it('looks at no state, also where the update has a precondition: the front end has asked (A9)', () => {
@@ -84,7 +92,7 @@ describe('ServiceState', () => {
     const who = { session: session(1), n: 1, stamp: { physicalMs: 5, logical: 0 }, user: '42' };
     const how = { answered: 0, prev: VectorTimestamp.zero, timeoutMs: 1000, holders: [] };
     const what = { operation: 'create', args: { movieId: 1, rating: 4 } };
-    const body = films.bodyOf({ kind: 'update', requestId: 1, ...who, ...how, ...what });
+    const body = films.bodies.bodyOf({ kind: 'update', requestId: 1, ...who, ...how, ...what });
     expect(body).to.deep.include(what);
   });
 });

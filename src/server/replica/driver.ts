@@ -87,6 +87,8 @@ export class ReplicaDriver {
   readonly #resubmission: Resubmission;
   readonly #comparison: StateComparison;
   readonly #rebuilder: Rebuilder;
+  /** The links to peers that run a newer version of the service. */
+  readonly #newerPeers = new Set<LinkId>();
   #clockTimer: TimerHandle | null = null;
   #listener: Listener | null = null;
   #executed = 0;
@@ -144,6 +146,8 @@ export class ReplicaDriver {
       onHello: (link, hello) => {
         const refusal = this.#meetings.onHello(link, hello);
         if (refusal === null && hello.role === 'joiner') this.#disk.onJoiner(link, hello.name);
+        const version = hello.role === 'replica' ? hello.cluster.serviceVersion[1] : 0;
+        if (refusal === null && version > components.service.version) this.#newerPeers.add(link);
         return refusal;
       },
       onMessage: (link, message, from) => {
@@ -340,6 +344,7 @@ export class ReplicaDriver {
   }
 
   #onDown(link: LinkId): void {
+    this.#newerPeers.delete(link);
     this.#disk.onLinkDown(link);
     this.#watchers.stop(link);
     this.#notices.onLinkDown(link);
@@ -349,7 +354,7 @@ export class ReplicaDriver {
 
   #onMessage(link: LinkId, message: Message, from: Hello['role']): void {
     const { service, links, loop, meter, state } = this.#context;
-    const refusal = refusalOfMessage(message, from, service);
+    const refusal = refusalOfMessage(message, from, service.bodies, this.#newerPeers.has(link));
     if (refusal !== null) return links.reject(link, refusal);
     switch (message.kind) {
       case 'update':
@@ -406,7 +411,11 @@ export class ReplicaDriver {
       if (request.kind === 'update' && RESOLUTIONS.has(request.operation))
         this.#expectResolutions();
       const hasPeers = this.#state.peers.size > 0;
-      const event = updateEvent(service, { link, request, wallMs, nowMs: loop.nowMs() }, hasPeers);
+      const event = updateEvent(
+        service.bodies,
+        { link, request, wallMs, nowMs: loop.nowMs() },
+        hasPeers,
+      );
       const overQuota = this.#quota.refusalOf(event.body);
       loop.handle(overQuota === undefined ? event : { ...event, overQuota });
     } catch (error) {

@@ -9,7 +9,7 @@ import {
 } from '../../replica/events.js';
 import type { Forward } from '../../wire/forced-messages.js';
 import { type Hello, kindsSent, type Message, type Update } from '../../wire/messages.js';
-import type { ServiceState } from './state/service-state.js';
+import type { UpdateBodies } from './state/update-bodies.js';
 
 const ACCEPTED_FROM = {
   client: kindsSent('client > replica'),
@@ -25,7 +25,7 @@ export const isForCore = (message: Message): message is CoreMessage => CORE_KIND
 
 /** Checks an update and makes the core's event for it. Throws HearsayError INVALID. */
 export function updateEvent(
-  service: Pick<ServiceState, 'bodyOf' | 'orderingOf'>,
+  bodies: Pick<UpdateBodies, 'bodyOf' | 'orderingOf'>,
   came: {
     readonly link: LinkId;
     readonly request: Update | Forward;
@@ -35,8 +35,8 @@ export function updateEvent(
   hasPeers = true,
 ): Extract<ReplicaEvent, { kind: 'update' | 'forward' }> {
   const { link, request, wallMs, nowMs } = came;
-  const body = service.bodyOf(request, hasPeers);
-  const ordering = service.orderingOf(request.operation) ?? 'causal';
+  const body = bodies.bodyOf(request, hasPeers);
+  const ordering = bodies.orderingOf(request.operation) ?? 'causal';
   if (request.kind === 'update') {
     return { kind: 'update', link, request, body, ordering, wallMs, nowMs };
   }
@@ -48,15 +48,17 @@ export function updateEvent(
 export function refusalOfMessage(
   message: Message,
   from: Hello['role'],
-  service: Pick<ServiceState, 'checkRecords' | 'checkEntries'>,
+  bodies: Pick<UpdateBodies, 'checkRecords' | 'checkEntries' | 'checkForward'>,
+  isPeerNewer = false,
 ): HearsayError | null {
   if (!ACCEPTED_FROM[from].has(message.kind)) {
     const sender = from === 'frontend' ? 'a front end' : `a ${from}`;
     return new HearsayError('INVALID', `${sender} may not send ${message.kind} to a replica`);
   }
   try {
-    if ('records' in message) service.checkRecords(message.records);
-    if ('entries' in message) service.checkEntries(message.entries);
+    if ('records' in message) bodies.checkRecords(message.records, isPeerNewer);
+    if ('entries' in message) bodies.checkEntries(message.entries, isPeerNewer);
+    if (message.kind === 'forward') bodies.checkForward(message, isPeerNewer);
     return null;
   } catch (error) {
     if (error instanceof HearsayError) return error;

@@ -7,6 +7,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { Database, StateDatabase } from '../../ports/database.js';
 import type { Source } from '../../ports/source.js';
 import type { Service } from '../define.js';
+import { atWriteTime } from '../timed-service.js';
 import type { History, Order, OrderPair } from './history.js';
 import { describeFailure, describeResult, type Execution, type Mistake } from './report.js';
 
@@ -97,7 +98,7 @@ export class Trial {
     this.#database.load(this.#initialState);
     // This also restores the connection's settings, such as foreign keys.
     (earlier ?? this.#service).bringForward(this.#database);
-    const outcome = this.#run(earlier ?? this.#service, history, order, forgets);
+    const outcome = this.#run(atWriteTime(earlier ?? this.#service), history, order, forgets);
     if (outcome.kind !== 'done') return outcome;
     if (earlier !== null) this.#service.bringForward(this.#database);
     return { ...outcome, hash: this.#service.stateHash(this.#database) };

@@ -5,31 +5,20 @@ import { bytesOf } from '../../../base/bytes.js';
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { NOW } from '../../../base/operation-description.js';
-import type { ForcedEntry } from '../../../log/forced-log.js';
-import { isAlias, type TravellingRecord, type UpdateBody } from '../../../log/record.js';
+import type { UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../../ports/database.js';
 import type { AnswerBasis } from '../../../replica/effects.js';
 import type { Service } from '../../../service/define.js';
 import { failureText } from '../../../service/failure-text.js';
 import { stampTextFrom } from '../../../timestamp/stamp.js';
-import { checkArguments } from '../../../wire/arguments.js';
-import { bodyDigest } from '../../../wire/digest.js';
-import { RESOLUTIONS } from '../../../wire/failed-updates.js';
-import type { Forward } from '../../../wire/forced-messages.js';
-import type {
-  Answer,
-  Arguments,
-  Declined,
-  Outcome,
-  Query,
-  Update,
-} from '../../../wire/messages.js';
+import type { Answer, Declined, Outcome, Query } from '../../../wire/messages.js';
 import { NO_DATABASE } from '../disk/snapshot.js';
 import type { FailedUpdates } from './failed-updates.js';
 import { RoundedIntegers } from './rounded-integers.js';
 import type { TroubleLog } from '../../../runtime/trouble-log.js';
 import type { Supervisor } from '../work/supervisor.js';
+import { UpdateBodies } from './update-bodies.js';
 import { UpdateRunner } from './update-runner.js';
 
 /** No other process reads the state, so many turns share a transaction and write each page once. */
@@ -60,6 +49,7 @@ export interface FrozenState {
 
 export class ServiceState {
   supervision = UNSUPERVISED;
+  readonly bodies: UpdateBodies;
   readonly #service: Service;
   readonly #database: StateDatabase;
   readonly #rounded: RoundedIntegers;
@@ -77,6 +67,7 @@ export class ServiceState {
 
   /** `troubles` logs each error of the service's code, with its place in the source. */
   constructor(service: Service, database: StateDatabase, troubles: Pick<TroubleLog, 'tellFault'>) {
+    this.bodies = new UpdateBodies(service);
     this.#service = service;
     this.#database = database;
     this.#troubles = troubles;
@@ -101,78 +92,6 @@ export class ServiceState {
   /** How often `apply` or `forget` has thrown since the start. */
   get failures(): number {
     return this.#runner.failures;
-  }
-
-  /** Checks an update's arguments and makes its body. Throws HearsayError INVALID. */
-  bodyOf(
-    { operation, args, user, stamp, session, n }: Update | Forward,
-    hasPeers = true,
-  ): UpdateBody {
-    const parsed = this.#parseUpdate(operation, args, user);
-    if (!isUnchanged(parsed, args)) this.#expectPortable(operation, parsed, user, hasPeers);
-    const digest = bodyDigest(operation, parsed, user, stamp, session);
-    return { session, n, digest, stamp, operation, args: parsed, user };
-  }
-
-  #parseUpdate(operation: string, args: Arguments, user: string): Arguments {
-    if (!RESOLUTIONS.has(operation)) return this.#service.parse('update', operation, args, user);
-    const { id } = args;
-    if (typeof id === 'string') return { id };
-    throw new HearsayError('INVALID', `${operation} needs id: the id of a failed update`);
-  }
-
-  /** The log stores parsed arguments. If peers could not decode or parse those, gossip would stop for good. */
-  #expectPortable(operation: string, parsed: Arguments, user: string, hasPeers: boolean): void {
-    try {
-      checkArguments(parsed);
-      if (hasPeers) this.#parseUpdate(operation, parsed, user);
-    } catch (cause) {
-      if (!(cause instanceof HearsayError) || cause.code !== 'INVALID') throw cause;
-      const rule = `the args schema of ${operation} must return JSON that the schema itself accepts`;
-      throw new HearsayError(
-        'INVALID',
-        `${rule} (${cause.message}); move the transform into apply`,
-        { cause },
-      );
-    }
-  }
-
-  /** How an update is ordered; undefined when the service has no such update. */
-  orderingOf(operation: string): 'causal' | 'forced' | undefined {
-    return RESOLUTIONS.has(operation) ? 'forced' : this.#service.orderingOf(operation);
-  }
-
-  /**
-   * Checks that records from a peer can be executed, because every replica executes what is stored. Throws
-   * HearsayError INVALID naming the record.
-   */
-  checkRecords(records: readonly TravellingRecord[]): void {
-    for (const record of records) {
-      if (!isAlias(record)) this.#check(record.body, 'causal', record.origin, record.seq);
-    }
-  }
-
-  /** The same for entries of the forced log. */
-  checkEntries(entries: readonly ForcedEntry[]): void {
-    for (const entry of entries) {
-      if (entry.kind === 'update') this.#check(entry.body, 'forced', '!', entry.seq);
-    }
-  }
-
-  #check(
-    { operation, args, user }: UpdateBody,
-    ordering: string,
-    origin: string,
-    seq: number,
-  ): void {
-    try {
-      this.#parseUpdate(operation, args, user);
-    } catch (error) {
-      if (!(error instanceof HearsayError)) throw error;
-      throw notExecutable(origin, seq, error.message);
-    }
-    if (this.orderingOf(operation) === ordering) return;
-    throw notExecutable(origin, seq, `${operation} is not ${ordering}`);
   }
 
   /** Executes a causal update. Throws FatalError if the machine fails. */
@@ -262,7 +181,8 @@ export class ServiceState {
     }
   }
 
-  #read({ operation, args, user, precondition }: Query): Outcome {
+  #read(query: Query): Outcome {
+    const { operation, args, user, precondition } = query;
     if (precondition === null) {
       const parsed = this.#service.parse('query', operation, args, user);
       const value = this.#rounded.exactAnswerOf(() =>
@@ -276,7 +196,7 @@ export class ServiceState {
         `the answer of ${operation} exceeds ${most}; ask for less at a time`,
       );
     }
-    const parsed = this.#service.parse('update', operation, args, user);
+    const parsed = this.bodies.argumentsOfCheck(query, precondition);
     const refusal = this.#service.check(this.#database, operation, parsed, user);
     return refusal === undefined
       ? { kind: 'holds' }
@@ -409,15 +329,6 @@ export class ServiceState {
     this.#hashing.return('');
     this.#hashing = null;
   }
-}
-
-const notExecutable = (origin: string, seq: number, reason: string): HearsayError =>
-  new HearsayError('INVALID', `record ${origin}:${seq} cannot be executed here: ${reason}`);
-
-/** Whether parsing kept every value as it came. Schemas copy objects and lists, so those count as changed. */
-function isUnchanged(parsed: Arguments, given: Arguments): boolean {
-  for (const key in parsed) if (parsed[key] !== given[key]) return false;
-  return true;
 }
 
 export const declined = (requestId: number, { code, message }: HearsayError): Declined => ({

@@ -14,6 +14,7 @@ import type { UpdateContext } from '../../../service/contract.js';
 import type { Service } from '../../../service/define.js';
 import { failureText } from '../../../service/failure-text.js';
 import { ReturnedRefusal } from '../../../service/returned-values.js';
+import { atWriteTime } from '../../../service/timed-service.js';
 import { stampText } from '../../../timestamp/stamp.js';
 import { DISCARD, RETRY } from '../../../wire/failed-updates.js';
 import { FailedUpdates } from './failed-updates.js';
@@ -42,7 +43,7 @@ export class UpdateRunner {
     limit: Limit,
   ) {
     this.#limit = limit;
-    this.#service = service;
+    this.#service = atWriteTime(service);
     this.#database = database;
     this.#troubles = troubles;
     this.failed = new FailedUpdates(database);

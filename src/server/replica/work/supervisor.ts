@@ -5,6 +5,7 @@ import { FatalError, HearsayError, thrownText } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Recovery } from '../../../ports/database.js';
 import type { Excess, Watchdog } from '../../../ports/watchdog.js';
+import { restoreRealTime } from '../../../service/update-time.js';
 import type { SlowOperations } from './slow-operations.js';
 
 /** Why service code was stopped. A FatalError means that the code exhausted SQLite or an allocation. */
@@ -70,6 +71,7 @@ export class Supervisor {
       overrun = error;
     }
     if (overrun === null) return null;
+    restoreRealTime();
     onInterrupted();
     if (recovery !== undefined) this.#recover(recovery);
     return overrun;
