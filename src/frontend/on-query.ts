@@ -104,6 +104,11 @@ function start(
 export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   const { state, nowMs } = turn;
   const { level, target, answers } = pending;
+  const invalid = invalidCheckOf(pending);
+  if (invalid !== undefined) {
+    if (awaited(state, pending, nowMs) === 0) fail(turn, pending, 'INVALID', invalid.message, true);
+    return;
+  }
   if (level === 'causal') {
     if (answers.size > 0 && answerFrom(turn, pending, answers, 'causal')) return;
   } else if (target !== null) {
@@ -120,6 +125,15 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   )
     answerFrom(turn, pending, answers, 'causal');
 }
+
+/**
+ * Returns a replica's rejection of the arguments of a check. The replica judged them by its clock, so the front end
+ * waits for the other replicas that it asked: one of them may have executed an earlier attempt (rule A24).
+ */
+const invalidCheckOf = ({ update, declined }: PendingQuery): Declined | undefined =>
+  update === null || declined.size === 0
+    ? undefined
+    : [...declined.values()].find(({ code }) => code === 'INVALID');
 
 /** If all members answer and too few count, they are starting or changing the epoch. That soon passes. */
 const allMembersAnswered = ({ state }: Turn, { answers }: PendingQuery): boolean =>
@@ -343,6 +357,7 @@ export function onQueryDeclined(
 ): void {
   if (message.requestId === pending.requestIds.at(-1)) pending.outstanding.delete(replica.name);
   pending.declined.set(replica.name, message);
+  if (invalidCheckOf(pending) !== undefined) return advanceQuery(turn, pending);
   // Every replica would reject this query in the same way.
   if (!ERROR_CODES[message.code].retriable) {
     return fail(turn, pending, message.code, message.message, true);

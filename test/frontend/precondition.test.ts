@@ -46,6 +46,21 @@ describe('an update with a precondition at the front end', () => {
     expect(frontend.state.pendingByClient.size).to.equal(0);
   });
 
+  it('is sent if one replica has executed it, although a lagging replica rejects its arguments', () => {
+    const { frontend, first, second } = checking();
+    expect(replies(frontend.declines(first, 'INVALID'))).to.deep.equal([]);
+    expect(asked(frontend.answers(second, EXECUTED), 'update')).to.have.length(2);
+  });
+
+  it('fails definitely once every replica that was asked has rejected its arguments', () => {
+    const { frontend, first, second } = checking();
+    expect(asked(frontend.declines(first, 'INVALID'), 'query')).to.deep.equal([]);
+    expect(reply(frontend.declines(second, 'INVALID'), 'failed')).to.include({
+      code: 'INVALID',
+      definite: true,
+    });
+  });
+
   it('is sent when a replica has executed it already', () => {
     const { frontend, first, second } = checking();
     frontend.answers(first, REFUSED);
@@ -98,12 +113,6 @@ describe('an update with a precondition at the front end', () => {
     const failed = reply(effects, 'failed');
     expect(failed).to.deep.include({ code: 'UNAVAILABLE', definite: true });
     expect(asked(effects, 'update')).to.deep.equal([]);
-  });
-
-  it('fails for certain when it cannot be checked', () => {
-    const { frontend, first } = checking();
-    const failed = reply(frontend.declines(first, 'INVALID'), 'failed');
-    expect(failed).to.deep.include({ code: 'INVALID', definite: true });
   });
 
   it('has one deadline for the check and the update', () => {
