@@ -11,7 +11,7 @@ import { type AnySchema, definitionOf, EACH, partsOf, SAME, schemasIn } from './
 import { atPresent, isRealReading, usesTimeOrChance } from './update-time.js';
 
 /** A default that draws from few values may repeat itself a few times. */
-const DEFAULT_PROBES = 32;
+const DEFAULT_CALLS = 32;
 
 /** A transform that generates a value usually does so for an empty input. */
 const EMPTY_INPUTS: readonly (() => unknown)[] = [
@@ -46,31 +46,36 @@ function transformsOf(schema: AnySchema): Code[] {
   return transforms;
 }
 
+/** A probe shows nothing if the service's code throws, as a transform may for an unexpected input. */
+function shows(probe: () => boolean): boolean {
+  try {
+    return atPresent('', probe);
+  } catch {
+    return false;
+  }
+}
+
 /** Whether calls at one time and with the same random numbers return different values. */
-function isUnrepeatable(code: () => unknown, probes: number): boolean {
+function isUnrepeatable(code: () => unknown, calls: number): boolean {
   const call = (): unknown => {
     const value = atPresent('', code);
     // An async transform fails each request, and must not also end the process.
     if (value instanceof Promise) value.catch(() => {});
     return value;
   };
-  try {
-    return atPresent('', () => {
-      const first = call();
-      for (let probe = 1; probe < probes; probe++) if (!isSame(first, call())) return true;
-      return false;
-    });
-  } catch {
+  return shows(() => {
+    const first = call();
+    for (let count = 1; count < calls; count++) if (!isSame(first, call())) return true;
     return false;
-  }
+  });
 }
 
-/** `.default(Date.now)` holds on to the real clock, whose quick readings are equal. */
 function hasGeneratedDefault(schema: AnySchema): boolean {
   const code = defaultOf(schema);
   if (code === undefined) return false;
-  if (isUnrepeatable(code, DEFAULT_PROBES)) return true;
-  return !usesTimeOrChance(code) && isRealReading(code());
+  if (isUnrepeatable(code, DEFAULT_CALLS)) return true;
+  // `.default(Date.now)` holds on to the real clock, whose quick readings are equal.
+  return shows(() => !usesTimeOrChance(code) && isRealReading(code()));
 }
 
 /** Whether this schema, apart from the schemas inside it, is seen to generate values. */

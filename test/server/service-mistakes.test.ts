@@ -10,7 +10,7 @@ import { type ApplyContext, refuse } from '../../src/service/contract.js';
 import { defineService } from '../../src/service/define.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/storage/sql-database.js';
 import { stampTextFrom } from '../../src/timestamp/stamp.js';
-import { DISCARD } from '../../src/wire/failed-updates.js';
+import { DISCARD, RETRY } from '../../src/wire/failed-updates.js';
 import type { Arguments, Query, Update } from '../../src/wire/messages.js';
 import { schemaOf } from '../docs/wire-schemas.js';
 
@@ -160,6 +160,15 @@ describe('a replica with a mistaken service', () => {
     code = (db, { id }) => db.run(`INSERT INTO forced VALUES ('${id}')`);
     for (let n = 1; n <= 1010; n++) state.execute(bodyOf('forced', {}, n));
     expect(rows()).to.have.lengthOf(1010);
+  });
+
+  it('retries a failed update at its write time, with the same random numbers', () => {
+    const seen: number[][] = [];
+    code = () => raise(seen.push([Date.now(), Math.random()]));
+    state.apply(bodyOf('causal'));
+    state.execute(bodyOf(RETRY.name, { id: 'session-1:1' }, 2));
+    expect(seen[0]?.[0]).to.equal(TIME_MS);
+    expect(seen[1]).to.deep.equal(seen[0]);
   });
 
   it('rejects arguments on which the schema throws, or which peers could not parse', () => {

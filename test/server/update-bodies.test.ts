@@ -111,6 +111,12 @@ describe('a schema that generates values', () => {
     expect(() => bodyOf(older, {})).to.throw('generates another value for value');
   });
 
+  it('may use a constant that its module declares after the service', () => {
+    const service = serviceOf(z.object({ a: z.int().default(() => late), b: z.lazy(() => LATE) }));
+    const [late, LATE] = [1, z.int()] as const;
+    expect(bodyOf(service, { b: 2 }).args).to.deep.equal({ a: 1, b: 2 });
+  });
+
   it('shows no sample as its default', () => {
     const atMs = z
       .int()

@@ -81,10 +81,13 @@ export class UpdateBodies {
         ? differingArgument(parsed, this.#parse(call, args))
         : during(call, () => service.generatedArgument?.(operation, args));
     if (name === undefined) return;
+    const upgrade = service.generatedArgument
+      ? ''
+      : ' and upgrade the hearsay that the service imports';
     throw new HearsayError(
       'INVALID',
       `the args schema of ${operation} generates another value for ${name} at each replica; ` +
-        'let the caller give the value, or generate it in .default(() => …) and upgrade the hearsay that the service imports',
+        `let the caller give the value, or generate it in .default(() => …)${upgrade}`,
     );
   }
 
