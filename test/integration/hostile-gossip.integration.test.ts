@@ -111,7 +111,11 @@ describe('a replica that lies', function () {
 
   for (const [what, change, words] of [
     ['an operation that there is none of', { operation: 'explode' }, /kv has no update "explode"/],
-    ['arguments that no replica would take', { args: { key: 7 } }, /key must be .*, not 7/],
+    [
+      'an argument that the service does not know',
+      { args: { key: 'k', amount: 1, colour: 7 } },
+      /colour/,
+    ],
   ] as const) {
     it(`about ${what}: refused before it is stored`, async () => {
       const from = cluster.part('rm-2').said.length;
