@@ -7,7 +7,15 @@
 import { z } from 'zod';
 import { HearsayError } from '../base/errors.js';
 import type { Arguments } from './contract.js';
-import { type AnySchema, definitionOf, EACH, partsOf, SAME, schemasIn } from './schema-parts.js';
+import {
+  type AnySchema,
+  definitionOf,
+  EACH,
+  knownPartsOf,
+  partsOf,
+  SAME,
+  schemasIn,
+} from './schema-parts.js';
 import { atPresent, isRealReading, usesTimeOrChance } from './update-time.js';
 
 /** A default that draws from few values may repeat itself a few times. */
@@ -38,7 +46,10 @@ function transformsOf(schema: AnySchema): Code[] {
     const { tx } = check._zod.def as { readonly tx?: Code };
     return tx === undefined ? [] : [tx];
   });
-  if (definition.type === 'catch') transforms.push((input) => z.safeParse(schema, input).data);
+  if (definition.type === 'catch') {
+    const contextOf = (value: unknown) => ({ value, issues: [] }) as unknown as z.core.$ZodCatchCtx;
+    transforms.push((value) => definition.catchValue(contextOf(value)));
+  }
   if ('transform' in definition) {
     const { transform } = definition;
     transforms.push((value) => transform?.(value, { value, issues: [] }));
@@ -91,6 +102,13 @@ export function hasVaryingDefault(schema: AnySchema): boolean {
   return code !== undefined && (usesTimeOrChance(code) || hasGeneratedDefault(schema));
 }
 
+/** Whether a schema could generate values although no probe showed that. */
+function eludesProbes(schema: AnySchema): boolean {
+  const code = defaultOf(schema);
+  if (code !== undefined && !shows(() => (code(), true))) return true;
+  return transformsOf(schema).length > 0 || knownPartsOf(schema) === null;
+}
+
 /** The generated values in the arguments of one update. */
 export class GeneratedValues {
   /** The schema was seen to generate values. */
@@ -107,7 +125,7 @@ export class GeneratedValues {
     this.#parse = parse;
     this.#defaults = new Set(schemas.filter(hasGeneratedDefault));
     this.areExpected = this.#defaults.size > 0 || schemas.some(generatesValues);
-    this.#mayGenerate = this.areExpected || schemas.some((each) => transformsOf(each).length > 0);
+    this.#mayGenerate = this.areExpected || schemas.some(eludesProbes);
   }
 
   /** Returns the name of an argument for which parsing would generate a value. */

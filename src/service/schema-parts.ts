@@ -35,31 +35,39 @@ export function partsOf(schema: AnySchema): Part[] {
     case 'pipe':
       return same(definition.in, definition.out);
     case 'lazy':
-      // Unlike the getter in the definition, this field returns the same schema each time.
-      // oxlint-disable-next-line no-underscore-dangle -- as above
-      return same((schema as z.core.$ZodLazy)._zod.innerType);
+      return same(targetOf(definition));
     default:
       return 'innerType' in definition ? same(definition.innerType) : [];
   }
+}
+
+const targets = new WeakMap<z.core.$ZodLazyDef, AnySchema>();
+
+/** The getter may build a new schema at each call. zod's own cache stays empty for good if the getter throws once. */
+function targetOf(lazy: z.core.$ZodLazyDef): AnySchema {
+  const target = targets.get(lazy) ?? lazy.getter();
+  targets.set(lazy, target);
+  return target;
 }
 
 /** Returns a schema and all schemas inside it, each with the first place that it validates, such as `items[].id`. */
 export function schemasIn(root: AnySchema): ReadonlyMap<AnySchema, string> {
   const places = new Map([[root, '']]);
   for (const [schema, place] of places) {
-    for (const [step, part] of knownPartsOf(schema)) {
+    for (const [step, part] of knownPartsOf(schema) ?? []) {
       if (!places.has(part)) places.set(part, placeAfter(place, step));
     }
   }
   return places;
 }
 
-/** A lazy schema throws if it refers to a constant that its module has not reached. */
-function knownPartsOf(schema: AnySchema): Part[] {
+/** Returns null if the schema refers to a constant that its module has not reached. */
+export function knownPartsOf(schema: AnySchema): Part[] | null {
   try {
-    return partsOf(schema);
+    const parts = partsOf(schema);
+    return parts.every(([, part]) => part !== undefined) ? parts : null;
   } catch {
-    return [];
+    return null;
   }
 }
 

@@ -111,10 +111,21 @@ describe('a schema that generates values', () => {
     expect(() => bodyOf(older, {})).to.throw('generates another value for value');
   });
 
-  it('may use a constant that its module declares after the service', () => {
-    const service = serviceOf(z.object({ a: z.int().default(() => late), b: z.lazy(() => LATE) }));
-    const [late, LATE] = [1, z.int()] as const;
-    expect(bodyOf(service, { b: 2 }).args).to.deep.equal({ a: 1, b: 2 });
+  it('may use constants that its module declares after the service, and still makes no two bodies', () => {
+    const byDefault = withValue(z.string().default(() => lateId()));
+    const byLazy = withValue(z.lazy(() => LATE));
+    const byGetter = withValue(
+      z.object({
+        get inner() {
+          return LATE;
+        },
+      }),
+    );
+    const [lateId, LATE] = [randomUUID, z.object({ id: ID })] as const;
+    expect(bodyOf(byLazy, { value: { id: 'a' } }).args).to.deep.equal({ value: { id: 'a' } });
+    expect(() => bodyOf(byDefault, {})).to.throw('generates another value');
+    expect(() => bodyOf(byLazy, { value: {} })).to.throw('generates another value');
+    expect(() => bodyOf(byGetter, { value: { inner: {} } })).to.throw('generates another value');
   });
 
   it('shows no sample as its default', () => {
