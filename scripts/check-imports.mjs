@@ -92,7 +92,7 @@ const TABLE = {
         'pgpass',
       ],
       ...['node:events', 'node:timers/promises', 'node:worker_threads'],
-      ...['node:fs', 'node:path', 'node:zlib'],
+      ...['node:fs', 'node:module', 'node:path', 'node:zlib'],
     ],
   },
   'storage/memory': { may: ['ports', 'base', 'timestamp', 'log', 'storage/journal/writes'] },
@@ -114,7 +114,10 @@ const TABLE = {
       ...['zod', 'jose', 'node:crypto', 'node:fs', 'node:os', 'node:tls'],
     ],
   },
-  service: { may: ['base', 'ports', 'zod', 'jsonc-parser', 'node:util', 'service/hungry'] },
+  service: {
+    may: ['base', 'ports', 'zod', 'jsonc-parser', 'node:util', 'service/hungry', 'service/powers'],
+  },
+  'service/powers': { may: ['base', 'node:v8'] },
   'service/hungry': { may: ['base', 'ports', 'service', 'zod', 'postcode'] },
   // What clients and servers both need around their cores.
   runtime: { may: ['base', 'ports', 'wire', 'transport/words', 'service/failure-text'] },

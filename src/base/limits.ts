@@ -86,6 +86,10 @@ export const LIMITS = {
   watchedBytes: 64 * 1024 * 1024,
   /** Tables that are tracked for one watched query. */
   watchedTables: 256,
+  /** Wildcards in a LIKE or GLOB pattern. Each takes a level of the stack, which ends after about 4,000. */
+  patternWildcards: 1000,
+  /** Statements for which a replica warns that edition 2 would correct them. */
+  editionWarnings: 256,
   /** Lookups outside the cluster that a front end has under way; beyond: OVERLOADED. */
   lookups: 64,
   /** Lookups of one client connection. A lookup takes seconds, and an update needs only one. */

@@ -23,6 +23,32 @@ export interface Database {
   readonly walk?: (sql: string) => Iterable<readonly SqlValue[]>;
 }
 
+/** Selects what a service's SQL means (docs/sql.md). */
+export type Edition = 1 | 2;
+
+/** A statement that could have had another result or effect in the other edition. */
+export interface EditionDifference {
+  readonly kind: 'large-integer' | 'count' | 'function' | 'row-order' | 'parameter';
+  readonly statement: string;
+  /** Names operation, difference and remedy for a service of edition 1; null if the statement may well be right. */
+  readonly warning: string | null;
+}
+
+/** The database behind a service's guarded statements. One from an older copy of the package has no optional member. */
+export interface StatementDatabase extends Database {
+  /** If present, a statement that reads the clock or the time zone fails. @default 1 */
+  readonly edition?: Edition;
+  /** Called in both editions, each time that a service runs such a statement. */
+  onDifference?: (difference: EditionDifference) => void;
+  /** `integers` lists the large whole parameters that a reading statement binds as INTEGER in edition 1 too. */
+  all<Row = SqlRow>(sql: string, params?: readonly SqlValue[], integers?: readonly number[]): Row[];
+  get<Row = SqlRow>(
+    sql: string,
+    params?: readonly SqlValue[],
+    integers?: readonly number[],
+  ): Row | undefined;
+}
+
 /** A state on disk or in PostgreSQL, which a starting replica need not load. */
 export interface KeptState {
   /** Names the storage in messages. */
@@ -77,7 +103,7 @@ export interface Recovery {
 }
 
 /** The database as the replica's driver uses it, with transactions and snapshots. */
-export interface StateDatabase extends Database {
+export interface StateDatabase extends StatementDatabase {
   /** @default every update repeats every watched query */
   readonly tracking?: TableTracking;
   /** @default the database must not be interrupted */

@@ -5,8 +5,17 @@
  */
 
 import { FatalError } from '../base/errors.js';
-import type { Growth, Recovery, SqlRow, SqlValue, StateDatabase } from '../ports/database.js';
+import { isLargeInteger } from '../base/large-integer.js';
+import type {
+  Edition,
+  Growth,
+  Recovery,
+  SqlRow,
+  SqlValue,
+  StateDatabase,
+} from '../ports/database.js';
 import { GrowthMeter } from './growth-meter.js';
+import { expectClockUnread, watchClock } from './sql-clock.js';
 import {
   expectStackRoom,
   isEngineFailure,
@@ -43,6 +52,8 @@ const PRAGMAS = `
   PRAGMA cache_size = -${CACHE_KIBIBYTES};
 `;
 
+const NONE: readonly number[] = [];
+
 interface Prepared {
   readonly statement: SqlStatement;
   readonly columns: readonly string[];
@@ -53,7 +64,7 @@ interface Prepared {
 
 /** Makes an empty database. Loads the WebAssembly module on the first call of the process. */
 export async function openSqlDatabase(options?: SqlEngineOptions): Promise<SqlDatabase> {
-  return new SqlDatabase(await loadSqlJs(options));
+  return new SqlDatabase(await loadSqlJs(options), options?.edition);
 }
 
 /** The settings that `exec` may change, and that a replacing connection needs too. */
@@ -61,6 +72,7 @@ const SETTINGS = `SELECT printf('PRAGMA foreign_keys = %d; PRAGMA cache_size = %
   FROM pragma_foreign_keys, pragma_cache_size`;
 
 export class SqlDatabase implements StateDatabase {
+  readonly edition: Edition;
   readonly recovery?: Recovery;
   onRounded: (exact: bigint, column: string) => void = () => {};
   readonly tracking: TableTracker = new TableTracker(() => this.#open());
@@ -85,7 +97,8 @@ export class SqlDatabase implements StateDatabase {
   /** Stays installed from one `growthBy` to the next, until something is written for good. */
   #meter: GrowthMeter | null = null;
 
-  constructor(engine: SqlEngine) {
+  constructor(engine: SqlEngine, edition: Edition = 1) {
+    this.edition = edition;
     this.#engine = engine;
     this.#connection = openConnection(engine, null);
     this.#begin = this.#connection.prepare('BEGIN');
@@ -101,16 +114,20 @@ export class SqlDatabase implements StateDatabase {
     };
   }
 
-  all<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row[] {
-    return this.#execute(sql, params, ({ statement, columns }) => {
+  all<Row = SqlRow>(sql: string, params: readonly SqlValue[] = [], integers = NONE): Row[] {
+    return this.#execute(sql, params, integers, ({ statement, columns }) => {
       const rows: Row[] = [];
       while (statement.step()) rows.push(this.#rowOf(statement, columns) as Row);
       return rows;
     });
   }
 
-  get<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
-    return this.#execute(sql, params, ({ statement, columns }) =>
+  get<Row = SqlRow>(
+    sql: string,
+    params: readonly SqlValue[] = [],
+    integers = NONE,
+  ): Row | undefined {
+    return this.#execute(sql, params, integers, ({ statement, columns }) =>
       statement.step() ? (this.#rowOf(statement, columns) as Row) : undefined,
     );
   }
@@ -120,7 +137,7 @@ export class SqlDatabase implements StateDatabase {
       statement.step();
       return this.#connection.getRowsModified();
     };
-    return this.#execute(sql, params, step, true);
+    return this.#execute(sql, params, NONE, step, true);
   }
 
   #rowOf(statement: SqlStatement, columns: readonly string[]): SqlRow {
@@ -318,6 +335,7 @@ export class SqlDatabase implements StateDatabase {
   #execute<Result>(
     sql: string,
     params: readonly SqlValue[],
+    integers: readonly number[],
     use: (prepared: Prepared) => Result,
     needsChanges = false,
   ): Result {
@@ -333,13 +351,17 @@ export class SqlDatabase implements StateDatabase {
       if (needsChanges && !prepared.changesRows)
         throw new Error('run takes INSERT, UPDATE or DELETE');
       try {
-        statement.bind(params);
+        this.#bind(statement, params, integers);
         if (mayWrite && this.#isAtomic) write = this.#redo?.add(sql, params);
         else if (mayWrite) this.#redo = null;
         this.tracking.onRead(statement);
-        if (mayWrite && this.tracking.recordsChanges)
-          return this.tracking.onWrite(statement, use, prepared);
-        return use(prepared);
+        watchClock();
+        const result =
+          mayWrite && this.tracking.recordsChanges
+            ? this.tracking.onWrite(statement, use, prepared)
+            : use(prepared);
+        expectClockUnread();
+        return result;
       } finally {
         statement.reset();
       }
@@ -350,9 +372,22 @@ export class SqlDatabase implements StateDatabase {
     }
   }
 
+  #bind(statement: SqlStatement, params: readonly SqlValue[], integers: readonly number[]): void {
+    statement.bind(params);
+    if (this.edition === 1 && integers.length === 0) return;
+    for (let index = 0; index < params.length; index++) {
+      const value = params[index];
+      if (isLargeInteger(value) && (this.edition === 2 || integers.includes(index)))
+        statement.bindInteger(index + 1, value);
+    }
+  }
+
   #naming<Result>(sql: string, use: () => Result): Result {
     try {
-      return use();
+      watchClock();
+      const result = use();
+      expectClockUnread();
+      return result;
     } catch (cause) {
       this.#stopIfLocal(cause);
       throw named(sql, cause);
@@ -396,7 +431,7 @@ export class SqlDatabase implements StateDatabase {
   #repeat({ sql, params, hasFailed }: Write): void {
     const { statement } = this.#prepared.get(sql) ?? this.#prepare(sql);
     try {
-      statement.bind(params);
+      this.#bind(statement, params, NONE);
       statement.step();
     } catch (cause) {
       if (!hasFailed || isEngineFailure(cause)) throw cause;

@@ -1,13 +1,16 @@
 /** The interface between `SqlDatabase` and a build of SQLite, and its implementation on sql.js. */
 
-import type { Database, SqlJsStatic, Statement } from 'sql.js';
+import type { Database, Statement } from 'sql.js';
 import { FatalError, isMachineFailure, thrownText } from '../base/errors.js';
-import type { SqlValue } from '../ports/database.js';
+import type { Edition, SqlValue } from '../ports/database.js';
 import { ReplaceableModule } from './replaceable-module.js';
-import { loadSqlJsModule, openWithFile } from './sql-js-module.js';
+import { overwriteInteger } from './sql-internals.js';
+import { loadSqlJsModule, openWithFile, type SqlJsModule } from './sql-js-module.js';
 
 export interface SqlStatement {
   bind(values: readonly SqlValue[]): unknown;
+  /** After `bind`, makes a parameter a 64-bit INTEGER. `place` counts from 1. */
+  bindInteger(place: number, value: number): void;
   /** True: there is a row. */
   step(): boolean;
   /** The values of the row. */
@@ -44,12 +47,13 @@ export interface SqlEngine {
 
 export interface SqlEngineOptions {
   /** The edition of the service. Edition 1 has the old extension functions of sql.js. @default 1 */
-  readonly edition?: 1 | 2 | undefined;
+  readonly edition?: Edition | undefined;
   /** The database gets a WebAssembly module of its own, so that it can recover from an interruption. @default false */
   readonly isInterruptible?: boolean;
 }
 
 type ColumnBytes = (statement: number, column: number) => number;
+type BindInt = (statement: number, place: number, value: number) => number;
 
 /** Methods of sql.js that its type declarations lack. */
 type FullStatement = Statement & {
@@ -60,13 +64,13 @@ type FullStatement = Statement & {
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
 
 /** The modules that databases share, by edition. */
-const shared = new Map<number, Promise<SqlJsStatic>>();
+const shared = new Map<number, Promise<SqlJsModule>>();
 
 export async function loadSqlJs({
   edition = 1,
   isInterruptible = false,
 }: SqlEngineOptions = {}): Promise<SqlEngine> {
-  const load = (): Promise<SqlJsStatic> => loadSqlJsModule(edition === 1);
+  const load = (): Promise<SqlJsModule> => loadSqlJsModule(edition === 1);
   if (isInterruptible) return interruptibleEngine(new ReplaceableModule(await load(), load));
   const loading = shared.get(edition) ?? load();
   shared.set(edition, loading);
@@ -74,7 +78,7 @@ export async function loadSqlJs({
   return { open: (bytes) => connectionOf(sqlJs, new sqlJs.Database(bytes)) };
 }
 
-function interruptibleEngine(module: ReplaceableModule<SqlJsStatic>): SqlEngine {
+function interruptibleEngine(module: ReplaceableModule<SqlJsModule>): SqlEngine {
   const files = new WeakMap<SqlConnection, () => Buffer>();
   function open(bytes: Uint8Array | null): SqlConnection {
     const { database, file } = openWithFile(module.current, bytes);
@@ -96,10 +100,9 @@ function interruptibleEngine(module: ReplaceableModule<SqlJsStatic>): SqlEngine 
 }
 
 /** Wraps sql.js so that it returns text exactly as stored. */
-function connectionOf(sqlJs: SqlJsStatic, database: Database): SqlConnection {
-  const columnBytes = Reflect.get(sqlJs, '_sqlite3_column_bytes') as ColumnBytes;
+function connectionOf(sqlJs: SqlJsModule, database: Database): SqlConnection {
   return {
-    prepare: (sql) => exactStatement(database.prepare(sql) as FullStatement, columnBytes),
+    prepare: (sql) => exactStatement(database.prepare(sql) as FullStatement, sqlJs),
     exec: (sql) => database.exec(sql),
     create_function: (name, call) => database.create_function(name, call),
     getRowsModified: () => database.getRowsModified(),
@@ -108,7 +111,9 @@ function connectionOf(sqlJs: SqlJsStatic, database: Database): SqlConnection {
   };
 }
 
-function exactStatement(statement: FullStatement, columnBytes: ColumnBytes): SqlStatement {
+function exactStatement(statement: FullStatement, sqlJs: SqlJsModule): SqlStatement {
+  const columnBytes = Reflect.get(sqlJs, '_sqlite3_column_bytes') as ColumnBytes;
+  const bindInt = Reflect.get(sqlJs, '_sqlite3_bind_int') as BindInt;
   // SQLite's handle is the first field, under a minified name. The version of sql.js is pinned.
   const [handle] = Object.values(statement) as [number];
   return {
@@ -130,6 +135,10 @@ function exactStatement(statement: FullStatement, columnBytes: ColumnBytes): Sql
       return typeof value === 'bigint' ? value : null;
     },
     bind: (values) => statement.bind(values as SqlValue[]),
+    bindInteger(place, value) {
+      if (bindInt(handle, place, 0) !== 0) throw new Error(`cannot bind parameter ${place}`);
+      overwriteInteger(sqlJs.memory, handle, place, value);
+    },
     step: () => statement.step(),
     reset: () => statement.reset(),
     free: () => statement.free(),

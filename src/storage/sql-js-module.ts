@@ -4,19 +4,16 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import type { Database, SqlJsStatic } from 'sql.js';
 import { assert } from '../base/assert.js';
+import { withoutClock } from './sql-clock.js';
+import { boundPatterns, type PatternModule } from './sql-internals.js';
+import { type Imports, type Instance, type Memory, wasm } from './webassembly.js';
 
-type Imports = Record<string, Record<string, unknown>>;
-
-/** The part of the WebAssembly API that is used here. Node's type declarations lack it. */
-declare const WebAssembly: {
-  Module: new (bytes: Uint8Array) => object;
-  Instance: new (module: object, imports: Imports) => object;
-};
+export type SqlJsModule = SqlJsStatic & { readonly memory: Memory };
 
 let compiled: object | null = null;
 
 /** With `hasOldFunctions`, the extension functions of sql.js replace some of SQLite's own. */
-export function loadSqlJsModule(hasOldFunctions: boolean): Promise<SqlJsStatic> {
+export async function loadSqlJsModule(hasOldFunctions: boolean): Promise<SqlJsModule> {
   const require = createRequire(import.meta.url);
   const script = require.resolve('sql.js');
   const cached = require.cache[script];
@@ -25,13 +22,30 @@ export function loadSqlJsModule(hasOldFunctions: boolean): Promise<SqlJsStatic> 
   const init = require('sql.js') as (config: object) => Promise<SqlJsStatic>;
   if (cached === undefined) delete require.cache[script];
   else require.cache[script] = cached;
-  compiled ??= new WebAssembly.Module(readFileSync(script.replace(/\.js$/, '.wasm')));
+  compiled ??= new wasm.Module(readFileSync(script.replace(/\.js$/, '.wasm')));
   const module = compiled;
-  return init({
+  let exports: Instance['exports'] = {};
+  const sqlJs = await init({
     useOldExtensionFunctions: hasOldFunctions,
-    instantiateWasm: (imports: Imports, receive: (instance: object) => void) =>
-      receive(new WebAssembly.Instance(module, withoutWarning(imports))),
+    instantiateWasm(imports: Imports, receive: (instance: Instance) => void) {
+      const instance = new wasm.Instance(module, withoutClock(withoutWarning(imports)));
+      exports = instance.exports;
+      receive(instance);
+    },
   });
+  const exported = (name: string): unknown => Reflect.get(sqlJs, `_${name}`);
+  // These two have minified names.
+  const [memory, table] = [exports['O'] as Memory, exports['Q']];
+  boundPatterns({
+    memory,
+    table,
+    valueText: exported('sqlite3_value_text'),
+    valueBytes: exported('sqlite3_value_bytes'),
+    resultError: exported('sqlite3_result_error'),
+    allocate: exported('malloc'),
+    free: exported('free'),
+  } as PatternModule);
+  return Object.assign(sqlJs, { memory });
 }
 
 /** sql.js prints a warning at each call of an old function, with advice that an operator cannot follow. */

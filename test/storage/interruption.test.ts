@@ -78,7 +78,8 @@ describe('the watchdog', () => {
 
   const BUILDS = {
     'in memory': () => openSqlDatabase({ isInterruptible: true }),
-    'on pages': () => openPagedDatabase(new MemoryStore(), undefined, undefined, true),
+    'on pages': () =>
+      openPagedDatabase(new MemoryStore(), undefined, undefined, { isInterruptible: true }),
   };
 
   for (const [build, open] of Object.entries(BUILDS)) {

@@ -5,14 +5,15 @@
 
 import type { Sqlite3Static } from '@sqlite.org/sqlite-wasm';
 import { type ByteSource, MemorySpool, type Spool } from '../../base/byte-source.js';
-import type { KeptState, StateDatabase } from '../../ports/database.js';
+import type { Edition, KeptState, StateDatabase } from '../../ports/database.js';
 import { ReplaceableModule } from '../replaceable-module.js';
 import { SqlDatabase } from '../sql-database.js';
-import type { SqlEngine } from '../sql-engine.js';
+import type { SqlEngine, SqlEngineOptions } from '../sql-engine.js';
 import { headOf, NO_STATE, PAGE_BYTES, PageFile, type PageStore, pagesIn } from './page-file.js';
 import { PageView } from './page-view.js';
 import { PagedConnection } from './sqlite-connection.js';
 import { SqliteFiles } from './sqlite-files.js';
+import { loadSqlite } from './sqlite-module.js';
 
 interface SqliteModule {
   readonly sqlite: Sqlite3Static;
@@ -21,7 +22,7 @@ interface SqliteModule {
 
 async function load(): Promise<SqliteModule> {
   const { default: init } = await import('@sqlite.org/sqlite-wasm');
-  const sqlite = await init();
+  const sqlite = await loadSqlite(init);
   return { sqlite, files: new SqliteFiles(sqlite) };
 }
 
@@ -38,11 +39,17 @@ export async function openPagedDatabase(
   store: PageStore,
   limits = UNSAVED_LIMITS,
   newSpool = (): Spool => new MemorySpool(),
-  isInterruptible = false,
+  { edition = 1, isInterruptible = false }: SqlEngineOptions = {},
 ): Promise<StateDatabase> {
   try {
     const file = new PageFile(store, headOf(store) === null ? 0 : store.pageCount);
-    return new PagedDatabase(await engineOn(file, isInterruptible), store, limits, newSpool);
+    return new PagedDatabase(
+      await engineOn(file, isInterruptible),
+      store,
+      limits,
+      newSpool,
+      edition,
+    );
   } catch (error) {
     store.close();
     throw error;
@@ -111,8 +118,14 @@ class PagedDatabase extends SqlDatabase {
   #file: PageFile;
   readonly kept: KeptState;
 
-  constructor(engine: PageEngine, store: PageStore, limits: UnsavedLimits, newSpool: () => Spool) {
-    super(engine);
+  constructor(
+    engine: PageEngine,
+    store: PageStore,
+    limits: UnsavedLimits,
+    newSpool: () => Spool,
+    edition: Edition,
+  ) {
+    super(engine, edition);
     this.exec(SMALLER_CACHE);
     this.#limits = limits;
     this.#engine = engine;

@@ -22,6 +22,7 @@ interface Functions {
   ): number;
   sqlite3_bind_double(statement: number, place: number, value: number): number;
   sqlite3_bind_int(statement: number, place: number, value: number): number;
+  sqlite3_bind_int64(statement: number, place: number, value: bigint): number;
   sqlite3_bind_null(statement: number, place: number): number;
   sqlite3_bind_text(
     statement: number,
@@ -165,11 +166,16 @@ class PagedStatement implements SqlStatement {
     }
   }
 
+  bindInteger(place: number, value: number): void {
+    const status = this.#functions.sqlite3_bind_int64(this.#statement, place, BigInt(value));
+    if (status !== 0) throw this.#failure();
+  }
+
   #bindOne(place: number, value: unknown): number {
     const [functions, statement] = [this.#functions, this.#statement];
     if (value === null) return functions.sqlite3_bind_null(statement, place);
     if (typeof value === 'number') {
-      // What sql.js does: a column without a type keeps larger whole numbers as inexact ones.
+      // As in sql.js, a larger whole number is REAL unless `bindInteger` follows.
       return value === (value | 0)
         ? functions.sqlite3_bind_int(statement, place, value)
         : functions.sqlite3_bind_double(statement, place, value);

@@ -3,7 +3,7 @@
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { MemorySpool } from '../../base/byte-source.js';
-import type { FormerState, StateDatabase } from '../../ports/database.js';
+import type { Edition, FormerState, StateDatabase } from '../../ports/database.js';
 import { FileSpool } from '../file-bytes.js';
 import type { DiskPlace } from './disk-files.js';
 import { openDiskStore } from './disk-store.js';
@@ -16,9 +16,16 @@ import { openPostgresStore } from './postgres-database.js';
 const openStore = (state: string, place: DiskPlace): Promise<PageStore> =>
   state === 'disk' ? openDiskStore(place) : openPostgresStore({ url: state, schema: place.member });
 
-export async function openStateIn(state: string, place: DiskPlace): Promise<StateDatabase> {
+export async function openStateIn(
+  state: string,
+  place: DiskPlace,
+  edition?: Edition,
+): Promise<StateDatabase> {
   const newSpool = (): FileSpool => new FileSpool(dirname(place.folder));
-  return openPagedDatabase(await openStore(state, place), UNSAVED_LIMITS, newSpool, true);
+  return openPagedDatabase(await openStore(state, place), UNSAVED_LIMITS, newSpool, {
+    edition,
+    isInterruptible: true,
+  });
 }
 
 /** Returns null if the place has no complete state, and then deletes what an interrupted move left there. */
