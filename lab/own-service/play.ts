@@ -113,7 +113,7 @@ class Run {
       },
       {
         openDatabase: async (machine) => {
-          const database = await openSqlDatabase();
+          const database = await openSqlDatabase({ edition: this.#service.edition });
           if (machine !== undefined) this.#witness.introduce(database, machine);
           return database;
         },
@@ -185,7 +185,7 @@ class Run {
   }
 
   async #initialState(): Promise<Uint8Array> {
-    const database = await openSqlDatabase();
+    const database = await openSqlDatabase({ edition: this.#service.edition });
     this.#witness.service.createTables(database);
     const { source } = this.#workload;
     if (source !== undefined) this.#service.seed(database, source, () => {});

@@ -53,7 +53,7 @@ export async function storyOf(init: StoryInit): Promise<string> {
   }
   const [one, other] =
     finding.kind === 'update' ? [finding.at, finding.at] : [finding.one, finding.other];
-  const database = await openSqlDatabase();
+  const database = await openSqlDatabase({ edition: service.edition });
   try {
     const trial = new Trial(service, { ...init.workload, database });
     const whole = caseOf(init.updates, one, other);

@@ -18,7 +18,10 @@ const TYPESCRIPT = /\.[cm]?tsx?$/i;
 
 const MEMBERS: Readonly<
   Record<
-    Exclude<keyof Service, 'generatedArgument' | 'schemaOf' | 'visibleStatements' | 'warnings'>,
+    Exclude<
+      keyof Service,
+      'edition' | 'generatedArgument' | 'schemaOf' | 'visibleStatements' | 'warnings'
+    >,
     string
   >
 > = {

@@ -10,7 +10,7 @@
  */
 
 import type { z } from 'zod';
-import type { Database } from '../ports/database.js';
+import type { Database, Edition } from '../ports/database.js';
 import type { Source } from '../ports/source.js';
 import type { DatabaseWith, TableDefinitions } from './merged/definition.js';
 
@@ -209,6 +209,11 @@ export interface ServiceInput<
   readonly name: string;
   /** A whole number from 1, raised when tables change; replicas compare it in the handshake. */
   readonly version: number;
+  /**
+   * Selects what the service's SQL means (docs/sql.md). Declare 2 in a new service. An existing service adopts it
+   * with a new version, and cannot go back. @default 1
+   */
+  readonly edition?: Edition;
   /**
    * For each version, the SQL that upgrades the previous version's tables: `{ 2: 'ALTER TABLE guests ADD COLUMN
    * seats INTEGER' }`. Versions connected by migrations can run side by side.

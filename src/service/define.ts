@@ -8,7 +8,7 @@ import { assert } from '../base/assert.js';
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { OperationDescription } from '../base/operation-description.js';
-import type { Database, StateDatabase } from '../ports/database.js';
+import type { Database, Edition, StateDatabase } from '../ports/database.js';
 import type { Source } from '../ports/source.js';
 import { UserCheck } from './argument-check.js';
 import {
@@ -45,6 +45,7 @@ import {
   unknownOperation,
 } from './operations.js';
 import { expectFinished, expectSynchronous, isJson, ReturnedRefusal } from './returned-values.js';
+import { ServiceEdition } from './sql/edition.js';
 import { ForeignKeys } from './sql/foreign-keys.js';
 import { Migrations } from './sql/migrations.js';
 import { allRowsOf, schemaHashOf, tablesOf } from './sql/schema.js';
@@ -61,15 +62,17 @@ export type Decision =
 export interface Service {
   readonly name: string;
   readonly version: number;
+  /** Open the service's database for this edition. Absent if an older copy of the package defined the service. */
+  readonly edition?: Edition;
   /** The oldest version that this one can migrate from and run beside. */
   readonly oldestVersion: number;
-  /** Digest of name, version and tables: replicas of one version compare it in the handshake. */
+  /** Digest of name, version, edition and tables: replicas of one version compare it in the handshake. */
   readonly schemaHash: string;
   /** The statements of `visibleState`. Absent if an older copy of the package defined the service. */
   readonly visibleStatements?: readonly string[];
   /** Queries first, then updates, each in the order of the definition. */
   readonly operations: readonly OperationDescription[];
-  /** Parts of the definition that have no effect, for its author. */
+  /** Parts of the definition that have no effect or cannot work, for its author. */
   readonly warnings?: readonly string[];
   /** The settings of its lookups, by name. */
   readonly settings: Readonly<Record<string, Setting>>;
@@ -185,10 +188,11 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   for (const operation of updates.keys()) {
     assert(!queries.has(operation), `${operation} of ${name} is both a query and an update`);
   }
+  const edition = new ServiceEdition(definition);
   const foreignKeys = new ForeignKeys({ ...definition, schema }, tables);
   const migrations = new Migrations({ ...definition, schema }, tables, foreignKeys, merged);
   const users = new UserCheck(definition.user);
-  const guard = new StatementGuard(name, tables, merged);
+  const guard = new StatementGuard(name, tables, merged, edition.number);
 
   /** Finds the requested operation and validates the user. */
   function asked<Definition extends Query | Update>(
@@ -206,10 +210,11 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   const service: Service = {
     name,
     version,
+    edition: edition.number,
     oldestVersion: migrations.oldest,
     visibleStatements: visibleState,
-    schemaHash: schemaHashOf(name, version, schema, definition.foreignKeys),
-    warnings: [...foreignKeys.warnings, ...defaultWarnings(updates)],
+    schemaHash: schemaHashOf(name, version, schema, definition.foreignKeys, edition.number),
+    warnings: [...foreignKeys.warnings, ...edition.warnings, ...defaultWarnings(updates)],
     operations: Object.freeze(
       [...queries.values(), ...updates.values()].map(({ description }) => description),
     ),
@@ -304,12 +309,17 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       if (causal !== undefined) db.exec(causal);
       if (forced !== undefined) db.exec(forced);
       migrations.note(db);
+      edition.note(db);
       foreignKeys.enable(db);
       // Run each statement on the empty tables, so that a mistake shows at once.
       hashOfState(guard.open(db, 'read', 'visibleState'), visibleState);
     },
 
-    bringForward: (db) => migrations.bringForward(db),
+    bringForward(db) {
+      edition.expectData(db, migrations.oldest);
+      migrations.bringForward(db);
+      edition.note(db);
+    },
 
     seed(db, source, progress) {
       db.begin();

@@ -5,7 +5,7 @@ import type { Service } from '../service/define.js';
 import type { PromisesOf } from './workload.js';
 
 export interface ConvergenceOptions<Known extends Service = Service>
-  extends Omit<ConvergenceInit, 'database' | 'random' | 'promises'> {
+  extends Omit<ConvergenceInit, 'database' | 'earlierDatabase' | 'random' | 'promises'> {
   /** A whole number; the same one tries the same histories. @default 1 */
   readonly seed?: number;
   /** What holds in every state, whatever came before it. @default nothing is promised */
@@ -24,10 +24,16 @@ export async function checkConvergence<Known extends Service>(
   const { convergenceProperty } = await import('../service/convergence/kit.js');
   const { openSqlDatabase } = await import('../storage/sql-database.js');
   const { SeededRandom } = await import('../base/random.js');
-  const database = await openSqlDatabase();
+  const edition = service.edition ?? 1;
+  const earlierEdition = init.earlier === undefined ? edition : (init.earlier.edition ?? 1);
+  const database = await openSqlDatabase({ edition });
+  const earlierDatabase =
+    earlierEdition === edition ? database : await openSqlDatabase({ edition: earlierEdition });
   try {
-    return convergenceProperty(service, { ...init, database, random: new SeededRandom(seed) });
+    const random = new SeededRandom(seed);
+    return convergenceProperty(service, { ...init, database, earlierDatabase, random });
   } finally {
     database.close();
+    if (earlierDatabase !== database) earlierDatabase.close();
   }
 }

@@ -37,7 +37,9 @@ const notes = (changes: Changes = {}): Service =>
 describe('foreign keys', () => {
   it('get a warning unless the service decides', () => {
     expect(notes().warnings?.join()).to.include('(tags to notes) are ignored');
-    const none = { forced: `CREATE TABLE tags ("references" TEXT DEFAULT 'it references x')` };
+    const none = {
+      forced: `CREATE TABLE tags ("references" TEXT PRIMARY KEY DEFAULT 'it references x') WITHOUT ROWID`,
+    };
     for (const changes of [{ foreignKeys: true }, { foreignKeys: false }, { schema: none }]) {
       expect(notes(changes).warnings).to.deep.equal([]);
     }

@@ -33,6 +33,7 @@ describe('statement guard', () => {
 
   const allowed: [Access, string][] = [
     ['read', 'SELECT name FROM facts ORDER BY name'],
+    ['read', '\ufeffSELECT 1\n'],
     ['read', "-- why\n/* and how */ SELECT count(*) FROM rows WHERE name = 'a'"],
     [
       'read',
@@ -89,12 +90,9 @@ describe('statement guard', () => {
         [access, 'SELECT name FROM sqlite_schema', 'reads the schema'],
         [access, 'SELECT random()', 'calls random, whose result may differ between replicas'],
         [access, 'SELECT column1 FROM (VALUES (1), (2)) ORDER BY random()', 'calls random'],
-        [access, "SELECT date('now')", 'calls date'],
         [access, 'SELECT CURRENT_TIMESTAMP', 'calls current_timestamp'],
-        [access, "SELECT unixepoch('now', 'subsec')", 'calls unixepoch'],
         [access, 'SELECT last_insert_rowid()', 'calls last_insert_rowid'],
-        [access, "SELECT value FROM json_each('[1]')", 'may not read a virtual table'],
-        [access, "SELECT name FROM pragma_table_info('facts')", 'may not read a virtual table'],
+        [access, "SELECT name FROM pragma_table_info('facts')", 'may not use a virtual table'],
         [access, 'PRAGMA user_version = 7', 'may not use PRAGMA here'],
         [access, 'BEGIN', 'may not use BEGIN here'],
         [access, 'COMMIT', 'may not use COMMIT here'],
@@ -114,6 +112,8 @@ describe('statement guard', () => {
       'INSERT INTO hearsay_own VALUES (1)',
       'writes hearsay_own, which is not a table of the service',
     ],
+    ['apply-causal', "SELECT date('now')", 'calls date'],
+    ['seed', "SELECT value FROM json_each('[1]')", 'calls a table-valued function'],
     ['apply-causal', 'DELETE FROM hearsay_own', 'writes hearsay_own'],
     ['apply-causal', "INSERT INTO facts SELECT 'a', random()", 'calls random'],
     ['apply-causal', "INSERT INTO rows VALUES ('a', 'then')", 'declare it WITHOUT ROWID'],

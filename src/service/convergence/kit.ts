@@ -26,6 +26,8 @@ export interface RandomUpdate {
 export interface ConvergenceInit {
   /** An empty database, used as scratch space. */
   readonly database: StateDatabase;
+  /** A second one, opened for the edition of `earlier`. @default `database` */
+  readonly earlierDatabase?: StateDatabase;
   /** The same seed produces the same histories. */
   readonly random: Random;
   /** Returns an update with valid arguments. Choose among few keys, so that updates conflict. */

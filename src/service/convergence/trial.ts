@@ -25,6 +25,7 @@ interface TrialInit {
   readonly source?: Source;
   readonly promises?: Promises;
   readonly earlier?: Service;
+  readonly earlierDatabase?: StateDatabase;
 }
 
 /**
@@ -34,19 +35,22 @@ interface TrialInit {
 export class Trial {
   readonly #service: Service;
   readonly #database: StateDatabase;
+  readonly #earlierDatabase: StateDatabase;
   readonly #initialState: Uint8Array;
   readonly #promises: Promises;
   readonly #earlier: Service | null;
 
-  constructor(service: Service, { database, source, promises = {}, earlier }: TrialInit) {
+  constructor(service: Service, init: TrialInit) {
+    const { database, source, promises = {}, earlier, earlierDatabase = database } = init;
+    this.#earlierDatabase = earlierDatabase;
     this.#service = service;
     this.#database = database;
     this.#promises = promises;
     this.#earlier = earlier ?? null;
     const first = earlier ?? service;
-    first.createTables(database);
-    if (source !== undefined) first.seed(database, source, () => {});
-    this.#initialState = database.export();
+    first.createTables(earlierDatabase);
+    if (source !== undefined) first.seed(earlierDatabase, source, () => {});
+    this.#initialState = earlierDatabase.export();
   }
 
   /** Whether an update makes a mistake, or the two orders end in different states or results. */
@@ -95,23 +99,32 @@ export class Trial {
     earlier: Service | null = null,
     forgets = false,
   ): Outcome {
-    this.#database.load(this.#initialState);
+    const database = earlier === null ? this.#database : this.#earlierDatabase;
+    database.load(this.#initialState);
     // This also restores the connection's settings, such as foreign keys.
-    (earlier ?? this.#service).bringForward(this.#database);
-    const outcome = this.#run(atWriteTime(earlier ?? this.#service), history, order, forgets);
+    (earlier ?? this.#service).bringForward(database);
+    const outcome = this.#run(
+      atWriteTime(earlier ?? this.#service),
+      database,
+      history,
+      order,
+      forgets,
+    );
     if (outcome.kind !== 'done') return outcome;
+    if (database !== this.#database) this.#database.load(database.export());
     if (earlier !== null) this.#service.bringForward(this.#database);
     return { ...outcome, hash: this.#service.stateHash(this.#database) };
   }
 
   #run(
     service: Service,
+    database: StateDatabase,
     history: History,
     order: Order,
     forgets: boolean,
   ): Omit<Done, 'hash'> | Mistake {
     const floors = forgets ? floorsOf(history, order) : [];
-    this.#database.begin();
+    database.begin();
     const results: string[] = [];
     for (const [place, number] of order.entries()) {
       const update = history[number];
@@ -120,11 +133,11 @@ export class Trial {
       const context = { user, id, stamp };
       try {
         if (update.ordering === 'causal') {
-          service.apply(this.#database, operation, args, context);
+          service.apply(database, operation, args, context);
         } else {
-          const changes = rowsChanged(this.#database);
-          const outcome = service.applyForced(this.#database, operation, args, context);
-          if (outcome.kind === 'refused' && rowsChanged(this.#database) !== changes) {
+          const changes = rowsChanged(database);
+          const outcome = service.applyForced(database, operation, args, context);
+          if (outcome.kind === 'refused' && rowsChanged(database) !== changes) {
             return { kind: 'wrote', number, refusal: outcome.message };
           }
           results.push(describeResult(number, outcome));
@@ -133,9 +146,9 @@ export class Trial {
         return { kind: 'threw', number, error };
       }
       const floor = floors[place];
-      if (floor !== undefined) service.forget(this.#database, floor);
+      if (floor !== undefined) service.forget(database, floor);
       const promises = service === this.#service ? this.#promises : {};
-      const promise = brokenPromise(service, this.#database, promises);
+      const promise = brokenPromise(service, database, promises);
       if (promise !== null) return { kind: 'broke', number, promise };
     }
     return { kind: 'done', results };

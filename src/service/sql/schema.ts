@@ -170,9 +170,11 @@ export function schemaHashOf(
   version: number,
   { causal, forced }: Schema,
   foreignKeys = false,
+  edition = 1,
 ): string {
   const made = [causal, forced].map((sql = '') => tablesMadeBy(sql).tables);
   if (foreignKeys) made.push(['foreign keys']);
+  if (edition > 1) made.push([`edition ${edition}`]);
   const hash = digestOf(new TextEncoder().encode(JSON.stringify([name, version, ...made])));
   return OF_FIRST_RELEASE.get(hash) ?? hash;
 }

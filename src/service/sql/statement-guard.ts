@@ -7,18 +7,43 @@
  * - `apply` may not use SQL on a merged table, not even to read: replicas would see different rows.
  * - No statement may touch the driver's tables, which share the database.
  * - No statement may use time, randomness or connection counters, and `apply` may not create hidden row ids.
+ * - In edition 1 only queries and checks may call date and table-valued functions, since a logged update that failed
+ * must fail again. In edition 2 no statement may call a function that depends on the build of SQLite.
  *
- * Each statement is analysed once per kind of access. After that it costs one set lookup.
+ * Each statement is analysed once per kind of access. After that it costs one map lookup.
  */
 
 import { assert, InvariantError } from '../../base/assert.js';
-import { FatalError, thrownText } from '../../base/errors.js';
-import type { Database, SqlRow, SqlValue } from '../../ports/database.js';
+import type {
+  Database,
+  Edition,
+  SqlRow,
+  SqlValue,
+  StatementDatabase,
+} from '../../ports/database.js';
 import type { Ordering } from '../contract.js';
 import { RECENT_WRITES } from '../merged/recent-writes.js';
 import type { Fields } from '../merged/table.js';
 import { type MergedTables, TableWriter } from '../merged/tables.js';
+import { expectEdition } from './edition.js';
+import {
+  DATE_FUNCTIONS,
+  TABLE_FUNCTIONS,
+  unportableCallIn,
+  UNSETTLED_FUNCTIONS,
+  unsettledCall,
+} from './functions.js';
+import { explain, functionOf, type Instruction } from './program.js';
 import type { ServiceTables } from './schema.js';
+import {
+  type Analysis,
+  type Caller,
+  expectPlainParameters,
+  FUNCTION_OF_ONE_EDITION,
+  report,
+  Statement,
+} from './statement.js';
+import { callsIn, piecesOf } from './syntax.js';
 
 /** What the function that is being run may do. `merge` is for the statements behind `db.put` and its siblings. */
 export type Access = 'read' | 'apply-causal' | 'apply-forced' | 'seed' | 'merge';
@@ -27,14 +52,15 @@ interface AccessRule {
   readonly writes: boolean;
   /** Whose tables it may touch; null: all. */
   readonly owner: Ordering | null;
+  readonly role: Analysis['role'];
 }
 
 const RULES: Readonly<Record<Access, AccessRule>> = {
-  read: { writes: false, owner: null },
-  'apply-causal': { writes: true, owner: 'causal' },
-  'apply-forced': { writes: true, owner: 'forced' },
-  seed: { writes: true, owner: null },
-  merge: { writes: true, owner: 'causal' },
+  read: { writes: false, owner: null, role: 'read' },
+  'apply-causal': { writes: true, owner: 'causal', role: 'apply' },
+  'apply-forced': { writes: true, owner: 'forced', role: 'apply' },
+  seed: { writes: true, owner: null, role: 'seed' },
+  merge: { writes: true, owner: 'causal', role: 'merge' },
 };
 
 /** What to do about a statement of an update that touches a table of the other kind. */
@@ -51,42 +77,31 @@ const STATEMENTS_MAX = 1000;
 const READING_VERBS = ['SELECT', 'WITH', 'VALUES'];
 const WRITING_VERBS = [...READING_VERBS, 'INSERT', 'UPDATE', 'DELETE', 'REPLACE'];
 
-/** Functions whose answer is not settled by their arguments and the service's tables. */
-const FORBIDDEN_FUNCTIONS: ReadonlySet<string> = new Set([
-  ...['random', 'randomblob', 'changes', 'total_changes', 'last_insert_rowid', 'load_extension'],
-  ...['current_date', 'current_time', 'current_timestamp'],
-  ...['date', 'time', 'datetime', 'julianday', 'unixepoch', 'strftime', 'timediff'],
-]);
-
-const LEADING_COMMENTS = /^(?:\s+|--[^\n]*(?:\n|$)|\/\*[\s\S]*?\*\/)*/;
-
-/** One row of EXPLAIN (https://sqlite.org/opcode.html). */
-type Instruction = {
-  readonly opcode: string;
-  readonly p1: number;
-  readonly p2: number;
-  readonly p3: number;
-  readonly p4: string | null;
-};
-
 export class StatementGuard {
-  readonly #service: string;
+  readonly service: string;
+  readonly #edition: Edition;
   readonly #tables: ServiceTables;
   readonly #merged: MergedTables;
-  readonly #allowed: Readonly<Record<Access, Set<string>>> = {
-    read: new Set(),
-    'apply-causal': new Set(),
-    'apply-forced': new Set(),
-    seed: new Set(),
-    merge: new Set(),
+  readonly #allowed: Readonly<Record<Access, Map<string, Statement>>> = {
+    read: new Map(),
+    'apply-causal': new Map(),
+    'apply-forced': new Map(),
+    seed: new Map(),
+    merge: new Map(),
   };
   /** How many texts of `#allowed` each operation has added. */
   readonly #added = new Map<string, number>();
   readonly #guarded = new WeakMap<Database, Readonly<Record<Access, GuardedDatabase>>>();
 
-  constructor(service: string, tables: ServiceTables, merged: MergedTables = new Map()) {
+  constructor(
+    service: string,
+    tables: ServiceTables,
+    merged: MergedTables = new Map(),
+    edition: Edition = 1,
+  ) {
+    this.#edition = edition;
     this.#merged = merged;
-    this.#service = service;
+    this.service = service;
     this.#tables = tables;
   }
 
@@ -121,6 +136,7 @@ export class StatementGuard {
   #open(db: Database, access: Access, operation: string): GuardedDatabase {
     let guarded = this.#guarded.get(db);
     if (guarded === undefined) {
+      expectEdition(db, this.service, this.#edition);
       guarded = {
         read: new GuardedDatabase(this, db, 'read'),
         'apply-causal': new GuardedDatabase(this, db, 'apply-causal'),
@@ -136,49 +152,71 @@ export class StatementGuard {
   }
 
   /** Throws InvariantError, naming service, operation and statement, unless the statement is allowed. */
-  check(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): void {
+  check(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): Statement {
     assert(guarded.isOpen, 'an update used the database after it had returned');
+    if (this.#edition === 2) expectPlainParameters(guarded, sql, params);
     const allowed = this.#allowed[guarded.access];
-    if (allowed.has(sql)) return;
-    const where = `${this.#service}.${guarded.operation}`;
+    const known = allowed.get(sql);
+    if (known !== undefined) return known;
     const key = `${guarded.access} ${guarded.operation}`;
     const added = this.#added.get(key) ?? 0;
     // The count differs between replicas, so it must not decide whether an update succeeds.
     assert(
       added < STATEMENTS_MAX || RULES[guarded.access].owner !== null,
-      `${where} has made ${STATEMENTS_MAX} different statements; pass values as parameters, not in the text`,
+      `${guarded.title} has made ${STATEMENTS_MAX} different statements; pass values as parameters, not in the text`,
     );
-    const violation = this.#violationOf(guarded, sql, params);
-    assert(violation === undefined, `${where} ${violation}; in SQL: ${sql}`);
-    if (added === STATEMENTS_MAX) return;
+    const statement = new Statement(guarded.db, this.#analyse(guarded, sql, params));
+    if (added === STATEMENTS_MAX) return statement;
     this.#added.set(key, added + 1);
-    allowed.add(sql);
+    allowed.set(sql, statement);
+    return statement;
   }
 
-  #violationOf(
-    { db, access }: GuardedDatabase,
-    sql: string,
-    params: readonly SqlValue[],
-  ): string | undefined {
-    const verb = /^\w*/.exec(sql.replace(LEADING_COMMENTS, ''))?.[0].toUpperCase() ?? '';
-    const verbs = RULES[access].writes ? WRITING_VERBS : READING_VERBS;
-    if (!verbs.includes(verb)) return `may not use ${verb} here`;
+  #analyse(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): Analysis {
+    const { db, access } = guarded;
+    const { writes, role } = RULES[access];
+    const edition = this.#edition;
+    const forbid = (violation: string | undefined): void =>
+      assert(violation === undefined, `${guarded.title} ${violation}; in SQL: ${sql}`);
+    const forbidInThisEdition = (violation: string | undefined): void => {
+      if (violation !== undefined) report(guarded, sql, FUNCTION_OF_ONE_EDITION);
+      forbid(violation);
+    };
+    const pieces = piecesOf(sql);
+    const verb = /^\w*/.exec(pieces[0]?.word ?? '')?.[0].toUpperCase() ?? '';
+    if (!(writes ? WRITING_VERBS : READING_VERBS).includes(verb))
+      forbid(`may not use ${verb} here`);
+    // Before EXPLAIN, whose error for a missing function would differ between the builds.
+    if (edition === 2) forbidInThisEdition(unportableCallIn(callsIn(pieces)));
     const owners = ownersOf(db);
     const writers = new Set<number>();
-    for (const step of explain(db, sql, params)) {
-      const violation = this.#violationIn(step, access, owners, writers);
-      if (violation !== undefined) return violation;
-    }
-    return undefined;
+    const program = explain(db, sql, params);
+    for (const step of program) forbid(this.#violationIn(step, guarded, owners, writers));
+    // A database without an edition would let date functions read the clock.
+    const isForAll = role === 'read' && db.edition !== undefined;
+    const newer = isForAll ? undefined : program.find(isNewInEdition2);
+    if (edition === 1 && newer !== undefined) forbidInThisEdition(needsEdition2(newer));
+    const tables = this.#tables.keys();
+    return {
+      sql,
+      pieces,
+      program,
+      params,
+      edition,
+      role,
+      tables,
+      needsEdition2: newer !== undefined,
+    };
   }
 
   /** `writers` collects the cursors that write a table, in the order of the instructions. */
   #violationIn(
-    { opcode, p1, p2, p4 }: Instruction,
-    access: Access,
+    step: Instruction,
+    { db, access }: GuardedDatabase,
     owners: ReadonlyMap<number, string>,
     writers: Set<number>,
   ): string | undefined {
+    const { opcode, p1, p2 } = step;
     switch (opcode) {
       case 'OpenRead':
       case 'ReopenIdx':
@@ -192,12 +230,11 @@ export class StatementGuard {
         if (access === 'seed' || !writers.has(p1)) return undefined;
         return 'inserts into a table with automatic row ids, which may differ between replicas: declare it WITHOUT ROWID';
       case 'VOpen':
-        return 'may not read a virtual table or a table-valued function';
-      case 'Function':
-      case 'PureFunc':
-        return forbiddenFunction(p4);
+      case 'VUpdate':
+        if (isTableFunction(db, step)) return undefined;
+        return `may not use a virtual table, or a table-valued function other than ${[...TABLE_FUNCTIONS].join(', ')}`;
       default:
-        return undefined;
+        return unsettledCallOf(step);
     }
   }
 
@@ -223,8 +260,8 @@ export class StatementGuard {
 }
 
 /** What a service's functions get: each statement is checked before it first runs. */
-class GuardedDatabase implements Database {
-  readonly db: Database;
+class GuardedDatabase implements Database, Caller {
+  readonly db: StatementDatabase;
   readonly access: Access;
   /** Whose statements these are, for messages. */
   operation = '';
@@ -238,24 +275,24 @@ class GuardedDatabase implements Database {
     this.access = access;
   }
 
+  get title(): string {
+    return `${this.#guard.service}.${this.operation}`;
+  }
+
   all<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row[] {
-    this.#guard.check(this, sql, params);
-    return this.db.all<Row>(sql, params);
+    return this.#guard.check(this, sql, params).all<Row>(this, params);
   }
 
   get<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
-    this.#guard.check(this, sql, params);
-    return this.db.get<Row>(sql, params);
+    return this.#guard.check(this, sql, params).get<Row>(this, params);
   }
 
   run(sql: string, params: readonly SqlValue[] = []): number {
-    this.#guard.check(this, sql, params);
-    return this.db.run(sql, params);
+    return this.#guard.check(this, sql, params).run(this, params);
   }
 
   walk(sql: string): Iterable<readonly SqlValue[]> {
-    this.#guard.check(this, sql, []);
-    return this.db.walk?.(sql) ?? this.db.all(sql).map((row) => Object.values(row));
+    return this.#guard.check(this, sql, []).walk(this);
   }
 
   put(table: string, row: Fields): void {
@@ -287,14 +324,20 @@ class GuardedDatabase implements Database {
 }
 
 /** Explains why a migration statement could make replicas diverge, or returns undefined. */
-export function differingIn(db: Database, sql: string, tables: ServiceTables): string | undefined {
+export function differingIn(
+  db: StatementDatabase,
+  sql: string,
+  tables: ServiceTables,
+): string | undefined {
+  const unportable = db.edition === 2 ? unportableCallIn(callsIn(piecesOf(sql))) : undefined;
+  if (unportable !== undefined) return unportable;
   const owners = ownersOf(db);
   const kinds = new Set<Ordering>();
-  for (const { opcode, p2, p4 } of explain(db, sql, [])) {
-    if (opcode === 'Function' || opcode === 'PureFunc') {
-      const violation = forbiddenFunction(p4);
-      if (violation !== undefined) return violation;
-    }
+  for (const step of explain(db, sql, [])) {
+    const { opcode, p2 } = step;
+    const violation = unsettledCallOf(step);
+    if (violation !== undefined) return violation;
+    if (db.edition !== 2 && DATE_FUNCTIONS.has(functionOf(step))) return needsEdition2(step);
     const isOpened = opcode === 'OpenRead' || opcode === 'OpenWrite';
     const kind = isOpened ? tables.get(owners.get(p2) ?? '') : undefined;
     if (kind !== undefined) kinds.add(kind);
@@ -312,18 +355,23 @@ const ownersOf = (db: Database): ReadonlyMap<number, string> =>
       .map(({ root, owner }) => [root, owner]),
   );
 
-function explain(db: Database, sql: string, params: readonly SqlValue[]): Instruction[] {
-  try {
-    return db.all<Instruction>(`EXPLAIN ${sql}`, params);
-  } catch (cause) {
-    if (cause instanceof FatalError) throw cause;
-    throw new InvariantError(thrownText(cause).replace('in SQL: EXPLAIN ', 'in SQL: '));
-  }
+function unsettledCallOf(step: Instruction): string | undefined {
+  const name = functionOf(step);
+  return UNSETTLED_FUNCTIONS.has(name) ? unsettledCall(name) : undefined;
 }
 
-/** `p4` is the function's name and its number of arguments: `date(-1)`. */
-function forbiddenFunction(p4: string | null): string | undefined {
-  const name = p4?.replace(/\(.*$/, '').toLowerCase() ?? '';
-  if (!FORBIDDEN_FUNCTIONS.has(name)) return undefined;
-  return `calls ${name}, whose result may differ between replicas: pass it as an argument`;
+/** EXPLAIN shows a virtual table only as its address, which is fixed while the connection is open. */
+function isTableFunction(db: Database, { opcode, p4 }: Instruction): boolean {
+  // A table of the service hides the function of the same name.
+  const hidden = new Set([...ownersOf(db).values()].map((table) => table.toLowerCase()));
+  return [...TABLE_FUNCTIONS]
+    .filter((name) => !hidden.has(name))
+    .flatMap((name) => explain(db, `SELECT 1 FROM ${name}('0')`, []))
+    .some((known) => known.opcode === opcode && known.p4 === p4);
 }
+
+const isNewInEdition2 = (step: Instruction): boolean =>
+  step.opcode === 'VOpen' || DATE_FUNCTIONS.has(functionOf(step));
+
+const needsEdition2 = (step: Instruction): string =>
+  `calls ${functionOf(step) || 'a table-valued function'}, which edition 1 allows only in queries and checks: declare \`edition: 2\``;

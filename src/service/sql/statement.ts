@@ -1,0 +1,208 @@
+/**
+ * Runs an allowed statement as the service's edition defines it (docs/sql.md). Each time that the other edition could
+ * give another result, the statement reports that to the database's `onDifference`.
+ */
+
+import { InvariantError } from '../../base/assert.js';
+import { isLargeInteger } from '../../base/large-integer.js';
+import type {
+  Edition,
+  EditionDifference,
+  SqlRow,
+  SqlValue,
+  StatementDatabase,
+} from '../../ports/database.js';
+import { REPLACED_FUNCTIONS, unportableCallIn } from './functions.js';
+import { type ParameterUse, parameterUsesOf } from './parameter-flow.js';
+import { explain, type Instruction } from './program.js';
+import { RowOrder } from './row-order.js';
+import { callsIn, hasWord, type Piece, piecesOf } from './syntax.js';
+
+/** The running service function. */
+export interface Caller {
+  readonly db: StatementDatabase;
+  /** The service and the operation, for messages. */
+  readonly title: string;
+}
+
+/** What the guard knows of a statement that it allows. */
+export interface Analysis {
+  readonly sql: string;
+  readonly pieces: readonly Piece[];
+  readonly program: readonly Instruction[];
+  readonly params: readonly SqlValue[];
+  readonly edition: Edition;
+  /** `merge` is a statement of hearsay itself, which means the same in both editions. */
+  readonly role: 'read' | 'apply' | 'seed' | 'merge';
+  readonly tables: Iterable<string>;
+  /** The statement uses a function that edition 1 refuses in this role. */
+  readonly needsEdition2: boolean;
+}
+
+/** A difference between the editions. */
+export interface Finding {
+  readonly kind: EditionDifference['kind'];
+  /** Completes "OPERATION …" with the behaviour in edition 1 and the remedy; null if a warning would not help. */
+  readonly advice: string | null;
+}
+
+export const FUNCTION_OF_ONE_EDITION: Finding = { kind: 'function', advice: null };
+
+const LARGE_INTEGER: Finding = {
+  kind: 'large-integer',
+  advice:
+    'passes a whole number of 2^31 or more, which edition 1 binds as REAL, so a division keeps its fraction and text ' +
+    'ends in ".0": declare `edition: 2`',
+};
+const ODD_PARAMETER: Finding = {
+  kind: 'parameter',
+  advice:
+    'passes a parameter that is no text, number, null or Uint8Array, which edition 2 refuses: convert the value',
+};
+const STALE_COUNT: Finding = {
+  kind: 'count',
+  advice:
+    'calls db.run, which in edition 1 returns the count of an earlier statement here: use db.all, or declare `edition: 2`',
+};
+const COMMENT_BEFORE_RUN: Finding = { kind: 'count', advice: null };
+const UNORDERED: Finding = {
+  kind: 'row-order',
+  advice:
+    'selects rows without ORDER BY, so an index can change what the update does: add an ORDER BY that ends with the ' +
+    'key, or declare `edition: 2`',
+};
+const TIES: Finding = { kind: 'row-order', advice: null };
+
+export class Statement {
+  /** The reason for which edition 2 refuses the statement. */
+  readonly #refusal: string | undefined;
+  readonly #written: string;
+  /** The text that runs. */
+  readonly #sql: string;
+  readonly #edition: Edition;
+  readonly #role: Analysis['role'];
+  /** Null until the first large whole number. */
+  #uses: readonly ParameterUse[] | null = null;
+  /** The differences that every run has. */
+  readonly #findings: Finding[] = [];
+  readonly #writes: boolean;
+  readonly #hasReturning: boolean;
+  readonly #hasLeadingComment: boolean;
+
+  constructor(db: StatementDatabase, analysis: Analysis) {
+    const { sql, pieces, program, params, edition, role } = analysis;
+    const start = pieces[0]?.start ?? 0;
+    this.#written = sql;
+    this.#sql = sql;
+    this.#edition = edition;
+    this.#role = role;
+    this.#writes = program.some(({ opcode, p2 }) => opcode === 'Transaction' && p2 > 0);
+    this.#hasReturning = hasWord(pieces, 'returning');
+    this.#hasLeadingComment = sql.slice(0, start).trim() !== '';
+    if (role === 'merge') return;
+
+    const calls = callsIn(pieces);
+    // A later EXPLAIN would reset the count that `run` returns in edition 1.
+    if (this.#hasReturning) this.#uses = parameterUsesOf(db, program, calls);
+    if (analysis.needsEdition2) this.#findings.push(FUNCTION_OF_ONE_EDITION);
+    const replaced = calls.find(({ name }) => REPLACED_FUNCTIONS.has(name));
+    const advice = unportableCallIn(calls) ?? (replaced && replacedCall(replaced.name));
+    if (advice !== undefined) this.#findings.push({ kind: 'function', advice });
+
+    const order = role === 'apply' ? new RowOrder(db, sql, pieces, params, analysis.tables) : null;
+    if (order?.unorderedList !== undefined) {
+      this.#refusal = unorderedList(order.unorderedList);
+      this.#findings.push({ kind: 'row-order', advice: this.#refusal });
+    } else if (order?.isUnordered(program)) this.#findings.push(UNORDERED);
+    else if (order?.mayHaveTies) this.#findings.push(TIES);
+    if (edition === 2) this.#sql = (order?.orderedSql ?? sql).slice(start);
+  }
+
+  all<Row>(caller: Caller, params: readonly SqlValue[]): Row[] {
+    return caller.db.all<Row>(this.#sql, params, this.#begin(caller, params));
+  }
+
+  get<Row>(caller: Caller, params: readonly SqlValue[]): Row | undefined {
+    return caller.db.get<Row>(this.#sql, params, this.#begin(caller, params));
+  }
+
+  walk(caller: Caller): Iterable<readonly SqlValue[]> {
+    const { db } = caller;
+    if (db.walk === undefined) return this.all<SqlRow>(caller, []).map((row) => Object.values(row));
+    this.#begin(caller, []);
+    return db.walk(this.#sql);
+  }
+
+  run(caller: Caller, params: readonly SqlValue[]): number {
+    this.#begin(caller, params);
+    if (this.#hasLeadingComment) report(caller, this.#written, COMMENT_BEFORE_RUN);
+    if (this.#writes && !this.#hasReturning) return caller.db.run(this.#sql, params);
+    report(caller, this.#written, STALE_COUNT);
+    if (this.#edition === 1) return caller.db.run(this.#sql, params);
+    // SQLite counts the changed rows only when a statement ends, and RETURNING gives one row for each.
+    if (this.#writes) return caller.db.all(this.#sql, params).length;
+    throw new Error(`run takes INSERT, UPDATE or DELETE, in SQL: ${this.#written}`);
+  }
+
+  /** Reports the differences of this run. Returns the parameters that a query of edition 1 binds as INTEGER. */
+  #begin(caller: Caller, params: readonly SqlValue[]): number[] | undefined {
+    for (const finding of this.#findings) report(caller, this.#written, finding);
+    if (this.#edition === 2 && this.#refusal !== undefined) {
+      throw new InvariantError(`${caller.title} ${this.#refusal}; in SQL: ${this.#written}`);
+    }
+    if (this.#role === 'merge') return undefined;
+    let integers: number[] | undefined;
+    for (let index = 0; index < params.length; index++) {
+      const value = params[index];
+      if (!isPlainParameter(value)) report(caller, this.#written, ODD_PARAMETER);
+      if (!isLargeInteger(value)) continue;
+      const use = this.#usesIn(caller.db, params)[index];
+      if (use?.showsType !== true) continue;
+      // Updates of edition 1 store such a number as "5012345678900.0", and a query must find that text.
+      if (this.#role === 'read' && !use.meetsText) (integers ??= []).push(index);
+      else report(caller, this.#written, LARGE_INTEGER);
+    }
+    return integers;
+  }
+
+  #usesIn(db: StatementDatabase, params: readonly SqlValue[]): readonly ParameterUse[] {
+    const sql = this.#written;
+    return (this.#uses ??= parameterUsesOf(db, explain(db, sql, params), callsIn(piecesOf(sql))));
+  }
+}
+
+export function report({ db, title }: Caller, sql: string, { kind, advice }: Finding): void {
+  db.onDifference?.({
+    kind,
+    statement: sql,
+    warning: advice === null ? null : `${title} ${advice}; in SQL: ${sql}`,
+  });
+}
+
+/** Throws unless both builds of SQLite bind all parameters alike. */
+export function expectPlainParameters(
+  caller: Caller,
+  sql: string,
+  params: readonly SqlValue[],
+): void {
+  const index = params.findIndex((value) => !isPlainParameter(value));
+  if (index < 0) return;
+  report(caller, sql, ODD_PARAMETER);
+  const type = Object.prototype.toString.call(params[index]).slice('[object '.length, -1);
+  throw new InvariantError(
+    `${caller.title} passes ${type} as parameter ${index + 1}: pass text, a number, null or a Uint8Array, ` +
+      `and a list as JSON text for json_each(?); in SQL: ${sql}`,
+  );
+}
+
+/** A service in plain JavaScript can also pass a boolean or a bigint. */
+function isPlainParameter(value: unknown): boolean {
+  if (typeof value === 'object') return value === null || value instanceof Uint8Array;
+  return value !== undefined && typeof value !== 'function' && typeof value !== 'symbol';
+}
+
+const replacedCall = (name: string): string =>
+  `calls ${name}, which in edition 1 computes other values in memory than on disk: declare \`edition: 2\``;
+
+const unorderedList = (name: string): string =>
+  `calls ${name} on rows whose order an index can change: write ${name}(… ORDER BY …)`;

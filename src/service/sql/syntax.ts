@@ -1,0 +1,75 @@
+/** Splits SQL into words, nested by parentheses. Unlike a compiled program, this view depends on no index or build. */
+
+export interface Piece {
+  /** A keyword, name or sign in lower case; a quoted name or a text with its quotes; `(` for a group. */
+  readonly word: string;
+  readonly start: number;
+  readonly end: number;
+  /** The pieces between a group's parentheses. */
+  readonly inside: readonly Piece[];
+}
+
+const TOKENS =
+  /--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|(?:'[^']*')+|(?:"[^"]*")+|`[^`]*`|\[[^\]]*\]|(?!\s)[:@?]?[\w$\u0080-\uffff]+|\S/g;
+const COMMENT = /^(?:--|\/\*)/;
+
+export function piecesOf(sql: string): Piece[] {
+  const outer: { readonly pieces: Piece[]; readonly start: number }[] = [];
+  let pieces: Piece[] = [];
+  for (const { 0: token, index: start } of sql.matchAll(TOKENS)) {
+    if (COMMENT.test(token)) continue;
+    const end = start + token.length;
+    const closed = token === ')' ? outer.pop() : undefined;
+    if (closed !== undefined) {
+      closed.pieces.push({ word: '(', start: closed.start, end, inside: pieces });
+      pieces = closed.pieces;
+    } else if (token === '(') {
+      outer.push({ pieces, start });
+      pieces = [];
+    } else pieces.push({ word: token.toLowerCase(), start, end, inside: [] });
+  }
+  return outer[0]?.pieces ?? pieces;
+}
+
+/** Returns a name without its quotes. */
+export const nameOf = (piece: Piece | undefined): string =>
+  piece?.word.replace(/^["`[]|["`\]]$/g, '') ?? '';
+
+/** Returns the body of the common table expression whose name is at `at`, if there is one. */
+export function commonTableAt(pieces: readonly Piece[], at: number): Piece | undefined {
+  const words = pieces.slice(at + 1, at + 6).map(({ word }) => word);
+  const head = /^(?:\( )?as (?:not )?(?:materialized )?\(/.exec(words.join(' '))?.[0];
+  return head === undefined ? undefined : pieces[at + head.split(' ').length];
+}
+
+/** A name before parentheses: a function call, or a keyword such as IN. */
+export interface Call {
+  readonly name: string;
+  readonly args: readonly Piece[];
+}
+
+/** After these words, a name before parentheses is a table or an index with its columns. */
+const BEFORE_TABLE: readonly string[] = ['into', 'table', 'exists', 'references', 'as'];
+
+/** Returns the calls among `pieces`, and within the groups that `enters` accepts. */
+export function callsIn(
+  pieces: readonly Piece[],
+  enters: (group: Piece) => boolean = () => true,
+): Call[] {
+  const isIndex = pieces[0]?.word === 'create';
+  return pieces.flatMap((piece, at) => {
+    if (piece.word !== '(') return [];
+    const before = pieces[at - 2]?.word ?? '';
+    const isTable =
+      BEFORE_TABLE.includes(before) ||
+      (isIndex && before === 'on') ||
+      commonTableAt(pieces, at - 1) !== undefined;
+    return [
+      ...(isTable ? [] : [{ name: nameOf(pieces[at - 1]), args: piece.inside }]),
+      ...(enters(piece) ? callsIn(piece.inside, enters) : []),
+    ];
+  });
+}
+
+export const hasWord = (pieces: readonly Piece[], word: string): boolean =>
+  pieces.some((piece) => piece.word === word);
