@@ -23,6 +23,7 @@ import { threadWatchdog } from '../../watchdog/thread-watchdog.js';
 import { processEndpoints } from '../shared/endpoints.js';
 import { ReplicaMeter } from './meter.js';
 import { REPLICA_METRICS, type ReplicaReading } from './metrics.js';
+import { EditionWarnings } from './state/edition-warnings.js';
 import { serveMetrics } from '../metrics/serve.js';
 import { announceReadiness } from '../shared/announce.js';
 import type { ReplicaOptions, Running } from '../shared/options.js';
@@ -108,7 +109,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         transport,
         keepConnected: keepConnectedWith(transport, scheduler, random),
         place: data === null ? new MemoryPlace() : placeIn(data, service, name),
-        ...stateStorage(options),
+        ...stateStorage(options, (warning) => sinks.sink.say('warn', warning)),
         service,
         sink: sinks.sink,
         watchdog: threadWatchdog(),
@@ -191,19 +192,21 @@ const logBytesLimit = (): number =>
   Math.min(LIMITS.logBytes, Math.floor(getHeapStatistics().heap_size_limit / 8));
 
 /** Opens a member's state as `--state` asks. The code for pages is loaded only if it is used. */
-function stateStorage({
-  state = 'memory',
-  previousState,
-  data,
-  name,
-}: ReplicaOptions): Pick<LifeComponents, 'openDatabase' | 'openFormerState'> {
-  const openInMemory = () => openSqlDatabase({ isInterruptible: true });
+function stateStorage(
+  { state = 'memory', previousState, data, name, service: { edition } }: ReplicaOptions,
+  warn: (warning: string) => void,
+): Pick<LifeComponents, 'openDatabase' | 'openFormerState'> {
+  const warnings = new EditionWarnings(warn);
+  const openInMemory = async () =>
+    warnings.watch(await openSqlDatabase({ edition, isInterruptible: true }));
   if (data === null) return { openDatabase: openInMemory };
   const folder = join(data, name, 'state');
   const places = () => import('../../storage/pages/state-places.js');
   return {
     openDatabase: async (member) =>
-      state === 'memory' ? openInMemory() : (await places()).openStateIn(state, { folder, member }),
+      state === 'memory'
+        ? openInMemory()
+        : warnings.watch(await (await places()).openStateIn(state, { folder, member }, edition)),
     async openFormerState(member) {
       const candidates = [existsSync(folder) ? 'disk' : undefined, previousState];
       for (const candidate of candidates) {

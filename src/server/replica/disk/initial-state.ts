@@ -136,7 +136,7 @@ async function readKept(service: Service, data: string): Promise<InitialState | 
 
 /** The hash that a stored state has under the current version of the service. */
 async function hashNow(service: Service, { database: bytes }: InitialState): Promise<string> {
-  const database = await openSqlDatabase();
+  const database = await openSqlDatabase({ edition: service.edition });
   try {
     database.load(wholeOf(bytes));
     service.bringForward(database);
@@ -174,7 +174,7 @@ async function build(
   source: Source,
   onProgress: (done: number) => void,
 ): Promise<InitialState> {
-  const database = await openSqlDatabase();
+  const database = await openSqlDatabase({ edition: service.edition });
   try {
     service.createTables(database);
     service.seed(database, source, (done) => onProgress(done * SEED_SHARE));
@@ -196,7 +196,7 @@ async function asksForFiles(service: Service): Promise<boolean> {
     isAsked = true;
     throw new HearsayError('INVALID', 'there are no files yet');
   };
-  const database = await openSqlDatabase();
+  const database = await openSqlDatabase({ edition: service.edition });
   try {
     service.createTables(database);
     service.seed(database, { label: 'no files', has: ask, rows: ask }, () => {});
