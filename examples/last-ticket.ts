@@ -25,6 +25,7 @@ interface Tickets {
 const tickets = defineService({
   name: 'tickets',
   version: 1,
+  edition: 2,
   tables: { applause: { key: { show: SHOW }, counters: ['hands'] } },
   schema: {
     forced: `CREATE TABLE shows (

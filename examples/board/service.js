@@ -29,6 +29,7 @@ const accountOf = (db, name) => db.get('SELECT salt, hash FROM accounts WHERE na
 export const service = defineService({
   name: 'board',
   version: 1,
+  edition: 2,
   tables: {
     tasks: {
       key: TASK,
