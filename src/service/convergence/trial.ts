@@ -103,13 +103,7 @@ export class Trial {
     database.load(this.#initialState);
     // This also restores the connection's settings, such as foreign keys.
     (earlier ?? this.#service).bringForward(database);
-    const outcome = this.#run(
-      atWriteTime(earlier ?? this.#service),
-      database,
-      history,
-      order,
-      forgets,
-    );
+    const outcome = this.#run(earlier ?? this.#service, database, history, order, forgets);
     if (outcome.kind !== 'done') return outcome;
     if (database !== this.#database) this.#database.load(database.export());
     if (earlier !== null) this.#service.bringForward(this.#database);
@@ -117,12 +111,14 @@ export class Trial {
   }
 
   #run(
-    service: Service,
+    version: Service,
     database: StateDatabase,
     history: History,
     order: Order,
     forgets: boolean,
   ): Omit<Done, 'hash'> | Mistake {
+    const service = atWriteTime(version);
+    const promises = version === this.#service ? this.#promises : {};
     const floors = forgets ? floorsOf(history, order) : [];
     database.begin();
     const results: string[] = [];
@@ -147,7 +143,6 @@ export class Trial {
       }
       const floor = floors[place];
       if (floor !== undefined) service.forget(database, floor);
-      const promises = service === this.#service ? this.#promises : {};
       const promise = brokenPromise(service, database, promises);
       if (promise !== null) return { kind: 'broke', number, promise };
     }
