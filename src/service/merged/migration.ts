@@ -5,29 +5,24 @@
 
 import { assert } from '../../base/assert.js';
 import type { Database, StateDatabase } from '../../ports/database.js';
-import { meaningOf } from '../sql/schema.js';
+import { meaningOf, quoted } from '../sql/schema.js';
+import {
+  columnsOf,
+  type StoredColumn,
+  type StoredTable,
+  type TableChange,
+} from '../sql/statement-effects.js';
 import { RECENT_WRITES, RECENT_WRITES_SCHEMA } from './recent-writes.js';
 import { COUNTER_TYPE, listOf, MERGED_MARK, type MergedTable } from './table.js';
 import type { MergedTables } from './tables.js';
 
-const DROP_TABLE = /^drop table (?:if exists )?(?<table>\w+)$/;
-const RENAME_TABLE = /^alter table (?<table>\w+) rename to (?<to>\w+)$/;
-const DROP_COLUMN = /^alter table (?<table>\w+) drop (?:column )?(?<column>\w+)$/;
-const RENAME_COLUMN = /^alter table (?<table>\w+) rename (?:column )?(?<column>\w+) to (?<to>\w+)$/;
-const USED_TABLE = /\b(?:from|join|into|update(?: or \w+)?|alter table) (?:main \. )?(\w+)/g;
-
 const REBUILT = 'hearsay_rebuilt';
 
-interface StoredColumn {
-  readonly name: string;
-  readonly type: string;
-  readonly isNotNull: number;
-  readonly fallback: string | null;
-  /** The position in the key, from 1; 0 outside the key. */
-  readonly keyPosition: number;
-}
+export const isMerged = ({ sql }: StoredTable): boolean => sql.includes(MERGED_MARK);
 
-/** Takes one database through all the versions that it lacks. */
+export const onlyRenameOrDrop = ({ name }: StoredTable): string =>
+  `may only rename or drop the merged table ${name} or its columns; new columns need no SQL`;
+
 export class MergedMigration {
   readonly #db: StateDatabase;
   readonly #tables: MergedTables;
@@ -39,46 +34,41 @@ export class MergedMigration {
     this.#tables = tables;
   }
 
-  /** Runs a migration's statement if it concerns a merged table, and returns whether it does. Throws InvariantError. */
-  run(statement: string, isLastStep: boolean): boolean {
-    const db = this.#db;
-    const meaning = meaningOf(statement).replace(/'(?:[^']|'')*'/g, "''");
-    const isMerged = (name: string): boolean =>
-      sqlOf(db, name)?.includes(MERGED_MARK) ??
-      [...this.#tables.keys()].some((declared) => declared.toLowerCase() === name);
-    const form = [DROP_TABLE, RENAME_TABLE, DROP_COLUMN, RENAME_COLUMN].find((each) =>
-      each.test(meaning),
-    );
-    const { table, column, to } = form?.exec(meaning)?.groups ?? {};
-    if (table === undefined) {
-      for (const [, used = ''] of meaning.matchAll(USED_TABLE)) {
-        assert(
-          !isMerged(used),
-          `it may only rename or drop the merged table ${used} or its columns; new columns need no SQL: ${statement}`,
-        );
-      }
-      return false;
-    }
-    if (isLastStep && isMerged(table)) this.#expectUndeclared(table, column);
-    // Data that skip a version lack the tables and columns that this version has added.
-    if (sqlOf(db, table) === undefined) return this.#tables.size > 0;
-    if (!isMerged(table)) return false;
-    if (column !== undefined && !columnsOf(db, table).some(({ name }) => name === column))
-      return true;
+  declares(table: string): boolean {
+    return this.#declared(table) !== undefined;
+  }
 
-    if (columnsOf(db, table).some(isCounter)) this.#counting.add(table);
-    if (column === undefined && this.#counting.delete(table) && to !== undefined)
-      this.#counting.add(to);
-    // An index would block DROP COLUMN. The caller renews all indexes.
+  /** An index would block DROP COLUMN. The caller renews all indexes. */
+  dropIndexes(table: StoredTable): void {
     const indexes = "SELECT name FROM pragma_index_list(?) WHERE origin = 'c'";
-    for (const { name } of db.all<{ name: string }>(indexes, [table]))
-      db.exec(`DROP INDEX "${name}"`);
-    db.exec(statement);
+    for (const { name } of this.#db.all<{ name: string }>(indexes, [table.name]))
+      this.#db.exec(`DROP INDEX ${quoted(name)}`);
+  }
+
+  /** Renames or drops the recent writes along with their table or column. Returns the reason if it refuses the change. */
+  follow({ before, after }: TableChange, isLastStep: boolean): string | undefined {
+    if (before === undefined || !isMerged(before)) return undefined;
+    if (after !== undefined && meaningOf(before.sql) === meaningOf(after.sql)) return undefined;
+    const table = before.name.toLowerCase();
+    const isWhole = after?.name !== before.name;
+    const column = isWhole ? undefined : columnOnlyIn(before, after);
+    if (!isWhole && column === undefined) return onlyRenameOrDrop(before);
+    if (isLastStep && this.#isStillDeclared(table, column)) {
+      const name = column === undefined ? before.name : `${before.name}.${column}`;
+      return `drops or renames ${name}, which is still in the definition: give the replacement a new name`;
+    }
+    const to = isWhole ? after?.name : columnOnlyIn(after, before);
+
+    if (before.columns.some(isCounter)) this.#counting.add(table);
+    if (isWhole && this.#counting.delete(table) && to !== undefined)
+      this.#counting.add(to.toLowerCase());
+    const db = this.#db;
+    db.exec(RECENT_WRITES_SCHEMA);
     const [field, name] = column === undefined ? ['table_name', table] : ['column_name', column];
     const where = `WHERE table_name = ? AND ${field} = ?`;
     if (to === undefined) db.run(`DELETE FROM ${RECENT_WRITES} ${where}`, [table, name]);
     else db.run(`UPDATE ${RECENT_WRITES} SET ${field} = ? ${where}`, [to, table, name]);
-    return true;
+    return undefined;
   }
 
   /** Creates the table, or gives it its new columns. Throws InvariantError for any other difference. */
@@ -111,16 +101,22 @@ export class MergedMigration {
   }
 
   /** Under a reused name, each replica would keep only the writes that it executes after its own migration. */
-  #expectUndeclared(table: string, column: string | undefined): void {
-    const declared = [...this.#tables.values()].find(({ name }) => name.toLowerCase() === table);
-    if (declared === undefined) return;
+  #isStillDeclared(table: string, column: string | undefined): boolean {
+    const declared = this.#declared(table);
+    if (declared === undefined) return false;
     const names = [...declared.columns.map(({ name }) => name), ...declared.counters];
-    assert(
-      column !== undefined && !names.some((name) => name.toLowerCase() === column),
-      `it drops or renames ${column === undefined ? table : `${table}.${column}`}, which is still in the definition: give the replacement a new name`,
+    return column === undefined || names.some((name) => name.toLowerCase() === column);
+  }
+
+  #declared(table: string): MergedTable | undefined {
+    return [...this.#tables.values()].find(
+      ({ name }) => name.toLowerCase() === table.toLowerCase(),
     );
   }
 }
+
+const columnOnlyIn = (table: StoredTable, other: StoredTable): string | undefined =>
+  table.columns.find(({ name }) => !other.columns.some((column) => column.name === name))?.name;
 
 const isCounter = ({ type }: StoredColumn): boolean => type === COUNTER_TYPE;
 
@@ -166,10 +162,3 @@ const sqlOf = (db: Database, table: string): string | undefined =>
     "SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE",
     [table],
   )?.sql;
-
-const columnsOf = (db: Database, table: string): StoredColumn[] =>
-  db.all<StoredColumn>(
-    `SELECT lower(name) AS name, type, "notnull" AS isNotNull, dflt_value AS fallback, pk AS keyPosition
-     FROM pragma_table_info(?)`,
-    [table],
-  );

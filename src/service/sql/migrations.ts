@@ -9,10 +9,10 @@ import { FatalError, thrownText } from '../../base/errors.js';
 import type { StateDatabase } from '../../ports/database.js';
 import type { Schema, Schemas, ServiceInput } from '../contract.js';
 import { dropFrozenDefaults } from '../merged/frozen-defaults.js';
-import { MergedMigration } from '../merged/migration.js';
 import { MERGED_MARK } from '../merged/table.js';
 import type { MergedTables } from '../merged/tables.js';
 import type { ForeignKeys } from './foreign-keys.js';
+import { MigrationRun } from './migration-run.js';
 import {
   meaningOf,
   type ServiceTables,
@@ -21,7 +21,7 @@ import {
   type TablesMade,
   tablesMadeBy,
 } from './schema.js';
-import { differingIn } from './statement-guard.js';
+import { respell } from './spelling.js';
 
 const VERBS = /^(?:create|alter|drop|insert|replace|update|delete|with) /;
 
@@ -33,6 +33,7 @@ export class Migrations {
   readonly #service: string;
   readonly #version: number;
   readonly #steps: ReadonlyMap<number, readonly string[]>;
+  readonly #schema: string;
   readonly #wanted: TablesMade;
   readonly #tables: ServiceTables;
   readonly #foreignKeys: ForeignKeys;
@@ -53,7 +54,8 @@ export class Migrations {
     this.#service = name;
     this.#version = version;
     this.#tables = tables;
-    this.#wanted = tablesMadeBy(`${schema.causal ?? ''};${schema.forced ?? ''}`);
+    this.#schema = `${schema.causal ?? ''}\n;${schema.forced ?? ''}`;
+    this.#wanted = tablesMadeBy(this.#schema);
     this.#steps = new Map(
       Object.entries(migrations).map(([to, sql]) => [Number(to), statementsIn(sql)]),
     );
@@ -78,8 +80,8 @@ export class Migrations {
     db.exec(`PRAGMA user_version = ${this.#version}`);
   }
 
-  /** Throws FatalError unless the migrated tables match this version's schema. */
-  bringForward(db: StateDatabase): void {
+  /** Throws FatalError unless the migrated tables match this version's schema, and `tryOut` can use them. */
+  bringForward(db: StateDatabase, tryOut: () => void): void {
     const noted = notedIn(db);
     // Data without a recorded version belong to the oldest version.
     const written = noted === 0 ? this.oldest : noted;
@@ -102,29 +104,26 @@ export class Migrations {
     db.exec('PRAGMA foreign_keys = OFF');
     db.begin();
     for (const table of this.#merged.values()) dropFrozenDefaults(db, table);
-    const merged = new MergedMigration(db, this.#merged);
-    for (let to = written + 1; to <= this.#version; to++) this.#step(db, to, merged);
+    const run = new MigrationRun(db, this.#tables, this.#merged);
+    for (let to = written + 1; to <= this.#version; to++)
+      this.#migrating(to, () => run.step(this.#steps.get(to) ?? [], to === this.#version));
     this.#expectTables(db, written);
     if (written < this.#version) this.#foreignKeys.expectSatisfied(db);
     this.#renewIndexes(db);
+    // Also without a migration: a change of case needs no new version, and earlier releases kept the old spelling.
+    respell(db, this.#schema);
+    if (written < this.#version) this.#migrating(this.#version, tryOut);
     if (noted !== this.#version) this.note(db);
     db.commit();
     this.#foreignKeys.enable(db);
   }
 
-  #step(db: StateDatabase, to: number, merged: MergedMigration): void {
-    const isLast = to === this.#version;
+  #migrating(to: number, work: () => void): void {
     try {
-      for (const statement of this.#steps.get(to) ?? []) {
-        if (merged.run(statement, isLast)) continue;
-        const difference = differingIn(db, statement, this.#tables);
-        assert(difference === undefined, `it ${difference}, in SQL: ${statement}`);
-        db.exec(statement);
-      }
-      if (isLast) for (const table of this.#merged.values()) merged.extend(table);
+      work();
     } catch (cause) {
       throw new FatalError(
-        `the migration of ${this.#service} to version ${to} failed: ${thrownText(cause)}; the data are ` +
+        `the migration of ${this.#service} to version ${to} failed: ${thrownText(cause).replace('in SQL: EXPLAIN ', 'in SQL: ')}; the data are ` +
           'unchanged: fix the migration, then start again',
         { cause },
       );

@@ -83,6 +83,7 @@ const COMMENT = /^(?:--|\/\*)/;
 const QUOTED_NAME = /^["`[]/;
 const PLAIN_NAME = /^[a-z_]\w*$/;
 
+const CREATE = /^create (?:table|(?:unique )?index) /;
 const INDEX = /^create index /;
 const UNLESS_THERE = /^(create (?:table|(?:unique )?index)) if not exists /;
 
@@ -106,8 +107,25 @@ export function statementsIn(sql: string): string[] {
 
 /** Returns a statement's canonical form. */
 export function meaningOf(statement: string): string {
-  const words = (statement.match(TOKENS) ?? []).filter((token) => !COMMENT.test(token));
-  return words.map(wordOf).join(' ').replace(UNLESS_THERE, '$1 ');
+  return tokensOf(statement).map(wordOf).join(' ').replace(UNLESS_THERE, '$1 ');
+}
+
+const tokensOf = (statement: string): string[] =>
+  (statement.match(TOKENS) ?? []).filter((token) => !COMMENT.test(token));
+
+/** Returns a statement's tokens in their own case, with names unquoted. */
+export const wordsOf = (statement: string): string[] =>
+  tokensOf(statement).map((token) => (QUOTED_NAME.test(token) ? token.slice(1, -1) : token));
+
+export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
+
+/** Returns a CREATE statement as SQLite stores it: a standard beginning, then the text from the name on. */
+export function asStored(statement: string): string {
+  const tokens = [...statement.matchAll(TOKENS)].filter(([token]) => !COMMENT.test(token));
+  const [beginning = ''] = CREATE.exec(meaningOf(statement)) ?? [];
+  const omitted = tokens.length - tokensOf(meaningOf(statement)).length;
+  const name = tokens[tokensOf(beginning).length + omitted];
+  return `${beginning.toUpperCase()}${statement.slice(name?.index)}`;
 }
 
 function wordOf(token: string): string {
