@@ -317,7 +317,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
 
     bringForward(db) {
       edition.expectData(db, migrations.oldest);
-      migrations.bringForward(db);
+      migrations.bringForward(db, () => {
+        for (const statement of visibleState) guard.open(db, 'read', 'visibleState').get(statement);
+      });
       edition.note(db);
     },
 
