@@ -46,9 +46,10 @@ import {
 } from './operations.js';
 import { expectFinished, expectSynchronous, isJson, ReturnedRefusal } from './returned-values.js';
 import { ServiceEdition } from './sql/edition.js';
+import { allRowsByKeyOf, allRowsOf } from './sql/all-rows.js';
 import { ForeignKeys } from './sql/foreign-keys.js';
 import { Migrations } from './sql/migrations.js';
-import { allRowsOf, schemaHashOf, tablesOf } from './sql/schema.js';
+import { schemaHashOf, tablesOf } from './sql/schema.js';
 import { hashingOfState, hashOfState } from './sql/state-hash.js';
 import { StatementGuard } from './sql/statement-guard.js';
 import { fractionOf, timeOfStamp } from './update-time.js';
@@ -68,7 +69,7 @@ export interface Service {
   readonly oldestVersion: number;
   /** Digest of name, version, edition and tables: replicas of one version compare it in the handshake. */
   readonly schemaHash: string;
-  /** The statements of `visibleState`. Absent if an older copy of the package defined the service. */
+  /** The statements that `hashing` reads. Absent if an older copy of the package defined the service. */
   readonly visibleStatements?: readonly string[];
   /** Queries first, then updates, each in the order of the definition. */
   readonly operations: readonly OperationDescription[];
@@ -114,9 +115,15 @@ export interface Service {
    * INVALID for invalid data; discard the database in that case.
    */
   seed(db: StateDatabase, source: Source, progress: (done: number) => void): void;
-  /** Digest of the visible state. Reads all of it: about 100 ms for 100,000 rows. */
+  /**
+   * Digest of the visible state. Reads all of it, about 100 ms for 100,000 rows, and may sort it in memory. It
+   * identifies initial states, so it is the same in every release.
+   */
   stateHash(db: Database): string;
-  /** Computes `stateHash` in steps. Between steps the state may be read, but not changed. */
+  /**
+   * Computes the digest that running replicas compare, in steps. Between steps the state may be read, but not changed.
+   * It differs from `stateHash` if the default visible state has a table whose key does not come first.
+   */
   hashing(db: Database): Generator<undefined, string>;
   /** The rows of the visible state, table by table, for tests and for comparing two replicas. */
   visibleState(db: Database): readonly (readonly unknown[])[];
@@ -179,10 +186,11 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   const tables = tablesOf(name, handWritten, merged.keys());
   const schema = wholeSchema(handWritten, merged);
   const { causal, forced } = schema;
-  const visibleState = [
-    ...(definition.visibleState ?? allRowsOf(handWritten)),
+  const visibleStateBy = (allRows: typeof allRowsOf): string[] => [
+    ...(definition.visibleState ?? allRows(handWritten)),
     ...[...merged.values()].map((table) => table.visibleState),
   ];
+  const [visibleState, byKey] = [visibleStateBy(allRowsOf), visibleStateBy(allRowsByKeyOf)];
   const queries = operationsOf<Query>(definition.queries);
   const updates = operationsOf<Update>(definition.updates);
   for (const operation of updates.keys()) {
@@ -212,7 +220,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     version,
     edition: edition.number,
     oldestVersion: migrations.oldest,
-    visibleStatements: visibleState,
+    visibleStatements: byKey,
     schemaHash: schemaHashOf(name, version, schema, definition.foreignKeys, edition.number),
     warnings: [...foreignKeys.warnings, ...edition.warnings, ...defaultWarnings(updates)],
     operations: Object.freeze(
@@ -312,13 +320,13 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       edition.note(db);
       foreignKeys.enable(db);
       // Run each statement on the empty tables, so that a mistake shows at once.
-      hashOfState(guard.open(db, 'read', 'visibleState'), visibleState);
+      hashOfState(guard.open(db, 'read', 'visibleState'), byKey);
     },
 
     bringForward(db) {
       edition.expectData(db, migrations.oldest);
       migrations.bringForward(db, () => {
-        for (const statement of visibleState) guard.open(db, 'read', 'visibleState').get(statement);
+        for (const statement of byKey) guard.open(db, 'read', 'visibleState').get(statement);
       });
       edition.note(db);
     },
@@ -331,7 +339,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     },
 
     stateHash: (db) => hashOfState(guard.open(db, 'read', 'visibleState'), visibleState),
-    hashing: (db) => hashingOfState(guard.open(db, 'read', 'visibleState'), visibleState),
+    hashing: (db) => hashingOfState(guard.open(db, 'read', 'visibleState'), byKey),
 
     visibleState(db) {
       const guarded = guard.open(db, 'read', 'visibleState');

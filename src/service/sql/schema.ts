@@ -110,7 +110,7 @@ export function meaningOf(statement: string): string {
   return tokensOf(statement).map(wordOf).join(' ').replace(UNLESS_THERE, '$1 ');
 }
 
-const tokensOf = (statement: string): string[] =>
+export const tokensOf = (statement: string): string[] =>
   (statement.match(TOKENS) ?? []).filter((token) => !COMMENT.test(token));
 
 /** Returns a statement's tokens in their own case, with names unquoted. */
@@ -141,26 +141,6 @@ export function tablesMadeBy(sql: string): TablesMade {
     tables: [...statements.keys()].filter((meaning) => !INDEX.test(meaning)).sort(),
     indexes: new Map([...statements].filter(([meaning]) => INDEX.test(meaning))),
   };
-}
-
-const TABLE_CONSTRAINT = /^(?:constraint|primary|unique|check|foreign)$/i;
-
-/** Returns, for each table of a schema, a statement that selects all its rows in a total order. */
-export function allRowsOf({ causal = '', forced = '' }: Schema): string[] {
-  return statementsIn(`${causal}\n;${forced}`).flatMap((statement) => {
-    const [, kind, table] = meaningOf(statement).split(' ');
-    if (kind !== 'table') return [];
-    const tokens = (statement.match(TOKENS) ?? []).filter((token) => !COMMENT.test(token));
-    const columns = [1];
-    let depth = 0;
-    for (const [index, token] of tokens.entries()) {
-      if (token === '(') depth++;
-      if (token === ')') depth--;
-      if (token !== ',' || depth !== 1 || TABLE_CONSTRAINT.test(tokens[index + 1] ?? '')) continue;
-      columns.push(columns.length + 1);
-    }
-    return [`SELECT * FROM ${table} ORDER BY ${columns.join(', ')}`];
-  });
 }
 
 /** Like `tablesMadeBy`, for the service's tables in a database. */
