@@ -323,7 +323,18 @@ const TABLE = {
   'lab/chaos': { may: ['*'] },
   // The entry points of the package.
   main: { may: ['*'] },
-  testing: { may: ['base', 'type:ports', 'service', 'storage', 'lab/own-service'] },
+  testing: {
+    may: [
+      'base',
+      'type:ports',
+      'service',
+      'storage',
+      'storage/pages',
+      'lab/own-service',
+      'node:inspector',
+      'node:vm',
+    ],
+  },
   index: { may: ['*'] },
 };
 

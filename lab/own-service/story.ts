@@ -11,7 +11,8 @@ import {
   nameOf,
   namesOf,
 } from '../../src/service/convergence/report.js';
-import { type Promises, Trial, withoutOne } from '../../src/service/convergence/trial.js';
+import type { Promises } from '../../src/service/convergence/promises.js';
+import { Trial, withoutOne } from '../../src/service/convergence/trial.js';
 import type { Service } from '../../src/service/define.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import type { Finding, Sight } from './witness.js';

@@ -8,12 +8,9 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { Database, StateDatabase } from '../../src/ports/database.js';
 import type { Arguments, Ordering, UpdateContext } from '../../src/service/contract.js';
 import type { HistoryUpdate } from '../../src/service/convergence/history.js';
-import {
-  brokenPromise,
-  type Promises,
-  rowsChanged,
-  rowsOf,
-} from '../../src/service/convergence/trial.js';
+import { brokenPromise, type Promises } from '../../src/service/convergence/promises.js';
+import { rowsChanged } from '../../src/service/convergence/replica.js';
+import { rowsOf } from '../../src/service/convergence/trial.js';
 import type { Service } from '../../src/service/define.js';
 
 /** What one replica had executed at one moment, in its order, and what was to be seen there then. */

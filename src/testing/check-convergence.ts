@@ -5,7 +5,7 @@ import type { Service } from '../service/define.js';
 import type { PromisesOf } from './workload.js';
 
 export interface ConvergenceOptions<Known extends Service = Service>
-  extends Omit<ConvergenceInit, 'database' | 'earlierDatabase' | 'random' | 'promises'> {
+  extends Omit<ConvergenceInit, 'database' | 'environment' | 'random' | 'promises'> {
   /** A whole number; the same one tries the same histories. @default 1 */
   readonly seed?: number;
   /** What holds in every state, whatever came before it. @default nothing is promised */
@@ -13,27 +13,23 @@ export interface ConvergenceOptions<Known extends Service = Service>
 }
 
 /**
- * Tries to prove that two replicas of a service could end up different: makes random histories of updates and
- * executes each in several orders in which replicas may hear of them. Rejects with a small counterexample, in
- * words; resolves with what was tried.
+ * Tries to prove that two replicas of a service could end up different. It executes random histories of updates in
+ * several orders, on both builds of SQLite, at another time and in another time zone. Rejects with a small
+ * counterexample, or resolves with what it has tried.
  */
 export async function checkConvergence<Known extends Service>(
   service: Known,
   { seed = 1, ...init }: ConvergenceOptions<Known>,
 ): Promise<ConvergenceSummary> {
   const { convergenceProperty } = await import('../service/convergence/kit.js');
-  const { openSqlDatabase } = await import('../storage/sql-database.js');
+  const { ProcessEnvironment } = await import('./environment.js');
   const { SeededRandom } = await import('../base/random.js');
-  const edition = service.edition ?? 1;
-  const earlierEdition = init.earlier === undefined ? edition : (init.earlier.edition ?? 1);
-  const database = await openSqlDatabase({ edition });
-  const earlierDatabase =
-    earlierEdition === edition ? database : await openSqlDatabase({ edition: earlierEdition });
+  const versions = init.earlier === undefined ? [service] : [service, init.earlier];
+  const environment = await ProcessEnvironment.open(versions);
   try {
-    const random = new SeededRandom(seed);
-    return convergenceProperty(service, { ...init, database, earlierDatabase, random });
+    const [database, random] = [environment.databaseFor(service, false), new SeededRandom(seed)];
+    return convergenceProperty(service, { ...init, database, environment, random });
   } finally {
-    database.close();
-    if (earlierDatabase !== database) earlierDatabase.close();
+    environment.close();
   }
 }

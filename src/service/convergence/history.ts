@@ -6,18 +6,23 @@
 
 import type { Random } from '../../base/random.js';
 import type { Arguments, Ordering } from '../contract.js';
+import type { Variation } from './variation.js';
 
 export interface HistoryUpdate {
   readonly operation: string;
   readonly ordering: Ordering;
   /** As the service's `parse` gave them. */
   readonly args: Arguments;
+  /** The arguments in the update's body, which each replica parses. @default `args` are applied without a `check` */
+  readonly sent?: Arguments;
   readonly user: string;
   readonly id: string;
   readonly stamp: string;
   /** Indexes of the update's transitive dependencies. A forced update also depends on all earlier forced updates. */
   readonly after: ReadonlySet<number>;
 }
+
+export type MadeUpdate = Omit<HistoryUpdate, 'id' | 'stamp' | 'after'>;
 
 /** Updates by number, in the order in which they were made. */
 export type History = readonly HistoryUpdate[];
@@ -32,6 +37,8 @@ export interface OrderPair {
   readonly second: Order;
   /** The second order deletes tombstones as early as possible. @default false */
   readonly forgets?: boolean;
+  /** The second order repeats the first under these variations. @default none */
+  readonly variations?: readonly Variation[];
 }
 
 const SESSIONS = 4;
@@ -51,11 +58,7 @@ interface Session extends Seen {
 }
 
 /** A history of `length` updates; `make` says what each does. */
-export function randomHistory(
-  random: Random,
-  length: number,
-  make: () => Pick<HistoryUpdate, 'operation' | 'ordering' | 'args' | 'user'>,
-): History {
+export function randomHistory(random: Random, length: number, make: () => MadeUpdate): History {
   const sessions = Array.from({ length: SESSIONS }, (_, number) => newSession(random, number));
   /** The forced updates so far. Seeing one implies seeing all earlier ones. */
   const sequence: Seen = { updates: new Set(), physicalMs: 0, logical: 0 };

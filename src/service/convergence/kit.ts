@@ -1,7 +1,7 @@
 /**
  * A property test for convergence. It executes random histories in several causal orders, and checks that the
  * states and the results of forced updates agree. Forced updates keep their order, while causal updates move
- * around them.
+ * around them. The original order also runs under each variation, such as the other build of SQLite.
  *
  *     convergenceProperty(service, { database, random: new SeededRandom(seed), makeUpdate })
  */
@@ -11,8 +11,12 @@ import type { Random } from '../../base/random.js';
 import type { StateDatabase } from '../../ports/database.js';
 import type { Source } from '../../ports/source.js';
 import type { Service } from '../define.js';
-import { type HistoryUpdate, type Order, randomHistory, randomOrder } from './history.js';
-import { type Promises, Trial } from './trial.js';
+import { type MadeUpdate, type Order, randomHistory, randomOrder } from './history.js';
+import type { Promises } from './promises.js';
+import { ConvergenceError, Trial } from './trial.js';
+import type { Environment, Variation } from './variation.js';
+
+export { ConvergenceError };
 
 /** An update to test. The test chooses its session, stamp and dependencies. */
 export interface RandomUpdate {
@@ -26,8 +30,8 @@ export interface RandomUpdate {
 export interface ConvergenceInit {
   /** An empty database, used as scratch space. */
   readonly database: StateDatabase;
-  /** A second one, opened for the edition of `earlier`. @default `database` */
-  readonly earlierDatabase?: StateDatabase;
+  /** @default only `database` is used, the clock and the time zone stay, and endless code hangs */
+  readonly environment?: Environment;
   /** The same seed produces the same histories. */
   readonly random: Random;
   /** Returns an update with valid arguments. Choose among few keys, so that updates conflict. */
@@ -58,10 +62,14 @@ export interface ConvergenceSummary {
   readonly reorderings: number;
 }
 
-/** The service does not converge. The message describes a counterexample. */
-export class ConvergenceError extends Error {
-  override readonly name = 'ConvergenceError';
-}
+/**
+ * The variations of a group run at once, which saves time. Histories take turns at the two time zones, of which one
+ * always has another date.
+ */
+const variedIn = (count: number): readonly (readonly Variation[])[] => [
+  ['pages', 'reversed'],
+  ['clock', count % 2 === 0 ? 'west' : 'east'],
+];
 
 /** Throws ConvergenceError, with a small counterexample, when two replicas could end up different. */
 export function convergenceProperty(service: Service, init: ConvergenceInit): ConvergenceSummary {
@@ -88,6 +96,13 @@ export function convergenceProperty(service: Service, init: ConvergenceInit): Co
       const wrong = forgets && trial.fails(plain) ? plain : pair;
       throw new ConvergenceError(trial.describe(trial.shrink(wrong)));
     }
+    for (const variations of variedIn(count)) {
+      const pair = { history, first: asMade, second: asMade, variations };
+      if (!trial.fails(pair)) continue;
+      const singles = variations.map((variation) => ({ ...pair, variations: [variation] }));
+      const wrong = singles.find((single) => trial.fails(single)) ?? pair;
+      throw new ConvergenceError(trial.describe(trial.shrink(wrong)));
+    }
   }
   return { updates: histories * updates, forced, reorderings };
 }
@@ -97,11 +112,11 @@ function checked(
   earlier: Service,
   service: Service,
   { operation, args, user = '' }: RandomUpdate,
-): Pick<HistoryUpdate, 'operation' | 'ordering' | 'args' | 'user'> {
+): MadeUpdate {
   const parsed = earlier.parse('update', operation, args, user);
   const ordering = earlier.orderingOf(operation);
   assert(ordering !== undefined, `${operation} was parsed, so it is an update`);
-  if (earlier === service) return { operation, ordering, user, args: parsed };
+  if (earlier === service) return { operation, ordering, user, args: parsed, sent: args };
   const { name, version } = service;
   const what = `${operation} of ${name} is not the same in versions ${earlier.version} and ${version}`;
   if (service.orderingOf(operation) !== ordering) {
@@ -117,5 +132,5 @@ function checked(
       `${what}: ${before} is read as ${now}; make new arguments optional, without a default`,
     );
   }
-  return { operation, ordering, user, args: parsed };
+  return { operation, ordering, user, args: parsed, sent: args };
 }

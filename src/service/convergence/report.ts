@@ -2,10 +2,20 @@
 
 import type { Decision } from '../define.js';
 import type { History, Order, OrderPair } from './history.js';
+import { type Variation, VARIATIONS } from './variation.js';
+
+/** The part of a service that runs for an update. */
+export type Stage = 'args' | 'check' | 'apply' | 'forget' | 'promises' | 'visibleState';
 
 /** A failure that shows in a single order. */
 export type Mistake =
-  | { readonly kind: 'threw'; readonly number: number; readonly error: unknown }
+  | {
+      readonly kind: 'threw';
+      readonly number: number;
+      readonly stage: Stage;
+      readonly error: unknown;
+    }
+  | { readonly kind: 'endless'; readonly number: number; readonly stage: Stage }
   /** The update wrote, and then refused. */
   | { readonly kind: 'wrote'; readonly number: number; readonly refusal: string }
   /** The update broke one of the author's invariants. */
@@ -34,32 +44,37 @@ interface Tried {
 /** Lists the updates, both orders and the difference between their results. */
 export function describeFailure(
   { service, earlier }: Tried,
-  { history, first, second, forgets = false }: OrderPair,
+  { history, first, second, forgets = false, variations = [] }: OrderPair,
   { first: one, second: other }: Readonly<Record<'first' | 'second', Execution>>,
 ): string {
-  const updates = [...first]
-    .sort((a, b) => a - b)
-    .map((number) => describeUpdate(history, number, first));
-  if (one.kind !== 'done') return describeMistake(service, updates, first, one);
-  if (other.kind !== 'done') return describeMistake(service, updates, second, other);
+  if (one.kind !== 'done') return describeMistake(service, { history, order: first }, one);
+  if (other.kind !== 'done')
+    return describeMistake(service, { history, order: second, variations }, other);
   const linesOfOne = [...one.rows, ...one.results];
   const linesOfOther = [...other.rows, ...other.results];
   const same = one.rows.join('\n') === other.rows.join('\n');
   const ends = same ? 'give different results' : 'end in a different state';
-  const [heading, before = '', after = ''] = forgets
-    ? [
-        `forgets too much: when \`forget\` deletes old tombstones, the same updates ${ends}`,
-        ...['', ', with `forget` after each'],
-      ]
-    : earlier === null
-      ? [headingOf(first.join() === second.join(), same)]
-      : [
-          `does not migrate from version ${earlier}: updates before the migration ${ends} than after it`,
-          ...[' before the migration', ' after it'],
-        ];
+  const headings = (): readonly [heading: string, before?: string, after?: string] => {
+    if (variations.length > 0) {
+      const varied = wordsOf(variations);
+      return [
+        `is not deterministic: the same updates in the same order ${ends}${varied}`,
+        '',
+        varied,
+      ];
+    }
+    if (forgets) {
+      const heading = `forgets too much: when \`forget\` deletes old tombstones, the same updates ${ends}`;
+      return [heading, '', ', with `forget` after each'];
+    }
+    if (earlier === null) return [headingOf(first.join() === second.join(), same)];
+    const heading = `does not migrate from version ${earlier}: updates before the migration ${ends} than after it`;
+    return [heading, ' before the migration', ' after it'];
+  };
+  const [heading, before = '', after = ''] = headings();
   return [
     `${service} ${heading}`,
-    ...updates,
+    ...describeUpdates(history, first),
     `executed as ${namesOf(first)}${before}; only there:`,
     ...linesMissing(linesOfOne, linesOfOther),
     `executed as ${namesOf(second)}${after}; only there:`,
@@ -79,15 +94,40 @@ export function describeResult(number: number, outcome: Decision): string {
     : `${nameOf(number)} refuses: ${outcome.message}`;
 }
 
-function describeMistake(
+/** Omits the reason of a refusal, which may well name any of several rows. */
+export const describeVerdict = (number: number, passes: boolean): string =>
+  `check of ${nameOf(number)} ${passes ? 'passes' : 'refuses'}`;
+
+const wordsOf = (variations: readonly Variation[]): string =>
+  variations.map((variation) => ` ${VARIATIONS[variation]}`).join(' and');
+
+interface Executed {
+  readonly history: History;
+  readonly order: Order;
+  readonly variations?: readonly Variation[];
+}
+
+export function describeMistake(
   service: string,
-  updates: readonly string[],
-  order: Order,
+  { history, order, variations = [] }: Executed,
   mistake: Mistake,
 ): string {
-  return [`${service}: ${mistakeWords(mistake)}`, ...updates, `executed as ${namesOf(order)}`].join(
-    '\n',
-  );
+  const varied = wordsOf(variations);
+  return [
+    `${service}${varied === '' ? '' : `,${varied}`}: ${mistakeWords(mistake)}`,
+    ...describeUpdates(history, order),
+    `executed as ${namesOf(order)}`,
+  ].join('\n');
+}
+
+const describeUpdates = (history: History, order: Order): string[] =>
+  order.toSorted((a, b) => a - b).map((number) => describeUpdate(history, number, order));
+
+/** `check of #3`. */
+export function stageWords(stage: Stage, number: number): string {
+  if (stage === 'args') return `the schema of the arguments of ${nameOf(number)}`;
+  if (stage === 'check' || stage === 'apply') return `${stage} of ${nameOf(number)}`;
+  return `${stage === 'promises' ? 'a promise' : stage} after ${nameOf(number)}`;
 }
 
 /** What is wrong, in a sentence without its end. */
@@ -95,7 +135,11 @@ export function mistakeWords(mistake: Mistake): string {
   const name = nameOf(mistake.number);
   switch (mistake.kind) {
     case 'threw':
-      return `apply of ${name} throws, but must succeed in every state: ${String(mistake.error)}`;
+      return mistake.stage === 'args'
+        ? `a replica rejects the arguments of ${name}, which the front end has accepted: ${String(mistake.error)}`
+        : `${stageWords(mistake.stage, mistake.number)} throws, but must succeed in every state: ${String(mistake.error)}`;
+    case 'endless':
+      return `${stageWords(mistake.stage, mistake.number)} does not end`;
     case 'wrote':
       return `apply of ${name} refuses ("${mistake.refusal}") after it has written, but must refuse before any write`;
     case 'broke':

@@ -3,30 +3,20 @@
  * orders.
  */
 
-import { HearsayError } from '../../base/errors.js';
-import type { Database, StateDatabase } from '../../ports/database.js';
-import type { Source } from '../../ports/source.js';
+import type { Database } from '../../ports/database.js';
 import type { Service } from '../define.js';
-import { atWriteTime } from '../timed-service.js';
+import { causeOf, Recorder } from './cause.js';
 import type { History, Order, OrderPair } from './history.js';
-import { describeFailure, describeResult, type Execution, type Mistake } from './report.js';
+import { type Done, ModelReplica, type ReplicaInit, type Run } from './replica.js';
+import { describeFailure, describeMistake, type Execution, type Mistake } from './report.js';
+import { changesTime } from './variation.js';
 
-interface Done {
-  readonly kind: 'done';
-  readonly hash: string;
-  /** One line for the result of each forced update, in order. */
-  readonly results: readonly string[];
+/** The service does not converge. The message describes a counterexample. */
+export class ConvergenceError extends Error {
+  override readonly name = 'ConvergenceError';
 }
 
-type Outcome = Done | Mistake;
-
-interface TrialInit {
-  readonly database: StateDatabase;
-  readonly source?: Source;
-  readonly promises?: Promises;
-  readonly earlier?: Service;
-  readonly earlierDatabase?: StateDatabase;
-}
+type Outcome = Done<string> | Mistake;
 
 /**
  * Executes each order on the same initial state. With `earlier`, the old version executes the first order before
@@ -34,31 +24,33 @@ interface TrialInit {
  */
 export class Trial {
   readonly #service: Service;
-  readonly #database: StateDatabase;
-  readonly #earlierDatabase: StateDatabase;
-  readonly #initialState: Uint8Array;
-  readonly #promises: Promises;
-  readonly #earlier: Service | null;
+  readonly #earlier: number | null;
+  readonly #replica: ModelReplica;
+  /** Many pairs in a row have the same first order. */
+  #first: { readonly order: Order; readonly outcome: Outcome } | null = null;
 
-  constructor(service: Service, init: TrialInit) {
-    const { database, source, promises = {}, earlier, earlierDatabase = database } = init;
-    this.#earlierDatabase = earlierDatabase;
+  constructor(service: Service, init: ReplicaInit) {
     this.#service = service;
-    this.#database = database;
-    this.#promises = promises;
-    this.#earlier = earlier ?? null;
-    const first = earlier ?? service;
-    first.createTables(earlierDatabase);
-    if (source !== undefined) first.seed(earlierDatabase, source, () => {});
-    this.#initialState = earlierDatabase.export();
+    this.#earlier = init.earlier?.version ?? null;
+    this.#replica = new ModelReplica(service, init);
   }
 
-  /** Whether an update makes a mistake, or the two orders end in different states or results. */
-  fails({ history, first, second, forgets }: OrderPair): boolean {
-    const one = this.#execute(history, first, this.#earlier);
-    const other = this.#execute(history, second, null, forgets);
-    if (one.kind !== 'done' || other.kind !== 'done') return true;
-    return one.hash !== other.hash || one.results.join('\n') !== other.results.join('\n');
+  /**
+   * Whether an update makes a mistake, or the two orders end in different states or results. Throws ConvergenceError
+   * for code that does not end, since no further order can run after that.
+   */
+  fails(pair: OrderPair): boolean {
+    const [first, second] = runsOf(pair);
+    const hashOf = (database: Database): string => this.#service.stateHash(database);
+    if (this.#first?.order !== pair.first)
+      this.#first = { order: pair.first, outcome: this.#execute(first, hashOf) };
+    const one = this.#first.outcome;
+    if (one.kind !== 'done') return true;
+    const other = this.#execute(second, hashOf);
+    if (other.kind !== 'done') return true;
+    return (
+      one.state !== other.state || resultsOf(pair, one).join() !== resultsOf(pair, other).join()
+    );
   }
 
   /** Simplifies a failing pair until every simpler pair passes. */
@@ -72,99 +64,56 @@ export class Trial {
   }
 
   describe(pair: OrderPair): string {
-    const tried = { service: this.#service.name, earlier: this.#earlier?.version ?? null };
-    return describeFailure(tried, pair, {
-      first: this.execution(pair.history, pair.first, this.#earlier),
-      second: this.execution(pair.history, pair.second, null, pair.forgets),
-    });
+    const recorders = [new Recorder(countsChecks(pair)), new Recorder(countsChecks(pair))] as const;
+    const [first, second] = runsOf(pair);
+    const executionOf = (run: Run, recorder: Recorder): Execution => {
+      const outcome = this.#execute({ ...run, recorder }, (db) => rowsOf(this.#service, db));
+      if (outcome.kind !== 'done') return outcome;
+      return { kind: 'done', rows: outcome.state, results: resultsOf(pair, outcome) };
+    };
+    const executions = {
+      first: executionOf(first, recorders[0]),
+      second: executionOf(second, recorders[1]),
+    };
+    const tried = { service: this.#service.name, earlier: this.#earlier };
+    const isSameCode = pair.variations !== undefined || this.#earlier === null;
+    const isComparable = isSameCode && isRepetition(pair) && executions.first.kind === 'done';
+    const cause = isComparable ? causeOf(pair.history, ...recorders) : [];
+    return [describeFailure(tried, pair, executions), ...cause].join('\n');
   }
 
   /** Executes one order, and returns its results and visible rows. */
-  execution(
-    history: History,
-    order: Order,
-    earlier: Service | null = null,
-    forgets = false,
-  ): Execution {
-    const outcome = this.#execute(history, order, earlier, forgets);
+  execution(history: History, order: Order): Execution {
+    const outcome = this.#execute({ history, order }, (db) => rowsOf(this.#service, db));
     if (outcome.kind !== 'done') return outcome;
-    const { results } = outcome;
-    return { kind: 'done', rows: rowsOf(this.#service, this.#database), results };
+    return { kind: 'done', rows: outcome.state, results: outcome.results };
   }
 
-  /** If `earlier` is given, it executes the order, and its tables are migrated afterwards. */
-  #execute(
-    history: History,
-    order: Order,
-    earlier: Service | null = null,
-    forgets = false,
-  ): Outcome {
-    const database = earlier === null ? this.#database : this.#earlierDatabase;
-    database.load(this.#initialState);
-    // This also restores the connection's settings, such as foreign keys.
-    (earlier ?? this.#service).bringForward(database);
-    const outcome = this.#run(earlier ?? this.#service, database, history, order, forgets);
-    if (outcome.kind !== 'done') return outcome;
-    if (database !== this.#database) this.#database.load(database.export());
-    if (earlier !== null) this.#service.bringForward(this.#database);
-    return { ...outcome, hash: this.#service.stateHash(this.#database) };
-  }
-
-  #run(
-    version: Service,
-    database: StateDatabase,
-    history: History,
-    order: Order,
-    forgets: boolean,
-  ): Omit<Done, 'hash'> | Mistake {
-    const service = atWriteTime(version);
-    const promises = version === this.#service ? this.#promises : {};
-    const floors = forgets ? floorsOf(history, order) : [];
-    database.begin();
-    const results: string[] = [];
-    for (const [place, number] of order.entries()) {
-      const update = history[number];
-      if (update === undefined) continue;
-      const { operation, args, user, id, stamp } = update;
-      const context = { user, id, stamp };
-      try {
-        if (update.ordering === 'causal') {
-          service.apply(database, operation, args, context);
-        } else {
-          const changes = rowsChanged(database);
-          const outcome = service.applyForced(database, operation, args, context);
-          if (outcome.kind === 'refused' && rowsChanged(database) !== changes) {
-            return { kind: 'wrote', number, refusal: outcome.message };
-          }
-          results.push(describeResult(number, outcome));
-        }
-      } catch (error) {
-        return { kind: 'threw', number, error };
-      }
-      const floor = floors[place];
-      if (floor !== undefined) service.forget(database, floor);
-      const promise = brokenPromise(service, database, promises);
-      if (promise !== null) return { kind: 'broke', number, promise };
-    }
-    return { kind: 'done', results };
+  #execute<State>(run: Run, read: (database: Database) => State): Done<State> | Mistake {
+    const outcome = this.#replica.execute(run, read);
+    if (outcome.kind !== 'endless') return outcome;
+    const order = run.order.slice(0, run.order.indexOf(outcome.number) + 1);
+    throw new ConvergenceError(describeMistake(this.#service.name, { ...run, order }, outcome));
   }
 }
 
-/** Returns, for each position, the least stamp of the later updates. The last floor exceeds every stamp. */
-function floorsOf(history: History, order: Order): string[] {
-  const floors: string[] = [];
-  let floor = '~';
-  for (const number of order.toReversed()) {
-    floors.push(floor);
-    const { stamp } = history[number] ?? { stamp: floor };
-    if (stamp < floor) floor = stamp;
-  }
-  return floors.reverse();
+function runsOf({ history, first, second, forgets = false, variations }: OrderPair): [Run, Run] {
+  const one = { history, order: first, migratesLast: true };
+  return [
+    one,
+    variations === undefined ? { history, order: second, forgets } : { ...one, variations },
+  ];
 }
 
-/** Counts all row changes since the state was loaded, even those that cancel out. */
-export const rowsChanged = (database: Database): number =>
-  database.get<{ rows: number }>('SELECT total_changes() AS rows')?.rows ?? 0;
+const isRepetition = ({ first, second, forgets = false }: OrderPair): boolean =>
+  !forgets && first.join() === second.join();
+
+/** The verdicts of `check` depend on the order, so they count only if the pair differs in its SQLite alone. */
+const countsChecks = ({ variations }: OrderPair): boolean =>
+  variations !== undefined && !changesTime(variations);
+
+const resultsOf = (pair: OrderPair, { results, verdicts }: Done<unknown>): readonly string[] =>
+  countsChecks(pair) ? [...results, ...verdicts] : results;
 
 /** The visible state, a line a row. */
 export const rowsOf = (service: Service, database: Database): string[] =>
@@ -191,25 +140,4 @@ function withoutOneOrCloser(pair: OrderPair): OrderPair[] {
     return [{ ...pair, second: swapped }];
   });
   return [...withoutOne(pair), ...closer];
-}
-
-/** Invariants that tests check after every update, keyed by description. `ask` runs a query on the current state. */
-export type Promises = Readonly<Record<string, (ask: never) => boolean>>;
-
-/** Returns the description of the first broken invariant, or null. */
-export function brokenPromise(service: Service, db: Database, promises: Promises): string | null {
-  const ask = (operation: string, args: unknown = {}, user = ''): unknown => {
-    const parsed = service.parse('query', operation, args, user);
-    return service.query(db, operation, parsed, user);
-  };
-  const broken = Object.entries(promises).find(([words, holds]) => {
-    try {
-      return !holds(ask as never);
-    } catch (cause) {
-      if (!(cause instanceof HearsayError)) throw cause;
-      const why = `cannot check whether "${words}" holds: ${cause.message}`;
-      throw new HearsayError('INVALID', why, { cause });
-    }
-  });
-  return broken?.[0] ?? null;
 }

@@ -1,0 +1,172 @@
+/** The convergence kit finds what differs between machines, and names the schema or statement. */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { SeededRandom } from '../../src/base/random.js';
+import { refuse, type Update } from '../../src/service/contract.js';
+import { convergenceProperty, type RandomUpdate } from '../../src/service/convergence/kit.js';
+import { defineService, type Service } from '../../src/service/define.js';
+import type { TableDefinitions } from '../../src/service/merged/definition.js';
+import { checkConvergence } from '../../src/testing.js';
+import { ProcessEnvironment } from '../../src/testing/environment.js';
+import { sourceOf } from './support.js';
+
+const INSERT = 'INSERT INTO sales VALUES (?, ?)';
+const FIRST_SHELF = 'SELECT name FROM shelves LIMIT 1';
+
+/** A till with the one update `sell`. */
+function till(update: Partial<Update>, tables: TableDefinitions = {}): Service {
+  const sell: Update = {
+    ...{ about: '', anonymous: true, ordering: 'causal', args: z.object({}) },
+    apply: (db, args, { id }) => void db.run(INSERT, [id, JSON.stringify(args)]),
+  };
+  return defineService({
+    ...{ name: 'till', version: 1, queries: {}, tables },
+    schema: {
+      causal: `CREATE TABLE sales (id TEXT PRIMARY KEY, note) WITHOUT ROWID;
+        CREATE TABLE shelves (name TEXT PRIMARY KEY) WITHOUT ROWID`,
+    },
+    seed: (db) => void db.run("INSERT INTO shelves VALUES ('a'), ('b')"),
+    updates: { sell: { ...sell, ...update } as Update },
+  });
+}
+
+/** A till that notes `value()` with each sale. */
+const noting = (value: () => string | number): Service =>
+  till({ apply: (db, _, { id }) => void db.run(INSERT, [id, value()]) });
+
+const running = (sql: string): Service =>
+  till({ apply: (db, _, { id }) => void db.run(sql, [id]) });
+
+const workload = (args: () => RandomUpdate['args'] = () => ({})) => ({
+  ...{ histories: 2, updates: 6, source: sourceOf({}) },
+  makeUpdate: () => ({ operation: 'sell', args: args() }),
+});
+
+const reportOn = (service: Service, args?: () => RandomUpdate['args']): Promise<string> =>
+  checkConvergence(service, workload(args)).then(
+    () => 'nothing found',
+    (error: Error) => `${error.name}: ${error.message}`,
+  );
+
+const putting = (column: z.ZodType, row: () => object = () => ({})): Service =>
+  till(
+    {
+      apply: (db, _, { id }) =>
+        void Reflect.apply(Reflect.get(db, 'put') as () => void, db, ['bills', { id, ...row() }]),
+    },
+    { bills: { key: { id: z.string() }, columns: { code: column } } },
+  );
+
+describe('checkConvergence, on what differs between replicas', () => {
+  let calls = 0;
+  const faults: Record<string, readonly [service: () => Service, ...words: string[]]> = {
+    'a select without an order': [
+      () =>
+        till({
+          apply: (db, _, { id }) =>
+            void db.run(INSERT, [id, db.get(FIRST_SHELF)?.['name'] ?? null]),
+        }),
+      'end in a different state when SQLite returns unordered rows in reverse\n  #',
+      `has another result:\n  ${FIRST_SHELF}\n  {"name":"a"}, then {"name":"b"}`,
+    ],
+    'a write from a select without an order': [
+      () => running(`INSERT INTO sales VALUES (?, (${FIRST_SHELF}))`),
+      'writes other rows:\n  INSERT INTO sales VALUES (?, (SELECT',
+    ],
+    'a check that depends on the order of rows': [
+      () =>
+        till({ check: (db) => (db.get(FIRST_SHELF)?.['name'] === 'a' ? undefined : refuse('no')) }),
+      'give different results when SQLite returns',
+      'the first difference is in check of #',
+    ],
+    'a function that the build for pages lacks': [
+      () => running("INSERT INTO sales VALUES (?, reverse('ab'))"),
+      'till, on the SQLite build for disk and PostgreSQL: apply of #',
+      'reverse',
+    ],
+    'a check that throws': [
+      () => till({ check: (db) => void db.get('SELECT nmae FROM shelves') }),
+      'check of #',
+      'no such column: nmae',
+    ],
+    'the time since the start of the process': [
+      () => noting(() => Math.floor(performance.now() / 86_400_000)),
+      'different state at a later time\n',
+      `passes other values to this statement`,
+      INSERT,
+    ],
+    'the local date': [
+      () => noting(() => new Date(Date.UTC(2026, 0, 1, 11)).getDate()),
+      'different state in the time zone UTC',
+    ],
+    "a counter in an argument's schema": [
+      () =>
+        till({
+          args: z.object({
+            n: z
+              .any()
+              .optional()
+              .transform(() => calls++),
+          }),
+        }),
+      'the schema of argument n of sell',
+    ],
+    "a counter in a column's schema": [
+      () =>
+        putting(
+          z.int().overwrite((n) => n + calls++),
+          () => ({ code: 1 }),
+        ),
+      'in the schema of bills.code',
+    ],
+  };
+  for (const [fault, [service, ...words]] of Object.entries(faults)) {
+    it(`finds ${fault}`, async () => {
+      const report = await reportOn(service());
+      for (const part of ['ConvergenceError', ...words]) expect(report).to.contain(part);
+    });
+  }
+
+  it('accepts a check that reads the clock, and leaves the clock and the time zone as they were', async () => {
+    const state = (): unknown[] => [
+      Date,
+      Date.now,
+      Reflect.get(performance, 'now'),
+      process.env['TZ'],
+      new Date(0).getHours(),
+    ];
+    const [before, untilMs] = [state(), Date.now() + 3_600_000];
+    const service = till({ check: () => (Date.now() < untilMs ? undefined : refuse('closed')) });
+    expect(await reportOn(service)).to.equal('nothing found');
+    expect(state()).to.deep.equal(before);
+  });
+
+  const ENDLESS =
+    'WITH RECURSIVE c (i) AS (SELECT 1 UNION ALL SELECT i FROM c) SELECT count(*) FROM c';
+  const endless: Record<string, Partial<Update>> = {
+    check: { check: (db) => void db.get(ENDLESS) },
+    apply: {
+      apply() {
+        for (;;);
+      },
+    },
+  };
+  for (const [stage, update] of Object.entries(endless)) {
+    it(`names an endless ${stage}`, async () => {
+      const [service, RealDate] = [till(update), Date];
+      const environment = await ProcessEnvironment.open([service], 400);
+      const database = environment.databaseFor(service, false);
+      expect(() =>
+        convergenceProperty(service, {
+          ...workload(),
+          database,
+          environment,
+          random: new SeededRandom(1),
+        }),
+      ).to.throw(`till: ${stage} of #1 does not end\n  #1 sell {}`);
+      environment.close();
+      expect(Date).to.equal(RealDate);
+    });
+  }
+});
