@@ -110,13 +110,24 @@ describe('checkConvergence, on what differs between replicas', () => {
               .transform(() => calls++),
           }),
         }),
-      'the schema of argument n of sell',
+      'a replica rejects the arguments of #',
+      'the schema of argument n of sell generates another value',
+    ],
+    "a local date in an argument's schema": [
+      () => till({ args: z.object({ day: z.int().default(() => new Date().getDate()) }) }),
+      'in the time zone UTC',
+      'the first difference is in the schema of argument day of sell',
+    ],
+    'a random id in apply': [
+      () => noting(() => crypto.randomUUID()),
+      'in the same order end in different states',
+      'passes other values to this statement',
     ],
     "a counter in a column's schema": [
       () =>
         putting(
-          z.int().overwrite((n) => n + calls++),
-          () => ({ code: 1 }),
+          z.int().overwrite((n) => (n === 7 ? calls++ : n)),
+          () => ({ code: 7 }),
         ),
       'in the schema of bills.code',
     ],
@@ -127,6 +138,24 @@ describe('checkConvergence, on what differs between replicas', () => {
       for (const part of ['ConvergenceError', ...words]) expect(report).to.contain(part);
     });
   }
+
+  it('accepts generated defaults, and the clock and Math.random in schemas and apply', async () => {
+    const args = z.object({
+      id: z.string().default(() => crypto.randomUUID()),
+      since: z.int().refine((ms) => ms <= Date.now() && ms > Date.now() - 60_000),
+      at: z.int().default(() => Date.now()),
+      cents: z.number().transform((euros) => euros * 100),
+    });
+    const service = till({
+      args,
+      apply(db, given, { id }) {
+        expect(given['cents']).to.equal(200);
+        db.run(INSERT, [id, JSON.stringify([given, new Date(), Math.random()])]);
+      },
+    });
+    const report = await reportOn(service, () => ({ since: Date.now(), cents: 2 }));
+    expect(report).to.equal('nothing found');
+  });
 
   it('accepts a check that reads the clock, and leaves the clock and the time zone as they were', async () => {
     const state = (): unknown[] => [

@@ -18,6 +18,11 @@ export interface HistoryUpdate {
   readonly user: string;
   readonly id: string;
   readonly stamp: string;
+  /**
+   * `Date` shows the stamp's time plus this. Random histories begin in 1970, so that a seed repeats their stamps, but
+   * schemas compare their arguments with the present. @default 0
+   */
+  readonly clockAheadMs?: number;
   /** Indexes of the update's transitive dependencies. A forced update also depends on all earlier forced updates. */
   readonly after: ReadonlySet<number>;
 }

@@ -10,6 +10,7 @@ import { assert } from '../../base/assert.js';
 import type { Random } from '../../base/random.js';
 import type { StateDatabase } from '../../ports/database.js';
 import type { Source } from '../../ports/source.js';
+import type { Arguments } from '../contract.js';
 import type { Service } from '../define.js';
 import { type MadeUpdate, type Order, randomHistory, randomOrder } from './history.js';
 import type { Promises } from './promises.js';
@@ -21,7 +22,7 @@ export { ConvergenceError };
 /** An update to test. The test chooses its session, stamp and dependencies. */
 export interface RandomUpdate {
   readonly operation: string;
-  /** The complete arguments, including those that a lookup would add. */
+  /** The complete arguments, including those that a lookup would add. Generated defaults may be omitted. */
   readonly args: Readonly<Record<string, unknown>>;
   /** @default no user */
   readonly user?: string;
@@ -79,9 +80,12 @@ export function convergenceProperty(service: Service, init: ConvergenceInit): Co
   let forced = 0;
   for (let count = 0; count < histories; count++) {
     const draws = random.child(`history ${count}`);
-    const history = randomHistory(draws, updates, () => {
+    const made = randomHistory(draws, updates, () => {
       return checked(init.earlier ?? service, service, init.makeUpdate(draws));
     });
+    // oxlint-disable-next-line no-restricted-globals -- `makeUpdate` may have read the real clock
+    const clockAheadMs = Date.now();
+    const history = made.map((update) => ({ ...update, clockAheadMs }));
     forced += history.filter(({ ordering }) => ordering === 'forced').length;
     const asMade: Order = [...history.keys()];
     // Repeating the original order exposes a nondeterministic `apply`.
@@ -116,7 +120,14 @@ function checked(
   const parsed = earlier.parse('update', operation, args, user);
   const ordering = earlier.orderingOf(operation);
   assert(ordering !== undefined, `${operation} was parsed, so it is an update`);
-  if (earlier === service) return { operation, ordering, user, args: parsed, sent: args };
+  const made = {
+    operation,
+    ordering,
+    user,
+    args: parsed,
+    sent: completed(earlier, operation, args, parsed),
+  };
+  if (earlier === service) return made;
   const { name, version } = service;
   const what = `${operation} of ${name} is not the same in versions ${earlier.version} and ${version}`;
   if (service.orderingOf(operation) !== ordering) {
@@ -132,5 +143,22 @@ function checked(
       `${what}: ${before} is read as ${now}; make new arguments optional, without a default`,
     );
   }
-  return { operation, ordering, user, args: parsed, sent: args };
+  return made;
+}
+
+/** Fills in generated values, as the front end does for an update with a lookup. Other arguments stay unparsed. */
+function completed(
+  service: Service,
+  operation: string,
+  given: Arguments,
+  parsed: Arguments,
+): Arguments {
+  const sent = { ...given };
+  if (!service.operations.some(({ name, hasLookup }) => name === operation && hasLookup))
+    return sent;
+  for (;;) {
+    const name = service.generatedArgument?.(operation, sent);
+    if (name === undefined || sent[name] === parsed[name]) return sent;
+    sent[name] = parsed[name];
+  }
 }

@@ -1,9 +1,12 @@
 /** Executes one order of updates as a replica would, from the initial state. */
 
+import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Database, StateDatabase } from '../../ports/database.js';
 import type { Source } from '../../ports/source.js';
+import type { Arguments } from '../contract.js';
 import type { Service } from '../define.js';
+import { atTime, restoreRealTime, timeOfStamp } from '../update-time.js';
 import type { Recorder } from './cause.js';
 import type { History, HistoryUpdate, Order } from './history.js';
 import { brokenPromise, type Promises } from './promises.js';
@@ -102,10 +105,14 @@ export class ModelReplica {
       const update = history[number];
       if (update === undefined) return false;
       mistake =
-        mistakeIn(progress, number, update) ?? this.#afterUpdate(progress, number, floors[place++]);
+        mistakeIn(progress, number, update) ??
+        this.#afterUpdate(progress, number, update, floors[place++]);
       return mistake === null;
     });
-    if (!isFinished) return { kind: 'endless', number, stage: progress.stage };
+    if (!isFinished) {
+      restoreRealTime();
+      return { kind: 'endless', number, stage: progress.stage };
+    }
     if (mistake !== null) return mistake;
     const last =
       service === this.#service
@@ -124,10 +131,16 @@ export class ModelReplica {
     return database;
   }
 
-  #afterUpdate(progress: Progress, number: number, floor: string | undefined): Mistake | null {
+  #afterUpdate(
+    progress: Progress,
+    number: number,
+    { clockAheadMs = 0 }: HistoryUpdate,
+    floor: string | undefined,
+  ): Mistake | null {
     const { service, database } = progress;
     progress.stage = 'forget';
-    if (floor !== undefined) service.forget(database, floor);
+    if (floor !== undefined)
+      atTime(clockAheadMs + timeOfStamp(floor), floor, () => service.forget(database, floor));
     if (service !== this.#service || !progress.runsQueries) return null;
     progress.stage = 'promises';
     const promise = brokenPromise(service, database, this.#promises);
@@ -138,30 +151,31 @@ export class ModelReplica {
 /** Parses, checks and applies one update. */
 function mistakeIn(progress: Progress, number: number, update: HistoryUpdate): Mistake | null {
   const { service, database, recorder } = progress;
-  const { operation, sent, user, id, stamp } = update;
+  const { operation, sent, user, id, stamp, clockAheadMs = 0 } = update;
   const context = { user, id, stamp };
-  const enter = (stage: Stage): Database => {
+  const during = <Result>(stage: Stage, work: (db: Database) => Result): Result => {
     progress.stage = stage;
-    return recorder?.watch(database, number, stage, service) ?? database;
+    const db = recorder?.watch(database, number, stage, service) ?? database;
+    const seed = stage === 'apply' ? `${id} ${stamp}` : id;
+    return atTime(clockAheadMs + timeOfStamp(stamp), seed, () => work(db));
   };
   try {
-    let { args } = update;
-    if (sent !== undefined) {
-      progress.stage = 'args';
-      args = service.parse('update', operation, structuredClone(sent), user);
-      recorder?.onArguments(number, args);
-    }
+    const args =
+      sent === undefined ? update.args : during('args', () => accepted(service, update, sent));
+    recorder?.onArguments(number, args);
     if (sent !== undefined && progress.runsQueries) {
       // A refused update is applied too: at a replica that lacks concurrent updates, its check may pass.
-      const isPassed = passes(() => service.check(enter('check'), operation, args, user));
+      const isPassed = during('check', (db) =>
+        passes(() => service.check(db, operation, args, user)),
+      );
       progress.verdicts.push(describeVerdict(number, isPassed));
     }
     if (update.ordering === 'causal') {
-      service.apply(enter('apply'), operation, args, context);
+      during('apply', (db) => service.apply(db, operation, args, context));
       return null;
     }
     const changes = rowsChanged(database);
-    const outcome = service.applyForced(enter('apply'), operation, args, context);
+    const outcome = during('apply', (db) => service.applyForced(db, operation, args, context));
     if (outcome.kind === 'refused' && rowsChanged(database) !== changes)
       return { kind: 'wrote', number, refusal: outcome.message };
     progress.results.push(describeResult(number, outcome));
@@ -169,6 +183,23 @@ function mistakeIn(progress: Progress, number: number, update: HistoryUpdate): M
   } catch (error) {
     return { kind: 'threw', number, stage: progress.stage, error };
   }
+}
+
+/** Parses arguments, and throws if a replica with peers would reject them. */
+function accepted(
+  service: Service,
+  { operation, user }: HistoryUpdate,
+  sent: Arguments,
+): Arguments {
+  const parsed = service.parse('update', operation, sent, user);
+  const name = service.generatedArgument?.(operation, sent);
+  assert(
+    name === undefined,
+    `the schema of argument ${name} of ${operation} generates another value at each replica: generate it in .default(() => …)`,
+  );
+  // A peer of an earlier version parses the logged arguments again.
+  service.parse('update', operation, parsed, user);
+  return parsed;
 }
 
 /** A `check` may also refuse by throwing a HearsayError, which reaches the client as it is. */

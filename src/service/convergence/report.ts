@@ -1,5 +1,6 @@
 /** Formats a counterexample so that a reader can follow it by hand. */
 
+import { thrownText } from '../../base/errors.js';
 import type { Decision } from '../define.js';
 import type { History, Order, OrderPair } from './history.js';
 import { type Variation, VARIATIONS } from './variation.js';
@@ -136,7 +137,7 @@ export function mistakeWords(mistake: Mistake): string {
   switch (mistake.kind) {
     case 'threw':
       return mistake.stage === 'args'
-        ? `a replica rejects the arguments of ${name}, which the front end has accepted: ${String(mistake.error)}`
+        ? `a replica rejects the arguments of ${name}: ${thrownText(mistake.error)}`
         : `${stageWords(mistake.stage, mistake.number)} throws, but must succeed in every state: ${String(mistake.error)}`;
     case 'endless':
       return `${stageWords(mistake.stage, mistake.number)} does not end`;
