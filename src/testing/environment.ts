@@ -46,9 +46,10 @@ export class ProcessEnvironment implements Environment {
   ): Promise<ProcessEnvironment> {
     const databases = new Map<Service, Builds>();
     for (const service of services) {
+      const options = { edition: service.edition, isInterruptible: true };
       databases.set(service, [
-        await openSqlDatabase({ isInterruptible: true }),
-        await openPagedDatabase(NO_STORE, undefined, undefined, true),
+        await openSqlDatabase(options),
+        await openPagedDatabase(NO_STORE, undefined, undefined, options),
       ]);
     }
     return new ProcessEnvironment(databases, limitMs);
