@@ -157,6 +157,26 @@ describe('checkConvergence, on what differs between replicas', () => {
     expect(report).to.equal('nothing found');
   });
 
+  it('opens both builds for the edition of each version', async () => {
+    const sell = { about: '', anonymous: true, ordering: 'causal', args: z.object({}) } as const;
+    const version = (changes: object): Service =>
+      defineService({
+        ...{
+          name: 'till',
+          version: 1,
+          queries: {},
+          tables: { sales: { key: { id: z.string() } } },
+        },
+        updates: { sell: { ...sell, apply: (db, _, { id }) => db.put('sales', { id }) } },
+        ...changes,
+      });
+    const [earlier, later] = [
+      version({}),
+      version({ version: 2, edition: 2, migrations: { 2: '' } }),
+    ];
+    expect(await checkConvergence(later, { ...workload(), earlier })).to.include({ updates: 12 });
+  });
+
   it('accepts a check that reads the clock, and leaves the clock and the time zone as they were', async () => {
     const state = (): unknown[] => [
       Date,

@@ -1,6 +1,6 @@
 /** Runs the statements of migrations, and refuses those whose result could differ between replicas. */
 
-import { assert, InvariantError } from '../../base/assert.js';
+import { assert } from '../../base/assert.js';
 import { thrownText } from '../../base/errors.js';
 import type { StateDatabase } from '../../ports/database.js';
 import type { Ordering } from '../contract.js';
@@ -24,6 +24,8 @@ const REPLICAS_TABLE = /^hearsay_/i;
 const NO_TABLE = /^no such table: (?:main\.)?(\w+), in SQL/i;
 /** Only RENAME COLUMN and DROP COLUMN put the name in double quotes. */
 const NO_COLUMN = /^no such column: "["'`[]?(\w+)["'`\]]?", in SQL/;
+
+class RefusedStatement extends Error {}
 
 /** Takes one database through all the versions that it lacks. */
 export class MigrationRun {
@@ -67,11 +69,11 @@ export class MigrationRun {
   #run(statement: string, isLast: boolean): TableChange[] {
     const db = this.#db;
     const refuse = (reason: string): never => {
-      throw new InvariantError(`it ${reason}, in SQL: ${statement}`);
+      throw new RefusedStatement(`it ${reason}, in SQL: ${statement}`);
     };
     const catalog = catalogOf(db);
     const program = programOf(db, statement, catalog);
-    const reason = differingIn(db, statement, new Map()) ?? violationIn(program);
+    const reason = differingIn(db, statement) ?? violationIn(program);
     if (reason !== undefined) refuse(reason);
     if (program.dropsColumn)
       for (const table of program.written.filter(isMerged)) this.#merged.dropIndexes(table);
@@ -131,7 +133,7 @@ export class MigrationRun {
     } catch (next) {
       // For a misspelled hand-written table, the first error is the helpful one.
       const isDeclared = table === undefined || this.#merged.declares(table);
-      if (next instanceof InvariantError && isDeclared) throw next;
+      if (next instanceof RefusedStatement && isDeclared) throw next;
       return this.#concernsSkippedVersion(statement, isLast, next);
     } finally {
       db.exec('ROLLBACK TO stand_in; RELEASE stand_in');

@@ -123,7 +123,7 @@ export class Migrations {
       work();
     } catch (cause) {
       throw new FatalError(
-        `the migration of ${this.#service} to version ${to} failed: ${thrownText(cause).replace('in SQL: EXPLAIN ', 'in SQL: ')}; the data are ` +
+        `the migration of ${this.#service} to version ${to} failed: ${thrownText(cause)}; the data are ` +
           'unchanged: fix the migration, then start again',
         { cause },
       );

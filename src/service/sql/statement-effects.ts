@@ -4,6 +4,7 @@
  */
 
 import type { Database } from '../../ports/database.js';
+import { explain, functionOf, type Instruction } from './program.js';
 
 export interface StoredColumn {
   /** In lower case. */
@@ -76,16 +77,6 @@ export interface Program {
   readonly createsVirtualTable: boolean;
 }
 
-/** One row of EXPLAIN (https://sqlite.org/opcode.html). */
-interface Instruction {
-  readonly opcode: string;
-  readonly p1: number;
-  readonly p2: number;
-  readonly p3: number;
-  readonly p4: string | null;
-  readonly p5: number;
-}
-
 /** With this flag, P2 is a register that will hold the root page of a new table or index. */
 const P2_IS_REGISTER = 0x10;
 
@@ -100,7 +91,7 @@ export function programOf(db: Database, statement: string, catalog: Catalog): Pr
     const stored = catalog.get(table?.root ?? '');
     return stored === undefined ? [] : [stored];
   };
-  const instructions = db.all<Instruction>(`EXPLAIN ${statement}`);
+  const instructions = explain(db, statement, []);
   const all = (...opcodes: string[]): Instruction[] =>
     instructions.filter(({ opcode }) => opcodes.includes(opcode));
   const opened = ({ p2, p3, p5 }: Instruction): StoredTable[] =>
@@ -114,7 +105,7 @@ export function programOf(db: Database, statement: string, catalog: Catalog): Pr
     used: [...all('OpenRead', 'ReopenIdx').flatMap(opened), ...written, ...destroyed],
     written,
     changesSchema: all('SetCookie').length > 0,
-    dropsColumn: all('Function').some(({ p4 }) => p4?.startsWith('sqlite_drop_column(')),
+    dropsColumn: instructions.some((step) => functionOf(step) === 'sqlite_drop_column'),
     createsVirtualTable: all('VCreate').length > 0,
   };
 }

@@ -324,25 +324,15 @@ class GuardedDatabase implements Database, Caller {
 }
 
 /** Explains why a migration statement could make replicas diverge, or returns undefined. */
-export function differingIn(
-  db: StatementDatabase,
-  sql: string,
-  tables: ServiceTables,
-): string | undefined {
+export function differingIn(db: StatementDatabase, sql: string): string | undefined {
   const unportable = db.edition === 2 ? unportableCallIn(callsIn(piecesOf(sql))) : undefined;
   if (unportable !== undefined) return unportable;
-  const owners = ownersOf(db);
-  const kinds = new Set<Ordering>();
   for (const step of explain(db, sql, [])) {
-    const { opcode, p2 } = step;
     const violation = unsettledCallOf(step);
     if (violation !== undefined) return violation;
     if (db.edition !== 2 && DATE_FUNCTIONS.has(functionOf(step))) return needsEdition2(step);
-    const isOpened = opcode === 'OpenRead' || opcode === 'OpenWrite';
-    const kind = isOpened ? tables.get(owners.get(p2) ?? '') : undefined;
-    if (kind !== undefined) kinds.add(kind);
   }
-  return kinds.size < 2 ? undefined : 'uses causal and forced tables in one statement';
+  return undefined;
 }
 
 /** Maps the root page of each table and index to its table. */
