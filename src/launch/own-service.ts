@@ -20,7 +20,7 @@ const MEMBERS: Readonly<
   Record<
     Exclude<
       keyof Service,
-      'edition' | 'generatedArgument' | 'schemaOf' | 'visibleStatements' | 'warnings'
+      'completeSchemaOf' | 'edition' | 'generatedArgument' | 'schemaOf' | 'visibleStatements' | 'warnings'
     >,
     string
   >

@@ -79,6 +79,8 @@ export interface Service {
   readonly settings: Readonly<Record<string, Setting>>;
   /** Returns an operation's arguments as JSON Schema. Absent if an older copy of the package defined the service. */
   schemaOf?(operation: string): Readonly<Record<string, unknown>> | undefined;
+  /** Like `schemaOf`, with the arguments that a lookup finds. Absent if an older copy defined the service. */
+  completeSchemaOf?(operation: string): Readonly<Record<string, unknown>> | undefined;
   /** Returns undefined if there is no update of this name. */
   orderingOf(operation: string): Ordering | undefined;
   /**
@@ -229,6 +231,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     settings,
 
     schemaOf: (operation) => (queries.get(operation) ?? updates.get(operation))?.given.jsonSchema,
+
+    completeSchemaOf: (operation) =>
+      (queries.get(operation) ?? updates.get(operation))?.complete.jsonSchema,
 
     orderingOf: (operation) => updates.get(operation)?.definition.ordering,
 
