@@ -124,9 +124,9 @@ const TABLE = {
   'runtime/system': { may: ['base', 'ports', 'node:crypto'] },
   // The replica and the front end never import each other, and what they share imports neither.
   server: { may: [...SERVER, 'flags'] },
-  'server/shared': { may: SERVER_ROOM },
+  'server/shared': { may: [...SERVER_ROOM, 'zod', 'fflate'] },
   'server/shared/adapters': { may: [...SERVER_ROOM, ...ADAPTERS, 'pino'] },
-  'server/replica': { may: [...SERVER_ROOM, 'replica', ...LAYERS] },
+  'server/replica': { may: [...SERVER_ROOM, 'zod', 'replica', ...LAYERS] },
   'server/replica/run': {
     may: [
       ...SERVER_ROOM,

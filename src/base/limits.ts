@@ -104,6 +104,10 @@ export const LIMITS = {
   newcomers: 64,
   /** Bytes a connection may send before its hello is accepted: a hello with a full timestamp, doubled. */
   helloBytes: 128 * 1024,
+  /** A service's signature, deflated. Three fit into a hello; a larger signature leaves its schemas out. */
+  signatureBytes: 16 * 1024,
+  /** Replicas whose signatures a process remembers: as many as a hello lists members. */
+  signedReplicas: 64,
   /** Header of one HTTP request: a session's timestamp in it may have all its entries, in both forms. */
   httpHeaderBytes: 64 * 1024,
   /** Body of one HTTP request. It fits the largest arguments with every character escaped. */

@@ -45,6 +45,20 @@ const cluster = z.object({
   schemaHash: text,
 });
 
+/** The operations of a service and their arguments, as deflated JSON (rules I). */
+const signature = z.custom<Uint8Array>(
+  (raw) => raw instanceof Uint8Array && raw.length <= LIMITS.signatureBytes,
+  'not a signature',
+);
+
+/** What other replicas ran at their latest known start. `signature` is an index, or null for an earlier release. */
+export const knownSignatures = z.object({
+  signatures: z.array(signature).max(LIMITS.signedReplicas),
+  replicas: z
+    .array(z.object({ id: memberId, boot: whole, version: whole, signature: whole.nullable() }))
+    .max(LIMITS.signedReplicas),
+});
+
 const argument = z.object({
   name: text,
   reads: z.enum(['string', 'json', 'text-or-json']),
@@ -89,6 +103,8 @@ const frontend = z.object({
   cluster,
   /** Clients build their help and forms from these descriptions. */
   operations: z.array(operation).max(256).readonly(),
+  /** Replicas get this in place of the operations. */
+  signature: signature.optional(),
   /** The front end understands `applied`. */
   stamps: z.boolean().optional(),
   /** The front end understands `follow`. */
@@ -123,6 +139,8 @@ const replica = z.object({
   versions,
   /** The sender asks to become a member, in addition or in place of a dead member of its name. */
   joins: z.enum(['add', 'replace']).nullable(),
+  signature: signature.optional(),
+  known: knownSignatures.optional(),
   /** An index into the frame's table of timestamps. */
   replicaTimestamp: whole,
 });
@@ -146,6 +164,7 @@ const joiner = z.object({
 type HelloOf<Body> = Readonly<{ kind: 'hello' } & Body>;
 
 export type ClusterIdentity = Readonly<z.output<typeof cluster>>;
+export type KnownSignatures = Readonly<z.output<typeof knownSignatures>>;
 export type ClientHello = HelloOf<z.output<typeof client>>;
 export type FrontendHello = HelloOf<z.output<typeof frontend>>;
 export type JoinerHello = HelloOf<z.output<typeof joiner>>;

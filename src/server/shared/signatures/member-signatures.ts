@@ -1,0 +1,90 @@
+/**
+ * The latest signature that a process knows of each replica. A replica's hello passes on what that replica knows, so
+ * a new process also learns of members that are down (rules I).
+ */
+
+import { type MemberId, nameOf } from '../../../base/ids.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { Member } from '../../../log/membership.js';
+import type { KnownSignatures, ReplicaHello } from '../../../wire/hello-messages.js';
+import { decodeSignature, type Signature } from './signature.js';
+
+/** What one start of a replica ran. */
+export interface Sighting {
+  readonly boot: number;
+  readonly version: number;
+  /** Null for an earlier release, which sends none. */
+  readonly signature: Signature | null;
+}
+
+export class MemberSignatures {
+  readonly #own: Signature;
+  readonly #sightings = new Map<MemberId, Sighting>();
+
+  constructor(own: Signature) {
+    this.#own = own;
+  }
+
+  /** Whether every known replica has this process's signature. */
+  get areEqual(): boolean {
+    return [...this.#sightings.values()].every(({ signature }) => signature === this.#own);
+  }
+
+  /** Changes with what the replicas run, and not with a mere restart. */
+  get summary(): string[] {
+    return [...this.#sightings]
+      .map(([id, { version, signature }]) => `${id} ${version} ${signature?.digest}`)
+      .sort();
+  }
+
+  /** A forming cluster knows its members by name alone. */
+  of({ name, id }: Pick<Member, 'name' | 'id'>): Sighting | undefined {
+    if (id !== null) return this.#sightings.get(id);
+    return [...this.#sightings].findLast(([known]) => nameOf(known) === name)?.[1];
+  }
+
+  /** Learns from a replica's hello, and returns that replica's own signature. */
+  onHello({ memberId, boot, cluster, signature: bytes, known }: ReplicaHello): Signature | null {
+    if (known !== undefined) this.merge(known);
+    const signature = decodeSignature(bytes, this.#own);
+    this.#note(memberId, { boot: boot.number, version: cluster.serviceVersion[1], signature });
+    return signature;
+  }
+
+  merge({ signatures, replicas }: KnownSignatures): void {
+    const decoded = signatures.map((bytes) => decodeSignature(bytes, this.#own));
+    for (const { id, boot, version, signature: index } of replicas) {
+      if (boot <= (this.#sightings.get(id)?.boot ?? 0)) continue;
+      this.#note(id, { boot, version, signature: decoded[index ?? -1] ?? null });
+    }
+  }
+
+  #note(id: MemberId, sighting: Sighting): void {
+    const sightings = this.#sightings;
+    if (sighting.boot < (sightings.get(id)?.boot ?? 0)) return;
+    sightings.delete(id);
+    sightings.set(id, sighting);
+    const [oldest = id] = sightings.keys();
+    if (sightings.size > LIMITS.signedReplicas) sightings.delete(oldest);
+  }
+
+  forget(isGone: (id: MemberId) => boolean): void {
+    for (const id of this.#sightings.keys()) if (isGone(id)) this.#sightings.delete(id);
+  }
+
+  /** Lists the sightings with at most `most` distinct signatures. The oldest versions matter most. */
+  list(most = Number.POSITIVE_INFINITY): KnownSignatures {
+    const indexes = new Map<string, number>();
+    const signatures: Uint8Array[] = [];
+    const replicas: KnownSignatures['replicas'][number][] = [];
+    const sorted = [...this.#sightings].sort(([, one], [, other]) => one.version - other.version);
+    for (const [id, { boot, version, signature }] of sorted) {
+      if (signature !== null && !indexes.has(signature.digest)) {
+        if (signatures.length === most) continue;
+        indexes.set(signature.digest, signatures.push(signature.bytes) - 1);
+      }
+      replicas.push({ id, boot, version, signature: indexes.get(signature?.digest ?? '') ?? null });
+    }
+    return { signatures, replicas };
+  }
+}

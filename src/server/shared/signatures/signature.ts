@@ -1,0 +1,192 @@
+/**
+ * The signature of a service: its version, its edition, and the kind and arguments of each operation. Hellos carry
+ * it, so that a process can tell which requests another process can run (rules I).
+ */
+
+import { deflateSync, inflateSync } from 'fflate';
+import * as z from 'zod';
+import { digestOf } from '../../../base/digest.js';
+import { HearsayError } from '../../../base/errors.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { OperationDescription } from '../../../base/operation-description.js';
+import type { Service } from '../../../service/define.js';
+import { misfit, SCHEMA, type Schema, shortfall } from './schema.js';
+
+const CONTENT = z.object({
+  version: z.int(),
+  edition: z.int(),
+  operations: z.array(z.object({ name: z.string(), kind: z.string(), args: SCHEMA })),
+});
+
+type Content = z.output<typeof CONTENT>;
+
+interface Operation {
+  /** `query`, `causal` or `forced`. */
+  readonly kind: string;
+  readonly args: Schema;
+  /** Equal for equal operations. */
+  readonly text: string;
+}
+
+export interface Signature {
+  readonly version: number;
+  readonly edition: number;
+  readonly operations: ReadonlyMap<string, Operation>;
+  /** Equal for equal signatures. */
+  readonly digest: string;
+  /** The form in hellos and on disk: JSON, deflated. */
+  readonly bytes: Uint8Array;
+}
+
+/** A request, or the body of an update. */
+export interface Call {
+  readonly operation: string;
+  readonly args: unknown;
+}
+
+const DIGEST_LENGTH = 12;
+
+const signatures = new WeakMap<Service, Signature>();
+
+/** Returns the signature of a service. If the schemas do not fit into a hello, it has only names. */
+export function signatureOf(service: Service): Signature {
+  const { version, operations } = service;
+  const { edition = 1 } = service as { readonly edition?: number };
+  const made = (argsOf: (operation: OperationDescription) => unknown): Signature | null =>
+    encode(version, edition, operations, argsOf);
+  const signature =
+    signatures.get(service) ??
+    made((each) => service.completeSchemaOf?.(each.name) ?? givenSchemaOf(service, each)) ??
+    made(namesOf) ??
+    made(() => ({})) ??
+    fromContent({ version, edition, operations: [] });
+  signatures.set(service, signature);
+  return signature;
+}
+
+/** A service from an older copy of the package does not describe what its lookups find. */
+function givenSchemaOf(service: Service, operation: OperationDescription): unknown {
+  const schema = service.schemaOf?.(operation.name) ?? namesOf(operation);
+  return operation.hasLookup ? { ...schema, additionalProperties: {} } : schema;
+}
+
+/** Returns as much of a signature as the front end of an earlier release lists: operations and names of arguments. */
+export const outlineOf = (
+  version: number,
+  operations: readonly OperationDescription[],
+): Signature | null => encode(version, 1, operations, namesOf);
+
+const namesOf = (operation: OperationDescription): Schema => ({
+  properties: Object.fromEntries(operation.arguments.map(({ name }) => [name, {}])),
+  ...(operation.hasLookup ? { additionalProperties: {} } : {}),
+});
+
+/** Returns null if the signature is too large for a hello. */
+function encode(
+  version: number,
+  edition: number,
+  described: readonly OperationDescription[],
+  argsOf: (operation: OperationDescription) => unknown,
+): Signature | null {
+  const operations = described
+    .map((each) => ({
+      name: each.name,
+      kind: each.ordering ?? 'query',
+      args: SCHEMA.parse(argsOf(each)),
+    }))
+    .sort((one, other) => (one.name < other.name ? -1 : 1));
+  const content = { version, edition, operations };
+  if (textOf(content).length > LIMITS.messageBytes) return null;
+  const signature = fromContent(content);
+  return signature.bytes.length <= LIMITS.signatureBytes ? signature : null;
+}
+
+const textOf = (content: Content): Uint8Array => new TextEncoder().encode(JSON.stringify(content));
+
+function fromContent(content: Content, bytes?: Uint8Array): Signature {
+  const text = textOf(content);
+  const operations = content.operations.map(({ name, ...operation }): [string, Operation] => [
+    name,
+    { ...operation, text: JSON.stringify(operation) },
+  ]);
+  return {
+    version: content.version,
+    edition: content.edition,
+    operations: new Map(operations),
+    digest: digestOf(text).slice(0, DIGEST_LENGTH),
+    bytes: bytes ?? deflateSync(text),
+  };
+}
+
+/** Returns null if the signature is absent or unreadable, and `own` itself if the two are equal. */
+export function decodeSignature(bytes: Uint8Array | undefined, own: Signature): Signature | null {
+  if (bytes === undefined) return null;
+  const isSame = bytes.length === own.bytes.length && bytes.every((x, at) => x === own.bytes[at]);
+  if (isSame) return own;
+  try {
+    const text = inflateSync(bytes, { out: new Uint8Array(LIMITS.messageBytes) });
+    const content = CONTENT.parse(JSON.parse(new TextDecoder().decode(text)));
+    // The copy frees the frame that the bytes came in.
+    const signature = fromContent(content, Uint8Array.from(bytes));
+    return signature.digest === own.digest ? own : signature;
+  } catch {
+    return null;
+  }
+}
+
+/**
+ * Names what `target` cannot run of a call that `reference` has accepted, such as `sell with the argument discount`.
+ * Returns null if `target` can run the call.
+ */
+export function obstacle(target: Signature, reference: Signature, call: Call): string | null {
+  const wanted = reference.operations.get(call.operation);
+  if (wanted === undefined || target === reference) return null;
+  const found = target.operations.get(call.operation);
+  if (found === undefined) return call.operation;
+  if (found.text === wanted.text) return null;
+  if (found.kind !== wanted.kind) return `${call.operation} as ${wordsFor(wanted)}`;
+  const part = misfit(found.args, wanted.args, call.args);
+  return part === null ? null : `${call.operation} with ${part}`;
+}
+
+const wordsFor = ({ kind }: Operation): string =>
+  kind === 'query' ? 'a query' : `a ${kind} update`;
+
+/** Whether `reference` can run a request that `target` cannot. A request that both would reject is simply invalid. */
+export function isOnlyFor(reference: Signature, target: Signature, request: Call): boolean {
+  if (obstacle(target, reference, request) === null) return false;
+  return obstacle(reference, target, request) === null;
+}
+
+/** Whether this process's own service accepts a request. */
+export function isValid(
+  service: Service,
+  kind: OperationDescription['kind'],
+  { operation, args, user }: Call & { readonly user: string },
+): boolean {
+  try {
+    service.parse(kind, operation, args, user);
+    return true;
+  } catch (error) {
+    if (error instanceof HearsayError) return false;
+    throw error;
+  }
+}
+
+/** Names an operation, argument or value that `reference` has and `target` lacks; null if none is evident. */
+export function missingPart(target: Signature, reference: Signature): string | null {
+  for (const [name, wanted] of reference.operations) {
+    const found = target.operations.get(name);
+    if (found?.kind !== wanted.kind) return `${name} as ${wordsFor(wanted)}`;
+    const part = found.text === wanted.text ? null : shortfall(found.args, wanted.args);
+    if (part !== null) return `${name} with ${part}`;
+  }
+  return null;
+}
+
+/** The versions of a process, as `hearsay status` shows them. */
+export interface ProcessVersions {
+  readonly serviceVersion: number;
+  readonly serviceDigest: string | null;
+  readonly protocol: number | null;
+}
