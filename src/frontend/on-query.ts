@@ -19,6 +19,7 @@ import type {
   Declined,
   Query,
 } from '../wire/messages.js';
+import { versionRefusal } from './older-replicas.js';
 import { primaryOf, startForced } from './on-forced.js';
 import { startUpdate } from './on-update.js';
 import { awaited, candidates, countNearer, forgiveDeclined, isSilent } from './routing.js';
@@ -117,6 +118,8 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   }
   const missing = stillWanted(turn, pending) - awaited(state, pending, nowMs);
   if (missing > 0) askMore(turn, pending, missing);
+  const refusal = versionRefusal(turn, pending);
+  if (refusal !== null) return fail(turn, pending, 'VERSION', refusal, true);
   // No replica is left to ask, so `auto` falls back to a causal answer.
   if (
     level === 'auto' &&
@@ -358,8 +361,8 @@ export function onQueryDeclined(
   if (message.requestId === pending.requestIds.at(-1)) pending.outstanding.delete(replica.name);
   pending.declined.set(replica.name, message);
   if (invalidCheckOf(pending) !== undefined) return advanceQuery(turn, pending);
-  // Every replica would reject this query in the same way.
-  if (!ERROR_CODES[message.code].retriable) {
+  // Every replica would reject this query in the same way, unless that replica runs a newer service.
+  if (!ERROR_CODES[message.code].retriable && message.code !== 'VERSION') {
     return fail(turn, pending, message.code, message.message, true);
   }
   advanceQuery(turn, pending);

@@ -123,7 +123,10 @@ export function noteDeclined(
 export function refuseIfAllDid(turn: Turn, pending: PendingUpdate | PendingForced): void {
   if (pending.unknown || pending.outstanding.size > 0) return;
   const refusals = [...pending.declined.values()];
-  const first = refusals.find(({ code }) => !ERROR_CODES[code].retriable);
+  // An older replica may call an update invalid that only waits for an upgrade (rules I).
+  const first =
+    refusals.find(({ code }) => code === 'VERSION') ??
+    refusals.find(({ code }) => !ERROR_CODES[code].retriable);
   if (first === undefined || pending.declined.size < pending.tried.size) return;
   const isCertain =
     !pending.doubtful &&
