@@ -19,8 +19,8 @@ export class FrontendHost extends Host {
   }
 
   async start(): Promise<void> {
-    const { name } = this;
-    const { random, service, outside, members, discoveryOf, trace } = this.surroundings;
+    const { name, service } = this;
+    const { random, outside, members, discoveryOf, trace } = this.surroundings;
     const { transportOf, keepConnected, sinkOf } = this.surroundings;
     const scheduler = this.begin();
     const transport = transportOf(name);

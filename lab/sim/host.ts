@@ -39,6 +39,8 @@ export interface Surroundings {
 
 export abstract class Host {
   readonly name: Name;
+  /** The service of its next start. */
+  service: Service;
   protected readonly surroundings: Surroundings;
   #scheduler: HostScheduler | null = null;
   #wallOffsetMs = 0;
@@ -49,6 +51,7 @@ export abstract class Host {
   constructor(surroundings: Surroundings, name: Name) {
     this.surroundings = surroundings;
     this.name = name;
+    this.service = surroundings.service;
   }
 
   /** A process lives here, starting or running, frozen or not. */

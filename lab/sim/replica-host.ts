@@ -93,6 +93,11 @@ export class ReplicaHost extends Host {
     return this.#process?.life?.driver ?? null;
   }
 
+  /** Whether the process would stay ready once its patience at the start is over, and what it waits for. */
+  get readiness(): Pick<ReplicaLife, 'isOfUse' | 'waitsFor'> | null {
+    return this.#process?.life ?? null;
+  }
+
   get database(): StateDatabase | null {
     return this.driver === null ? null : (this.#process?.databases.at(-1) ?? null);
   }
@@ -131,8 +136,8 @@ export class ReplicaHost extends Host {
    */
   async start(): Promise<void> {
     assert(!this.isUp, `${this.name} runs already`);
-    const { service, trace, transportOf, keepConnected, sinkOf } = this.surroundings;
-    const { name, replica, versions } = this;
+    const { trace, transportOf, keepConnected, sinkOf } = this.surroundings;
+    const { name, replica, service, versions } = this;
     const { tuning, snapshotEvery } = this.#init;
     const scheduler = this.begin();
     let onDeath = (): void => {};
@@ -261,7 +266,7 @@ export class ReplicaHost extends Host {
 
   stateHash(): string | null {
     const { database } = this;
-    return database === null ? null : this.surroundings.service.stateHash(database);
+    return database === null ? null : this.service.stateHash(database);
   }
 
   #cluster(scheduler: Scheduler): WantedCluster {
@@ -285,7 +290,7 @@ export class ReplicaHost extends Host {
     const { initialState } = this.#init;
     if (initialState !== null) return { stateHash: 'simulated', database: initialState };
     const initial = await this.#init.openDatabase();
-    this.surroundings.service.createTables(initial);
+    this.service.createTables(initial);
     const database = initial.export();
     initial.close();
     return { stateHash: 'simulated', database };

@@ -7,7 +7,7 @@
 interface ErrorRule {
   /** The operation certainly had no effect and will have none. */
   readonly definite: boolean;
-  /** Sending the same request again, unchanged, may succeed. */
+  /** Sending the same request again, unchanged, may succeed soon, so clients and front ends retry by themselves. */
   readonly retriable: boolean;
   /** Exit status of the command line. */
   readonly exitStatus: 1 | 2 | 3 | 4;
@@ -36,6 +36,10 @@ export const ERROR_CODES = {
 
 export type ErrorCode = keyof typeof ERROR_CODES;
 
+/** A request that failed with VERSION succeeds after an upgrade. That takes too long to wait for, so the caller retries. */
+export const mayRetryRequest = (code: ErrorCode): boolean =>
+  code === 'VERSION' || ERROR_CODES[code].retriable;
+
 /** An error that names its cause and remedy. Programs should test `code`, which is stable; the message may change. */
 export class HearsayError extends Error {
   override readonly name = 'HearsayError';
@@ -53,6 +57,7 @@ export class HearsayError extends Error {
     options: {
       cause?: unknown;
       definite?: boolean;
+      retriable?: boolean;
       timestamp?: Readonly<Record<string, number>>;
     } = {},
   ) {
@@ -64,7 +69,7 @@ export class HearsayError extends Error {
     if (isFromLoad) Reflect.set(Error, 'stackTraceLimit', limit);
     this.code = code;
     this.definite = options.definite ?? ERROR_CODES[code].definite;
-    this.retriable = ERROR_CODES[code].retriable;
+    this.retriable = options.retriable ?? ERROR_CODES[code].retriable;
     this.timestamp = options.timestamp ?? null;
   }
 

@@ -104,7 +104,17 @@ export interface UpdateResult<Result = unknown> {
   readonly repeated?: boolean;
 }
 
-export interface MemberStatus {
+/** The versions of a process. They are absent if no reachable process knows them. */
+export interface ProcessVersions {
+  /** The `version` of the service. A member that cannot be reached shows what it ran last. */
+  readonly serviceVersion?: number;
+  /** Differs if the service's version, edition, operations or arguments differ. Null for an earlier release. */
+  readonly serviceDigest?: string | null;
+  /** The highest protocol version that the process speaks. */
+  readonly protocol?: number | null;
+}
+
+export interface MemberStatus extends ProcessVersions {
   readonly name: string;
   /** Member id, origin, process id and so on are null while the member cannot be reached. */
   readonly id: string | null;
@@ -154,7 +164,8 @@ export interface MemberStatus {
   readonly awaited?: readonly string[];
   /** Members at equal positions must have equal state hashes. */
   readonly statePosition?: string;
-  readonly serviceVersion?: number;
+  /** Members whose service has another `edition`. */
+  readonly editionDiffersFrom?: readonly string[];
   /** The member from which this replica is about to be rebuilt, or null. */
   readonly rebuildsFrom?: string | null;
 }
@@ -174,12 +185,12 @@ export interface ClusterStatus {
   readonly view: { readonly n: number; readonly owner: string } | null;
   readonly members: readonly MemberStatus[];
   /** All known front ends. Only the front end that answered has a process id. */
-  readonly frontends: readonly {
+  readonly frontends: readonly (ProcessVersions & {
     readonly name: string;
     readonly address: string;
     readonly pid: number | null;
     readonly zone?: string | null;
-  }[];
+  })[];
 }
 
 /** The injected faults that are in effect in a local cluster. */

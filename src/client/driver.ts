@@ -5,7 +5,7 @@
  */
 
 import { unreachable } from '../base/assert.js';
-import { HearsayError } from '../base/errors.js';
+import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { Random } from '../base/random.js';
@@ -511,7 +511,8 @@ export class SessionClient implements PageClient, BackupClient {
       case 'failed': {
         const { code, message, definite, timestamp } = effect.error;
         const place = timestamp === undefined ? {} : { timestamp: timestamp.toJSON() };
-        const error = new HearsayError(code, message, { definite, ...place });
+        const retriable = mayRetryRequest(code);
+        const error = new HearsayError(code, message, { definite, retriable, ...place });
         const reject = (): void => void this.#calls.end(effect.call, error);
         // Node tracks a promise that is rejected before its caller awaits it, which makes each refusal slow.
         return code === 'OVERLOADED' ? void onceAwaited(reject) : reject();

@@ -83,6 +83,11 @@ function expectCopyable(replica: MemberStatus, donor: MemberStatus): void {
     const cause = `${donor.name} runs version ${donor.serviceVersion} of the service`;
     throw new HearsayError('REFUSED', `${cause}; upgrade ${replica.name} first`);
   }
+  const digests = new Set([replica.serviceDigest ?? null, donor.serviceDigest ?? null]);
+  if (donor.serviceVersion === replica.serviceVersion && digests.size > 1 && !digests.has(null)) {
+    const cause = `${donor.name} and ${replica.name} run different code of the service`;
+    throw new HearsayError('REFUSED', `${cause}; finish the upgrade first`);
+  }
 }
 
 /** Returns null while the front end is away: the rebuild does not depend on it. */

@@ -1,5 +1,6 @@
 /** Events are the input of `step`: all that can happen to a replica, each with the time at which it happens. */
 
+import type { ErrorCode } from '../base/errors.js';
 import type { MemberId, Name, Origin } from '../base/ids.js';
 import type { LogRecord, UpdateBody } from '../log/record.js';
 import type { ForcedResult } from '../log/results-table.js';
@@ -62,6 +63,12 @@ export type Counterpart =
       readonly replicaTimestamp: VectorTimestamp;
     };
 
+/** Why an update must not enter a log: the quota (rule A18), or a member's version (rules I). */
+export interface Objection {
+  readonly code: ErrorCode;
+  readonly message: string;
+}
+
 export type ReplicaEvent = {
   /** Monotonic milliseconds: only differences mean anything. */
   readonly nowMs: number;
@@ -76,8 +83,8 @@ export type ReplicaEvent = {
       /** The request's body, its arguments checked by the service and its digest computed here. */
       readonly body: UpdateBody;
       readonly ordering: 'causal' | 'forced';
-      /** Why the quota refuses the update, unless it was accepted before (rule A18). */
-      readonly overQuota?: string | undefined;
+      /** Declines the update, unless the update was accepted before. */
+      readonly objection?: Objection | undefined;
       /** This replica's wall clock, for the test of stamps ahead of it (rule A8). */
       readonly wallMs: number;
     }
@@ -87,7 +94,7 @@ export type ReplicaEvent = {
       readonly link: LinkId;
       readonly request: Forward;
       readonly body: UpdateBody;
-      readonly overQuota?: string | undefined;
+      readonly objection?: Objection | undefined;
       readonly wallMs: number;
     }
   | { readonly kind: 'message'; readonly link: LinkId; readonly message: CoreMessage }

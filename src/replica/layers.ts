@@ -88,13 +88,13 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
     case 'round-trip':
       return onRoundTrip(turn, event.link, event.roundTripMs);
     case 'update': {
-      const { link, request, body, overQuota, wallMs } = event;
+      const { link, request, body, objection, wallMs } = event;
       if (!isTaken(turn, link, request.requestId, 'update')) return;
       const update = {
         link,
         request,
         body,
-        overQuota,
+        objection,
         wallMs,
         deadlineMs: nowMs + request.timeoutMs,
       };
@@ -102,9 +102,9 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       return event.ordering === 'causal' ? onUpdate(turn, update) : onForcedRequest(turn, update);
     }
     case 'forward': {
-      const { link, request, body, overQuota, wallMs } = event;
+      const { link, request, body, objection, wallMs } = event;
       const deadlineMs = nowMs + request.timeoutMs;
-      return onForcedRequest(turn, { link, request, body, overQuota, wallMs, deadlineMs });
+      return onForcedRequest(turn, { link, request, body, objection, wallMs, deadlineMs });
     }
     case 'message':
       return onMessage(turn, event);

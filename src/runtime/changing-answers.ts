@@ -4,7 +4,7 @@
  * monotonic reads.
  */
 
-import { HearsayError } from '../base/errors.js';
+import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import { POLL_MS, QueryPace } from './query-pace.js';
 
@@ -96,7 +96,8 @@ export class ChangingAnswers<Answer extends { readonly value: unknown }>
         this.#last = text;
         return answer;
       } catch (error) {
-        const mayPass = this.#last !== null && error instanceof HearsayError && error.retriable;
+        const mayPass =
+          this.#last !== null && error instanceof HearsayError && mayRetryRequest(error.code);
         if (!mayPass && !this.#isOver) {
           this.#end();
           throw error;

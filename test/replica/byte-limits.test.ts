@@ -114,7 +114,7 @@ describe('an update over the quota (A18)', () => {
       request: updateOf(body(n), { prev }),
       body: body(n),
       ordering: 'causal',
-      overQuota: 'full',
+      objection: { code: 'TOO_LARGE', message: 'full' },
       wallMs: WALL_MS,
     });
 

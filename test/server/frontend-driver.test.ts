@@ -1,6 +1,7 @@
 /** A front end and its cluster: finding replicas, following changes of the members, telling clients. */
 
 import { expect } from 'chai';
+import { NEWEST_PROTOCOL } from '../../src/wire/versions.js';
 import type { Name } from '../../src/base/ids.js';
 import { FrontDoor } from '../../src/server/replica/life/front-door.js';
 import { configurationOf } from './fake-replica.js';
@@ -191,8 +192,13 @@ describe('a front end and its cluster', () => {
       'rm-1 ACTIVE',
       'rm-5 UNREACHABLE',
     ]);
+    const versions = {
+      serviceVersion: 1,
+      serviceDigest: frontends[0]?.serviceDigest,
+      protocol: NEWEST_PROTOCOL,
+    };
     expect(frontends).to.deep.equal([
-      { name: 'fe-1', address: 'fe-1:7100', pid: 7, zone: null },
+      { name: 'fe-1', address: 'fe-1:7100', pid: 7, zone: null, ...versions },
       { name: 'fe-2', address: 'fe-2:7100', pid: null, zone: null },
     ]);
   });

@@ -29,6 +29,7 @@ class Lookups {
     this.lookups = new FrontendLookups({
       service: { lookUp },
       outside: OUTSIDE,
+      explain: (_, error) => error,
       scheduler: this.scheduler,
       send: (link, message) => this.sent.push([link, message]),
     });

@@ -25,7 +25,7 @@ describe('the quota (A18)', () => {
     const quota = new Quota({ name: 'rm-1', bytes: 1000, service, sink: { say: () => {} } });
     const accepted = [1000, 1000, 1000, 999, 1000].map((usedBytes) => {
       service.usedBytes = usedBytes;
-      return quota.refusalOf(body(1)) === undefined;
+      return quota.objectionTo(body(1)) === undefined;
     });
     expect(accepted).to.deep.equal([true, true, false, true, true]);
   });
@@ -48,7 +48,7 @@ describe('the quota (A18)', () => {
         service,
         sink: { say: (_, text) => void said.push(text) },
       });
-      for (const n of [1, 2]) expect(quota.refusalOf(body(n)) === undefined).to.equal(isAccepted);
+      for (const n of [1, 2]) expect(quota.objectionTo(body(n)) === undefined).to.equal(isAccepted);
       expect(said).to.have.length(warnings);
     });
   }

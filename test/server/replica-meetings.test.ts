@@ -43,6 +43,7 @@ describe('meetings of a replica whose members are lost', () => {
         initialHash: 'h',
         listed: [],
         address: () => 'rm-1:7200',
+        signatures: () => ({}),
       },
       links: new Links({
         onHello: () => null,

@@ -30,6 +30,7 @@ export function statusTable(service: string, status: ClusterStatus): string {
     '',
     ...aligned(rows),
     ...siteLines(status),
+    ...versionLines(status),
     ...waits(members),
     ...failures(members),
     ...absenceNotes(members),
@@ -60,6 +61,24 @@ function siteLines({ members, frontends }: ClusterStatus): string[] {
     ]),
   ];
   return ['', ...aligned(rows)];
+}
+
+/** Lists the processes by the versions that they run. An upgrade is complete when one line remains. */
+function versionLines({ members, frontends }: ClusterStatus): string[] {
+  const groups = new Map<string, string[]>();
+  for (const { name, serviceVersion, serviceDigest, protocol } of [...members, ...frontends]) {
+    const code = serviceDigest?.slice(0, HASH_SHOWN) ?? 'earlier release';
+    const versions =
+      serviceVersion === undefined
+        ? 'unknown version'
+        : `service version ${serviceVersion} (${code}), protocol ${protocol ?? '-'}`;
+    groups.set(versions, [...(groups.get(versions) ?? []), name]);
+  }
+  if (groups.size === 1 && groups.has('unknown version')) return [];
+  // Scripts find a process by its name, so names are repeated only while they matter.
+  const listOf = (names: string[]): string =>
+    groups.size === 1 ? 'all processes' : names.join(', ');
+  return ['', ...[...groups].map(([versions, names]) => `${versions}: ${listOf(names)}`)];
 }
 
 function failures(members: readonly MemberStatus[]): string[] {

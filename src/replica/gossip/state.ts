@@ -29,7 +29,7 @@ import type { Ballot } from '../../timestamp/ballot.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import { TimestampBuilder, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { MemberAddress, Query, Update } from '../../wire/messages.js';
-import type { LinkId } from '../events.js';
+import type { LinkId, Objection } from '../events.js';
 import type { ReplicaIdentity, ReplicaTuning } from '../identity.js';
 
 /** Another member, whether or not it can be reached now. */
@@ -91,7 +91,7 @@ export type WaitingRequest = {
       readonly kind: 'update';
       readonly request: Update;
       readonly body: UpdateBody;
-      readonly overQuota?: string | undefined;
+      readonly objection?: Objection | undefined;
       readonly wallMs: number;
     }
   | { readonly kind: 'query'; readonly request: Query }

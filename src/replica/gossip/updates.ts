@@ -15,7 +15,7 @@ import {
 } from '../../log/record.js';
 import type { HeldUpdate } from '../../log/update-log.js';
 import type { Acknowledged, Update } from '../../wire/messages.js';
-import type { LinkId } from '../events.js';
+import type { LinkId, Objection } from '../events.js';
 import { trustedTime } from './clocks.js';
 import { whyLogIsFull } from './collect.js';
 import { floorAheadMs, stampToExceed } from './horizon.js';
@@ -28,14 +28,14 @@ export interface UpdateRequest {
   readonly link: LinkId;
   readonly request: Update;
   readonly body: UpdateBody;
-  readonly overQuota?: string | undefined;
+  readonly objection?: Objection | undefined;
   readonly wallMs: number;
   readonly deadlineMs: number;
 }
 
 export function onUpdate(turn: Turn, update: UpdateRequest): void {
   const { state } = turn;
-  const { link, request, body } = update;
+  const { link, request, body, objection } = update;
   const known = state.log.withNumber(body.session, body.n);
   const same = known.find((held) => held.body.digest === body.digest);
   if (same !== undefined) return answerKnown(turn, update, same);
@@ -53,7 +53,7 @@ export function onUpdate(turn: Turn, update: UpdateRequest): void {
   if (ahead !== null) return decline(turn, update, 'INVALID', ahead);
   const old = stampTooOld(turn, body);
   if (old !== null) return decline(turn, update, 'EXPIRED', old);
-  if (update.overQuota !== undefined) return decline(turn, update, 'TOO_LARGE', update.overQuota);
+  if (objection !== undefined) return decline(turn, update, objection.code, objection.message);
   const full = whyLogIsFull(state, state.log.size);
   if (full !== null) return decline(turn, update, 'OVERLOADED', full);
   const record: LogRecord = {

@@ -35,8 +35,8 @@ export function order(turn: OrderTurn, pending: PendingForced): void {
   if (past === null) return park(turn, pending);
   const ahead = stampAhead(turn, pending.body, pending.wallMs);
   if (ahead !== null) return refuseStamp(turn, pending, ahead);
-  const { overQuota } = pending;
-  if (overQuota !== undefined) return declineAll(turn, pending, 'TOO_LARGE', overQuota);
+  const { objection } = pending;
+  if (objection !== undefined) return declineAll(turn, pending, objection.code, objection.message);
   const full = whyLogIsFull(state, forced.log.lastUpdate - forced.log.base);
   if (full !== null) return declineAll(turn, pending, 'OVERLOADED', full);
   const bytes = weightOf(pending.body) + weightOfPast(past);

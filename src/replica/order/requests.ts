@@ -5,10 +5,10 @@
  */
 
 import { LIMITS } from '../../base/limits.js';
-import { keyOf, type UpdateBody } from '../../log/record.js';
+import { keyOf, numberOf, type UpdateBody } from '../../log/record.js';
 import type { Forward, Forwarded } from '../../wire/forced-messages.js';
 import type { Update } from '../../wire/messages.js';
-import type { LinkId } from '../events.js';
+import type { LinkId, Objection } from '../events.js';
 import { wakeBy } from '../gossip/turn.js';
 import { lacking, onGrid } from '../gossip/waiting.js';
 import { forward } from './forward.js';
@@ -27,7 +27,7 @@ export interface ForcedRequest {
   readonly link: LinkId;
   readonly request: Update | Forward;
   readonly body: UpdateBody;
-  readonly overQuota?: string | undefined;
+  readonly objection?: Objection | undefined;
   readonly wallMs: number;
   readonly deadlineMs: number;
 }
@@ -59,7 +59,7 @@ export function onForcedRequest(turn: OrderTurn, forcedRequest: ForcedRequest): 
   const fresh: PendingForced = {
     key,
     body,
-    overQuota: forcedRequest.overQuota,
+    objection: forcedRequest.objection,
     prev,
     ...(alternative === undefined ? {} : { alternative }),
     answered,
@@ -104,8 +104,12 @@ function advance(turn: OrderTurn, pending: PendingForced): void {
   if (executed !== undefined) return answer(turn, pending, executed);
   if (turn.nowMs >= pending.deadlineMs) return expire(turn, pending);
   wakeBy(turn, onGrid(pending.deadlineMs));
-  if (forced.role === 'primary') order(turn, pending);
-  else forward(turn, pending);
+  if (forced.role === 'primary') return order(turn, pending);
+  // Only the primary's quota counts. But an older primary would reject the connection over an update that it lacks.
+  const { objection, body } = pending;
+  const isNew = !forced.unexecuted.has(numberOf(body));
+  if (objection === undefined || objection.code === 'TOO_LARGE' || !isNew) forward(turn, pending);
+  else declineAll(turn, pending, objection.code, objection.message);
 }
 
 /** The primary, or another replica, has answered a request that was forwarded to it. */
@@ -122,8 +126,9 @@ export function onForwarded(turn: OrderTurn, peer: OrderPeer, message: Forwarded
   // order the request.
   if (pending.forwardedTo.at(-1) !== peer.name) return;
   const isOnlyOne = pending.forwardedTo.every((name) => name === peer.name);
-  // The quota may have room again when the second copy arrives.
-  const mayStillFit = outcome.code === 'TOO_LARGE' && pending.wasForwardedTwice;
+  // The primary's objection may be gone when the second copy arrives.
+  const isObjection = outcome.code === 'TOO_LARGE' || outcome.code === 'VERSION';
+  const mayStillFit = isObjection && pending.wasForwardedTwice;
   const code = isOnlyOne && !mayStillFit ? outcome.code : 'UNAVAILABLE';
   declineAll(turn, pending, code, `${peer.name}: ${outcome.message}`);
 }

@@ -20,7 +20,7 @@ import { type Ballot, ZERO_BALLOT } from '../../timestamp/ballot.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { ForcedStanding } from '../../wire/forced-messages.js';
 import type { ReplicaStatus, StatusValue } from '../../wire/messages.js';
-import type { LinkId } from '../events.js';
+import type { LinkId, Objection } from '../events.js';
 import type { GossipState, Peer } from '../gossip/state.js';
 import type { Turn } from '../gossip/turn.js';
 
@@ -63,7 +63,7 @@ export interface PendingForced {
   readonly prev: VectorTimestamp;
   readonly alternative?: VectorTimestamp;
   /** Why the quota here refuses it. Only the primary's quota counts (rule A18). */
-  readonly overQuota: string | undefined;
+  readonly objection: Objection | undefined;
   answered: number;
   /** When the request arrived, and the latest wall clock of the replicas on its route, for checking its stamp. */
   readonly arrivedAtMs: number;

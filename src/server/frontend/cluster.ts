@@ -57,6 +57,8 @@ export interface FrontendClusterInit {
   readonly handle: (event: FrontendEvent) => void;
   /** The first message to a replica. */
   readonly hello: () => FrontendHello;
+  /** The signature of the service, which replicas get in place of the operations. */
+  readonly signature: Uint8Array;
   readonly self: () => MemberAddress & { readonly pid: number };
   /** Runs when the list of front ends changes. */
   readonly onFrontends: (frontends: readonly MemberAddress[]) => void;
@@ -98,7 +100,7 @@ export class FrontendCluster {
     this.#finder = new ReplicaFinder({
       ...init,
       discovery: isGiven ? null : discovery,
-      hello: () => this.#greeting(init.hello()),
+      hello: () => this.#greeting({ ...init.hello(), operations: [], signature: init.signature }),
     });
     if (init.ownReplicaAddress !== undefined) this.#finder.book.remember(init.ownReplicaAddress);
     this.#frontends = new KnownFrontends(self);

@@ -50,6 +50,7 @@ import { FrontendLookups } from './lookups.js';
 import { isSharedRun, LiveQueries } from './live/live-queries.js';
 import { Moves } from './live/moves.js';
 import { OperatorRequests } from './operators.js';
+import { FrontendRollout } from './rollout.js';
 import {
   ClientAccess,
   type ClientAnswer,
@@ -114,6 +115,7 @@ export class FrontendDriver {
   readonly #loop: CoreLoop<FrontendEvent, FrontendEffect>;
   readonly #operators: OperatorRequests;
   readonly #requests: RequestCheck;
+  readonly #rollout: FrontendRollout;
   readonly #lookups: FrontendLookups;
   readonly #cluster: FrontendCluster;
   readonly #troubles: TroubleLog;
@@ -142,6 +144,7 @@ export class FrontendDriver {
       { trace: init.trace },
     );
     this.#requests = new RequestCheck(service, init.administrator);
+    this.#rollout = new FrontendRollout(service, this.#state);
     this.#clients = new ClientAccess(init.clientRate);
     this.#loop = new CoreLoop<FrontendEvent, FrontendEffect>(scheduler, {
       step: (event) => step(this.#state, event),
@@ -175,6 +178,7 @@ export class FrontendDriver {
       state: this.#state,
       handle: (event) => this.#onClusterEvent(event),
       hello: () => this.#hello(),
+      signature: this.#rollout.signature,
       self: () => this.#self,
       onFrontends: (frontends) => {
         for (const link of this.#clients) this.#announce(link, frontends);
@@ -185,6 +189,7 @@ export class FrontendDriver {
     this.#lookups = new FrontendLookups({
       ...context,
       send: (link, message) => this.#answer(link, message),
+      explain: (request, error) => this.#rollout.explain(request, error),
     });
     this.#moves = new Moves(context);
     this.#live = new LiveQueries({
@@ -198,6 +203,7 @@ export class FrontendDriver {
       ...context,
       live: this.#live,
       clusterId: () => this.#cluster.identity.clusterId,
+      explain: (request, error) => this.#rollout.explain(request, error),
       begin: (...asked) => this.#onRequest(...asked),
       giveUp: (link) => this.#onClientGone(link),
     });
@@ -205,6 +211,7 @@ export class FrontendDriver {
       ...context,
       cluster: this.#cluster,
       access: this.#clients,
+      versionsOf: (name) => this.#rollout.versionsOf(name),
       zone: init.zone ?? null,
       control: init.control ?? null,
     });
@@ -303,8 +310,10 @@ export class FrontendDriver {
     if (mismatch !== null) return mismatch;
     if (hello.role === 'replica' && this.#cluster.hasDialled(link)) {
       const refusal = this.#cluster.onHello(link, hello);
-      if (refusal === null) this.#live.tables.onReplicaUp(link);
-      return refusal;
+      if (refusal !== null) return refusal;
+      this.#rollout.onHello(hello);
+      this.#live.tables.onReplicaUp(link);
+      return null;
     }
     if (hello.role !== 'client') {
       const message = `${this.#init.name} is a front end; only clients connect to it`;
@@ -383,9 +392,11 @@ export class FrontendDriver {
         const wallMs = this.#components.scheduler.wallMs();
         return this.#loop.handle({ kind: 'replica-message', link, message, nowMs, wallMs });
       }
-      case 'declined':
+      case 'declined': {
         if (this.#operators.onAnswer(message)) return;
-        return this.#loop.handle({ kind: 'replica-message', link, message, nowMs });
+        const declined = this.#rollout.translate(link, message);
+        return this.#loop.handle({ kind: 'replica-message', link, message: declined, nowMs });
+      }
       case 'table-changed':
         return this.#live.tables.onChanged(link, message, nowMs);
       case 'configuration':
@@ -417,7 +428,10 @@ export class FrontendDriver {
       operation = this.#requests.operationOf(request, visitor);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      return this.#answer(client, refusalOf(request.requestId, error));
+      return this.#answer(
+        client,
+        refusalOf(request.requestId, this.#rollout.explain(request, error)),
+      );
     }
     switch (request.kind) {
       case 'client-lookup':
@@ -427,15 +441,15 @@ export class FrontendDriver {
         if (request.watch !== undefined) return this.#live.ask(client, request, request.watch);
         return this.#loop.handle({ kind: 'client-query', client, request, nowMs });
       case 'client-update': {
-        const { ordering, hasCheck: hasPrecondition, checkConsistency } = operation;
+        const { ordering, hasCheck } = operation;
         assert(ordering !== null, `${operation.name} is an update, so it has an ordering`);
         return this.#loop.handle({
           kind: 'client-update',
           client,
           request: this.#init.minZones === 2 ? { ...request, durability: 'two-zones' } : request,
           ordering,
-          hasPrecondition,
-          checkConsistency,
+          hasPrecondition: hasCheck || this.#rollout.doubts(request),
+          checkConsistency: hasCheck ? operation.checkConsistency : 'causal',
           nowMs,
         });
       }

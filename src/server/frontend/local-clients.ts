@@ -14,6 +14,7 @@ import { Questions } from '../../runtime/questions.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import type { LiveQueries } from './live/live-queries.js';
 import { type ClientAnswer, type ClientRequest, refusalOf } from './admission.js';
+import type { FrontendRollout } from './rollout.js';
 
 export interface LocalClientsInit {
   readonly scheduler: Scheduler;
@@ -21,6 +22,7 @@ export interface LocalClientsInit {
   readonly live: LiveQueries;
   /** The cluster that is served, as it is known now. */
   readonly clusterId: () => string;
+  readonly explain: FrontendRollout['explain'];
   /** `visitor` is the authenticated user; null without tokens. */
   readonly begin: (link: LinkId, request: ClientRequest, visitor: Visitor | null) => void;
   /** Called when a request is aborted. */
@@ -39,6 +41,11 @@ export class LocalClients {
 
   get clusterId(): string {
     return this.#init.clusterId();
+  }
+
+  /** Returns the error to report for a request, which may be that this front end is older than its replicas. */
+  explain(...failed: Parameters<FrontendRollout['explain']>): HearsayError {
+    return this.#init.explain(...failed);
   }
 
   /** The stamp that a new stamp must exceed, and the cluster's clock (rule A8). */

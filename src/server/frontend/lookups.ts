@@ -13,12 +13,15 @@ import { checkArguments, copyArguments } from '../../wire/arguments.js';
 import type { ClientLookup, Failed, LookedUp } from '../../wire/messages.js';
 import type { LinkId } from '../../runtime/links.js';
 import { refusalOf } from './admission.js';
+import type { FrontendRollout } from './rollout.js';
 
 export interface FrontendLookupsInit {
   readonly service: Pick<Service, 'lookUp'>;
   readonly outside: Outside;
   readonly scheduler: Scheduler;
   /** Drops a message for a client that has disconnected. */
+  /** Returns the error to report, which may be that this front end is older than its replicas. */
+  readonly explain: FrontendRollout['explain'];
   readonly send: (link: LinkId, message: LookedUp | Failed) => void;
 }
 
@@ -88,7 +91,7 @@ export class FrontendLookups {
       return { kind: 'looked-up', requestId, args: complete };
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      return refusalOf(requestId, error);
+      return refusalOf(requestId, this.#init.explain({ operation, args }, error));
     }
   }
 }

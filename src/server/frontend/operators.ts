@@ -22,6 +22,7 @@ import type {
   SetStatus,
   StatusReport,
 } from '../../wire/messages.js';
+import type { ProcessVersions } from '../shared/signatures/signature.js';
 import { type ClientAccess, refusalOf } from './admission.js';
 
 /** How long a member may take to report. A state hash reads the whole state, and so takes longer. */
@@ -37,6 +38,8 @@ interface OperatorRequestsInit {
   readonly links: Links;
   readonly cluster: { readonly known: ClusterKnown };
   readonly access: Pick<ClientAccess, 'objectionTo'>;
+  /** The versions of this front end or of a member; null if they are unknown. */
+  readonly versionsOf: (name: Name) => ProcessVersions | null;
   /** The zone of this front end. */
   readonly zone?: string | null;
   /** Null: no launcher started this front end. */
@@ -208,7 +211,7 @@ export interface ClusterKnown {
 type Report = Readonly<Record<string, unknown>>;
 
 function assemble(
-  { cluster: { known }, state, zone = null }: OperatorRequestsInit,
+  { cluster: { known }, state, zone = null, versionsOf }: OperatorRequestsInit,
   reports: ReadonlyMap<Name, Report>,
 ): unknown {
   const merged = mergeAll([...reports.values()].map(({ replicaTS }) => replicaTS));
@@ -221,27 +224,35 @@ function assemble(
       .map(({ name, address }) => {
         const report = reports.get(name);
         const replica = state.replicas.get(name);
-        const site = { zone: replica?.zone ?? null, roundTripMs: replica?.roundTripMs ?? null };
+        const seen = {
+          zone: replica?.zone ?? null,
+          roundTripMs: replica?.roundTripMs ?? null,
+          // Clients take a member without `serviceVersion` for a release that cannot be rebuilt.
+          ...(report === undefined || 'serviceVersion' in report ? versionsOf(name) : null),
+        };
         if (report === undefined)
-          return { ...unreachable(name, address), ...site, roundTripMs: null };
-        const { frontendZones: _, ...shown } = report;
+          return { ...unreachable(name, address), ...seen, roundTripMs: null };
+        const { frontendZones: _, frontendVersions: __, ...shown } = report;
         const lagRecords = lagOf(report['replicaTS'], merged);
-        return { epoch: null, waitsFor: null, failedUpdates: null, ...shown, ...site, lagRecords };
+        return { epoch: null, waitsFor: null, failedUpdates: null, ...shown, ...seen, lagRecords };
       }),
     frontends: known.frontends.map((frontend) => ({
       ...frontend,
-      zone: frontend.name === state.self.name ? zone : frontendZone(frontend.name, reports),
+      ...(frontend.name === state.self.name
+        ? { zone, ...versionsOf(frontend.name) }
+        : reportedOf(frontend.name, reports)),
     })),
   };
 }
 
-/** Front ends do not connect to each other, so the replicas report their zones. */
-function frontendZone(name: Name, reports: ReadonlyMap<Name, Report>): string | null {
-  for (const { frontendZones } of reports.values()) {
-    const zone = isReport(frontendZones) ? frontendZones[name] : null;
-    if (typeof zone === 'string') return zone;
-  }
-  return null;
+/** Front ends do not connect to each other, so the replicas report their zones and versions. */
+function reportedOf(name: Name, reports: ReadonlyMap<Name, Report>): Report {
+  const under = (key: string): unknown[] =>
+    [...reports.values()].map(({ [key]: byName }) => (isReport(byName) ? byName[name] : null));
+  return {
+    zone: under('frontendZones').find((zone) => typeof zone === 'string') ?? null,
+    ...under('frontendVersions').find(isReport),
+  };
 }
 
 /** The primary's view, or null. If two replicas claim to be primary, the later view counts. */

@@ -1,6 +1,6 @@
 /** Writes HTTP responses: JSON, errors and event streams. */
 
-import { ERROR_CODES, type ErrorCode, HearsayError } from '../../base/errors.js';
+import { type ErrorCode, HearsayError, mayRetryRequest } from '../../base/errors.js';
 import type { HttpAnswer, HttpRequest } from '../../ports/transport.js';
 
 export const STATUS_OF: Readonly<Record<ErrorCode, number>> = {
@@ -12,7 +12,7 @@ export const STATUS_OF: Readonly<Record<ErrorCode, number>> = {
   TOO_LARGE: 413,
   OVERLOADED: 503,
   EXPIRED: 410,
-  VERSION: 501,
+  VERSION: 503,
 };
 
 export const jsonAnswer = (
@@ -32,7 +32,7 @@ export function errorAnswer(
   headers: Readonly<Record<string, string>> = {},
   status = STATUS_OF[code],
 ): HttpAnswer {
-  const later = ERROR_CODES[code].retriable ? { 'Retry-After': '1' } : {};
+  const later = mayRetryRequest(code) ? { 'Retry-After': '1' } : {};
   return jsonAnswer({ error: { code, message, definite } }, { ...later, ...headers }, status);
 }
 

@@ -1,6 +1,6 @@
 /** Routes the HTTP API: queries and updates as JSON, for programs in any language. */
 
-import { HearsayError } from '../../base/errors.js';
+import { HearsayError, mayRetryRequest } from '../../base/errors.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { HttpAnswer, HttpRequest, HttpService } from '../../ports/transport.js';
 import {
@@ -56,7 +56,7 @@ export class Api implements HttpService {
       return await this.#route(request);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      return error.retriable && isEventSource(request)
+      return mayRetryRequest(error.code) && isEventSource(request)
         ? reconnectAnswer(error)
         : errorAnswer(error);
     }
@@ -85,11 +85,15 @@ export class Api implements HttpService {
     const options = readOptions(request.query, OPTIONS[what]);
     const user = userOf(request, options.user);
     const kind = what === 'query' || what === 'watch' ? 'query' : 'update';
-    const { service, waves } = this.#init;
+    const { service, frontend, waves } = this.#init;
     const operation = this.#operations.get(name);
     const args =
       what === 'watch' ? argumentsIn(options.args) : readArguments(await request.readBody());
-    if (operation?.kind !== kind) return errorAnswer(unknownTo(service, kind, name), {}, 404);
+    if (operation?.kind !== kind) {
+      const error = frontend.explain({ operation: name, args }, unknownTo(service, kind, name));
+      if (error.code === 'VERSION') throw error;
+      return errorAnswer(error, {}, 404);
+    }
     expectOpen(request);
     if (!request.accepted()) {
       const message = 'no room for another connection: try again in 1 s';

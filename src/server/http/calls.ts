@@ -32,7 +32,7 @@ import {
 
 export interface CallInit extends Omit<UpdateNumbersInit, 'stamps'> {
   readonly service: Service;
-  readonly frontend: Pick<LocalClients, 'ask' | 'clusterId' | 'follow' | 'stamps'>;
+  readonly frontend: Pick<LocalClients, 'ask' | 'clusterId' | 'explain' | 'follow' | 'stamps'>;
 }
 
 export interface Call {

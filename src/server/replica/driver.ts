@@ -46,6 +46,8 @@ import {
 } from './components.js';
 import { isForCore, refusalOfMessage, updateEvent } from './messages.js';
 import { type ReplicaFigures, replicaFigures, replicaReport } from './report.js';
+import { Rejections } from './rejections.js';
+import { Rollout } from './rollout.js';
 import { failureNotice } from './state/failed-updates.js';
 import { Quota } from './state/quota.js';
 import { declined, ServiceState } from './state/service-state.js';
@@ -82,13 +84,13 @@ export class ReplicaDriver {
   readonly #meetings: ReplicaMeetings;
   readonly #notices: TableNotices;
   readonly #quota: Quota;
+  readonly #rollout: Rollout;
+  readonly #rejections: Rejections;
   readonly #sweeper: TombstoneSweeper;
   readonly #hasher: StateHasher;
   readonly #resubmission: Resubmission;
   readonly #comparison: StateComparison;
   readonly #rebuilder: Rebuilder;
-  /** The links to peers that run a newer version of the service. */
-  readonly #newerPeers = new Set<LinkId>();
   #clockTimer: TimerHandle | null = null;
   #listener: Listener | null = null;
   #executed = 0;
@@ -110,7 +112,8 @@ export class ReplicaDriver {
     const random = components.random.child('core');
     const found = { ...recovered, willResubmit: (init.resubmit ?? []).length > 0 };
     const { state, effects } = startReplica(identity, init.tuning, found, nowMs, random);
-    const driver = new ReplicaDriver(components, init, state, recovered, standings);
+    const rollout = await Rollout.open(components, state, effects);
+    const driver = new ReplicaDriver(components, init, state, recovered, standings, rollout);
     if (init.tuning.trace) driver.#watchers.note({ event: STARTED });
     driver.#work.queue.replay(() => driver.#loop.perform(effects));
     driver.#loop.flush();
@@ -125,11 +128,14 @@ export class ReplicaDriver {
     state: ReplicaState,
     recovered: RecoveredReplica,
     standings: Standings,
+    rollout: Rollout,
   ) {
     const { scheduler, sink } = components;
     this.#components = components;
     this.#init = init;
     this.#state = state;
+    this.#rollout = rollout;
+    this.#rejections = new Rejections(state);
     this.#troubles = new TroubleLog(scheduler, sink);
     this.#service = new ServiceState(components.service, components.database, this.#troubles);
     this.#loop = new CoreLoop<ReplicaEvent, ReplicaEffect>(scheduler, {
@@ -146,10 +152,11 @@ export class ReplicaDriver {
       onHello: (link, hello) => {
         const refusal = this.#meetings.onHello(link, hello);
         if (refusal === null && hello.role === 'joiner') this.#disk.onJoiner(link, hello.name);
-        const version = hello.role === 'replica' ? hello.cluster.serviceVersion[1] : 0;
-        if (refusal === null && version > components.service.version) this.#newerPeers.add(link);
+        if (refusal === null) rollout.peers.onHello(link, hello);
+        this.#reviewRollout();
         return refusal;
       },
+      onRejected: (link, rejected) => this.#rejections.note(link, rejected),
       onMessage: (link, message, from) => {
         try {
           this.#onMessage(link, message, from);
@@ -177,6 +184,7 @@ export class ReplicaDriver {
         initialHash: init.initialHash,
         zone: init.zone,
         address: () => this.#ownAddress,
+        signatures: () => rollout.peers.introduction,
       },
       seeds,
       onLinkUp: (link, counterpart) =>
@@ -254,7 +262,14 @@ export class ReplicaDriver {
 
   /** Describes what a membership change or this start waits for; null if nothing. */
   get waitsFor(): string | null {
-    return this.#work.queue.waitsFor ?? waitsFor({ state: this.#state });
+    return (
+      this.#rejections.waitsFor ?? this.#work.queue.waitsFor ?? waitsFor({ state: this.#state })
+    );
+  }
+
+  /** Whether rejected records cut this replica off from the majority. */
+  get isRejected(): boolean {
+    return this.#rejections.waitsFor !== null;
   }
 
   /** All client updates, if this replica founded the cluster and has been alone in it since. */
@@ -332,6 +347,7 @@ export class ReplicaDriver {
     this.#disk.tick();
     this.#comparison.tick();
     this.#rebuilder.tick();
+    this.#rejections.tick();
     this.#clockWarning.check(clockAheadMs(this.#state));
     this.#clockTimer = scheduler.after(CLOCK_PERIOD_MS, () => this.#eachSecond());
   }
@@ -341,21 +357,32 @@ export class ReplicaDriver {
     if (this.#loop.isStopped) return;
     this.#meetings.follow();
     this.#resubmission.submitIfDue();
+    this.#reviewRollout();
+  }
+
+  #reviewRollout(): void {
+    if (this.#loop.isStopped) return;
+    this.#rollout.peers.review().catch((error: unknown) => this.#onWriteFailure(error));
   }
 
   #onDown(link: LinkId): void {
-    this.#newerPeers.delete(link);
     this.#disk.onLinkDown(link);
     this.#watchers.stop(link);
     this.#notices.onLinkDown(link);
     this.#comparison.onLinkDown(link);
+    this.#rollout.peers.onLinkDown(link);
     this.#loop.handle({ kind: 'link-down', link, nowMs: this.#loop.nowMs() });
   }
 
   #onMessage(link: LinkId, message: Message, from: Hello['role']): void {
     const { service, links, loop, meter, state } = this.#context;
-    const refusal = refusalOfMessage(message, from, service.bodies, this.#newerPeers.has(link));
-    if (refusal !== null) return links.reject(link, refusal);
+    const refusal =
+      this.#rollout.refusalOf(link, message) ??
+      refusalOfMessage(message, from, service.bodies, this.#rollout.peers.isNewer(link));
+    if (refusal !== null) {
+      this.#rejections.note(link, refusal);
+      return links.reject(link, refusal);
+    }
     switch (message.kind) {
       case 'update':
       case 'forward':
@@ -410,14 +437,16 @@ export class ReplicaDriver {
       if (request.kind === 'update') this.#expectNoVerdict();
       if (request.kind === 'update' && RESOLUTIONS.has(request.operation))
         this.#expectResolutions();
+      this.#rollout.expectKnown(request);
       const hasPeers = this.#state.peers.size > 0;
       const event = updateEvent(
         service.bodies,
         { link, request, wallMs, nowMs: loop.nowMs() },
         hasPeers,
       );
-      const overQuota = this.#quota.refusalOf(event.body);
-      loop.handle(overQuota === undefined ? event : { ...event, overQuota });
+      const objection =
+        this.#rollout.objectionTo(event.body) ?? this.#quota.objectionTo(event.body);
+      loop.handle(objection === undefined ? event : { ...event, objection });
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       // The forwarding replica ran the same check, so it must run another version of the service.
@@ -483,9 +512,11 @@ export class ReplicaDriver {
           this.#loop.flushSoon();
           break;
         case 'apply':
-        case 'read':
         case 'forget':
           this.#queue(effect);
+          break;
+        case 'read':
+          this.#read(effect);
           break;
         case 'execute':
           this.#queue(effect);
@@ -527,6 +558,12 @@ export class ReplicaDriver {
     // The core orders no further entry until it has the result.
     if (hasForced) this.#work.queue.run();
     return null;
+  }
+
+  #read(effect: Extract<ReplicaEffect, { kind: 'read' }>): void {
+    const replies = this.#rollout.repliesInsteadOf(effect.query, effect.basis);
+    if (replies === null) return this.#queue(effect);
+    for (const reply of replies) this.#links.send(effect.link, reply);
   }
 
   #queue(work: Work): void {
@@ -595,6 +632,8 @@ export class ReplicaDriver {
       status: this.#status.current,
       comparison: this.#comparison,
       serviceVersion: this.#components.service.version,
+      peerVersions: this.#rollout.peers,
+      waitsFor: this.waitsFor,
       rebuildsFrom: this.#rebuilder.donor,
       withHash,
     });

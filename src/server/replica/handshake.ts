@@ -36,6 +36,8 @@ export interface ReplicaIntroduction {
   readonly listed: readonly MemberAddress[];
   /** The advertised address. */
   readonly address: () => string;
+  /** The signatures of this replica's service and of its peers' services. */
+  readonly signatures: () => Pick<ReplicaHello, 'signature' | 'known'>;
   /** True if this replica has dialled an open connection to `name`, even before the hellos. */
   readonly hasDialled: (name: Name) => boolean;
 }
@@ -59,6 +61,7 @@ export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
     promises: state.forced.durable.promises,
     joins: isMember(state) ? null : joins,
     replicaTimestamp: state.durable.value(),
+    ...introduction.signatures(),
   };
 }
 

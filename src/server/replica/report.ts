@@ -5,13 +5,13 @@ import { clockAheadMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
 import { logBytes } from '../../replica/gossip/collect.js';
 import { floorAheadMs } from '../../replica/gossip/horizon.js';
 import { isMember, toldEpoch } from '../../replica/gossip/label.js';
-import { waitsFor } from '../../replica/members/operators.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import type { ReplicaStatus } from '../../wire/messages.js';
 import type { ReplicaDisk } from './disk/disk.js';
 import type { ReplicaContext } from './components.js';
 import type { SlowOperations } from './work/slow-operations.js';
+import type { PeerVersions } from './peer-versions.js';
 import type { StateComparison } from './state/comparison.js';
 
 interface ReportBasis {
@@ -19,6 +19,8 @@ interface ReportBasis {
   readonly status: ReplicaStatus;
   readonly comparison: StateComparison;
   readonly serviceVersion: number;
+  readonly peerVersions: PeerVersions;
+  readonly waitsFor: string | null;
   readonly rebuildsFrom: string | null;
   readonly withHash: boolean;
 }
@@ -41,6 +43,7 @@ export function replicaReport(
     frontendZones: Object.fromEntries(
       [...state.frontends].map(([link, { name }]) => [name, links.zoneOf(link)]),
     ),
+    frontendVersions: basis.peerVersions.frontends,
     status,
     replicaTS: state.durable.value().toJSON(),
     valueTS: state.value.value().toJSON(),
@@ -48,6 +51,7 @@ export function replicaReport(
     statePosition: basis.comparison.position,
     differsFrom: basis.comparison.members.filter(({ differs }) => differs).map(({ name }) => name),
     serviceVersion: basis.serviceVersion,
+    editionDiffersFrom: basis.peerVersions.membersOfOtherEdition,
     rebuildsFrom: basis.rebuildsFrom,
     logRecords: state.log.size,
     failedUpdates: service.failedCount,
@@ -62,7 +66,7 @@ export function replicaReport(
     members: state.membership.configuration.members,
     awaited: (state.membership.absent ?? []).map(({ id }) => nameOf(id)),
     clusterVersion: state.membership.configuration.version,
-    waitsFor: waitsFor({ state }),
+    waitsFor: basis.waitsFor,
     view: viewOf(state),
   };
 }

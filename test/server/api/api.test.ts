@@ -30,6 +30,8 @@ class FakeFrontend {
   readonly movers = new Set<() => void>();
   answers: (request: ClientRequest) => ClientAnswer = () => updated;
 
+  readonly explain: ApiInit['frontend']['explain'] = (_, error) => error;
+
   readonly follow = (onMove: () => void): (() => void) => {
     this.movers.add(onMove);
     return () => void this.movers.delete(onMove);

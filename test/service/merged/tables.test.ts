@@ -124,7 +124,7 @@ describe('a merged table', () => {
         open.db.growthBy(() => open.update('write', { writes }, '', 'z'.repeat(69)));
       const service = { usedBytes: 100_000, growthBy };
       const quota = new Quota({ name: 'rm-1', bytes: 1, service, sink: { say() {} } });
-      return quota.refusalOf({ operation: 'write' } as UpdateBody);
+      return quota.objectionTo({ operation: 'write' } as UpdateBody)?.message;
     };
     expect(refusalOf(keys.map((key) => ['remove', 'tasks', key]))).to.equal(undefined);
     expect(refusalOf([['remove', 'tasks', { id: 'missing' }]])).to.include('would add data');

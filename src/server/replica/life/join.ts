@@ -21,6 +21,7 @@ import type { AddressSource } from '../../../runtime/address-book.js';
 import { pause } from '../../../runtime/retry.js';
 import type { ReplicaHello } from '../../../wire/messages.js';
 import { type Asker, askReplica, type Conversation, Refusal } from '../../shared/ask.js';
+import { decodeSignature, missingPart, signatureOf } from '../../shared/signatures/signature.js';
 import { type Survey, surveyClusters } from '../../shared/which-cluster.js';
 import { decodeSnapshot } from '../disk/snapshot.js';
 import { DUPLICATE_NAME } from '../handshake.js';
@@ -125,13 +126,20 @@ export class Joiner {
     }
   }
 
-  /** A later version's tables are not known here; another member may still have those that are. */
-  #expectKnownVersion({ name, cluster }: ReplicaHello): void {
+  /** A newer service may have tables and updates that are unknown here. Another member may still run the older one. */
+  #expectKnownVersion({ name, cluster, signature }: ReplicaHello): void {
     const { service } = this.#init;
     const [, version] = cluster.serviceVersion;
-    if (version <= service.version) return;
-    const own = `this is version ${service.version} of the service ${service.name}`;
-    throw new HearsayError('VERSION', `${name} runs version ${version}, and ${own}: upgrade it`);
+    if (version < service.version) return;
+    if (version > service.version) {
+      const own = `this is version ${service.version} of the service ${service.name}`;
+      throw new HearsayError('VERSION', `${name} runs version ${version}, and ${own}: upgrade it`);
+    }
+    const own = signatureOf(service);
+    const missing = missingPart(own, decodeSignature(signature, own) ?? own);
+    if (missing === null) return;
+    const cause = `${name} has ${missing}, and this code of the service ${service.name} does not`;
+    throw new HearsayError('VERSION', `${cause}: upgrade it`);
   }
 
   async #downloadSnapshot({ name }: ReplicaHello, conversation: Conversation): Promise<ByteSource> {

@@ -122,15 +122,17 @@ export class ReplicaLife {
   get waitsFor(): string | null {
     if (this.#driver === null)
       return this.#joiner?.waitsFor ?? this.#lookout?.waitsFor ?? this.#copying ?? 'its data';
-    if (!this.#driver.isMember) return 'the primary to make it a member, once it has caught up';
+    if (!this.#driver.isMember && !this.#driver.isRejected)
+      return 'the primary to make it a member, once it has caught up';
     return (
       this.#driver.waitsFor ?? (this.#driver.isCounted ? null : 'the updates of the other members')
     );
   }
 
-  /** True for a member whose incarnation is confirmed. Before that, the process may be a copy that has to stop. */
+  /** True for a member whose incarnation is confirmed, and whose records are accepted. An unconfirmed one may be a copy. */
   get isOfUse(): boolean {
-    return this.#driver !== null && this.#driver.isMember && this.#driver.isClaimed;
+    const driver = this.#driver;
+    return driver !== null && driver.isMember && driver.isClaimed && !driver.isRejected;
   }
 
   /** Answers the open requests and writes everything to disk, then stops. */

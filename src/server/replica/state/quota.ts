@@ -9,6 +9,7 @@ import { LIMITS } from '../../../base/limits.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { Growth } from '../../../ports/database.js';
 import type { EventSink } from '../../../ports/event-sink.js';
+import type { Objection } from '../../../replica/events.js';
 import type { ServiceState } from './service-state.js';
 
 /** The log warns at this share of the quota, as does the alert in deploy/alerts.yml. */
@@ -58,7 +59,7 @@ export class Quota {
   }
 
   /** Explains why the update does not fit; undefined if it does. */
-  refusalOf(body: UpdateBody): string | undefined {
+  objectionTo(body: UpdateBody): Objection | undefined {
     const { name, bytes, service, sink } = this.#init;
     if (this.#unmeasuredUpdates > 0) {
       this.#unmeasuredUpdates--;
@@ -79,7 +80,7 @@ export class Quota {
     if (!this.#hasWarned) sink.say('warn', usage());
     this.#hasWarned = true;
     if (share < 1 || this.#grant(service.growthBy(body), usedBytes)) return undefined;
-    return `${body.operation} would add data, and ${usage()}`;
+    return { code: 'TOO_LARGE', message: `${body.operation} would add data, and ${usage()}` };
   }
 
   #grant({ rows, bytes, deletedRows }: Growth, usedBytes: number): boolean {

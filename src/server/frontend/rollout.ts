@@ -1,0 +1,119 @@
+/** What a front end does while its replicas run another version of the service (rules I). The replicas decide. */
+
+import { HearsayError } from '../../base/errors.js';
+import type { Name } from '../../base/ids.js';
+import type { FrontendState } from '../../frontend/state.js';
+import type { LinkId } from '../../runtime/links.js';
+import type { Service } from '../../service/define.js';
+import { failureText } from '../../service/failure-text.js';
+import type { Declined, ReplicaHello } from '../../wire/messages.js';
+import { NEWEST_PROTOCOL } from '../../wire/versions.js';
+import { MemberSignatures } from '../shared/signatures/member-signatures.js';
+import {
+  type Call,
+  isOnlyFor,
+  isValid,
+  obstacle,
+  type ProcessVersions,
+  type Signature,
+  signatureOf,
+} from '../shared/signatures/signature.js';
+
+/** How the earlier releases word an operation or argument that they do not accept. */
+const NOT_ACCEPTED = / has no (query|update) | takes no argument| must be | needs /;
+
+export class FrontendRollout {
+  readonly #service: Service;
+  readonly #state: FrontendState;
+  readonly #own: Signature;
+  readonly #replicas: MemberSignatures;
+  readonly #protocols = new Map<Name, number>();
+  /** False while all known signatures are equal, which spares every check. */
+  #isMixed = false;
+
+  constructor(service: Service, state: FrontendState) {
+    this.#service = service;
+    this.#state = state;
+    this.#own = signatureOf(service);
+    this.#replicas = new MemberSignatures(this.#own);
+  }
+
+  /** The signature for this front end's hello. */
+  get signature(): Uint8Array {
+    return this.#own.bytes;
+  }
+
+  onHello(hello: ReplicaHello): void {
+    this.#replicas.onHello(hello);
+    this.#isMixed = !this.#replicas.areEqual;
+    for (const name of this.#protocols.keys()) {
+      if (!this.#state.replicas.has(name)) this.#protocols.delete(name);
+    }
+    this.#protocols.set(hello.name, hello.protocol[1]);
+  }
+
+  get #signatures(): Signature[] {
+    const members = this.#state.known?.configuration.members ?? [];
+    return members.map((member) => this.#replicas.of(member)?.signature ?? this.#own);
+  }
+
+  /**
+   * Whether some member seems unable to execute this update. Such an update is checked first, like a precondition.
+   * A check has no effect, so its failure is definite even while a replica does not answer.
+   */
+  doubts(request: Call): boolean {
+    if (!this.#isMixed) return false;
+    const own = this.#own;
+    return this.#signatures.some(
+      (other) => obstacle(other, own, request) !== null || obstacle(own, other, request) !== null,
+    );
+  }
+
+  /** Returns VERSION in place of INVALID if this front end rejects a request only because its service is older. */
+  explain(request: Call, error: HearsayError): HearsayError {
+    if (!this.#isMixed || error.code !== 'INVALID') return error;
+    const own = this.#own;
+    const newer = this.#signatures.find(
+      (other) => other.version >= own.version && isOnlyFor(other, own, request),
+    );
+    if (newer === undefined) return error;
+    const { name } = this.#state.self;
+    const cause = `the front end ${name} does not have ${obstacle(own, newer, request)} yet`;
+    return new HearsayError('VERSION', `${cause}; upgrade ${name}, then retry`);
+  }
+
+  /** An earlier release calls a newer request invalid. As VERSION, a query goes on to the next replica. */
+  translate(link: LinkId, declined: Declined): Declined {
+    if (!this.#isMixed || declined.code !== 'INVALID') return declined;
+    const { pending: all, replicaByLink, known } = this.#state;
+    const pending = all.get(declined.requestId);
+    const earlier = (known?.configuration.members ?? [])
+      .filter((member) => this.#replicas.of(member)?.signature === null)
+      .map(({ name }) => name);
+    const isFromEarlier = earlier.some((name) => name === replicaByLink.get(link)?.name);
+    if (pending === undefined || !isFromEarlier || !NOT_ACCEPTED.test(declined.message))
+      return declined;
+    const request = pending.kind === 'query' ? pending.query : pending.request;
+    const kind = pending.kind === 'query' && pending.update === null ? 'query' : 'update';
+    if (!isValid(this.#service, kind, request)) return declined;
+    const cause = `not every member can run this ${kind} yet (${declined.message})`;
+    const message = `${cause}; upgrade or retire ${earlier.join(', ')}, then retry`;
+    return { ...declined, code: 'VERSION', message: failureText(message) };
+  }
+
+  /** The versions of this front end or of a member. A member that is down shows what it ran last. */
+  versionsOf(name: Name): ProcessVersions | null {
+    const { self, known } = this.#state;
+    const { version, digest } = this.#own;
+    if (name === self.name)
+      return { serviceVersion: version, serviceDigest: digest, protocol: NEWEST_PROTOCOL };
+    const member = known?.configuration.members.find((each) => each.name === name);
+    const sighting = member && this.#replicas.of(member);
+    if (sighting === undefined) return null;
+    return {
+      serviceVersion: sighting.version,
+      serviceDigest: sighting.signature?.digest ?? null,
+      protocol: this.#protocols.get(name) ?? null,
+    };
+  }
+}

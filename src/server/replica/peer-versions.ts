@@ -1,0 +1,239 @@
+/**
+ * What a replica knows of the services that the other processes run (rules I). The journal stores what the members
+ * ran when they were last heard of, because an older member may be down when this replica restarts.
+ */
+
+import * as z from 'zod';
+import type { Name } from '../../base/ids.js';
+import type { Member } from '../../log/membership.js';
+import type { LinkId } from '../../replica/events.js';
+import type { ReplicaState } from '../../replica/state.js';
+import { knownSignatures } from '../../wire/hello-messages.js';
+import type { FrontendHello, Hello, ReplicaHello } from '../../wire/messages.js';
+import { pack, unpack } from '../../wire/msgpack.js';
+import { MemberSignatures } from '../shared/signatures/member-signatures.js';
+import {
+  decodeSignature,
+  missingPart,
+  outlineOf,
+  type ProcessVersions,
+  type Signature,
+  signatureOf,
+} from '../shared/signatures/signature.js';
+import type { ReplicaComponents } from './components.js';
+
+/** The key in the journal's metadata. */
+export const SIGNATURES = 'signatures';
+
+const STORED = z.object({
+  own: z.instanceof(Uint8Array),
+  assumed: z.array(z.instanceof(Uint8Array)),
+  known: knownSignatures,
+  followsEarlierRelease: z.boolean(),
+});
+
+/** The signatures of other replicas that fit into a hello beside this replica's own. */
+const PASSED_ON = 2;
+
+/** Running front ends reconnect to a restarted replica within this time. */
+const GREETING_MS = 3000;
+
+type PeerVersionsInit = Pick<ReplicaComponents, 'journal' | 'scheduler' | 'service'>;
+
+interface Connected {
+  readonly role: 'frontend' | 'replica';
+  readonly name: Name;
+  readonly signature: Signature | null;
+  readonly versions: ProcessVersions;
+}
+
+export class PeerVersions {
+  readonly own: Signature;
+  /** What this replica ran before this start; null if that is unknown. */
+  readonly previous: Signature | null = null;
+  readonly #init: PeerVersionsInit;
+  readonly #state: ReplicaState;
+  readonly #replicas: MemberSignatures;
+  readonly #connected = new Map<LinkId, Connected>();
+  /** For each version of the service, what a member is assumed to run if it has sent no signature. */
+  readonly #assumed = new Map<number, Signature>();
+  /** An earlier release wrote this data directory, and some member has sent no signature since. */
+  #followsEarlierRelease = false;
+  #unsureUntilMs = 0;
+  #areMixed = false;
+  #storedSummary = '';
+
+  /** Loads what the journal has. Call `review` before the replica serves. */
+  static async load(init: PeerVersionsInit, state: ReplicaState): Promise<PeerVersions> {
+    const bytes = await init.journal.readMeta(SIGNATURES);
+    return new PeerVersions(init, state, STORED.safeParse(bytes && unpack(bytes)).data);
+  }
+
+  private constructor(
+    init: PeerVersionsInit,
+    state: ReplicaState,
+    stored: z.output<typeof STORED> | undefined,
+  ) {
+    const own = signatureOf(init.service);
+    this.own = own;
+    this.#init = init;
+    this.#state = state;
+    this.#replicas = new MemberSignatures(own);
+    if (stored !== undefined) {
+      this.previous = decodeSignature(stored.own, own);
+      this.#replicas.merge(stored.known);
+      this.#followsEarlierRelease = stored.followsEarlierRelease;
+      for (const bytes of stored.assumed) {
+        const signature = decodeSignature(bytes, own);
+        if (signature !== null) this.#assumed.set(signature.version, signature);
+      }
+      if (this.previous === own) this.#storedSummary = this.#summary;
+    } else if (state.self.boot.number > 1) {
+      this.#followsEarlierRelease = true;
+      this.#unsureUntilMs = init.scheduler.monotonicMs() + GREETING_MS;
+    }
+    if (!this.#assumed.has(own.version)) this.#assumed.set(own.version, own);
+  }
+
+  /** False while all known signatures are equal, which spares every check. */
+  get areMixed(): boolean {
+    return this.#areMixed;
+  }
+
+  /** True for a moment after an upgrade from an earlier release, until this replica learns what its peers run. */
+  get isUnsure(): boolean {
+    return this.#unsureUntilMs > 0;
+  }
+
+  /** The keys of this replica's hello. */
+  get introduction(): Pick<ReplicaHello, 'signature' | 'known'> {
+    return { signature: this.own.bytes, known: this.#replicas.list(PASSED_ON) };
+  }
+
+  /** Learns from an accepted hello. Call `review` afterwards. */
+  onHello(link: LinkId, hello: Hello): void {
+    if (hello.role !== 'replica' && hello.role !== 'frontend') return;
+    const { role, name, protocol, cluster } = hello;
+    const signature = role === 'replica' ? this.#replicas.onHello(hello) : this.#onFrontend(hello);
+    const versions = {
+      serviceVersion: cluster.serviceVersion[1],
+      serviceDigest: signature?.digest ?? null,
+      protocol: protocol[1],
+    };
+    this.#connected.set(link, { role, name, signature, versions });
+  }
+
+  /** A front end of an earlier release lists its operations. Its replicas do not, but run the same service. */
+  #onFrontend({ signature, operations, cluster }: FrontendHello): Signature | null {
+    if (signature !== undefined) return decodeSignature(signature, this.own);
+    const [, version] = cluster.serviceVersion;
+    const isUseful = operations.length > 0 && version <= this.own.version;
+    const outline = isUseful ? outlineOf(version, operations) : null;
+    if (outline === null) return null;
+    this.#unsureUntilMs = 0;
+    const assumed = this.#assumed.get(version);
+    if (assumed === undefined || missingPart(outline, assumed) !== null)
+      this.#assumed.set(version, outline);
+    return null;
+  }
+
+  onLinkDown(link: LinkId): void {
+    this.#connected.delete(link);
+  }
+
+  /** Drops what is outdated, and stores the rest if it has changed. Rejects if the write fails. */
+  async review(): Promise<void> {
+    const { membership, self } = this.#state;
+    const { journal, scheduler, service } = this.#init;
+    const { own } = this;
+    this.#replicas.forget((id) => id === self.memberId || membership.isRetired(id));
+    const signatures = this.#peers.map((member) => this.#replicas.of(member)?.signature ?? null);
+    if (!signatures.includes(null)) this.#followsEarlierRelease = false;
+    if (!this.#followsEarlierRelease || scheduler.monotonicMs() >= this.#unsureUntilMs)
+      this.#unsureUntilMs = 0;
+    for (const version of this.#assumed.keys()) {
+      if (version < service.oldestVersion) this.#assumed.delete(version);
+    }
+    if (signatures.every((signature) => signature === own)) {
+      this.#assumed.clear();
+      this.#assumed.set(own.version, own);
+    }
+    const others = [...this.#assumed.values(), ...this.running];
+    this.#areMixed =
+      this.#followsEarlierRelease ||
+      !this.#replicas.areEqual ||
+      others.some((each) => each !== own);
+    const summary = this.#summary;
+    if (summary === this.#storedSummary) return;
+    this.#storedSummary = summary;
+    const stored = {
+      own: own.bytes,
+      assumed: [...this.#assumed.values()].map(({ bytes }) => bytes),
+      known: this.#replicas.list(),
+      followsEarlierRelease: this.#followsEarlierRelease,
+    };
+    await journal.writeMeta(SIGNATURES, pack(stored));
+  }
+
+  /** Changes whenever a write is due. */
+  get #summary(): string {
+    const assumed = [...this.#assumed.values()].map(({ digest }) => digest);
+    return JSON.stringify([this.#replicas.summary, assumed, this.#followsEarlierRelease]);
+  }
+
+  /** The other members, including those of a configuration that is not yet committed. */
+  get #peers(): Member[] {
+    const { membership, self } = this.#state;
+    const all = membership.electorates.flatMap(({ members }) => members);
+    return all.filter(({ name }) => name !== self.name);
+  }
+
+  /** The members whose signatures are known or assumed, this replica first. */
+  get members(): { readonly name: Name; readonly signature: Signature }[] {
+    const peers = this.#peers.flatMap((member) => {
+      const signature = this.#signatureOf(member);
+      return signature === undefined ? [] : [{ name: member.name, signature }];
+    });
+    return [{ name: this.#state.self.name, signature: this.own }, ...peers];
+  }
+
+  /** A member that was never heard of may run the oldest version. */
+  #signatureOf(member: Member): Signature | undefined {
+    const sighting = this.#replicas.of(member);
+    const version = sighting?.version ?? Math.min(...this.#assumed.keys());
+    return sighting?.signature ?? this.#assumed.get(version);
+  }
+
+  /** The signatures that members and connected processes have sent. */
+  get running(): Signature[] {
+    const members = this.#peers.map((member) => this.#replicas.of(member));
+    return [...members, ...this.#connected.values()].flatMap((each) => each?.signature ?? []);
+  }
+
+  /** Whether the process at this link runs a later version of the service. */
+  isNewer(link: LinkId): boolean {
+    return (this.#connected.get(link)?.versions.serviceVersion ?? 0) > this.own.version;
+  }
+
+  at(link: LinkId): Connected | undefined {
+    return this.#connected.get(link);
+  }
+
+  /** The members whose service has another `edition`. An earlier release knows only edition 1. */
+  get membersOfOtherEdition(): Name[] {
+    if (!this.#areMixed) return [];
+    const editionOf = (member: Member): number | undefined => {
+      const sighting = this.#replicas.of(member);
+      if (sighting !== undefined) return sighting.signature?.edition ?? 1;
+      return this.#followsEarlierRelease ? 1 : this.#signatureOf(member)?.edition;
+    };
+    const others = this.#peers.filter((member) => editionOf(member) !== this.own.edition);
+    return [...new Set(others.map(({ name }) => name))];
+  }
+
+  /** The versions of the connected front ends, by name. */
+  get frontends(): Record<string, ProcessVersions> {
+    const frontends = [...this.#connected.values()].filter(({ role }) => role === 'frontend');
+    return Object.fromEntries(frontends.map(({ name, versions }) => [name, versions]));
+  }
+}

@@ -1,0 +1,157 @@
+/**
+ * Decides what a replica declines while processes run different services (rules I). No update enters a log before
+ * every member can execute it, and the replica runs no request that it would misread.
+ */
+
+import { FatalError, HearsayError } from '../../base/errors.js';
+import { compareNames, type Name } from '../../base/ids.js';
+import type { ForcedEntry } from '../../log/forced-log.js';
+import { isAlias, type UpdateBody } from '../../log/record.js';
+import type { AnswerBasis, ReplicaEffect } from '../../replica/effects.js';
+import type { LinkId, Objection } from '../../replica/events.js';
+import type { ReplicaState } from '../../replica/state.js';
+import type { Service } from '../../service/define.js';
+import type { Message, Query } from '../../wire/messages.js';
+import {
+  type Call,
+  isOnlyFor,
+  isValid,
+  obstacle,
+  type Signature,
+} from '../shared/signatures/signature.js';
+import type { ReplicaComponents } from './components.js';
+import { PeerVersions } from './peer-versions.js';
+
+export class Rollout {
+  readonly peers: PeerVersions;
+  readonly #service: Service;
+  readonly #name: Name;
+
+  /** Rejects with FatalError if the service cannot execute an update that this start would replay. */
+  static async open(
+    components: ReplicaComponents,
+    state: ReplicaState,
+    replay: readonly ReplicaEffect[],
+  ): Promise<Rollout> {
+    const { name } = state.self;
+    const peers = await PeerVersions.load(components, state);
+    const rollout = new Rollout(peers, components.service, name);
+    const { log, executed } = state.forced;
+    const what = rollout.#firstObstacle(peers.previous, () => [
+      ...replay.flatMap((effect) => (effect.kind === 'apply' ? [effect.body] : [])),
+      ...bodiesIn(log.slice(executed + 1, log.op)),
+    ]);
+    if (what !== null) {
+      const cause = `the log of ${name} holds ${what}, which this code of the service cannot execute`;
+      throw new FatalError(
+        `VERSION: ${cause}; start the code that ran here last, or a newer version`,
+      );
+    }
+    await peers.review();
+    return rollout;
+  }
+
+  private constructor(peers: PeerVersions, service: Service, name: Name) {
+    this.peers = peers;
+    this.#service = service;
+    this.#name = name;
+  }
+
+  /** Returns why a new update that this replica has validated must not enter a log yet. */
+  objectionTo(body: Call): Objection | undefined {
+    const { peers } = this;
+    if (!peers.areMixed) return undefined;
+    if (!peers.isUnsure) return this.#objection(peers.own, body);
+    const message = `${this.#name} does not know yet which updates the other members can execute`;
+    return { code: 'UNAVAILABLE', message };
+  }
+
+  /** Names the members that cannot execute an update which `reference` accepts. */
+  #objection(reference: Signature, call: Call): Objection | undefined {
+    const unable = this.peers.members.flatMap(({ name, signature }) => {
+      const what = obstacle(signature, reference, call);
+      return what === null ? [] : [{ name, what, isNewer: signature.version > reference.version }];
+    });
+    const first = unable.find(({ isNewer }) => isNewer) ?? unable[0];
+    if (first === undefined) return undefined;
+    if (first.isNewer) {
+      const cause = `${first.name} runs a newer version of the service, which cannot execute ${first.what}`;
+      return { code: 'INVALID', message: `${cause}; change the request to suit that version` };
+    }
+    const names = [...new Set(unable.map(({ name }) => name))].sort(compareNames).join(', ');
+    const message = `not every member can execute ${first.what} yet; upgrade or retire ${names}, then retry`;
+    return { code: 'VERSION', message };
+  }
+
+  /** Returns the signature of a newer process that can run a request which this replica cannot. */
+  #newerFor(request: Call): Signature | undefined {
+    const { own, running } = this.peers;
+    return running.find((other) => other.version >= own.version && isOnlyFor(other, own, request));
+  }
+
+  /**
+   * Throws HearsayError for an update of a newer service. Validation would call the update invalid, or drop a nested
+   * argument without notice.
+   */
+  expectKnown(request: Call): void {
+    const newer = this.peers.areMixed ? this.#newerFor(request) : undefined;
+    const objection = newer && this.#objection(newer, request);
+    if (objection !== undefined) throw new HearsayError(objection.code, objection.message);
+  }
+
+  /**
+   * Returns the replies that decline a query of a newer service, or the check of an update that some member cannot
+   * execute. The replica still counts for the quorum read, so one upgraded replica is enough for a fresh answer.
+   */
+  repliesInsteadOf(query: Query, basis: AnswerBasis): Message[] | null {
+    const objection = this.peers.areMixed ? this.#objectionToQuery(query) : undefined;
+    if (objection === undefined) return null;
+    const { requestId } = query;
+    const declined: Message = { kind: 'declined', requestId, ...objection };
+    return query.collect ? [{ ...basis, kind: 'collected', requestId }, declined] : [declined];
+  }
+
+  #objectionToQuery(query: Query): Objection | undefined {
+    const { own } = this.peers;
+    const newer = this.#newerFor(query);
+    if (query.precondition !== null) {
+      const objection = this.#objection(newer ?? own, query);
+      if (objection?.code !== 'VERSION') return undefined;
+      // An invalid update gets its own error, since no upgrade helps.
+      return newer !== undefined || isValid(this.#service, 'update', query) ? objection : undefined;
+    }
+    if (newer === undefined) return undefined;
+    const cause = `no replica that can be reached has ${obstacle(own, newer, query)} yet`;
+    return { code: 'VERSION', message: `${cause}; upgrade ${this.#name}, then retry` };
+  }
+
+  /** Returns the reason to reject a peer's records. The service was rolled back here, or has missed an upgrade. */
+  refusalOf(link: LinkId, message: Message): HearsayError | null {
+    const sender = this.peers.areMixed ? this.peers.at(link) : undefined;
+    if (sender?.role !== 'replica') return null;
+    const what = this.#firstObstacle(sender.signature, () => [
+      ...('records' in message ? message.records : []).flatMap((record) =>
+        isAlias(record) ? [] : [record.body],
+      ),
+      ...bodiesIn('entries' in message ? message.entries : []),
+    ]);
+    if (what === null) return null;
+    const cause = `the cluster uses ${what}, which ${this.#name} cannot execute`;
+    const remedy = `start ${this.#name} with the service that ${sender.name} runs`;
+    return new HearsayError('VERSION', `${cause}; ${remedy}`);
+  }
+
+  /** A later version must execute whatever an earlier version has accepted, so only the reverse is checked. */
+  #firstObstacle(source: Signature | null, bodies: () => UpdateBody[]): string | null {
+    const { own } = this.peers;
+    if (source === null || source === own || source.version < own.version) return null;
+    for (const body of bodies()) {
+      const what = obstacle(own, source, body);
+      if (what !== null) return what;
+    }
+    return null;
+  }
+}
+
+const bodiesIn = (entries: readonly ForcedEntry[]): UpdateBody[] =>
+  entries.flatMap((entry) => (entry.kind === 'update' ? [entry.body] : []));
