@@ -20,7 +20,12 @@ const MEMBERS: Readonly<
   Record<
     Exclude<
       keyof Service,
-      'completeSchemaOf' | 'edition' | 'generatedArgument' | 'schemaOf' | 'visibleStatements' | 'warnings'
+      | 'completeSchemaOf'
+      | 'edition'
+      | 'generatedArgument'
+      | 'schemaOf'
+      | 'visibleStatements'
+      | 'warnings'
     >,
     string
   >

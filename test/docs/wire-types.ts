@@ -83,6 +83,10 @@ const NAMED: Readonly<Record<string, Samples>> = {
     good: [beforeAll, [1, 'rm-1.x7'], [LARGEST, 'rm-1.x7']],
     bad: [[0, 'rm-1.x7'], [1, null], [1, 'rm-1'], [1], null],
   },
+  mark: {
+    good: [['V1StGXR8_Z5jdHi6', 1, digest, 0]],
+    bad: [['V1StGXR8_Z5jdHi6', 0, digest, 0], [], 0],
+  },
   tip: { good: [[beforeAll, 0]], bad: [[beforeAll, -1], [beforeAll], [0, 0], null] },
   standing: {
     good: [

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
+import type { HearsayError } from '../../src/base/errors.js';
 import { type Client, connect } from '../../src/index.js';
 import { HearsayProcess, until } from './hearsay-process.js';
 
@@ -28,6 +29,8 @@ export default defineService({
         db.put('notes', { id });
         for (const all = []; isGreedy; ) all.push(new Array(10000).fill(all.length));
       } },
+    label: { about: 'Also generates a value', ordering: 'causal', apply() {},
+      args: z.object({ id: z.string().default(() => crypto.randomUUID()), tag: z.string().regex(/^(a+)+$/) }) },
     tag: { about: 'Has a costly schema', ordering: 'causal', args: z.object({ tag: z.string().regex(/^(a+)+$/) }), apply() {} },
   },
 });`;
@@ -87,7 +90,7 @@ describe('runaway service code under hearsay serve', () => {
   const errorOf = (request: Promise<unknown>) =>
     request.then(
       () => 'none',
-      (error) => `${error.code}: ${error.message}`,
+      (error: HearsayError) => `${error.code}: ${error.message}`,
     );
 
   async function expectService() {
@@ -123,11 +126,13 @@ describe('runaway service code under hearsay serve', () => {
     });
   }
 
-  it('refuses arguments on which a schema does not end', async () => {
-    const error = await errorOf(ann.update('tag', { tag: `${'a'.repeat(60)}!` }));
-    expect(error).to.match(/^TOO_LARGE: the schema of tag ran longer than/);
-    await expectService();
-  });
+  for (const [name, place] of Object.entries({ tag: 'replica', label: 'front end' })) {
+    it(`refuses arguments on which a schema does not end at a ${place}`, async () => {
+      const error = await errorOf(ann.update(name, { tag: `${'a'.repeat(60)}!` }));
+      expect(error).to.contain(`TOO_LARGE: the schema of ${name} ran longer than`);
+      await expectService();
+    });
+  }
 
   it('turns an apply that overruns into a failed update at every replica', async () => {
     const error = await errorOf(ann.update('add', { isGreedy: true }));

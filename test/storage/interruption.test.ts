@@ -40,7 +40,10 @@ describe('the watchdog', () => {
   });
 
   it('stops code that collects objects or buffers', () => {
-    for (const make of [() => Array.from({ length: 100 }, Object), () => Buffer.alloc(1e5, 1)]) {
+    for (const make of [
+      () => Array.from({ length: 100 }, () => ({})),
+      () => Buffer.alloc(1e5, 1),
+    ]) {
       const collect = () => {
         for (const all = []; ; ) all.push(make());
       };

@@ -85,8 +85,8 @@ describe('requests over HTTP', function () {
     const first = await world.until(ask(here, '/v1/update/take', asked));
     const second = await world.until(ask(there, '/v1/update/take', asked));
     // `copies` may have grown between the attempts.
-    const results = [first, second].map(({ body }) => JSON.parse(String(body)).result);
-    expect(results).to.deep.equal(Array(2).fill({ taken: 1, left: 0 }));
+    for (const { body } of [first, second])
+      expect(body).to.contain('{"result":{"taken":1,"left":0},');
     const other = await world.until(ask(there, '/v1/update/take', { body: asked.body }));
     expect(other.body).not.to.equal(first.body);
     await world.close();

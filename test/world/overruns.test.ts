@@ -1,6 +1,7 @@
 /** Service code that exceeds its limits: runaway queries (rule A26), and the verdict on an update (rule A27). */
 
 import { expect } from 'chai';
+import type { HearsayError } from '../../src/base/errors.js';
 import { z } from 'zod';
 import { spend } from '../../lab/sim/simulated-watchdog.js';
 import { LIMITS } from '../../src/base/limits.js';
@@ -71,7 +72,7 @@ describe('service code that overruns', () => {
     world.until(
       request.then(
         () => 'done',
-        (error) => `${error.code}: ${error.message}`,
+        (error: HearsayError) => `${error.code}: ${error.message}`,
       ),
     );
   const send = (operation: string, job: string) => outcomeOf(client.update(operation, { job }));
@@ -103,7 +104,7 @@ describe('service code that overruns', () => {
       expect(await ask('endless')).to.match(/^TOO_LARGE: ask ran longer than 2000 ms/);
       await world.run(5000);
       expect(runs).to.have.length(2);
-      expect(world.said.join('\n')).to.contain('ask ran longer than 2000 ms');
+      expect(world.said.join('\n')).to.contain(`ask ran longer than ${LIMITS.queryMs} ms`);
       const stopped = world.replicas.map(({ driver }) =>
         driver?.figures.stoppedOperations.get('ask'),
       );
@@ -123,7 +124,9 @@ describe('service code that overruns', () => {
       expect(runs).to.have.length(2);
       expect([await ask('quick'), await ask('long', bob)]).to.deep.equal(['done', 'done']);
       await world.run(1500);
-      expect(await ask('endless')).to.match(/ran longer than 100 ms, its limit after a recent/);
+      expect(await ask('endless')).to.contain(
+        `than ${LIMITS.probationQueryMs} ms, its limit after`,
+      );
       await world.run(15_000);
       expect(await ask('long')).to.equal('done');
     });
@@ -197,7 +200,7 @@ describe('service code that overruns', () => {
     for (let count = 0; count < 6; count++)
       clients.push(await world.client([], { user: 'ann', timeoutMs: 60_000 }));
     const calls = clients.map((each, job) =>
-      each.update('causal', { job: `endless ${job}` }).catch((error) => error.code),
+      each.update('causal', { job: `endless ${job}` }).catch((error: HearsayError) => error.code),
     );
     expect(await world.until(Promise.all(calls))).to.deep.equal(Array(6).fill('REFUSED'));
     await expectEverywhere([]);

@@ -1,6 +1,7 @@
 /** A new version of a service rolls out, one machine with its replica and front end at a time (rules I). */
 
 import { expect } from 'chai';
+import { z } from 'zod';
 import type { FrontendHost } from '../../lab/sim/frontend-host.js';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
@@ -9,7 +10,7 @@ import type { Client } from '../../src/client/api.js';
 import { statusTable } from '../../src/client/lines/status-table.js';
 import { Api } from '../../src/server/http/api.js';
 import { SIGNATURES } from '../../src/server/replica/peer-versions.js';
-import type { Service } from '../../src/service/define.js';
+import { defineService, type Service } from '../../src/service/define.js';
 import type { Message } from '../../src/wire/messages.js';
 import { ask } from '../server/api/support.js';
 import { between, cut, expectRest, mend } from './crowd.js';
@@ -80,6 +81,42 @@ describe('the roll-out of a service', function () {
       frontend: driver.here,
     });
   };
+
+  it('pauses the updates that two editions would execute differently, and no others', async () => {
+    const ofEdition = (edition: 1 | 2) =>
+      defineService({
+        ...{ name: 'days', version: edition, edition, queries: {} },
+        migrations: edition === 2 ? { 2: '' } : {},
+        tables: { visits: { key: { id: z.string() }, columns: { at: z.int() } } },
+        schema: { causal: 'CREATE TABLE days (id TEXT PRIMARY KEY, day) WITHOUT ROWID' },
+        updates: {
+          visit: {
+            ...{ about: 'Means the same', ordering: 'causal', args: z.object({ id: z.string() }) },
+            apply: (db, { id }, { timeMs }) => db.put('visits', { id, at: timeMs }),
+          },
+          date: {
+            ...{ about: 'Divides', ordering: 'causal', args: z.object({ id: z.string() }) },
+            apply: (db, { id }, { timeMs }) =>
+              db.run('INSERT INTO days VALUES (?, ? / 86400001)', [id, timeMs]),
+          },
+        },
+      });
+    await begin(1, { service: ofEdition(1) });
+    await update(await world.client(['fe-1'], { user: 'ann' }), 'visit');
+    for (const machine of [1, 2]) {
+      await run(machine, ofEdition(2));
+      for (const frontend of ['fe-1', 'fe-3']) {
+        const client = await world.client([frontend], { user: 'ann' });
+        await update(client, 'visit');
+        const error = await failureOf(update(client, 'date'));
+        expect(error).to.include({ code: 'VERSION', definite: true });
+        expect(error.message).to.contain('in SQL: INSERT INTO days');
+      }
+    }
+    await run(3, ofEdition(2));
+    await update(await world.client(['fe-1'], { user: 'ann' }), 'date');
+    await expectRest(world, 20_000, 'editions');
+  });
 
   for (const [how, next] of [
     ['with a new version number', secondTill],

@@ -6,6 +6,8 @@
 import { HearsayError } from '../../base/errors.js';
 import { RealScheduler, SystemRandom } from '../../runtime/system.js';
 import { settingsOf } from '../../service/settings.js';
+import { threadWatchdog } from '../../watchdog/thread-watchdog.js';
+import { withLimitedSchemas } from './limited-schemas.js';
 import { Api } from '../http/api.js';
 import { Waves } from '../http/waves.js';
 import { processEndpoints } from '../shared/endpoints.js';
@@ -28,11 +30,17 @@ import { httpOutside } from './outside.js';
 
 /** Starts a front end; resolves once it serves. Rejects with FatalError or HearsayError. */
 export async function runFrontend(options: FrontendOptions): Promise<Running> {
-  const { service, page, metrics, allowOrigins, trustedProxies } = options;
-  const settings = settingsOf(service, options.settings);
+  const { page, metrics, allowOrigins, trustedProxies } = options;
+  const settings = settingsOf(options.service, options.settings);
   const name = nameOf(options.name);
   const scheduler = new RealScheduler(options.clockOffsetMs);
   const random = new SystemRandom();
+  const hasLookups = options.service.operations.some(({ hasLookup }) => hasLookup);
+  const watchdog = hasLookups ? threadWatchdog() : undefined;
+  const service =
+    watchdog === undefined
+      ? options.service
+      : withLimitedSchemas(options.service, watchdog, scheduler);
   const sinks = await openSinks(options);
   const { listen, transport, gate } = openNetwork(options, {
     scheduler,

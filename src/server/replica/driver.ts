@@ -24,12 +24,11 @@ import { CoreLoop } from '../../runtime/core-loop.js';
 import { type LinkId, Links } from '../../runtime/links.js';
 import { pause } from '../../runtime/retry.js';
 import { TroubleLog } from '../../runtime/trouble-log.js';
-import { RESOLUTIONS, RESOLUTIONS_CLUSTER_VERSION } from '../../wire/failed-updates.js';
-import type { Forward } from '../../wire/forced-messages.js';
 import type { GetBackup, GetSnapshot } from '../../wire/membership-messages.js';
-import type { Hello, Message, ReplicaStatus, SetStatus, Update } from '../../wire/messages.js';
+import type { Hello, Message, ReplicaStatus, SetStatus } from '../../wire/messages.js';
 import { foundedCluster } from '../shared/handshake.js';
 import { Watchers } from '../shared/watchers.js';
+import { Admission } from './admission.js';
 import { MUST_RECOVER, type RecoveredReplica, recoverReplica } from './disk/recovery.js';
 import { ReplicaDisk } from './disk/disk.js';
 import { identityEnd } from './life/own-updates.js';
@@ -44,7 +43,7 @@ import {
   type ReplicaContext,
   type ReplicaInit,
 } from './components.js';
-import { isForCore, refusalOfMessage, updateEvent } from './messages.js';
+import { isForCore, refusalOfMessage } from './messages.js';
 import { type ReplicaFigures, replicaFigures, replicaReport } from './report.js';
 import { Rejections } from './rejections.js';
 import { Rollout } from './rollout.js';
@@ -83,7 +82,7 @@ export class ReplicaDriver {
   readonly #troubles: TroubleLog;
   readonly #meetings: ReplicaMeetings;
   readonly #notices: TableNotices;
-  readonly #quota: Quota;
+  readonly #admission: Admission;
   readonly #rollout: Rollout;
   readonly #rejections: Rejections;
   readonly #sweeper: TombstoneSweeper;
@@ -221,11 +220,12 @@ export class ReplicaDriver {
     });
     this.#sweeper = new TombstoneSweeper(context);
     this.#hasher = new StateHasher(scheduler, this.#service);
-    this.#quota = new Quota({
+    const quota = new Quota({
       ...context,
       name: init.name,
       bytes: state.tuning.quotaBytes,
     });
+    this.#admission = new Admission(context, { work: this.#work, rollout, quota });
     this.#rebuilder = new Rebuilder(context);
     this.#resubmission = new Resubmission(context, this.#disk.writer);
     this.#clockWarning = new ClockWarning(init.name, sink);
@@ -366,6 +366,7 @@ export class ReplicaDriver {
   }
 
   #onDown(link: LinkId): void {
+    this.#admission.onLinkDown(link);
     this.#disk.onLinkDown(link);
     this.#watchers.stop(link);
     this.#notices.onLinkDown(link);
@@ -385,8 +386,9 @@ export class ReplicaDriver {
     }
     switch (message.kind) {
       case 'update':
+        return this.#admission.onUpdate(link, message);
       case 'forward':
-        return this.#onUpdate(link, message);
+        return this.#admission.onForward(link, message);
       case 'status-request': {
         const { requestId, hash } = message;
         const answer = (): void =>
@@ -428,53 +430,6 @@ export class ReplicaDriver {
           loop.handle({ kind: 'message', link, message, nowMs });
         }
     }
-  }
-
-  #onUpdate(link: LinkId, request: Update | Forward): void {
-    const { service, links, scheduler, loop } = this.#context;
-    const wallMs = scheduler.wallMs();
-    try {
-      if (request.kind === 'update') this.#expectNoVerdict();
-      if (request.kind === 'update' && RESOLUTIONS.has(request.operation))
-        this.#expectResolutions();
-      this.#rollout.expectKnown(request);
-      const hasPeers = this.#state.peers.size > 0;
-      const event = updateEvent(
-        service.bodies,
-        { link, request, wallMs, nowMs: loop.nowMs() },
-        hasPeers,
-      );
-      const objection =
-        this.#rollout.objectionTo(event.body) ?? this.#quota.objectionTo(event.body);
-      loop.handle(objection === undefined ? event : { ...event, objection });
-    } catch (error) {
-      if (!(error instanceof HearsayError)) throw error;
-      // The forwarding replica ran the same check, so it must run another version of the service.
-      if (request.kind === 'forward') links.reject(link, error);
-      else links.send(link, declined(request.requestId, error));
-    }
-  }
-
-  /** Another replica may be able to execute the update sooner. */
-  #expectNoVerdict(): void {
-    const { waitsFor: verdict } = this.#work.queue;
-    if (verdict !== null)
-      throw new HearsayError('OVERLOADED', `${this.#init.name} waits for ${verdict}`);
-  }
-
-  /** An older member would reject the entry, and with it the rest of the forced log. */
-  #expectResolutions(): void {
-    const { isForming, configuration } = this.#state.membership;
-    // A forming cluster has not raised its version yet, so the peers' hellos decide.
-    const met = [...this.#state.peers.values()].filter(({ memberId }) => memberId !== null);
-    const version = isForming
-      ? Math.min(...met.map(({ versions }) => versions[1]))
-      : configuration.version;
-    if (version >= RESOLUTIONS_CLUSTER_VERSION) return;
-    throw new HearsayError(
-      'VERSION',
-      'upgrade every replica before you retry or discard a failed update',
-    );
   }
 
   #setStatus(link: LinkId, { requestId, value }: SetStatus): void {
@@ -573,6 +528,7 @@ export class ReplicaDriver {
 
   #runWork(): void {
     try {
+      this.#admission.flush();
       this.#work.queue.run();
     } catch (error) {
       this.#loop.fail(error);
@@ -626,7 +582,7 @@ export class ReplicaDriver {
 
   /** The report of this replica for `hearsay status`. */
   report(withHash: boolean): Record<string, unknown> {
-    this.#runWork();
+    this.#service.settle();
     return replicaReport(this.#context, {
       address: this.#ownAddress,
       status: this.#status.current,

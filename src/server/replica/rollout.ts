@@ -11,6 +11,7 @@ import type { AnswerBasis, ReplicaEffect } from '../../replica/effects.js';
 import type { LinkId, Objection } from '../../replica/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Service } from '../../service/define.js';
+import { failureText } from '../../service/failure-text.js';
 import type { Message, Query } from '../../wire/messages.js';
 import {
   type Call,
@@ -21,6 +22,7 @@ import {
 } from '../shared/signatures/signature.js';
 import type { ReplicaComponents } from './components.js';
 import { PeerVersions } from './peer-versions.js';
+import type { ServiceState } from './state/service-state.js';
 
 export class Rollout {
   readonly peers: PeerVersions;
@@ -64,6 +66,20 @@ export class Rollout {
     if (!peers.isUnsure) return this.#objection(peers.own, body);
     const message = `${this.#name} does not know yet which updates the other members can execute`;
     return { code: 'UNAVAILABLE', message };
+  }
+
+  /** While members run different editions, tries the update, and objects if the editions would execute it differently. */
+  editionObjectionTo(
+    body: UpdateBody,
+    service: Pick<ServiceState, 'editionDifferenceIn'>,
+  ): Objection | undefined {
+    if (!this.peers.areMixed || this.peers.membersOfOtherEdition.length === 0) return undefined;
+    const statement = service.editionDifferenceIn(body);
+    if (statement === undefined) return undefined;
+    const older = this.#service.edition === 2 ? this.peers.membersOfOtherEdition : [this.#name];
+    const cause = `members of editions 1 and 2 would execute ${body.operation} differently`;
+    const remedy = `upgrade or retire ${older.join(', ')}, then retry`;
+    return { code: 'VERSION', message: failureText(`${cause}; ${remedy}; in SQL: ${statement}`) };
   }
 
   /** Names the members that cannot execute an update which `reference` accepts. */

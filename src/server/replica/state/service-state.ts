@@ -140,6 +140,20 @@ export class ServiceState {
     return this.supervision.supervisor.attempt(body.operation, () => this.#runner.growthBy(body));
   }
 
+  /** Tries an update, and returns its first statement that the other edition would run differently. */
+  editionDifferenceIn(body: UpdateBody): string | undefined {
+    const database = this.#database;
+    const { onDifference = () => {} } = database;
+    let first: string | undefined;
+    database.onDifference = ({ statement }) => void (first ??= statement);
+    try {
+      this.growthBy(body);
+    } finally {
+      database.onDifference = onDifference;
+    }
+    return first;
+  }
+
   /** The size of the state, which the quota bounds. */
   get usedBytes(): number {
     this.#usedBytes ??= this.#isClosed ? 0 : this.#database.usedBytes();

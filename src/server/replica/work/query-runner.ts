@@ -7,7 +7,7 @@ import type { ReplicaEffect } from '../../../replica/effects.js';
 import type { Links } from '../../../runtime/links.js';
 import type { Query } from '../../../wire/messages.js';
 import { declined, type ServiceState } from '../state/service-state.js';
-import { Probation } from './probation.js';
+import { Probation } from '../../shared/probation.js';
 import type { SlowOperations } from './slow-operations.js';
 import type { Supervisor } from './supervisor.js';
 

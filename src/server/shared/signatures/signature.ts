@@ -51,7 +51,7 @@ const signatures = new WeakMap<Service, Signature>();
 /** Returns the signature of a service. If the schemas do not fit into a hello, it has only names. */
 export function signatureOf(service: Service): Signature {
   const { version, operations } = service;
-  const { edition = 1 } = service as { readonly edition?: number };
+  const { edition = 1 } = service;
   const made = (argsOf: (operation: OperationDescription) => unknown): Signature | null =>
     encode(version, edition, operations, argsOf);
   const signature =

@@ -3,14 +3,17 @@
  * calls of that operation get only a brief time. Quick calls still succeed, such as those with other arguments.
  */
 
-import { LIMITS } from '../../../base/limits.js';
-import type { Arguments } from '../../../wire/messages.js';
+import { LIMITS } from '../../base/limits.js';
 
 export interface Call {
   readonly operation: string;
   readonly user: string;
-  readonly args: Arguments;
+  readonly args: unknown;
 }
+
+/** The error for arguments whose validation was stopped. `what` describes the overrun. */
+export const schemaOverrun = (operation: string, what: string): string =>
+  `the schema of ${operation} ${what} and was stopped; look for a costly regular expression, refine or transform`;
 
 /** The first probation lasts this long. It doubles if the full time is exceeded again. */
 const FIRST_MS = 15_000;

@@ -1,0 +1,45 @@
+/** Runs a service's schemas at a front end within the limits of a query (rule A26). Only lookups need them. */
+
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import type { Scheduler } from '../../ports/scheduler.js';
+import type { Watchdog } from '../../ports/watchdog.js';
+import type { Service } from '../../service/define.js';
+import { restoreRealTime } from '../../service/update-time.js';
+import { type Call, Probation, schemaOverrun } from '../shared/probation.js';
+
+export function withLimitedSchemas(
+  service: Service,
+  watchdog: Watchdog,
+  scheduler: Pick<Scheduler, 'monotonicMs'>,
+): Service {
+  const probation = new Probation();
+  const bytes = Math.min(LIMITS.queryBytes, watchdog.spareBytes);
+
+  /** Throws HearsayError TOO_LARGE if `work` overruns. */
+  function limited<Result>(call: Call, work: () => Result): Result {
+    const nowMs = scheduler.monotonicMs();
+    const refusal = probation.refusalOf(call, nowMs);
+    if (refusal !== undefined) throw new HearsayError('TOO_LARGE', refusal);
+    const ms = probation.applies(call, nowMs) ? LIMITS.probationQueryMs : LIMITS.queryMs;
+    let result: Result | undefined;
+    const excess = watchdog.supervise(() => {
+      result = watchdog.limit({ ms, bytes, countsStorage: true }, work);
+    });
+    if (excess === null) return result as Result;
+    restoreRealTime();
+    const what = excess === 'time' ? `ran longer than ${ms} ms` : 'took too much memory';
+    const message = schemaOverrun(call.operation, what);
+    probation.onOverrun(call, message, scheduler.monotonicMs());
+    throw new HearsayError('TOO_LARGE', message);
+  }
+
+  return {
+    ...service,
+    parse: (kind, operation, args, user) =>
+      limited({ operation, args, user }, () => service.parse(kind, operation, args, user)),
+    // The limit covers the part before the first `await`, which validates the arguments.
+    lookUp: async (operation, args, user, outside) =>
+      limited({ operation, args, user }, () => service.lookUp(operation, args, user, outside)),
+  };
+}
