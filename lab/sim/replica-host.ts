@@ -18,6 +18,7 @@ import { MemoryDisk } from '../../src/storage/memory-journal.js';
 import { MemoryPlace, type MemoryResidence } from '../../src/storage/memory-place.js';
 import type { LogAudit } from './audit/log-audit.js';
 import { Host, type Surroundings } from './host.js';
+import type { Service } from '../../src/service/define.js';
 import { SimulatedWatchdog } from './simulated-watchdog.js';
 
 export interface ReplicaHostInit {
@@ -27,7 +28,10 @@ export interface ReplicaHostInit {
   /** Where members are not given: it founds the cluster. */
   readonly founds: boolean;
   /** For the state of this member, or of nobody. */
-  readonly openDatabase: (member?: MemberId) => Promise<StateDatabase>;
+  readonly openDatabase: (
+    member: MemberId | undefined,
+    edition: Service['edition'],
+  ) => Promise<StateDatabase>;
   readonly tuning: Partial<ReplicaTuning>;
   readonly initialState: Uint8Array | null;
   readonly snapshotEvery: number | undefined;
@@ -155,7 +159,7 @@ export class ReplicaHost extends Host {
         keepConnected: keepConnected(name, transport, scheduler),
         place: this.#place,
         openDatabase: async (member) => {
-          const database = await this.#init.openDatabase(member);
+          const database = await this.#init.openDatabase(member, this.service.edition);
           process.databases.push(database);
           return database;
         },
@@ -289,7 +293,7 @@ export class ReplicaHost extends Host {
   async #initial(): Promise<{ readonly stateHash: string; readonly database: Uint8Array }> {
     const { initialState } = this.#init;
     if (initialState !== null) return { stateHash: 'simulated', database: initialState };
-    const initial = await this.#init.openDatabase();
+    const initial = await this.#init.openDatabase(undefined, this.service.edition);
     this.service.createTables(initial);
     const database = initial.export();
     initial.close();

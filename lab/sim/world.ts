@@ -75,7 +75,11 @@ export interface WorldInit {
 /** What a world cannot make itself: it does no I/O and loads no library. */
 export interface WorldComponents {
   /** For the state of a member on a machine, or of nobody. */
-  readonly openDatabase: (machine?: Name, member?: MemberId) => Promise<StateDatabase>;
+  readonly openDatabase: (
+    machine?: Name,
+    member?: MemberId,
+    edition?: Service['edition'],
+  ) => Promise<StateDatabase>;
   /** Resolves once all promises that can settle have settled, as between two events of a real loop. */
   readonly settled: () => Promise<void>;
 }
@@ -375,7 +379,7 @@ export class World {
       machine,
       name: name ?? machine,
       founds: init.members === 'founded' && this.machines.size === 0,
-      openDatabase: (member) => this.#components.openDatabase(machine, member),
+      openDatabase: (member, edition) => this.#components.openDatabase(machine, member, edition),
       tuning: { ...(this.#isFixed ? { formingMs: Number.POSITIVE_INFINITY } : {}), ...init.tuning },
       initialState: init.initialState ?? null,
       snapshotEvery: init.snapshotEvery,

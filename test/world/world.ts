@@ -14,7 +14,7 @@ export class World extends SimulatedWorld {
     super(
       { trace: true, ...init },
       {
-        openDatabase: () => openSqlDatabase(),
+        openDatabase: (_, __, edition = init.service.edition) => openSqlDatabase({ edition }),
         settled: () => new Promise((resolve) => setImmediate(resolve)),
       },
     );
