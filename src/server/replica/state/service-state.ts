@@ -319,10 +319,11 @@ export class ServiceState {
     return true;
   }
 
-  /** Null if a statement of `visibleState` fails on the present rows: the hash stays unknown. */
+  /** Null if a statement of `visibleState` fails or overruns on the present rows: the hash stays unknown. */
   #nextOf(hashing: Generator<undefined, string>): IteratorResult<undefined, string> | null {
     try {
-      return hashing.next();
+      const { supervisor } = this.supervision;
+      return supervisor.attempt('visibleState', () => supervisor.limit(() => hashing.next()));
     } catch (error) {
       if (error instanceof FatalError) throw error;
       this.#hashing = null;
