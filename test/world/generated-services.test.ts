@@ -1,0 +1,277 @@
+/**
+ * Generated services: `defineService` refuses the definition, or each acknowledged update has one effect at every
+ * replica, also after a replay (rules A24 and A27).
+ */
+
+import { randomUUID } from 'node:crypto';
+import { setImmediate as settled } from 'node:timers/promises';
+import { expect } from 'chai';
+import fc from 'fast-check';
+import { z } from 'zod';
+import { spend } from '../../lab/sim/simulated-watchdog.js';
+import { World } from '../../lab/sim/world.js';
+import { HearsayError } from '../../src/base/errors.js';
+import { LIMITS } from '../../src/base/limits.js';
+import type { Database } from '../../src/ports/database.js';
+import { type ApplyContext, refuse } from '../../src/service/contract.js';
+import { defineService, type Service } from '../../src/service/define.js';
+import { openSqlDatabase } from '../../src/storage/sql-database.js';
+
+const RUNS = 32;
+const REPLICAS = ['rm-1', 'rm-2', 'rm-3'];
+const BARCODE = 5_012_345_678_900;
+/** A timely deadline outlasts its call, and has passed when the replicas replay. */
+const DEADLINE_MS = 10_000;
+
+let counter = 0;
+
+const GENERATORS = {
+  uuid: () => randomUUID(),
+  counter: () => `number ${counter++}`,
+  clock: () => `time ${Date.now()}`,
+  chance: () => `chance ${Math.random()}`,
+};
+
+/** Schemas of the argument `tag`. */
+const TAGS = {
+  default: (generate: () => string) => z.string().default(generate),
+  fill: (generate: () => string) =>
+    z
+      .string()
+      .optional()
+      .transform((tag) => tag ?? generate()),
+  replace: (generate: () => string) => z.string().default('').transform(generate),
+};
+
+/** Defaults of the column `made`. */
+const DEFAULTS = { constant: 'constant', clock: GENERATORS.clock, uuid: GENERATORS.uuid };
+
+/** Each statement yields the value that `apply` stores. None reads a row that another update writes. */
+const STATEMENTS = {
+  day: (db, { timeMs }) => db.get('SELECT ? / 86400000 AS day', [timeMs]),
+  barcode: (db, { id }, table) => {
+    db.run(`INSERT INTO ${table} VALUES (?, ?)`, [`${id} barcode`, BARCODE]);
+    return db.all(`SELECT value FROM ${table} WHERE id = ?`, [`${id} barcode`]);
+  },
+  returning: (db, { id }, table) =>
+    db.get(`INSERT INTO ${table} VALUES (?, 'a') RETURNING value`, [`${id} returning`]),
+  returningCount: (db, { id }, table) =>
+    db.run(`INSERT INTO ${table} VALUES (?, 'a'), (?, 'b') RETURNING id`, [`${id} a`, `${id} b`]),
+  date: (db, { timeMs }) => db.get("SELECT date(? / 1000, 'unixepoch') AS day", [timeMs]),
+  now: (db) => db.get("SELECT strftime('%f', 'now') AS seconds"),
+  jsonEach: (db) => db.all('SELECT value FROM json_each(?)', ['[3, 1, 2]']),
+  radians: (db, { random }) => db.get('SELECT radians(?) AS angle', [random() * 360]),
+  like: (db, { id }) => db.get("SELECT ? LIKE 'CLIENT_%' AS matches", [id]),
+  limit: (db, { id }, table) => {
+    db.run(`INSERT INTO ${table} VALUES (?, 'z'), (?, 'y')`, [`${id} y`, `${id} z`]);
+    return db.get(`SELECT value FROM ${table} WHERE id IN (?, ?) LIMIT 1`, [`${id} y`, `${id} z`]);
+  },
+} satisfies Record<string, (db: Database, context: ApplyContext, table: string) => unknown>;
+
+const keysOf = <Key extends string>(record: Record<Key, unknown>) => Object.keys(record) as Key[];
+const rarely = fc.constantFrom(false, false, false, false, true);
+
+const aPlan = fc.record({
+  edition: fc.constantFrom(1, 2),
+  hasRowid: rarely,
+  tag: fc.constantFrom('default', 'default', 'fill', 'fill', 'replace'),
+  generator: fc.constantFrom(...keysOf(GENERATORS)),
+  refined: fc.subarray(['argument', 'column']),
+  columnDefault: fc.constantFrom('constant', 'constant', 'clock', 'clock', 'clock', 'uuid'),
+  writes: fc.shuffledSubarray(['put', 'ensure', 'patch', 'add']),
+  causal: fc.shuffledSubarray(keysOf(STATEMENTS), { maxLength: 3 }),
+  forced: fc.shuffledSubarray(keysOf(STATEMENTS), { maxLength: 3 }),
+  hasCheck: fc.boolean(),
+  slowAt: fc.constantFrom(null, null, ...REPLICAS),
+});
+
+const aCall = fc.record({
+  ordering: fc.constantFrom('causal', 'forced'),
+  key: fc.constantFrom('a', 'b'),
+  tag: fc.constantFrom(undefined, undefined, 'given'),
+  note: fc.constantFrom(undefined, 'note', 'other note'),
+  isLate: rarely,
+  isUnwanted: rarely,
+});
+
+type ValueOf<Arbitrary> = Arbitrary extends fc.Arbitrary<infer Value> ? Value : never;
+type Plan = ValueOf<typeof aPlan>;
+type Call = ValueOf<typeof aCall>;
+
+function serviceOf(plan: Plan): Service {
+  const deadline = (place: string) =>
+    plan.refined.includes(place) ? z.number().refine((ms) => ms > Date.now()) : z.number();
+  const args = z.object({
+    call: z.int(),
+    key: z.string(),
+    tag: TAGS[plan.tag](GENERATORS[plan.generator]),
+    note: z.string().optional(),
+    due: deadline('argument'),
+    isUnwanted: z.boolean(),
+  });
+  type Args = z.output<typeof args>;
+
+  const suffix = plan.hasRowid ? '' : 'WITHOUT ROWID';
+  const schemaOf = (ordering: string) => `
+    CREATE TABLE ${ordering}_counts (call INTEGER PRIMARY KEY, n INTEGER) WITHOUT ROWID;
+    CREATE TABLE ${ordering}_values (id TEXT PRIMARY KEY, value TEXT) ${suffix}`;
+
+  function runSql(ordering: Call['ordering'], db: Database, given: Args, context: ApplyContext) {
+    db.run(`INSERT INTO ${ordering}_counts VALUES (?, 1) ON CONFLICT DO UPDATE SET n = n + 1`, [
+      given.call,
+    ]);
+    const table = `${ordering}_values`;
+    const values = plan[ordering].map((name) => {
+      const value = STATEMENTS[name](db, context, table);
+      // Edition 1 returns the count of an earlier statement, which differs between replicas (docs/sql.md).
+      return name === 'returningCount' && plan.edition === 1 ? null : value;
+    });
+    db.run(`INSERT INTO ${table} VALUES (?, ?)`, [context.id, JSON.stringify([given, values])]);
+    spend((replica) => (replica === plan.slowAt ? 5 * LIMITS.applyMs : 0));
+    return null;
+  }
+
+  const check = (_: Database, { isUnwanted }: Args) =>
+    isUnwanted ? refuse('unwanted') : undefined;
+  const common = { about: 'Writes', args, ...(plan.hasCheck ? { check } : {}) };
+  const made = DEFAULTS[plan.columnDefault];
+
+  return defineService({
+    name: 'generated',
+    version: 1,
+    edition: plan.edition,
+    schema: { causal: schemaOf('causal'), forced: schemaOf('forced') },
+    tables: {
+      items: {
+        key: { key: z.string() },
+        columns: {
+          tag: z.string(),
+          note: z.string().optional(),
+          due: deadline('column'),
+          made: z.string().default(made as string),
+        },
+        counters: ['hits'],
+      },
+    },
+    queries: {},
+    updates: {
+      causal: {
+        ...common,
+        ordering: 'causal',
+        apply(db, given, context) {
+          const { key, tag, note, due } = given;
+          runSql('causal', db, given, context);
+          for (const write of plan.writes) {
+            if (write === 'put') db.put('items', { key, tag, note, due });
+            else if (write === 'add') db.add('items', { key }, { hits: 1 });
+            else if (write === 'patch') db.patch('items', { key }, { tag, note, due });
+            else db.ensure('items', { key, tag, note, due });
+          }
+        },
+      },
+      forced: {
+        ...common,
+        ordering: 'forced',
+        apply: (db, given, context) => runSql('forced', db, given, context),
+      },
+    },
+  });
+}
+
+/** Returns null if `defineService` refuses the plan, which needs a documented reason. */
+function definedBy(plan: Plan): Service | null {
+  const reasons = [
+    ...(plan.columnDefault === 'uuid' ? ['made'] : []),
+    ...(plan.hasRowid && plan.edition === 2 ? ['WITHOUT ROWID'] : []),
+  ];
+  if (reasons.length === 0) return serviceOf(plan);
+  expect(() => serviceOf(plan)).to.throw(new RegExp(reasons.join('|')));
+  return null;
+}
+
+/** Whether the manual gives a reason to refuse the call. */
+function mayRefuse(plan: Plan, { ordering, isLate, isUnwanted }: Call): boolean {
+  const forbidden = plan.edition === 1 ? ['now', 'date', 'jsonEach'] : ['now'];
+  return (
+    plan.hasRowid ||
+    plan[ordering].some((name) => forbidden.includes(name)) ||
+    (isLate && plan.refined.length > 0) ||
+    (isUnwanted && plan.hasCheck) ||
+    (plan.tag === 'replace' && ['uuid', 'counter'].includes(plan.generator))
+  );
+}
+
+/** Sends the calls concurrently, each from its own client. Returns the indexes of the acknowledged calls. */
+async function send(world: World, plan: Plan, calls: readonly Call[]): Promise<number[]> {
+  const clients = calls.map(() => world.newClient([], { user: 'ann', timeoutMs: 60_000 }).client);
+  await world.until(Promise.all(clients.map((client) => client.ready())));
+  const outcomes = calls.map(async (each, call) => {
+    const { ordering, isLate, ...given } = each;
+    const due = world.scheduler.wallMs() + (isLate ? -DEADLINE_MS : DEADLINE_MS);
+    try {
+      await clients[call]?.update(ordering, { ...given, call, due });
+      return [call];
+    } catch (error) {
+      // A refusal is not definite if an operator can retry the update, or a replica was silent. Neither adds an effect.
+      const isRefused =
+        error instanceof HearsayError && ['INVALID', 'REFUSED'].includes(error.code);
+      if (isRefused && mayRefuse(plan, each)) return [];
+      throw error;
+    }
+  });
+  return (await world.until(Promise.all(outcomes))).flat();
+}
+
+/** Expects one effect of each acknowledged call and no other effect. Returns the rows, equal at all replicas. */
+function commonRows(world: World, service: Service, acknowledged: readonly number[]): unknown {
+  expect(world.halted).to.deep.equal([]);
+  const [first, ...others] = world.replicas.map(({ name, database }) => {
+    expect(
+      database?.all('SELECT * FROM causal_counts UNION ALL SELECT * FROM forced_counts ORDER BY 1'),
+      `effects at ${name}`,
+    ).to.deep.equal(acknowledged.map((call) => ({ call, n: 1 })));
+    return database && service.visibleState(database);
+  });
+  expect(others, 'rows of rm-2 and rm-3').to.deep.equal([first, first]);
+  return first;
+}
+
+/** Returns the number of acknowledged calls. */
+async function exercise(service: Service, plan: Plan, calls: readonly Call[], seed: number) {
+  const world = new World(
+    { seed, service, members: 'founded', replicas: REPLICAS.length, frontends: 2 },
+    { openDatabase: () => openSqlDatabase({ edition: plan.edition }), settled },
+  );
+  // Lookups and checks read the machine's clock, which must agree with the simulated one.
+  const { now } = Date;
+  Date.now = () => world.scheduler.wallMs();
+  try {
+    await world.start();
+    const acknowledged = await send(world, plan, calls);
+    await world.run(DEADLINE_MS);
+    const rows = commonRows(world, service, acknowledged);
+    for (const name of REPLICAS) await world.until(world.crash(name));
+    for (const name of REPLICAS) await world.until(world.startReplica(name));
+    await world.run(5000);
+    expect(commonRows(world, service, acknowledged), 'rows after the replay').to.deep.equal(rows);
+    return acknowledged.length;
+  } finally {
+    Date.now = now;
+    await world.close();
+  }
+}
+
+describe('a generated service', () => {
+  it('is refused, or gives each acknowledged update one effect everywhere, also in a replay', async () => {
+    let runsWithEffect = 0;
+    const someCalls = fc.array(aCall, { minLength: 3, maxLength: 6 });
+    await fc.assert(
+      fc.asyncProperty(aPlan, someCalls, fc.noShrink(fc.nat()), async (plan, calls, seed) => {
+        const service = definedBy(plan);
+        if (service !== null && (await exercise(service, plan, calls, seed)) > 0) runsWithEffect++;
+      }),
+      { numRuns: RUNS },
+    );
+    expect(runsWithEffect).to.be.at.least(RUNS / 4);
+  });
+});
