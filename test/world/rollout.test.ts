@@ -265,7 +265,7 @@ describe('the roll-out of a service', function () {
 
   it('names the members of another edition', async () => {
     await begin();
-    await run(1, { ...secondTill, edition: 2 } as Service);
+    await run(1, { ...secondTill, edition: 2 });
     const { members } = await world.until((await world.client()).status());
     const others = members.map(({ editionDiffersFrom }) => editionDiffersFrom);
     expect(others).to.deep.equal([['rm-2', 'rm-3'], ['rm-1'], ['rm-1']]);
