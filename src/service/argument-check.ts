@@ -69,6 +69,9 @@ export class ArgumentCheck {
     }
     const allowed = shape === undefined ? issue.message : allowedBy(shape);
     if (came === undefined) return `${this.#operation} needs ${place}: ${allowed}`;
+    // The value has the right type, so only a description could explain the failed `refine`.
+    if (issue.code === 'custom' && shape?.description === undefined)
+      return `${place} must satisfy its schema, not ${show(came)}`;
     return `${place} must be ${allowed}, not ${show(came)}`;
   }
 }
