@@ -102,6 +102,11 @@ export interface Recovery {
   recover(): void;
 }
 
+export interface DatabaseCopy extends StateDatabase {
+  /** The original has recovered from an interruption, which damaged this copy too. Only `close` may be called. */
+  readonly isLost: boolean;
+}
+
 /** The database as the replica's driver uses it, with transactions and snapshots. */
 export interface StateDatabase extends StatementDatabase {
   /** @default every update repeats every watched query */
@@ -131,6 +136,11 @@ export interface StateDatabase extends StatementDatabase {
   commit(): void;
   /** The whole database as bytes; commits first. */
   export(): Uint8Array;
+  /**
+   * Opens a private copy on the same build of SQLite and with the same settings; commits first. Neither database sees
+   * the other's later writes. Close the copy before this database.
+   */
+  copy(): DatabaseCopy;
   /** Replaces the whole database by what `export` gave. */
   load(bytes: Uint8Array): void;
   close(): void;

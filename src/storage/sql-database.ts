@@ -35,6 +35,8 @@ const STATEMENTS_MAX = 256;
 
 /** SQLite's page cache: with 64 MiB, reads of a 30 MB database were 15 % faster than with its own 2. */
 const CACHE_KIBIBYTES = 65_536;
+/** A copy is read once, and WebAssembly never returns memory. */
+const COPY_CACHE_KIBIBYTES = 2048;
 
 /** `run` returns the changed rows, which SQLite counts only for these statements. */
 const CHANGES_ROWS = /^\s*(?:INSERT|UPDATE|DELETE|REPLACE|WITH)\b/i;
@@ -83,6 +85,11 @@ export class SqlDatabase implements StateDatabase {
   #commit: SqlStatement;
   #inTransaction = false;
   #closed = false;
+  /** The open copies, which run on this database's module. */
+  readonly #copies = new Set<SqlDatabase>();
+  #original: SqlDatabase | null = null;
+  /** Set in a copy whose module is damaged, and must not be called again. */
+  isLost = false;
   /** All writes of the open transaction; null if there is none, or if it has writes from outside `atomically`. */
   #redo: RedoList | null = null;
   #isAtomic = false;
@@ -97,10 +104,10 @@ export class SqlDatabase implements StateDatabase {
   /** Stays installed from one `growthBy` to the next, until something is written for good. */
   #meter: GrowthMeter | null = null;
 
-  constructor(engine: SqlEngine, edition: Edition = 1) {
+  constructor(engine: SqlEngine, edition: Edition = 1, bytes: Uint8Array | null = null) {
     this.edition = edition;
     this.#engine = engine;
-    this.#connection = openConnection(engine, null);
+    this.#connection = openConnection(engine, bytes);
     this.#begin = this.#connection.prepare('BEGIN');
     this.#commit = this.#connection.prepare('COMMIT');
     const { spare } = engine;
@@ -245,6 +252,7 @@ export class SqlDatabase implements StateDatabase {
     this.#hasFailedInUpdate = false;
     this.#forgetConnection();
     this.tracking.onInterrupted();
+    for (const copy of this.#copies) copy.isLost = true;
     try {
       connection.exec(`${PRAGMAS}${this.#settings}`);
     } catch (cause) {
@@ -295,13 +303,38 @@ export class SqlDatabase implements StateDatabase {
     return this.#connection.export();
   }
 
+  copy(): SqlDatabase {
+    const copy = this.openCopy();
+    try {
+      const foreignKeys = Number(this.get('PRAGMA foreign_keys')?.['foreign_keys']);
+      copy.exec(
+        `PRAGMA foreign_keys = ${foreignKeys}; PRAGMA cache_size = -${COPY_CACHE_KIBIBYTES}`,
+      );
+      this.#copies.add(copy);
+      copy.#original = this;
+      return copy;
+    } catch (error) {
+      copy.close();
+      throw error;
+    }
+  }
+
+  protected openCopy(): SqlDatabase {
+    const { buffer, byteOffset, byteLength } = this.export();
+    // sql.js adopts a Buffer without copying it once more.
+    const bytes = Buffer.from(buffer, byteOffset, byteLength);
+    return new SqlDatabase(this.#engine.forCopies ?? this.#engine, this.edition, bytes);
+  }
+
   /** Throws, and keeps the current state, if `bytes` are not a database. */
   load(bytes: Uint8Array): void {
     this.reopen(bytes);
   }
 
   protected reopen(bytes: Uint8Array | null): void {
-    const connection = openConnection(this.#engine, bytes);
+    // A Buffer's `slice` shares its memory, and sql.js takes its copy by `slice`: hand it a plain array.
+    const plain = bytes && new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    const connection = openConnection(this.#engine, plain);
     this.#forgetConnection();
     this.#connection.close();
     this.#use(connection);
@@ -316,8 +349,9 @@ export class SqlDatabase implements StateDatabase {
 
   close(): void {
     this.#closed = true;
+    if (this.#original !== null) this.#original.#copies.delete(this);
     this.#forgetConnection();
-    this.#connection.close();
+    if (!this.isLost) this.#connection.close();
   }
 
   #forgetConnection(): void {
@@ -474,9 +508,7 @@ export class SqlDatabase implements StateDatabase {
 }
 
 function openConnection(engine: SqlEngine, bytes: Uint8Array | null): SqlConnection {
-  // A Buffer's `slice` shares its memory, and sql.js takes its copy by `slice`: hand it a plain array.
-  const plain = bytes && new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const connection = engine.open(plain);
+  const connection = engine.open(bytes);
   try {
     connection.exec(PRAGMAS);
     connection.exec('SELECT count(*) FROM sqlite_schema');

@@ -4,7 +4,13 @@
  */
 
 import type { Sqlite3Static } from '@sqlite.org/sqlite-wasm';
-import { type ByteSource, MemorySpool, type Spool } from '../../base/byte-source.js';
+import {
+  type ByteSource,
+  type HeldBytes,
+  MemorySpool,
+  type Spool,
+} from '../../base/byte-source.js';
+import { FatalError, thrownText } from '../../base/errors.js';
 import type { Edition, KeptState, StateDatabase } from '../../ports/database.js';
 import { ReplaceableModule } from '../replaceable-module.js';
 import { SqlDatabase } from '../sql-database.js';
@@ -58,10 +64,13 @@ export async function openPagedDatabase(
 
 /** Opens an SQLite file without loading it. Writes stay in memory. */
 export async function openImage(image: ByteSource): Promise<StateDatabase> {
+  return new SqlDatabase(await engineOn(fileOn(image), false));
+}
+
+function fileOn(image: ByteSource): PageFile {
   const read = (first: number, count: number): Uint8Array[] =>
     pagesIn(image.subarray(first * PAGE_BYTES, (first + count) * PAGE_BYTES));
-  const file = new PageFile({ read }, Math.ceil(image.length / PAGE_BYTES));
-  return new SqlDatabase(await engineOn(file, false));
+  return new PageFile({ read }, Math.ceil(image.length / PAGE_BYTES));
 }
 
 /** How much of a state may be in memory and nowhere else. */
@@ -108,6 +117,33 @@ class PageEngine implements SqlEngine {
     const connection = new PagedConnection(sqlite, files, this.file);
     connection.exec(`PRAGMA page_size = ${PAGE_BYTES}`);
     return connection;
+  }
+
+  on(file: PageFile): PageEngine {
+    return new PageEngine(this.#module, file, false);
+  }
+}
+
+/** A copy that reads its pages from a view of the original. Writes stay in memory. */
+class ViewDatabase extends SqlDatabase {
+  readonly #view: HeldBytes;
+
+  constructor(engine: PageEngine, edition: Edition, view: HeldBytes) {
+    const subarray = (start: number, end: number): Uint8Array => {
+      try {
+        return view.subarray(start, end);
+      } catch (cause) {
+        // Any other error would pass for a failure of the update that needs the page.
+        throw new FatalError(thrownText(cause), { cause });
+      }
+    };
+    super(engine.on(fileOn({ length: view.length, subarray })), edition);
+    this.#view = view;
+  }
+
+  override close(): void {
+    super.close();
+    this.#view.close();
   }
 }
 
@@ -161,6 +197,16 @@ class PagedDatabase extends SqlDatabase {
   override close(): void {
     super.close();
     this.#store.close();
+  }
+
+  protected override openCopy(): SqlDatabase {
+    const view = this.kept.view();
+    try {
+      return new ViewDatabase(this.#engine, this.edition, view);
+    } catch (error) {
+      view.close();
+      throw error;
+    }
   }
 
   #openFile(pageCount: number, bytes: Uint8Array | null): void {
