@@ -3,7 +3,7 @@
 import { digestOf } from '../../src/base/digest.js';
 import { checkHistory } from '../check/check-history.js';
 import type { History, HistoryOperation } from '../check/history.js';
-import { DIVERGED } from '../../src/server/replica/state/comparison.js';
+import { DIVERGED } from '../../src/server/replica/state/comparison-results.js';
 import { pack } from '../../src/wire/msgpack.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
 import { clientPause } from './faults/processes.js';
@@ -26,6 +26,8 @@ export interface PlayFigures {
   readonly convergenceMs: number;
   /** The number of the last view. */
   readonly views: number;
+  /** Comparisons of two states under load. */
+  readonly cuts: number;
   /** What changed among the members; all zero where they are given at the start. */
   readonly membership: Readonly<Record<string, number>>;
   /** How often each kind of fault struck, and what the network did to frames. */
@@ -149,6 +151,7 @@ function figuresOf(
     longestMs,
     convergenceMs,
     views: Math.max(...views),
+    cuts: world.cuts,
     membership: { ...world.membershipCounts },
     faults: Object.fromEntries(strikes),
     frames: { ...world.network.statistics },

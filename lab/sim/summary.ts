@@ -25,7 +25,7 @@ export const resultOf = ({ plan, problems, figures, digest }: PlayReport): SeedR
 
 const SUMMED = [
   ...(['virtualMs', 'acknowledged', 'ordered', 'answered', 'fresh'] as const),
-  ...(['failed', 'unknown', 'views'] as const),
+  ...(['failed', 'unknown', 'views', 'cuts'] as const),
 ] as const;
 const GREATEST = ['longestMs', 'convergenceMs'] as const;
 
@@ -47,6 +47,7 @@ export class Summary {
     longestMs: 0,
     convergenceMs: 0,
     views: 0,
+    cuts: 0,
     membership: {},
     faults: {},
     frames: {},
@@ -67,12 +68,13 @@ export class Summary {
   /** For people, without an end of line. */
   text(): string {
     const { virtualMs, acknowledged, ordered, answered, fresh, failed, unknown } = this.figures;
-    const { longestMs, convergenceMs, views } = this.figures;
+    const { longestMs, convergenceMs, views, cuts } = this.figures;
     const hours = (virtualMs / 3_600_000).toFixed(2);
     return [
       `virtual time ${hours} h; longest request ${longestMs} ms, longest way to rest ${convergenceMs} ms, ${views} views`,
       `requests: ${acknowledged} updates (${ordered} forced), ${answered} queries (${fresh} fresh) done; ` +
         `${failed} failed, ${unknown} unknown`,
+      `states: ${cuts} comparisons under load`,
       `members: ${counts(this.figures.membership)}`,
       `faults: ${counts(this.figures.faults)}`,
       `frames: ${counts(this.figures.frames)}`,

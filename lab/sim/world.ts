@@ -251,6 +251,11 @@ export class World {
     return [...this.#audit.troubles, ...this.#wire.troubles, ...second];
   }
 
+  /** The comparisons of two states under load, in a cluster with dynamic membership. */
+  get cuts(): number {
+    return this.#wire.cuts.count;
+  }
+
   /** What changed among the members, and how many identities began: the founder, others by a snapshot. */
   get membershipCounts(): MembershipCounts & { readonly begun: number } {
     return { ...this.#audit.book.counts, begun: this.#begun };

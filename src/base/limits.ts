@@ -51,6 +51,8 @@ export const LIMITS = {
   quotaBytes: 2 * 1024 * 1024 * 1024,
   /** The largest such quota. A snapshot is one buffer of at most 4 GiB, which also holds log entries and results. */
   quotaBytesMax: 3 * 1024 * 1024 * 1024,
+  /** State hashes that a replica keeps of itself and of each member, until the other side has the same position. */
+  stateHashes: 8,
   /** Results of forced updates that are kept for retries; beyond, a retry of the oldest is EXPIRED. */
   resultsBytes: 64 * 1024 * 1024,
   /** Arguments or answers in any one queue. Less than `bufferedBytes`, so that a full queue closes no connection. */

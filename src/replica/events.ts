@@ -22,6 +22,7 @@ export const DRIVER_KINDS = [
   'overrun',
   'rebuild',
   'state-check',
+  'state-cut',
   'snapshot-turn',
   'hold-log',
 ] as const;

@@ -368,8 +368,24 @@ export const MESSAGES = {
       position: text(64),
       /** Null: the sender will hash its state if a peer is at this position too. */
       hash: nullable(text(64)),
+      /** Comes with a hash: how long the sender rests before the next comparison. */
+      restMs: since(5, optional(whole())),
     },
     { since: 4 },
+  ),
+
+  /** Busy replicas agree on a timestamp at which they hash copies of their states (rule A17). */
+  'state-cut': message(
+    127,
+    'replica > replica',
+    {
+      step: oneOf(['ask', 'offer', 'decline', 'cut']),
+      /** Like a position, without valueTS. */
+      basis: text(64),
+      /** The valueTS of the offered copy, or the cut. Empty in the other steps. */
+      timestamp,
+    },
+    { since: 5 },
   ),
 
   // ---- Status and events ----
@@ -500,6 +516,7 @@ export type Rejected = Messages['rejected'];
 export type Restamp = Messages['restamp'];
 export type SetStatus = Messages['set-status'];
 export type StateCheck = Messages['state-check'];
+export type StateCut = Messages['state-cut'];
 export type StatusReport = Messages['status-report'];
 export type Update = Messages['update'];
 export type Updated = Messages['updated'];

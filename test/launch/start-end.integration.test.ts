@@ -210,7 +210,7 @@ describe('a peer of another version', function () {
     );
     expect(refused).to.include({ code: 'VERSION' });
     await listener.close();
-    expect(CLIENT_HELLO.protocol).to.deep.equal([3, 4]);
+    expect(CLIENT_HELLO.protocol).to.deep.equal([3, 5]);
   });
 });
 

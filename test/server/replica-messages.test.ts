@@ -27,7 +27,7 @@ const FROM_REPLICAS: readonly MessageKind[] = [
   ...(['forward', 'forwarded', 'pre-vote', 'vote', 'vote-answered'] as const),
   ...(['prepare', 'prepare-ok', 'nack', 'get-state', 'state', 'handover'] as const),
   ...(['frozen', 'claim-granted', 'claim-refused', 'retired', 'leave', 'state-check'] as const),
-  ...(['snapshot-turn', 'hold-log', 'overrun'] as const),
+  ...(['state-cut', 'snapshot-turn', 'hold-log', 'overrun'] as const),
   ...(['recover-halt', 'recover-halted', 'recover-release'] as const),
 ];
 const SENT: Readonly<Record<Hello['role'], readonly MessageKind[]>> = {
@@ -49,6 +49,7 @@ const FOR_DRIVER: readonly MessageKind[] = [
     'get-failed-updates',
     'rebuild',
     'state-check',
+    'state-cut',
     'snapshot-turn',
     'hold-log',
     'overrun',

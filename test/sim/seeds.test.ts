@@ -46,6 +46,10 @@ describe('100 seeds', function () {
     expect(Math.max(...plans.map(({ clients }) => clients))).to.be.greaterThan(15);
   });
 
+  it('compared states under load', () => {
+    expect(summary.figures.cuts).to.be.greaterThan(SEEDS);
+  });
+
   it('had more requests succeed than fail', () => {
     const { acknowledged, answered, failed, unknown } = summary.figures;
     expect(acknowledged + answered).to.be.greaterThan(10 * (failed + unknown));

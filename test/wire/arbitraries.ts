@@ -380,7 +380,16 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     stuckAt: fc.option(updateMark),
   }),
   'hold-log': of('hold-log', { name, forMs: whole }),
-  'state-check': of('state-check', { position: digest, hash: fc.option(digest) }),
+  'state-check': of('state-check', {
+    position: digest,
+    hash: fc.option(digest),
+    restMs: fc.option(whole, { nil: undefined }),
+  }),
+  'state-cut': of('state-cut', {
+    step: fc.constantFrom('ask', 'offer', 'decline', 'cut'),
+    basis: digest,
+    timestamp: aTimestamp,
+  }),
   rebuild: of('rebuild', { requestId, name, from: name }),
   leave: of('leave', { donor: memberId }),
   'get-failed-updates': of('get-failed-updates', { requestId, name, after: fc.string() }),

@@ -3,18 +3,23 @@
 import type { SessionId } from '../../src/base/ids.js';
 import type { ClientOptions } from '../../src/client/api.js';
 import { World as SimulatedWorld, type WorldInit } from '../../lab/sim/world.js';
+import type { StateDatabase } from '../../src/ports/database.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import type { SqlEngineOptions } from '../../src/storage/sql-engine.js';
 import { RawFrontend } from './raw-frontend.js';
 import { TravellingClient } from './travelling-client.js';
 
 export class World extends SimulatedWorld {
   #nextTraveller = 1;
 
-  constructor(init: WorldInit) {
+  constructor(
+    init: WorldInit,
+    openDatabase: (options: SqlEngineOptions) => Promise<StateDatabase> = openSqlDatabase,
+  ) {
     super(
       { trace: true, ...init },
       {
-        openDatabase: (_, __, edition = init.service.edition) => openSqlDatabase({ edition }),
+        openDatabase: (_, __, edition = init.service.edition) => openDatabase({ edition }),
         settled: () => new Promise((resolve) => setImmediate(resolve)),
       },
     );

@@ -11,6 +11,7 @@ import type { Boot } from '../../../src/wire/membership-messages.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { type Tap, TappedTransport } from '../tapped-transport.js';
 import { hasIdentity } from '../../invariants/book.js';
+import { CutCounter } from './cut-counter.js';
 import type { LogAudit } from './log-audit.js';
 
 /** What the last start of an identity that told a label has told. */
@@ -24,6 +25,7 @@ interface Told {
 export class WireAudit {
   /** What was wrong, in words, each once. */
   readonly troubles = new Set<string>();
+  readonly cuts = new CutCounter();
   readonly #disks: LogAudit;
   /** By identity. */
   readonly #told = new Map<MemberId, Told>();
@@ -40,9 +42,11 @@ export class WireAudit {
   #tap(): Tap {
     let self: { readonly member: MemberId; readonly boot: Boot } | null = null;
     const updates = new Map<number, string>();
+    const countCuts = this.cuts.listener();
     return {
       onReceive: (messages) => {
         for (const message of messages) {
+          countCuts(message, false);
           if (message.kind !== 'update') continue;
           updates.set(message.requestId, `${message.session}:${message.n}`);
         }
@@ -50,6 +54,7 @@ export class WireAudit {
       },
       onSend: (messages) => {
         for (const message of messages) {
+          countCuts(message, true);
           if (message.kind === 'hello' && message.role === 'replica') {
             self = { member: message.memberId, boot: message.boot };
           }

@@ -396,7 +396,8 @@ export class ReplicaDriver {
         return hash ? this.#hasher.ask(answer) : answer();
       }
       case 'state-check':
-        return this.#comparison.onCheck(link, message);
+      case 'state-cut':
+        return this.#comparison.onMessage(link, message);
       case 'snapshot-turn':
         return this.#disk.turns.onMessage(link, message);
       case 'overrun':

@@ -1,7 +1,7 @@
 /** The metrics of a replica. docs/monitoring.md has the same table. */
 
 import type { MemberLag, ReplicaFigures } from './report.js';
-import type { MemberComparison } from './state/comparison.js';
+import type { MemberComparison } from './state/comparison-results.js';
 import { type Metric, metricsOf, oldNames, type Sample } from '../metrics/metric.js';
 import type { ReplicaMeter } from './meter.js';
 

@@ -1,74 +1,76 @@
 /**
- * Detects divergence (rule A17): replicas that have executed the same updates compare their state hashes.
- * A hash reads the whole state, so a replica first announces its position, and reads only if a peer is at the same one.
+ * Detects divergence (rule A17): members hash their states at one position, and compare the hashes. In a lull they
+ * are at one position already. Under load each member copies its state, and brings the copy to a common cut.
  */
 
-import { digestOf } from '../../../base/digest.js';
-import { compareNames, type MemberId, type Name } from '../../../base/ids.js';
+import { compareNames } from '../../../base/ids.js';
 import type { EventSink } from '../../../ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../../../ports/scheduler.js';
 import { isMember, isMemberIn } from '../../../replica/gossip/label.js';
-import type { GossipState, Peer } from '../../../replica/gossip/state.js';
+import type { Peer } from '../../../replica/gossip/state.js';
 import type { LinkId } from '../../../runtime/links.js';
-import type { StateCheck } from '../../../wire/messages.js';
-import { pack } from '../../../wire/msgpack.js';
-import type { ServiceState } from './service-state.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { MESSAGES, type StateCheck, type StateCut } from '../../../wire/messages.js';
+import { CutRound } from './cut-round.js';
+import { CopyFailure } from './state-copy.js';
+import {
+  basisOf,
+  CutReading,
+  LiveReading,
+  patienceMs,
+  positionOf,
+  type Reading,
+  type ReadingContext,
+  settle,
+} from './state-readings.js';
+import { type MemberComparison, ComparisonResults } from './comparison-results.js';
 
-/** The length of one slice of hashing, and of the pause after it. */
+/** The length of one slice of hashing, and of the pause after it in a lull. */
 const SLICE_MS = 5;
-/** Each millisecond of hashing is followed by this much rest: hashing takes 1% of the time at most. */
+/** The pause after a slice while updates arrive. They keep nine tenths of the time. */
+const BUSY_PAUSE_MS = 45;
+/** Each millisecond of work is followed by this much rest: comparing takes 1% of the time at most. */
 const REST_FACTOR = 100;
 /** A process that has just started has more urgent work. */
 const START_REST_MS = 3000;
+/** The rest after a copy has failed, so that the warning stays rare. */
+const FAILURE_REST_MS = 60_000;
+/** A replica expects no lull once its position has moved in this many seconds in a row. */
+const BUSY_TICKS = 2;
 
-/** Begins the log line that reports a divergence. */
-export const DIVERGED = 'DIVERGED';
-
-export interface StateComparisonInit {
-  readonly state: GossipState;
-  readonly service: Pick<ServiceState, 'hash' | 'hashRestarts' | 'readForHash'>;
-  /** Identifies what a hash is computed from. Hashes of different definitions are never compared. */
-  readonly definition: string;
+export interface StateComparisonInit extends ReadingContext {
   readonly scheduler: Scheduler;
   readonly sink: Pick<EventSink, 'say'>;
-  readonly links: { send(link: LinkId, message: StateCheck): void };
+  readonly links: {
+    send(link: LinkId, message: StateCheck | StateCut): void;
+    versionOf(link: LinkId): number;
+  };
   readonly loop: { fail(error: unknown): void };
-}
-
-/** The result of the latest comparison with one member. */
-export interface MemberComparison {
-  readonly name: Name;
-  readonly differs: boolean;
-  /** How long the two states have gone uncompared; 0 while the latest comparison is still current. */
-  readonly uncomparedMs: number;
 }
 
 /** The latest messages on one connection. */
 interface Exchange {
-  sent?: StateCheck;
+  /** The last position sent without a hash, and the last position sent with one. */
+  announced?: string;
+  hashed?: string;
   received?: StateCheck;
-}
-
-interface Verdict {
-  /** A new identity under the same name has another state. */
-  readonly memberId: MemberId | null;
-  readonly differs: boolean;
-  /** Null before the first comparison. */
-  readonly position: string | null;
-  /** When this replica was last seen at that position. */
-  currentAtMs: number;
+  /** When the peer's rest ends. */
+  restedAtMs?: number;
 }
 
 export class StateComparison {
   readonly #init: StateComparisonInit;
   readonly #exchanges = new Map<LinkId, Exchange>();
-  readonly #verdicts = new WeakMap<Peer, Verdict>();
-  /** The latest own hash. A peer's hash may arrive after the state has moved on. */
-  #hashed: StateCheck | null = null;
-  /** The position at which reading last ended, so that a `visibleState` that throws is not run each second. */
-  #readAt: string | null = null;
+  readonly #results: ComparisonResults;
+  #reading: Reading | null = null;
   #nextSlice: TimerHandle | null = null;
-  /** When the rest for all hashing so far ends, and this replica may begin a comparison. */
+  #round: CutRound | null = null;
+  /** The position at the last tick, and for how many ticks in a row it has moved. */
+  #tickedAt: string | null = null;
+  #busyTicks = 0;
+  /** The last lull ended before the hash did. */
+  #wasInterrupted = false;
+  /** When the rest for all work so far ends, and this replica may begin a comparison. */
   #restedAtMs: number;
   /**
    * When it may join a peer's comparison: one hash earlier. Otherwise two groups of replicas could rest
@@ -78,133 +80,243 @@ export class StateComparison {
 
   constructor(init: StateComparisonInit) {
     this.#init = init;
-    this.#restedAtMs = init.scheduler.monotonicMs() + START_REST_MS;
+    this.#results = new ComparisonResults({ ...init, name: init.state.self.name });
+    this.#restedAtMs = this.#nowMs + START_REST_MS;
   }
 
-  /** A digest of all that determines the state: replicas at equal positions must have equal hashes. */
   get position(): string {
-    const { state, definition } = this.#init;
-    const { generation, dropped } = state.membership;
-    const counts = [...state.value.value()].sort(([one], [other]) => (one < other ? -1 : 1));
-    // valueTS omits dropped origins (D9). All replicas drop them in one order, so their number identifies them.
-    return digestOf(pack([definition, generation, dropped.size, counts]));
+    return positionOf(this.#init);
   }
 
+  /** Whether the live state is being hashed, which any write would interrupt. */
   get isHashing(): boolean {
-    return this.#nextSlice !== null;
+    return this.#reading instanceof LiveReading;
   }
 
   get members(): MemberComparison[] {
     const { position } = this;
-    const nowMs = this.#init.scheduler.monotonicMs();
     return this.#otherMembers()
-      .map((peer) => {
-        const verdict = this.#verdictOn(peer);
-        const uncomparedMs = verdict.position === position ? 0 : nowMs - verdict.currentAtMs;
-        return { name: peer.name, differs: verdict.differs, uncomparedMs };
-      })
+      .map((peer) => this.#results.on(peer, position))
       .sort((one, other) => compareNames(one.name, other.name));
   }
 
   /** Called each second. Reads and sends nothing while the state stays the same. */
   tick(): void {
-    this.#advance();
-    if (this.#init.scheduler.monotonicMs() < this.#restedAtMs) return;
-    const { position } = this;
-    if (this.#hashed?.position === position) return;
-    this.#announce({ kind: 'state-check', position, hash: null });
+    this.#guarded(() => this.#onTick());
   }
 
-  onCheck(link: LinkId, check: StateCheck): void {
-    this.#exchangeOn(link).received = check;
-    this.#advance();
+  onMessage(link: LinkId, message: StateCheck | StateCut): void {
+    if (message.kind === 'state-check') return this.#onCheck(link, message);
+    const { step, basis, timestamp } = message;
+    if (step === 'ask') return this.#onAsk(link, basis);
+    if (step === 'cut') return this.#awaitingCut?.onCut(basis, timestamp);
+    this.#round?.onAnswer(link, step === 'offer' ? timestamp : null);
   }
 
   onLinkDown(link: LinkId): void {
-    this.#exchanges.delete(link);
+    if (!this.#exchanges.delete(link)) return;
+    // The peer may have been the one to send the cut.
+    if (this.#awaitingCut !== null) this.#endReading();
+    this.#round?.onAnswer(link, null);
   }
 
   stop(): void {
-    this.#nextSlice?.cancel();
+    this.#round?.stop();
+    this.#round = null;
+    this.#endReading();
   }
 
-  #advance(): void {
-    const { scheduler, service } = this.#init;
+  get #nowMs(): number {
+    return this.#init.scheduler.monotonicMs();
+  }
+
+  get #mayJoin(): boolean {
+    return this.#reading === null && this.#nowMs >= this.#joinsAtMs;
+  }
+
+  get #awaitingCut(): CutReading | null {
+    return this.#reading instanceof CutReading && this.#reading.awaitsCut ? this.#reading : null;
+  }
+
+  #onTick(): void {
+    this.#advance();
     const { position } = this;
-    this.#compare(position);
-    const nowMs = scheduler.monotonicMs();
-    if (service.hash !== null || this.#readAt === position) return;
-    if (this.isHashing || nowMs < this.#joinsAtMs) return;
+    this.#busyTicks = position === this.#tickedAt ? 0 : this.#busyTicks + 1;
+    this.#tickedAt = position;
+    if (this.#nowMs < this.#restedAtMs || this.#results.latestOwn?.position === position) return;
+    if (this.#reading !== null || this.#round !== null) return;
+    const links = this.#memberLinks();
+    const needsCut = this.#busyTicks >= BUSY_TICKS || this.#wasInterrupted;
+    const cutting = links.filter((link) => needsCut && this.#knowsCuts(link));
+    this.#announce(
+      { kind: 'state-check', position, hash: null },
+      links.filter((link) => !cutting.includes(link)),
+    );
+    // Waiting for the slowest member lets every pair of members compare.
+    const isRested = (link: LinkId): boolean =>
+      this.#nowMs >= (this.#exchangeOn(link).restedAtMs ?? 0);
+    if (cutting.length > 0 && cutting.every(isRested)) this.#lead(cutting);
+  }
+
+  #onCheck(link: LinkId, check: StateCheck): void {
+    const { position, hash, restMs } = check;
+    const exchange = this.#exchangeOn(link);
+    exchange.received = check;
+    if (restMs !== undefined) exchange.restedAtMs = this.#nowMs + restMs;
+    const peer = this.#init.state.peerByLink.get(link);
+    if (peer !== undefined && hash !== null) this.#results.noteTheirs(peer, { position, hash });
+    this.#advance();
+  }
+
+  /** Compares the hashes that are known, and begins to hash the live state if a peer is at its position. */
+  #advance(): void {
+    const { service } = this.#init;
+    const isSettled = settle(this.#init);
+    const { position } = this;
+    const latest = this.#results.latestOwn;
+    // A status request may have computed the hash.
+    if (isSettled && service.hash !== null)
+      this.#results.noteOwn({ position, hash: service.hash }, this.#nowMs);
+    else if (latest?.position === position) this.#results.noteOwn(latest, this.#nowMs);
+    this.#compare();
+    if (!isSettled || !this.#mayJoin || this.#results.latestOwn?.position === position) return;
     const exchanges = [...this.#exchanges.values()];
     if (!exchanges.some(({ received }) => received?.position === position)) return;
-    this.#restedAtMs = Math.max(this.#restedAtMs, nowMs);
-    this.#joinsAtMs = this.#restedAtMs;
     // The peers read their states at the same time, so one lull in the updates serves all.
-    this.#announce({ kind: 'state-check', position, hash: null });
-    this.#nextSlice = scheduler.after(0, () => this.#hashSlice(position, service.hashRestarts));
+    this.#announce({ kind: 'state-check', position, hash: null }, this.#memberLinks());
+    this.#begin(() => new LiveReading(this.#init, this.#nowMs));
   }
 
-  #hashSlice(position: string, restarts: number): void {
-    const { scheduler, service, loop } = this.#init;
-    this.#nextSlice = null;
-    if (this.position !== position || service.hashRestarts !== restarts) return;
-    const beganMs = scheduler.monotonicMs();
-    const spentMs = (): number => scheduler.monotonicMs() - beganMs;
-    try {
-      const isDone = service.readForHash(() => spentMs() >= SLICE_MS);
-      this.#restedAtMs += spentMs() * REST_FACTOR;
-      if (isDone) {
-        this.#readAt = position;
-        this.#compare(position);
-      } else this.#nextSlice = scheduler.after(SLICE_MS, () => this.#hashSlice(position, restarts));
-    } catch (error) {
-      loop.fail(error);
-    }
+  /** Sends the latest own hash, and judges the hashes that members have sent. */
+  #compare(): void {
+    const own = this.#results.latestOwn;
+    if (own === undefined || own.hash === null) return;
+    const { position, hash } = own;
+    const restMs = Math.ceil(Math.max(0, this.#restedAtMs - this.#nowMs));
+    this.#announce({ kind: 'state-check', position, hash, restMs }, this.#memberLinks());
+    for (const peer of this.#otherMembers()) this.#results.judge(peer);
   }
 
-  /** Sends the own hash, if it is known, and judges the hashes that members have sent. */
-  #compare(position: string): void {
-    const { service, scheduler } = this.#init;
-    if (service.hash !== null) {
-      this.#hashed = { kind: 'state-check', position, hash: service.hash };
-      this.#announce(this.#hashed);
-    }
-    for (const peer of this.#otherMembers()) {
-      this.#judge(peer);
-      const verdict = this.#verdictOn(peer);
-      if (verdict.position === position) verdict.currentAtMs = scheduler.monotonicMs();
-    }
+  /** Several members may lead at once. They get the same offers, and so send the same cut. */
+  #lead(links: readonly LinkId[]): void {
+    const basis = basisOf(this.#init);
+    this.#wasInterrupted = false;
+    this.#round = new CutRound(links, {
+      scheduler: this.#init.scheduler,
+      patienceMs: patienceMs(this.#init),
+      ask: (link) => this.#sendCut(link, 'ask', basis),
+      onEnd: (offers) => this.#guarded(() => this.#endRound(basis, offers)),
+    });
   }
 
-  #judge(peer: Peer): void {
-    const { state, scheduler, sink } = this.#init;
-    const { name, link, memberId } = peer;
-    const own = this.#hashed;
-    const theirs = link === null ? undefined : this.#exchanges.get(link)?.received;
-    if (own === null || theirs?.position !== own.position || theirs.hash === null) return;
-    const { position } = own;
-    const before = this.#verdictOn(peer);
-    const differs = own.hash !== theirs.hash;
-    if (before.position === position && before.differs === differs) return;
-    this.#verdicts.set(peer, { memberId, differs, position, currentAtMs: scheduler.monotonicMs() });
-    if (differs === before.differs) return;
-    const both = `${state.self.name} and ${name}`;
-    if (!differs) return sink.say('info', `${both} have the same state again`);
-    sink.say(
-      'error',
-      `${DIVERGED}: ${both} executed the same updates and have different states (${own.hash}, ` +
-        `${theirs.hash}); fix the service, then run: hearsay rebuild NAME --from PEER`,
+  #endRound(basis: string, offers: ReadonlyMap<LinkId, VectorTimestamp>): void {
+    this.#round = null;
+    if (offers.size === 0) return;
+    const own = this.#copyUnder(basis);
+    let cut = own?.from ?? VectorTimestamp.zero;
+    for (const offer of offers.values()) cut = cut.merge(offer);
+    own?.onCut(basis, cut);
+    for (const link of offers.keys()) this.#sendCut(link, 'cut', basis, cut);
+  }
+
+  #onAsk(link: LinkId, basis: string): void {
+    // `onLinkDown` acts only on known connections.
+    this.#exchangeOn(link);
+    const own = this.#memberLinks().includes(link) ? this.#copyUnder(basis) : null;
+    this.#sendCut(link, own === null ? 'decline' : 'offer', basis, own?.from);
+  }
+
+  /** Returns the copy that waits for a cut, and takes one if necessary. Null if this replica cannot take part. */
+  #copyUnder(basis: string): CutReading | null {
+    if (this.#mayJoin && settle(this.#init) && basis === basisOf(this.#init))
+      this.#begin(() => new CutReading(this.#init, this.#nowMs));
+    const reading = this.#awaitingCut;
+    return reading?.basis === basis ? reading : null;
+  }
+
+  #begin(open: () => Reading): void {
+    this.#restedAtMs = Math.max(this.#restedAtMs, this.#nowMs);
+    this.#joinsAtMs = this.#restedAtMs;
+    this.#reading = this.#work(open);
+    if (this.#reading !== null) this.#readAfter(0, this.#reading);
+  }
+
+  #readAfter(pauseMs: number, reading: Reading): void {
+    const { scheduler, state } = this.#init;
+    const before = state.value.value();
+    this.#nextSlice = scheduler.after(pauseMs, () =>
+      this.#guarded(() => {
+        if (this.#readSlice(reading)) return;
+        this.#readAfter(state.value.value() === before ? SLICE_MS : BUSY_PAUSE_MS, reading);
+      }),
     );
   }
 
-  #announce(check: StateCheck): void {
-    for (const { link } of this.#otherMembers()) {
-      if (link === null) continue;
+  /** Halts the replica if its own state fails in `work`. */
+  #guarded(work: () => void): void {
+    try {
+      work();
+    } catch (error) {
+      this.#init.loop.fail(error);
+    }
+  }
+
+  /** Returns whether the reading has ended. */
+  #readSlice(reading: Reading): boolean {
+    const beganMs = this.#nowMs;
+    const isTimeUp = (): boolean => this.#nowMs - beganMs >= SLICE_MS;
+    const result = this.#work(() => reading.read(isTimeUp, beganMs)) ?? 'lost';
+    if (result === 'unfinished') return false;
+    this.#wasInterrupted = result === 'lost' && this.isHashing;
+    this.#endReading();
+    if (result === 'lost') return true;
+    this.#results.noteOwn(result, reading.beganMs);
+    this.#compare();
+    return true;
+  }
+
+  /** Counts the time of `work` towards the rest. Returns null if a copy failed. */
+  #work<Result>(work: () => Result): Result | null {
+    const beganMs = this.#nowMs;
+    try {
+      return work();
+    } catch (error) {
+      if (!(error instanceof CopyFailure)) throw error;
+      this.#init.sink.say('warn', error.message);
+      this.#joinsAtMs = this.#restedAtMs = Math.max(this.#restedAtMs, beganMs + FAILURE_REST_MS);
+      return null;
+    } finally {
+      this.#restedAtMs += (this.#nowMs - beganMs) * REST_FACTOR;
+    }
+  }
+
+  #endReading(): void {
+    this.#nextSlice?.cancel();
+    this.#reading?.close();
+    this.#reading = null;
+  }
+
+  #sendCut(
+    link: LinkId,
+    step: StateCut['step'],
+    basis: string,
+    timestamp = VectorTimestamp.zero,
+  ): void {
+    this.#init.links.send(link, { kind: 'state-cut', step, basis, timestamp });
+  }
+
+  #announce(check: StateCheck, links: readonly LinkId[]): void {
+    const what = check.hash === null ? 'announced' : 'hashed';
+    for (const link of links) {
       const exchange = this.#exchangeOn(link);
-      if (exchange.sent?.position === check.position && exchange.sent.hash === check.hash) continue;
-      exchange.sent = check;
+      if (exchange[what] === check.position) continue;
+      exchange[what] = check.position;
       this.#init.links.send(link, check);
     }
+  }
+
+  #knowsCuts(link: LinkId): boolean {
+    return this.#init.links.versionOf(link) >= MESSAGES['state-cut'].since;
   }
 
   /** Learners and replicas that are leaving answer no client, so they take no part. */
@@ -215,18 +327,13 @@ export class StateComparison {
     return [...state.peers.values()].filter(({ name }) => isMemberIn(state, configuration, name));
   }
 
+  #memberLinks(): LinkId[] {
+    return this.#otherMembers().flatMap(({ link }) => (link === null ? [] : [link]));
+  }
+
   #exchangeOn(link: LinkId): Exchange {
     const exchange = this.#exchanges.get(link) ?? {};
     this.#exchanges.set(link, exchange);
     return exchange;
-  }
-
-  #verdictOn(peer: Peer): Verdict {
-    const known = this.#verdicts.get(peer);
-    if (known?.memberId === peer.memberId) return known;
-    const currentAtMs = this.#init.scheduler.monotonicMs();
-    const none: Verdict = { memberId: peer.memberId, differs: false, position: null, currentAtMs };
-    this.#verdicts.set(peer, none);
-    return none;
   }
 }

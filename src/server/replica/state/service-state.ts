@@ -16,6 +16,7 @@ import type { Answer, Declined, Outcome, Query } from '../../../wire/messages.js
 import { NO_DATABASE } from '../disk/snapshot.js';
 import type { FailedUpdates } from './failed-updates.js';
 import { RoundedIntegers } from './rounded-integers.js';
+import { StateCopy } from './state-copy.js';
 import type { TroubleLog } from '../../../runtime/trouble-log.js';
 import type { Supervisor } from '../work/supervisor.js';
 import { UpdateBodies } from './update-bodies.js';
@@ -62,6 +63,7 @@ export class ServiceState {
   /** Null after a write. */
   #usedBytes: number | null = null;
   #hashRestarts = 0;
+  #copy: StateCopy | null = null;
   #isClosed = false;
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
 
@@ -97,18 +99,22 @@ export class ServiceState {
   /** Executes a causal update. Throws FatalError if the machine fails. */
   apply(body: UpdateBody): void {
     this.#begin();
+    this.#copy?.noteExecuted(body, false);
     this.#runner.applyCausal(body);
   }
 
   /** Executes a forced update and returns its result. Throws FatalError if the machine fails. */
   execute(body: UpdateBody): ForcedResult {
     this.#begin();
+    this.#copy?.noteExecuted(body, true);
     return this.#runner.applyForced(body);
   }
 
   /** Fails an update that the members have given up (rule A27). Returns its result if it is forced. */
   fail(body: UpdateBody, kind: 'apply' | 'execute'): ForcedResult | null {
     this.#begin();
+    // A copy cannot repeat the members' verdict.
+    this.#copy?.close();
     return this.#runner.fail(body, kind === 'execute');
   }
 
@@ -284,6 +290,14 @@ export class ServiceState {
     return this.#database.kept?.view() ?? Object.assign(this.export(), { close: () => {} });
   }
 
+  /** Takes a private copy that learns of all later updates, and closes an earlier copy. Throws CopyFailure. */
+  copy(): StateCopy {
+    this.#stopHashing();
+    this.#copy?.close();
+    this.#copy = new StateCopy(this.#service, this.#database, this.supervision.supervisor);
+    return this.#copy;
+  }
+
   get isInMemory(): boolean {
     return this.#database.kept === undefined;
   }
@@ -335,6 +349,7 @@ export class ServiceState {
   close(): void {
     this.#isClosed = true;
     this.#stopHashing();
+    this.#copy?.close();
     this.#database.close();
   }
 
