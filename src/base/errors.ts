@@ -87,7 +87,7 @@ export class HearsayError extends Error {
 export class FatalError extends Error {
   override readonly name = 'FatalError';
   readonly exitStatus = 4;
-  /** Service code ran out of memory or stack. A replica that can interrupt such code continues (rule A26). */
+  /** Service code ran out of memory or stack. A replica that can interrupt such code continues (rule A25). */
   readonly isExhaustion: boolean;
 
   constructor(message: string, options: { cause?: unknown; isExhaustion?: boolean } = {}) {

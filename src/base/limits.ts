@@ -131,7 +131,7 @@ export const LIMITS = {
   reconnectMaxMs: 2000,
   /** Bytes a slow reader may leave unread before its connection is closed. */
   bufferedBytes: 32 * 1024 * 1024,
-  /** How long a query or check may run. It blocks its replica meanwhile (rule A26). */
+  /** How long a query or check may run. It blocks its replica meanwhile (rule A25). */
   queryMs: 2000,
   /** Replaces `queryMs` for a caller whose query has recently overrun. */
   probationQueryMs: 100,
@@ -139,7 +139,7 @@ export const LIMITS = {
   probationCallers: 1000,
   /** Memory that a query may take. A replica with a heap of less than 1 GiB allows half of its heap instead. */
   queryBytes: 512 * 1024 * 1024,
-  /** How long an `apply` may run before the members decide its fate (rule A27). Less than `deadPeerMs`. */
+  /** How long an `apply` may run before the members decide its fate (rule A26). Less than `deadPeerMs`. */
   applyMs: 8000,
   /** Like `queryBytes`, for an `apply`. SQLite itself ends at 2 GiB. */
   applyBytes: 1024 * 1024 * 1024,

@@ -223,7 +223,7 @@ export function askMore(turn: Turn, pending: PendingQuery, count: number): void 
 }
 
 /**
- * Whether the query itself may be the reason why its replicas do not answer (rule A26). It would then block every
+ * Whether the query itself may be the reason why its replicas do not answer (rule A25). It would then block every
  * further replica too, so it waits until the asked replicas must have stopped it.
  */
 function mayBlockReplicas({ state, nowMs }: Turn, { answers, outstanding }: PendingQuery): boolean {

@@ -1,4 +1,4 @@
-/** Stops synchronous code that runs too long or takes too much memory (rule A26). */
+/** Stops synchronous code that runs too long or takes too much memory (rule A25). */
 
 export interface Allowance {
   /** Time during which the process runs. A pause of the whole process does not count. */

@@ -1,4 +1,4 @@
-/** The message by which members decide the fate of an update whose `apply` exceeds its limits (rule A27). */
+/** The message by which members decide the fate of an update whose `apply` exceeds its limits (rule A26). */
 
 import type { SessionId } from '../base/ids.js';
 import { message, type MessagesOf } from './declaration.js';

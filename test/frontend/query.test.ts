@@ -105,13 +105,13 @@ describe('a causal query at the front end', () => {
     expect(asked(effects, 'query')).to.deep.equal([declining.third]);
   });
 
-  it('goes to a third replica once its replicas are heard, since they do not run it (A26)', () => {
+  it('goes to a third replica once its replicas are heard, since they do not run it (A25)', () => {
     const { frontend, third } = querying();
     expect(asked(frontend.wait(140), 'query')).to.deep.equal([]);
     expect(asked(frontend.wait(1200), 'query')).to.deep.equal([third]);
   });
 
-  it('goes to no third replica while it may be blocking two (A26)', () => {
+  it('goes to no third replica while it may be blocking two (A25)', () => {
     const { frontend, first, second, third } = querying({ timeoutMs: 10_000 });
     frontend.hushed.add(first).add(second);
     expect(asked(frontend.wait(2900), 'query')).to.deep.equal([]);

@@ -205,6 +205,11 @@ describe('messages about arguments', () => {
     expect(parse()).to.throw('the arguments of sell must satisfy its schema');
   });
 
+  it('do not blame the type of a value that fails a refine', () => {
+    const even = withValue(z.number().refine((value) => value % 2 === 0));
+    expect(() => bodyOf(even, { value: 1 })).to.throw('value must satisfy its schema, not 1');
+  });
+
   it('warn of an optional argument that gets a default', () => {
     const DONE = z.boolean().default(false);
     const changes = z.object({ done: DONE }).partial();

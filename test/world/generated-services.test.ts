@@ -1,6 +1,6 @@
 /**
  * Generated services: `defineService` refuses the definition, or each acknowledged update has one effect at every
- * replica, also after a replay (rules A24 and A27).
+ * replica, also after a replay (rules A24 and A26).
  */
 
 import { randomUUID } from 'node:crypto';

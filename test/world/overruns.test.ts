@@ -1,4 +1,4 @@
-/** Service code that exceeds its limits: runaway queries (rule A26), and the verdict on an update (rule A27). */
+/** Service code that exceeds its limits: runaway queries (rule A25), and the verdict on an update (rule A26). */
 
 import { expect } from 'chai';
 import type { HearsayError } from '../../src/base/errors.js';

@@ -1,5 +1,5 @@
 /**
- * Updates whose `apply` writes and then throws (rule A19), never ends, or is slow at one replica (rule A27). They
+ * Updates whose `apply` writes and then throws (rule A19), never ends, or is slow at one replica (rule A26). They
  * count their runs in a table of their own, so the checkers of histories need not know them.
  */
 

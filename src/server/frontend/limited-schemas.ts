@@ -1,4 +1,4 @@
-/** Runs a service's schemas at a front end within the limits of a query (rule A26). Only lookups need them. */
+/** Runs a service's schemas at a front end within the limits of a query (rule A25). Only lookups need them. */
 
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';

@@ -1,6 +1,6 @@
 /**
  * Turns arriving updates into events for the core, or declines them. A schema is service code and may run away (rule
- * A26), so the updates of one turn are validated together under the watchdog.
+ * A25), so the updates of one turn are validated together under the watchdog.
  */
 
 import { HearsayError } from '../../base/errors.js';

@@ -1,5 +1,5 @@
 /**
- * Keeps a caller who repeats a runaway request from starving other callers (rule A26). After an overrun, the user's
+ * Keeps a caller who repeats a runaway request from starving other callers (rule A25). After an overrun, the user's
  * calls of that operation get only a brief time. Quick calls still succeed, such as those with other arguments.
  */
 

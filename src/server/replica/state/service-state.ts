@@ -110,7 +110,7 @@ export class ServiceState {
     return this.#runner.applyForced(body);
   }
 
-  /** Fails an update that the members have given up (rule A27). Returns its result if it is forced. */
+  /** Fails an update that the members have given up (rule A26). Returns its result if it is forced. */
   fail(body: UpdateBody, kind: 'apply' | 'execute'): ForcedResult | null {
     this.#begin();
     // A copy cannot repeat the members' verdict.

@@ -1,4 +1,4 @@
-/** Answers queries and checks within their limits (rule A26). */
+/** Answers queries and checks within their limits (rule A25). */
 
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';

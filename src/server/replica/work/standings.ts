@@ -1,4 +1,4 @@
-/** What a replica has promised or learned about updates that overran (rule A27). It outlives a restart. */
+/** What a replica has promised or learned about updates that overran (rule A26). It outlives a restart. */
 
 import { LIMITS } from '../../../base/limits.js';
 import type { Journal } from '../../../ports/journal.js';

@@ -1,4 +1,4 @@
-/** Runs service code under the watchdog, and restores the database after that code was stopped (rule A26). */
+/** Runs service code under the watchdog, and restores the database after that code was stopped (rule A25). */
 
 import { describeBytes } from '../../../base/bytes.js';
 import { FatalError, HearsayError, thrownText } from '../../../base/errors.js';

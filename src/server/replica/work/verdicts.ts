@@ -1,5 +1,5 @@
 /**
- * Decides the fate of an update whose `apply` overran here (rule A27). One replica cannot tell an endless `apply`
+ * Decides the fate of an update whose `apply` overran here (rule A26). One replica cannot tell an endless `apply`
  * from its own slowness, so it asks the other members. The update fails only if no member has executed it.
  */
 

@@ -1,5 +1,5 @@
 /**
- * Runs the effects that call service code, in their order and within their limits (rules A26 and A27). Supervision
+ * Runs the effects that call service code, in their order and within their limits (rules A25 and A26). Supervision
  * costs more than a small update, so all effects of one turn share it. The state is therefore briefly behind the
  * core's valueTS. It stays behind while an update awaits its verdict.
  */
