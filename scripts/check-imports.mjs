@@ -76,7 +76,15 @@ const TABLE = {
     may: [
       ...['ports', 'base', 'timestamp', 'log', 'sql.js', 'classic-level', 'csv-parse'],
       ...['yauzl', 'fflate'],
-      ...['node:buffer', 'node:crypto', 'node:fs', 'node:module', 'node:path', 'node:zlib'],
+      ...[
+        'node:buffer',
+        'node:crypto',
+        'node:fs',
+        'node:module',
+        'node:path',
+        'node:vm',
+        'node:zlib',
+      ],
     ],
   },
   'storage/pages': {

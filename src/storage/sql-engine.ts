@@ -90,7 +90,6 @@ function interruptibleEngine(module: ReplaceableModule<SqlJsModule>): SqlEngine 
   }
   return {
     open,
-    // `openWithFile` changes Object.prototype, after which V8 must optimise all code again.
     forCopies: {
       open: (bytes) => connectionOf(module.current, new module.current.Database(bytes)),
     },

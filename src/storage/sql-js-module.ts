@@ -2,30 +2,58 @@
 
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { dirname } from 'node:path';
+import { compileFunction } from 'node:vm';
 import type { Database, SqlJsStatic } from 'sql.js';
 import { assert } from '../base/assert.js';
 import { withoutClock } from './sql-clock.js';
 import { boundPatterns, type PatternModule } from './sql-internals.js';
 import { type Imports, type Instance, type Memory, wasm } from './webassembly.js';
 
-export type SqlJsModule = SqlJsStatic & { readonly memory: Memory };
+/** A file of Emscripten's memory file system, under its minified names. The version of sql.js is pinned. */
+interface MemoryFile {
+  /** The content, followed by spare capacity. */
+  readonly Ua: Uint8Array;
+  /** The length of the content. */
+  readonly Wa: number;
+}
 
-let compiled: object | null = null;
+export type SqlJsModule = SqlJsStatic & {
+  readonly memory: Memory;
+  /** Called when the module creates a file. */
+  onFile?: ((file: MemoryFile) => void) | undefined;
+};
+
+type Init = (config: object) => Promise<SqlJsStatic>;
+
+/** A statement in the constructor of files, in which `k` is the module. */
+const FILE_CREATED = 'this.rdev=c;';
+
+let compiled: { readonly newInit: () => Init; readonly module: object } | null = null;
+
+/** The script of sql.js creates only one instance, so it runs again for each. It does not export its files. */
+function compile(): NonNullable<typeof compiled> {
+  const require = createRequire(import.meta.url);
+  const filename = require.resolve('sql.js');
+  const source = readFileSync(filename, 'utf8');
+  assert(source.includes(FILE_CREATED), 'this version of sql.js keeps its files differently');
+  const script = compileFunction(
+    `${source.replace(FILE_CREATED, '$&k.onFile?.(this);')}\nreturn initSqlJs;`,
+    ['require', '__filename', '__dirname', 'module', 'exports'],
+    { filename },
+  ) as (...given: unknown[]) => Init;
+  return {
+    newInit: () => script(require, filename, dirname(filename)),
+    module: new wasm.Module(readFileSync(filename.replace(/\.js$/, '.wasm'))),
+  };
+}
 
 /** With `hasOldFunctions`, the extension functions of sql.js replace some of SQLite's own. */
 export async function loadSqlJsModule(hasOldFunctions: boolean): Promise<SqlJsModule> {
-  const require = createRequire(import.meta.url);
-  const script = require.resolve('sql.js');
-  const cached = require.cache[script];
-  // The script creates only one instance, so each instance needs the script to run again.
-  delete require.cache[script];
-  const init = require('sql.js') as (config: object) => Promise<SqlJsStatic>;
-  if (cached === undefined) delete require.cache[script];
-  else require.cache[script] = cached;
-  compiled ??= new wasm.Module(readFileSync(script.replace(/\.js$/, '.wasm')));
-  const module = compiled;
+  compiled ??= compile();
+  const { newInit, module } = compiled;
   let exports: Instance['exports'] = {};
-  const sqlJs = await init({
+  const sqlJs = await newInit()({
     useOldExtensionFunctions: hasOldFunctions,
     instantiateWasm(imports: Imports, receive: (instance: Instance) => void) {
       const instance = new wasm.Instance(module, withoutClock(withoutWarning(imports)));
@@ -58,37 +86,16 @@ function withoutWarning(imports: Imports): Imports {
   return imports;
 }
 
-/** A file of Emscripten's memory file system, under its minified names. The version of sql.js is pinned. */
-interface MemoryFile {
-  /** The content, followed by spare capacity. */
-  readonly Ua: Uint8Array;
-  /** The length of the content. */
-  readonly Wa: number;
-}
-
-/**
- * Opens a database, and returns a reader of its file that does not call the WebAssembly module. sql.js does not
- * export its file system, so a temporary setter catches the file when it is created.
- */
+/** Opens a database, and returns a reader of its file that does not call the WebAssembly module. */
 export function openWithFile(
-  sqlJs: SqlJsStatic,
+  sqlJs: SqlJsModule,
   bytes: Uint8Array | null,
 ): { readonly database: Database; readonly file: () => Buffer } {
   const files: MemoryFile[] = [];
-  // oxlint-disable-next-line no-extend-native -- removed before any other code runs
-  Object.defineProperty(Object.prototype, 'rdev', {
-    configurable: true,
-    set(this: MemoryFile, value: unknown) {
-      Object.defineProperty(this, 'rdev', { value, writable: true });
-      files.push(this);
-    },
-  });
-  try {
-    const database = new sqlJs.Database(bytes);
-    const [file] = files;
-    assert(file?.Ua instanceof Uint8Array, 'this version of sql.js keeps its files differently');
-    return { database, file: () => Buffer.from(file.Ua.buffer, file.Ua.byteOffset, file.Wa) };
-  } finally {
-    Reflect.deleteProperty(Object.prototype, 'rdev');
-  }
+  sqlJs.onFile = (created) => void files.push(created);
+  const database = new sqlJs.Database(bytes);
+  sqlJs.onFile = undefined;
+  const [file] = files;
+  assert(file?.Ua instanceof Uint8Array, 'this version of sql.js keeps its files differently');
+  return { database, file: () => Buffer.from(file.Ua.buffer, file.Ua.byteOffset, file.Wa) };
 }

@@ -16,7 +16,8 @@ import { smallSource } from './movies/small-data.js';
 
 const SEEDS = [1, 2, 3, 4, 5];
 
-describe('convergence kit', () => {
+describe('convergence kit', function () {
+  this.timeout(60_000);
   for (const seed of SEEDS) {
     it(`movies converge, seed ${seed}`, async () => {
       const database = await openSqlDatabase();

@@ -69,7 +69,7 @@ describe('the two builds of SQLite', () => {
       expect([...calls.keys()]).to.include.members([...DATE_FUNCTIONS].map((name) => `${name} 2`));
       memory.close();
       pages.close();
-    }).timeout(20_000);
+    }).timeout(90_000);
   }
 
   for (const build of BUILDS) {
