@@ -51,7 +51,7 @@ describe('a service of one’s own', function () {
       'changed.mjs',
       `import { defineService } from '${LIBRARY}';
        export default defineService({
-         name: 'tickets', version: 2, schema: { causal: 'CREATE TABLE a (b TEXT PRIMARY KEY)' },
+         name: 'tickets', version: 2, schema: { causal: 'CREATE TABLE a (b TEXT PRIMARY KEY) WITHOUT ROWID' },
          visibleState: ['SELECT b FROM a ORDER BY b'], queries: {}, updates: {},
        });`,
     );
