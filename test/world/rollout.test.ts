@@ -113,6 +113,9 @@ describe('the roll-out of a service', function () {
         expect(error.message).to.contain('in SQL: INSERT INTO days');
       }
     }
+    const { members } = await world.until((await world.client()).status());
+    const others = members.map(({ editionDiffersFrom }) => editionDiffersFrom);
+    expect(others).to.deep.equal([['rm-3'], ['rm-3'], ['rm-1', 'rm-2']]);
     await run(3, ofEdition(2));
     await update(await world.client(['fe-1'], { user: 'ann' }), 'date');
     await expectRest(world, 20_000, 'editions');
@@ -261,14 +264,6 @@ describe('the roll-out of a service', function () {
     const table = statusTable('till', status);
     expect(table).to.match(/^service version 2 \(\w{8}\), protocol \d: rm-1, fe-1$/m);
     expect(table).to.match(/^service version 1 \(\w{8}\), protocol \d: rm-2, rm-3, fe-2, fe-3$/m);
-  });
-
-  it('names the members of another edition', async () => {
-    await begin();
-    await run(1, { ...secondTill, edition: 2 });
-    const { members } = await world.until((await world.client()).status());
-    const others = members.map(({ editionDiffersFrom }) => editionDiffersFrom);
-    expect(others).to.deep.equal([['rm-2', 'rm-3'], ['rm-1'], ['rm-1']]);
   });
 
   it('learns from the front ends of an earlier release what its replicas can execute', async () => {
