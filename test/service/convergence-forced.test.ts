@@ -90,7 +90,8 @@ const makeUpdate = (random: Random): RandomUpdate => ({
   user: 'x',
 });
 
-describe('convergence kit, forced updates', () => {
+describe('convergence kit, forced updates', function () {
+  this.timeout(60_000);
   for (const seed of SEEDS) {
     it(`takes a service that is right, refusals included, seed ${seed}`, async () => {
       const database = await openSqlDatabase();

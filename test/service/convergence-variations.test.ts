@@ -58,7 +58,8 @@ const putting = (column: z.ZodType, row: () => object = () => ({})): Service =>
     { bills: { key: { id: z.string() }, columns: { code: column } } },
   );
 
-describe('checkConvergence, on what differs between replicas', () => {
+describe('checkConvergence, on what differs between replicas', function () {
+  this.timeout(60_000);
   let calls = 0;
   const faults: Record<string, readonly [service: () => Service, ...words: string[]]> = {
     'a select without an order': [

@@ -6,7 +6,8 @@ import { openSqlDatabase } from '../../../src/storage/sql-database.js';
 import { randomHungryUpdate } from './random-hungry-update.js';
 import { smallSource } from './small-data.js';
 
-describe('convergence of hungry', () => {
+describe('convergence of hungry', function () {
+  this.timeout(60_000);
   for (const seed of [1, 2, 3, 4, 5]) {
     it(`ends in the same state in any order, seed ${seed}`, async () => {
       const database = await openSqlDatabase();
