@@ -118,6 +118,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   hash: textOf(64),
   outcome: outcome('holds', 'executed'),
   reply: z.union([tuple(result, whole, whole, stamp), tuple(code, longText)]),
+  mark: tuple(session, count, digest, whole),
   tip: tuple(ballot, whole),
   standing: tuple(ballot, ballot, whole, whole, flag, tuple(name, ballot).nullable()),
   record: z.union([tuple(...recordHead, digest), tuple(...recordHead, ...body)]),

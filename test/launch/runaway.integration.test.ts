@@ -115,7 +115,9 @@ describe('runaway service code under hearsay serve', () => {
     while (!isTriedAgain()) await expectService();
     await repeating;
     for (const error of errors) expect(error).to.match(/^TOO_LARGE: endlessSql ran longer than/);
-    expect(await metrics()).to.match(/^hearsay_stopped_operations_total\{.*"endlessSql".*\} \d/m);
+    expect(await metrics()).to.match(
+      /^hearsay_stopped_operations_total\{.*"endlessSql".*\} [1-9]/m,
+    );
   });
 
   for (const name of ['greedySql', 'greedyScript', 'repetitive']) {

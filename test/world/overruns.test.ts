@@ -108,7 +108,7 @@ describe('service code that overruns', () => {
       const stopped = world.replicas.map(({ driver }) =>
         driver?.figures.stoppedOperations.get('ask'),
       );
-      expect(stopped).to.have.members([1, 1, undefined]);
+      expect(stopped).to.have.members([1, 1, 0]);
     });
 
     it('refuses an update whose check it is', async () => {

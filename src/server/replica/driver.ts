@@ -202,6 +202,7 @@ export class ReplicaDriver {
     this.#context = context;
     this.#work = serviceWork(context, {
       database: components.database,
+      operations: components.service.operations,
       standings,
       troubles: this.#troubles,
       acknowledge: (effect) => this.#acknowledge(effect),

@@ -2,6 +2,7 @@
 
 import type { StateDatabase } from '../../../ports/database.js';
 import type { TroubleLog } from '../../../runtime/trouble-log.js';
+import type { Service } from '../../../service/define.js';
 import type { ReplicaContext } from '../components.js';
 import { QueryRunner } from './query-runner.js';
 import { SlowOperations } from './slow-operations.js';
@@ -13,6 +14,7 @@ import { WorkQueue, type WorkQueueInit } from './work-queue.js';
 export interface ServiceWorkInit
   extends Pick<WorkQueueInit, 'acknowledge' | 'forget' | 'onExecuted'> {
   readonly database: StateDatabase;
+  readonly operations: Service['operations'];
   readonly standings: Standings;
   readonly troubles: TroubleLog;
 }
@@ -26,7 +28,7 @@ export interface ServiceWork {
 
 export function serviceWork(context: ReplicaContext, init: ServiceWorkInit): ServiceWork {
   const { service, loop, watchdog } = context;
-  const operations = new SlowOperations(init.troubles);
+  const operations = new SlowOperations(init.operations, init.troubles);
   const supervisor = new Supervisor({
     watchdog,
     operations,

@@ -5,12 +5,18 @@ import type { TroubleLog } from '../../../runtime/trouble-log.js';
 
 export class SlowOperations {
   /** Runs that ended by themselves after `slowMs` or more. */
-  readonly slow = new Map<string, number>();
+  readonly slow: Map<string, number>;
   /** Runs that the watchdog stopped. */
-  readonly stopped = new Map<string, number>();
+  readonly stopped: Map<string, number>;
   readonly #troubles: Pick<TroubleLog, 'tell'>;
 
-  constructor(troubles: Pick<TroubleLog, 'tell'>) {
+  /** Counts start at 0, because Prometheus sees no increase in the first value of a series. */
+  constructor(
+    operations: readonly { readonly name: string }[],
+    troubles: Pick<TroubleLog, 'tell'>,
+  ) {
+    this.slow = new Map(operations.map(({ name }) => [name, 0]));
+    this.stopped = new Map(this.slow);
     this.#troubles = troubles;
   }
 
