@@ -57,7 +57,7 @@ describe('hellos that are none for here', function () {
   });
 
   it('an unknown version of the protocol: VERSION, naming both', async () => {
-    const words = /the peer supports protocol 5 to 7, this process 3 to 4; upgrade the older side/;
+    const words = /the peer supports protocol 6 to 7, this process 3 to 5; upgrade the older side/;
     for (const hello of [CLIENT_HELLO, frontendHello(replica), replica] as Hello[]) {
       const strange = { ...hello, protocol: [6, 7] } as Hello;
       await expectRefusal('fe-1', [strange], 'VERSION', words);
