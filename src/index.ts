@@ -35,7 +35,7 @@ export type {
 } from './client/api.js';
 export type { ClientEvent, ClientEvents, ClientListener } from './client/events.js';
 export type { ReconnectOptions } from './client/frontend-connection.js';
-export type { Database, SqlRow, SqlValue, StateDatabase } from './ports/database.js';
+export type { Database, Edition, SqlRow, SqlValue, StateDatabase } from './ports/database.js';
 export type { Source, SourceRow } from './ports/source.js';
 export type { ArgumentDescription, OperationDescription } from './base/operation-description.js';
 export { defineQuery, defineUpdate, refuse } from './service/contract.js';
