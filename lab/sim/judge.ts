@@ -40,6 +40,7 @@ export interface PlayReport {
   /** What must not be, in words; empty when all promises held. */
   readonly problems: readonly string[];
   readonly figures: PlayFigures;
+  readonly features: readonly string[];
   readonly history: History;
   /** Of all that clients saw and replicas became: equal seeds give equal digests. */
   readonly digest: string;
@@ -87,6 +88,7 @@ export function judge(init: JudgeInit): PlayReport {
     plan,
     problems,
     figures,
+    features: [...world.features],
     history,
     digest: digestOf(pack([describePlan(plan), history, figures])),
     events: world.events,

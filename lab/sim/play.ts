@@ -109,6 +109,7 @@ class Run {
       components,
     );
     if (sites !== null) this.#world.network.distanceMs = (from, to) => distanceMs(sites, from, to);
+    if (sites !== null) this.#world.features.add('sites');
     this.#random = new SeededRandom(seed).child('play');
     this.#recorder = new HistoryRecorder(
       plan.service,

@@ -109,5 +109,5 @@ async function playMany(command: SimCommand, output: SimOutput): Promise<number>
   return summary.failed.length === 0 ? 0 : 1;
 }
 
-const asJson = ({ seeds, failed, figures }: Summary): string =>
-  JSON.stringify({ seeds, failed, figures });
+const asJson = ({ seeds, failed, figures, features }: Summary): string =>
+  JSON.stringify({ seeds, failed, figures, features });

@@ -1,4 +1,4 @@
-/** What came of many seeds: sums, greatest values, and the words that tell it. */
+/** Adds up the results of many seeds, and formats them. */
 
 import type { PlayFigures, PlayReport } from './judge.js';
 
@@ -8,20 +8,18 @@ export interface FailedSeed {
   readonly problems: readonly string[];
 }
 
-/** What is kept of one seed; it travels between processes. */
+/** The part of a report that a worker thread sends back. */
 export interface SeedResult {
   readonly seed: number;
   readonly problems: readonly string[];
   readonly figures: PlayFigures;
+  readonly features: readonly string[];
   readonly digest: string;
 }
 
-export const resultOf = ({ plan, problems, figures, digest }: PlayReport): SeedResult => ({
-  seed: plan.seed,
-  problems,
-  figures,
-  digest,
-});
+export function resultOf({ plan, problems, figures, features, digest }: PlayReport): SeedResult {
+  return { seed: plan.seed, problems, figures, features, digest };
+}
 
 const SUMMED = [
   ...(['virtualMs', 'acknowledged', 'ordered', 'answered', 'fresh'] as const),
@@ -53,13 +51,16 @@ export class Summary {
     frames: {},
   };
   readonly failed: FailedSeed[] = [];
+  /** The number of seeds that ran each feature. */
+  readonly features: Record<string, number> = {};
   seeds = 0;
 
-  add({ seed, problems, figures }: SeedResult): void {
+  add({ seed, problems, figures, features }: SeedResult): void {
     this.seeds++;
     if (problems.length > 0) this.failed.push({ seed, problems });
     for (const key of SUMMED) this.figures[key] += figures[key];
     for (const key of GREATEST) this.figures[key] = Math.max(this.figures[key], figures[key]);
+    for (const name of features) addAll(this.features, { [name]: 1 });
     addAll(this.figures.membership, figures.membership);
     addAll(this.figures.faults, figures.faults);
     addAll(this.figures.frames, figures.frames);
@@ -78,6 +79,7 @@ export class Summary {
       `members: ${counts(this.figures.membership)}`,
       `faults: ${counts(this.figures.faults)}`,
       `frames: ${counts(this.figures.frames)}`,
+      `features: ${counts(this.features, (seeds) => `${Math.round((100 * seeds) / this.seeds)}%`)}`,
     ].join('\n');
   }
 }
@@ -86,8 +88,11 @@ function addAll(sums: Record<string, number>, more: Readonly<Record<string, numb
   for (const [name, count] of Object.entries(more)) sums[name] = (sums[name] ?? 0) + count;
 }
 
-const counts = (figures: Readonly<Record<string, number>>): string =>
+const counts = (
+  figures: Readonly<Record<string, number>>,
+  format: (count: number) => string = String,
+): string =>
   Object.entries(figures)
     .sort(([one], [other]) => (one < other ? -1 : 1))
-    .map(([name, count]) => `${name} ${count}`)
+    .map(([name, count]) => `${name} ${format(count)}`)
     .join(', ');

@@ -101,6 +101,8 @@ export class World {
   /** What processes traced, where that is kept. */
   readonly events: TraceEvent[] = [];
   readonly said: string[] = [];
+  /** The optional features that have really run. A summary counts the seeds of each. */
+  readonly features = new Set<string>();
   /** Replicas that stopped by themselves, with nobody to expect it: `rm-1: why`. */
   readonly halted: string[] = [];
   /** Asked when a replica has stopped by itself: whether that was to be expected. */

@@ -46,6 +46,10 @@ describe('100 seeds', function () {
     expect(Math.max(...plans.map(({ clients }) => clients))).to.be.greaterThan(15);
   });
 
+  it('reports the share of seeds that ran each feature', () => {
+    expect(summary.text()).to.include(`sites ${summary.features['sites']}%`);
+  });
+
   it('compared states under load', () => {
     expect(summary.figures.cuts).to.be.greaterThan(SEEDS);
   });
