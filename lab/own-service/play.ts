@@ -108,7 +108,7 @@ class Run {
     const world = new World(
       {
         ...{ seed: this.#seed, service: this.#witness.service, replicas: random.pick(REPLICAS) },
-        ...{ frontends: 2, initialState: await this.#initialState() },
+        ...{ members: 'fixed', frontends: 2, initialState: await this.#initialState() },
         snapshotEvery: random.pick([10, 50_000]),
       },
       {

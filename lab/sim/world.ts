@@ -43,8 +43,8 @@ export interface WorldInit {
   readonly seed: number;
   readonly service: Service;
   /**
-   * Listed: all replicas start with `--members`. Fixed: likewise, but the cluster is kept in epoch 1, as during an
-   * upgrade. Founded: the first replica founds a cluster, and the others join it. @default fixed
+   * Founded: the first replica founds a cluster, and the others join it. Listed: all replicas start with `--members`.
+   * Fixed: likewise, but the cluster stays in epoch 1, as during an upgrade. @default founded
    */
   readonly members?: Founding;
   readonly replicas: number;
@@ -137,7 +137,7 @@ export class World {
     this.network = new MemoryNetwork({ scheduler: this.scheduler, random }, init.network);
     this.normalConditions = { ...this.network.conditions };
     const replicas = names('rm', init.replicas);
-    const isListed = init.members !== 'founded';
+    const isListed = !this.#isFounded;
     if (init.members === 'listed') {
       this.#audit.book.found(
         founded(
@@ -175,12 +175,16 @@ export class World {
     (await this.#components.openDatabase()).close();
     for (const host of this.replicas) await this.until(host.start());
     for (const host of this.frontends) await this.until(host.start());
-    if (this.init.members === 'founded') await this.until(this.#joined());
+    if (this.#isFounded) await this.until(this.#joined());
     await this.run(1000);
   }
 
+  get #isFounded(): boolean {
+    return (this.init.members ?? 'founded') === 'founded';
+  }
+
   get #isFixed(): boolean {
-    return (this.init.members ?? 'fixed') === 'fixed';
+    return this.init.members === 'fixed';
   }
 
   /** All that were started are members. */
@@ -385,7 +389,7 @@ export class World {
     const host: ReplicaHost = new ReplicaHost(this.#surroundings, {
       machine,
       name: name ?? machine,
-      founds: init.members === 'founded' && this.machines.size === 0,
+      founds: this.#isFounded && this.machines.size === 0,
       openDatabase: (member, edition) => this.#components.openDatabase(machine, member, edition),
       tuning: { ...(this.#isFixed ? { formingMs: Number.POSITIVE_INFINITY } : {}), ...init.tuning },
       initialState: init.initialState ?? null,

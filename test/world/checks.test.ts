@@ -45,6 +45,7 @@ describe('the check of an update', () => {
   beforeEach(async () => {
     // Without gossip one replica does not know the numbers that the other two have executed.
     world = new World({
+      members: 'fixed',
       seed: 1,
       service: board,
       replicas: 3,

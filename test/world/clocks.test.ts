@@ -149,6 +149,7 @@ describe('a clock that is wrong', function () {
         let losesNext = false;
         let lost = 0;
         const world: World = new World({
+          members: 'fixed',
           seed,
           service: kv,
           replicas: 3,
@@ -238,6 +239,7 @@ const isPrimary = ({ driver }: ReplicaHost): boolean => driver?.report(false)['r
 /** Its clients give stamps by their own clocks, which the cluster's would make right. */
 async function clockWorld(seed: number): Promise<World> {
   const world = new World({
+    members: 'fixed',
     ...{ seed, service: kv, replicas: 3, frontends: 2 },
     wrapTransport: (host, transport) =>
       host.startsWith('client') ? byOwnClock(transport) : transport,
@@ -264,7 +266,7 @@ async function sumAt(world: World, caller: RecordingClient): Promise<unknown> {
 async function playWith(choose: (world: World, worker: Host) => Host): Promise<void> {
   for (const [index, { name, spoil }] of WRONGS.entries()) {
     const seed = index + 1;
-    const world = new World({ seed, service: kv, replicas: 4, frontends: 2 });
+    const world = new World({ members: 'fixed', seed, service: kv, replicas: 4, frontends: 2 });
     await world.start();
     const crowd = new Crowd(world, seed);
     const host = choose(world, crowd.add());

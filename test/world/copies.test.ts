@@ -51,7 +51,13 @@ describe('the two copies of an update', function () {
   it('scenario 13: the reply is lost and the client retries elsewhere: counted once', async () => {
     const adds = 10;
     for (const seed of SEEDS) {
-      const world = new World({ seed, service: kv, replicas: 2 + (seed % 3), frontends: 3 });
+      const world = new World({
+        members: 'fixed',
+        seed,
+        service: kv,
+        replicas: 2 + (seed % 3),
+        frontends: 3,
+      });
       await world.start();
       const random = new SeededRandom(seed).child('losses');
       const traveller = await world.travellingClient();
@@ -75,7 +81,7 @@ describe('the two copies of an update', function () {
 
   it('scenario 13: a replica that took the first copy dies with the reply: counted once', async () => {
     for (const seed of SEEDS) {
-      const world = new World({ seed, service: kv, replicas: 3, frontends: 2 });
+      const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
       await world.start();
       const traveller = await world.travellingClient();
       traveller.loseNextAnswer();
@@ -105,6 +111,7 @@ async function worldWithMortalFrontend(seed: number): Promise<World> {
     return true;
   };
   const world: World = new World({
+    members: 'fixed',
     seed,
     service: kv,
     replicas: 3,

@@ -39,6 +39,7 @@ describe('a session whose replica dies with its record', function () {
     for (const seed of SEEDS) {
       for (const victim of [0, 1]) {
         const world = new World({
+          members: 'fixed',
           seed,
           service: kv,
           replicas: 3,

@@ -107,7 +107,7 @@ describe('a dependency that only one replica holds', function () {
 
   it('scenario 18: a client whose write has one copy, at a dead replica, is never shown older data', async () => {
     for (const seed of SEEDS) {
-      const world = new World({ seed, service: kv, replicas: 3, frontends: 2 });
+      const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
       await world.start();
       const traveller = await world.travellingClient();
       const { client } = traveller;
@@ -142,6 +142,7 @@ async function worldWithOneHolder(
   seed: number,
 ): Promise<{ readonly world: World; readonly prev: VectorTimestamp }> {
   const world = new World({
+    members: 'fixed',
     seed,
     service: kv,
     replicas: 3,

@@ -125,6 +125,7 @@ async function worldThatListens(seed: number, replicas: number) {
   const words = new Map<Name, VectorTimestamp>();
   const told = (name: Name): VectorTimestamp => words.get(name) ?? VectorTimestamp.zero;
   const world = new World({
+    members: 'fixed',
     seed,
     service: kv,
     replicas,

@@ -5,6 +5,7 @@ import { World } from './world.js';
 describe('a client whose every front end is slow to connect', () => {
   it('waits longer, instead of moving on for ever', async () => {
     const world: World = new World({
+      members: 'fixed',
       ...{ seed: 1, service: kv, replicas: 1, frontends: 2 },
       wrapTransport: (host, transport) => ({
         listen: (init) => transport.listen(init),

@@ -57,6 +57,7 @@ export class ForcedScene {
     { service, initialState, outside }: SimulatedService,
   ) {
     this.world = new World({
+      members: 'fixed',
       frontends: 2,
       ...init,
       service,

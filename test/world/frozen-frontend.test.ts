@@ -21,7 +21,7 @@ async function servedAfter(world: World, asking: Promise<unknown>): Promise<numb
 
 describe('a front end that stands still', () => {
   it('is left by a client that waits for an answer, without waiting for its goodbye', async () => {
-    const world = new World({ seed: 1, service: kv, replicas: 3, frontends: 2 });
+    const world = new World({ members: 'fixed', seed: 1, service: kv, replicas: 3, frontends: 2 });
     await world.start();
     const client = await world.client();
     const used = world.frontends.find(({ address }) => address === client.frontend);
@@ -36,7 +36,7 @@ describe('a front end that stands still', () => {
   });
 
   it('is passed by when a client looks for another one', async () => {
-    const world = new World({ seed: 2, service: kv, replicas: 3, frontends: 3 });
+    const world = new World({ members: 'fixed', seed: 2, service: kv, replicas: 3, frontends: 3 });
     await world.start();
     const host = world.newClient();
     await world.until(host.client.ready());

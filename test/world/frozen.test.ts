@@ -34,7 +34,7 @@ describe('a replica that stands still', function () {
 
   it('scenario 8: again and again: others wait no longer from one time to the next', async () => {
     for (const seed of SEEDS) {
-      const world = new World({ seed, service: kv, replicas: 3, frontends: 2 });
+      const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
       await world.start();
       const crowd = new Crowd(world, seed);
       for (let number = 1; number <= 4; number++) crowd.add();
@@ -59,7 +59,7 @@ describe('a replica that stands still', function () {
     it(`scenario 8: for ${forMs / 1000} s under load: others are served in time, it catches up`, async () => {
       for (const seed of SEEDS) {
         const what = `seed ${seed}, ${forMs} ms`;
-        const world = new World({ seed, service: kv, replicas: 3, frontends: 2 });
+        const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
         await world.start();
         const crowd = new Crowd(world, seed);
         for (let number = 1; number <= 3; number++) crowd.add();
@@ -96,7 +96,7 @@ describe('a replica that stands still', function () {
     it(`scenario 8: for ${forMs / 1000} s: what it tells at once when it goes on is not called fresh`, async () => {
       for (const seed of SEEDS) {
         const what = `seed ${seed}, ${forMs} ms`;
-        const world = new World({ seed, service: kv, replicas: 3, frontends: 2 });
+        const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
         await world.start();
         const crowd = new Crowd(world, seed);
         const [writer, reader] = [await crowd.caller(['fe-1']), await crowd.caller(['fe-2'])];
@@ -141,7 +141,7 @@ describe('a replica that stands still', function () {
     for (const seed of SEEDS) {
       for (const forMs of [SHORT_MS, LONG_MS]) {
         const what = `seed ${seed}, ${forMs} ms`;
-        const world = new World({ seed, service: kv, replicas: 3, frontends: 2 });
+        const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
         await world.start();
         const crowd = new Crowd(world, seed);
         const writer = await crowd.caller(['fe-1']);

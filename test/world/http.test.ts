@@ -16,7 +16,7 @@ describe('requests over HTTP', function () {
   this.timeout(60_000);
 
   const worldOf = async (seed: number, replicas: number): Promise<World> => {
-    const world = new World({ seed, service: kv, replicas, frontends: 2 });
+    const world = new World({ members: 'fixed', seed, service: kv, replicas, frontends: 2 });
     await world.start();
     return world;
   };

@@ -101,7 +101,15 @@ describe('live queries', function () {
   let writer: Client;
 
   async function start(init: Partial<WorldInit> = {}): Promise<void> {
-    world = new World({ seed: 1, service, replicas: 3, frontends: 2, trace: false, ...init });
+    world = new World({
+      members: 'fixed',
+      seed: 1,
+      service,
+      replicas: 3,
+      frontends: 2,
+      trace: false,
+      ...init,
+    });
     await world.start();
     reader = await world.client(['fe-1'], { user: 'ann' });
     writer = await world.client([`fe-${world.frontends.length}`], { user: 'bob' });

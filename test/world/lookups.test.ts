@@ -44,7 +44,7 @@ describe('an update that is completed from outside', () => {
   beforeEach(async () => {
     atlas = new Atlas();
     const size = { replicas: 3, frontends: 2 };
-    world = new World({ seed: 1, service: PLACES, outside: atlas, ...size });
+    world = new World({ members: 'fixed', seed: 1, service: PLACES, outside: atlas, ...size });
     atlas.liveIn(world);
     await world.start();
   });

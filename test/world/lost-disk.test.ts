@@ -17,7 +17,7 @@ describe('a lost disk', function () {
 
   it('scenario 5: nothing acknowledged is lost, no timestamp is used twice, states become equal', async () => {
     for (const seed of SEEDS) {
-      const world = new World({ seed, service: kv, replicas: 3, frontends: 2 });
+      const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
       await world.start();
       const clients = [await world.client(['fe-1']), await world.client(['fe-2'])];
       const written = new Set<string>();
@@ -52,7 +52,7 @@ describe('a lost disk', function () {
   });
 
   it('scenario 5: two members that forgot an update are no proof that there is none', async () => {
-    const world = new World({ seed: 1, service: kv, replicas: 3, frontends: 1 });
+    const world = new World({ members: 'fixed', seed: 1, service: kv, replicas: 3, frontends: 1 });
     await world.start();
     const client = await world.client();
     const written = new Set<string>();

@@ -49,7 +49,7 @@ describe('a partition', function () {
   it('scenario 9: of two replicas each side keeps one: both go on, and agree after healing', async () => {
     for (const seed of SEEDS) {
       const what = `seed ${seed}`;
-      const world = new World({ seed, service: kv, replicas: 2, frontends: 2 });
+      const world = new World({ members: 'fixed', seed, service: kv, replicas: 2, frontends: 2 });
       await world.start();
       const { crowd, one, two } = await crowdOnTwoSides(world, seed);
       const links = between(['rm-1', 'fe-1'], ['rm-2', 'fe-2']);
@@ -72,7 +72,7 @@ describe('a partition', function () {
   it('scenario 9: of three replicas one is alone: it serves causally and says so, the two serve all', async () => {
     for (const seed of SEEDS) {
       const what = `seed ${seed}`;
-      const world = new World({ seed, service: kv, replicas: 3, frontends: 2 });
+      const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
       await world.start();
       const { crowd, one, two } = await crowdOnTwoSides(world, seed);
       const links = between(['rm-1', 'fe-1'], ['rm-2', 'rm-3', 'fe-2']);
@@ -104,7 +104,7 @@ describe('a network that holds together by detours', function () {
 
   it('scenario 11: a ring of five: what is acknowledged goes round while each sees two neighbours', async () => {
     for (const seed of SEEDS) {
-      const world = new World({ seed, service: kv, replicas: 5, frontends: 3 });
+      const world = new World({ members: 'fixed', seed, service: kv, replicas: 5, frontends: 3 });
       await world.start();
       const crowd = crowdOf(5, world, seed);
       await workWhileCut(world, crowd, NO_NEIGHBOURS, breakAfterMs(seed));
@@ -116,7 +116,7 @@ describe('a network that holds together by detours', function () {
 
   it('scenario 11: a ring of five whose front ends see one replica each: every record has one copy first', async () => {
     for (const seed of SEEDS) {
-      const world = new World({ seed, service: kv, replicas: 5, frontends: 5 });
+      const world = new World({ members: 'fixed', seed, service: kv, replicas: 5, frontends: 5 });
       await world.start();
       const crowd = new Crowd(world, seed);
       for (const { name } of [...world.frontends, ...world.frontends]) crowd.add([name]);
@@ -139,7 +139,7 @@ describe('a network that holds together by detours', function () {
 
   it('scenario 11: a bridge: two replicas that see only a third one learn all of each other from it', async () => {
     for (const seed of SEEDS) {
-      const world = new World({ seed, service: kv, replicas: 3, frontends: 2 });
+      const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
       await world.start();
       const crowd = crowdOf(5, world, seed);
       await workWhileCut(world, crowd, between(['rm-1'], ['rm-3']), breakAfterMs(seed));
@@ -152,7 +152,7 @@ describe('a network that holds together by detours', function () {
   it('scenario 11: flapping links: no promise is broken, and all agree once they hold still', async () => {
     for (const seed of SEEDS) {
       const what = `seed ${seed}`;
-      const world = new World({ seed, service: kv, replicas: 3, frontends: 2 });
+      const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
       await world.start();
       const crowd = crowdOf(8, world, seed);
       const random = new SeededRandom(seed).child('flaps');

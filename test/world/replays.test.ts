@@ -89,6 +89,7 @@ describe('gossip that comes again', function () {
 async function replayedWorld(seed: number) {
   const network = new ReplayingNetwork();
   const world = new World({
+    members: 'fixed',
     seed,
     service: kv,
     replicas: 3,

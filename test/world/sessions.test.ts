@@ -130,6 +130,7 @@ async function forgetfulWorld(seed: number): Promise<World> {
   const onSend = (messages: readonly Message[]): boolean =>
     !messages.some(({ kind }) => kind === 'gossip') || random.chance(1, 4);
   const world = new World({
+    members: 'fixed',
     seed,
     service: kv,
     replicas: 3 + (seed % 4),

@@ -21,6 +21,7 @@ const HEARTBEAT_MS = 300;
 /** The first client gives stamps by its own clock. */
 async function worldWithEarlierClient(seed: number): Promise<World> {
   const world = new World({
+    members: 'fixed',
     seed,
     service: kv,
     replicas: 4,
@@ -42,7 +43,13 @@ describe('a write that is done', function () {
 
   it('shows, though the clock of its client is wrong, also after a while in which others wrote', async () => {
     for (const [index, errorMs] of ERRORS_MS.entries()) {
-      const world = new World({ seed: index + 1, service: kv, replicas: 4, frontends: 2 });
+      const world = new World({
+        members: 'fixed',
+        seed: index + 1,
+        service: kv,
+        replicas: 4,
+        frontends: 2,
+      });
       await world.start();
       const crowd = new Crowd(world, index + 1);
       const [wrong, right] = [await crowd.caller(['fe-1']), await crowd.caller(['fe-2'])];

@@ -9,7 +9,7 @@ describe('a watched query', function () {
 
   it('tells what others write, never an older answer, and goes on at another front end', async () => {
     for (const seed of [1, 2, 3]) {
-      const world = new World({ seed, service: kv, replicas: 3, frontends: 2 });
+      const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
       await world.start();
       const writer = await world.client(['fe-2']);
       const reader = await world.client();
@@ -36,7 +36,7 @@ describe('a watched query', function () {
   });
 
   it('tells of forced updates too, soon after', async () => {
-    const world = new World({ seed: 1, service: kv, replicas: 3, frontends: 2 });
+    const world = new World({ members: 'fixed', seed: 1, service: kv, replicas: 3, frontends: 2 });
     await world.start();
     const writer = await world.client(['fe-2']);
     const reader = await world.client(['fe-1']);
@@ -52,7 +52,7 @@ describe('a watched query', function () {
   });
 
   it('ends with the reason of its signal', async () => {
-    const world = new World({ seed: 1, service: kv, replicas: 1, frontends: 1 });
+    const world = new World({ members: 'fixed', seed: 1, service: kv, replicas: 1, frontends: 1 });
     await world.start();
     const reader = await world.client();
     const stop = new AbortController();
@@ -67,7 +67,7 @@ describe('a watched query', function () {
   });
 
   it('costs nothing while nobody writes, and nothing while nobody watches', async () => {
-    const world = new World({ seed: 1, service: kv, replicas: 3, frontends: 1 });
+    const world = new World({ members: 'fixed', seed: 1, service: kv, replicas: 3, frontends: 1 });
     await world.start();
     const reader = await world.client();
     const answers = reader.watchQuery('count', { key: 'n' });

@@ -4,7 +4,7 @@ import { World } from './world.js';
 
 describe('a cluster in memory', () => {
   it('reads its own writes, at every front end', async () => {
-    const world = new World({ seed: 1, service: kv, replicas: 3, frontends: 2 });
+    const world = new World({ members: 'fixed', seed: 1, service: kv, replicas: 3, frontends: 2 });
     await world.start();
     const client = await world.client();
     const updated = await world.until(client.update('set', { key: 'a', value: 1 }));
