@@ -216,24 +216,6 @@ const TABLE = {
       'lab/invariants',
     ],
   },
-  'lab/explore': {
-    may: [
-      ...[
-        'base',
-        'timestamp',
-        'log',
-        'wire',
-        'replica',
-        ...LAYERS,
-        'frontend',
-        'ports',
-        'server/replica',
-        'server/shared',
-      ],
-      ...['client/session', 'lab/cores', 'lab/invariants'],
-    ],
-    main: ['node:*'],
-  },
   discovery: {
     may: [
       ...['base', 'ports', 'transport/address', 'runtime/retry', 'transport/words'],

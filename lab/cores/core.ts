@@ -20,12 +20,6 @@ import { faultsOfMessage } from './told-checks.js';
 /** An event to which whoever hands it on adds the time. */
 export type WithoutTime<Event> = Event extends unknown ? Omit<Event, 'nowMs'> : never;
 
-/** The replica's part of the production cores, or in tests one with a fault put in. */
-export interface ReplicaCore {
-  readonly startReplica: typeof startReplica;
-  readonly stepReplica: typeof stepReplica;
-}
-
 /** What updates are executed on. Each says what is wrong with an update, or null. */
 export interface CoreService {
   apply(body: UpdateBody): string | null;
@@ -61,24 +55,19 @@ export interface CoreInit {
   /** Null where the members are given once for all. */
   readonly labels: LabelWatch | null;
   readonly surroundings: Surroundings;
-  /** @default the production core */
-  readonly core?: ReplicaCore;
 }
 
 export class Core {
   readonly state: ReplicaState;
   readonly #init: CoreInit;
-  readonly #step: typeof stepReplica;
   readonly #atStart: readonly ReplicaEffect[];
   #isOver = false;
 
   /** The core is there, and has done nothing yet: `begin` lets it. */
   constructor(init: CoreInit) {
-    const { core = { startReplica, stepReplica } } = init;
     const { identity, tuning, recovered, nowMs, random } = init;
-    const { state, effects } = core.startReplica(identity, tuning, recovered, nowMs, random);
+    const { state, effects } = startReplica(identity, tuning, recovered, nowMs, random);
     this.#init = init;
-    this.#step = core.stepReplica;
     this.#atStart = effects;
     this.state = state;
     init.labels?.begin();
@@ -98,7 +87,7 @@ export class Core {
     if (event.kind === 'message' && event.message.kind === 'claim-granted') {
       this.#init.labels?.granted(this.state.peerByLink.get(event.link)?.name ?? null);
     }
-    this.#perform(this.#step(this.state, event), event.nowMs);
+    this.#perform(stepReplica(this.state, event), event.nowMs);
   }
 
   /** The next `count` items of the disk are synced, and the core is told. */

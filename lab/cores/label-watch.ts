@@ -32,11 +32,6 @@ export class LabelWatch {
     if (by !== null) this.#granted.add(by);
   }
 
-  /** Decides what is wrong later on, so it is a part of the state. */
-  text(): string {
-    return `${this.#told} ${[...this.#granted].sort().join()}`;
-  }
-
   /** What is wrong with saying this, with such a disk. */
   faultsOf({ configurations }: Disk, message: Travelling): string[] {
     const label = labelOf(message);

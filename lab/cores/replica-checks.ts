@@ -1,4 +1,4 @@
-/** Invariants of one replica, looked at after its steps (docs/rules.md: I2, I3, I5, I12, I23). */
+/** Invariants of one replica, looked at after its steps (docs/rules.md: I2, I3, I5, I23). */
 
 import { memberOf } from '../../src/base/ids.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
@@ -6,7 +6,6 @@ import type { Membership } from '../../src/log/membership.js';
 import type { ReplicaState } from '../../src/replica/state.js';
 import { TimestampBuilder, VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Disk } from './disk.js';
-import { fingerprint } from './fingerprint.js';
 
 /** I5, I23: what is wrong with what a replica says of itself. */
 export function faultsOfTimestamps({
@@ -71,16 +70,4 @@ const withoutForced = (timestamp: TimestampBuilder): VectorTimestamp =>
 function opened(timestamp: VectorTimestamp, { dropped }: Membership): VectorTimestamp {
   if (dropped.size === 0) return timestamp;
   return VectorTimestamp.of([...timestamp.entries()].filter(([origin]) => !dropped.has(origin)));
-}
-
-/** I12: the forced log of a replica is what it has written, and no more counts as durable than is on the disk. */
-export function faultsOfForcedLog({ self, forced }: ReplicaState, disk: Disk): string[] {
-  const faults: string[] = [];
-  if (fingerprint(forced.log) !== fingerprint(disk.forcedWritten)) {
-    faults.push(`${self.name} has another forced log than it wrote`);
-  }
-  if (fingerprint(forced.durable) !== fingerprint(disk.forced)) {
-    faults.push(`I12: ${self.name} takes another forced log for durable than is on its disk`);
-  }
-  return faults;
 }

@@ -10,8 +10,8 @@ import type { ForcedOutcome } from '../../src/log/results-table.js';
 import { isSameBallot } from '../../src/timestamp/ballot.js';
 import { TimestampBuilder, VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Tip } from '../../src/wire/forced-messages.js';
+import { isSameEntry } from '../invariants/names.js';
 import type { Disk } from './disk.js';
-import { fingerprint } from './fingerprint.js';
 import type { Travelling } from './greeting.js';
 import type { ReplicaState } from '../../src/replica/state.js';
 
@@ -112,10 +112,7 @@ function tellsLog(disk: ForcedLog, message: Travelling): boolean {
 }
 
 const hasAll = (disk: ForcedLog, entries: readonly ForcedEntry[]): boolean =>
-  entries.every((entry) => {
-    const own = disk.at(entry.seq);
-    return own === entry || fingerprint(own) === fingerprint(entry);
-  });
+  entries.every((entry) => isSameEntry(entry, disk.at(entry.seq)));
 
 const isTipOf = ({ lnv, lastUpdate }: ForcedLog, { view, seq }: Tip): boolean =>
   isSameBallot(view, lnv) && seq === lastUpdate;

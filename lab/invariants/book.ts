@@ -1,6 +1,6 @@
 /**
- * The invariants that span replicas (docs/rules.md, J). Clusters of cores, the simulator and the explorer
- * report what they observe, and each report returns the violation that it reveals.
+ * The invariants that span replicas (docs/rules.md, J). Clusters of cores and the simulator report what they
+ * observe, and each report returns the violation that it reveals.
  */
 
 import { InvariantError } from '../../src/base/assert.js';
@@ -36,8 +36,6 @@ export interface Committed {
   readonly entry: ForcedEntry;
   /** The view of the first replica that reported the commit. */
   readonly view: Ballot;
-  /** The configurations whose majorities had to store the entry. */
-  readonly electorates: readonly Configuration[];
 }
 
 export type MembershipCounts = InvariantBook['counts'];
@@ -129,21 +127,17 @@ export class InvariantBook {
     const configuration = this.configurations.get(epoch);
     if (configuration === undefined || copies < copiesIn(configuration)) return null;
     this.durable.set(update, epoch);
-    return this.checkCuts(update, epoch, this.recordsOf(update));
+    return firstViolation(this.cuts, (cut) => this.#checkCut(update, epoch, cut));
   }
 
-  /** I22: every cut after `epoch` covers a record of an update that became durable in `epoch`. */
-  checkCuts(update: string, epoch: number, records: readonly RecordName[]): Violation {
-    return firstViolation(this.cuts, (cut) => this.#checkCut(update, epoch, records, cut));
-  }
-
+  /** I22: a cut after `epoch` covers a record of an update that became durable in `epoch`. */
   #checkCut(
     update: string,
     epoch: number,
-    records: readonly RecordName[],
     [cutEpoch, cut]: readonly [number, VectorTimestamp],
   ): Violation {
     if (this.mayLose || cutEpoch <= epoch) return null;
+    const records = this.recordsOf(update);
     if (records.some((record) => this.#covers(cut, record) && !this.#isVoid(record))) return null;
     const names = records.map(({ origin, seq }) => `${origin}:${seq}`).join(', ');
     return `I22: ${update} was acknowledged in epoch ${epoch}, and is not in the cut of ${cutEpoch}: ${describeTimestamp(cut)} lacks ${names}`;
@@ -204,16 +198,8 @@ export class InvariantBook {
   readonly countPastHolders: CountHolders = (entry, members) =>
     this.#holders.countAmong(nameOfEntry(entry), members);
 
-  /**
-   * I11, I13: `replica` regards `entry` as committed. A caller that omits `countHolders` checks I13 with
-   * `checkAllMajorities`.
-   */
-  commit(
-    replica: string,
-    entry: ForcedEntry,
-    view: Ballot,
-    countHolders?: CountHolders,
-  ): Violation {
+  /** I11, I13: `replica` regards `entry` as committed. */
+  commit(replica: string, entry: ForcedEntry, view: Ballot, countHolders: CountHolders): Violation {
     const { seq } = entry;
     const known = this.committed[seq - 1]?.entry;
     if (known !== undefined) {
@@ -224,8 +210,8 @@ export class InvariantBook {
     if (seq !== next)
       return `I11: ${replica} commits entry ${seq} before entry ${next} is committed`;
     const electorates = this.#electoratesOf(entry);
-    this.committed.push({ entry, view, electorates });
-    const minority = countHolders && checkMajorities(entry, electorates, countHolders);
+    this.committed.push({ entry, view });
+    const minority = checkMajorities(entry, electorates, countHolders);
     return minority ?? (entry.kind === 'change' ? this.#change(entry.change, seq) : null);
   }
 
@@ -241,16 +227,6 @@ export class InvariantBook {
     if (entry === undefined) return `I13: entry ${seq} is not committed`;
     if (this.#membership === null) return null;
     return checkMajorities(entry, [this.#membership.configuration], countHolders);
-  }
-
-  /** I13, if no disk is ever lost: every committed entry keeps its majorities, and has a current one. */
-  checkAllMajorities(countHolders: CountHolders): Violation {
-    return firstViolation(
-      this.committed,
-      ({ entry, electorates }) =>
-        checkMajorities(entry, electorates, countHolders) ??
-        this.checkCurrentMajority(entry.seq, countHolders),
-    );
   }
 
   #electoratesOf(entry: ForcedEntry): readonly Configuration[] {
@@ -281,7 +257,7 @@ export class InvariantBook {
         this.cuts.set(change.epoch, change.cut);
         for (const { origin, final } of change.finals) this.#finals.set(origin, { final, seq });
         return firstViolation(this.durable, ([update, epoch]) =>
-          this.#checkCut(update, epoch, this.recordsOf(update), [change.epoch, change.cut]),
+          this.#checkCut(update, epoch, [change.epoch, change.cut]),
         );
       case 'drop':
         this.counts.dropped += change.origins.length;

@@ -25,21 +25,9 @@ export class Names {
     return this.#add(`I21: entry ${nameOfEntry(entry)}`, describeEntry(entry));
   }
 
-  conflictWith(other: Names): Violation {
-    for (const [key, meaning] of other.#meanings) {
-      const conflict = this.#conflict(key, meaning);
-      if (conflict !== null) return conflict;
-    }
-    return null;
-  }
-
   #add(key: string, meaning: string): Violation {
-    if (!this.#meanings.has(key)) this.#meanings.set(key, meaning);
-    return this.#conflict(key, meaning);
-  }
-
-  #conflict(key: string, meaning: string): Violation {
     const known = this.#meanings.get(key) ?? meaning;
+    this.#meanings.set(key, known);
     return known === meaning ? null : `${key} is ${known}, and ${meaning}`;
   }
 }
@@ -57,7 +45,7 @@ export const describeTimestamp = (timestamp: VectorTimestamp): string =>
     .toSorted()
     .join(' ')}]`;
 
-/** The explorer compares the same entries in millions of states. */
+/** Every view and every replica compares the same entries again. */
 const descriptions = new WeakMap<ForcedEntry, string>();
 
 /** Describes every field, so equal descriptions mean equal entries. */

@@ -18,7 +18,7 @@ import type * as order from '../../src/replica/order/order.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { beforeSync } from './forced-mutants.js';
 import type { Mutant, Wrapper } from './mutant.js';
-import { aroundFrontend, override, pretending, wrap } from './wrappers.js';
+import { aroundFrontend, aroundReplica, override, pretending, wrap } from './wrappers.js';
 
 type Normalise = membership.Membership['normalise'];
 
@@ -113,6 +113,34 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       file: 'test/replica/membership-mutants.test.ts',
       title: 'by a majority of its members alone',
     },
+  },
+  {
+    id: 'old-majority-alone',
+    rule: 'C2',
+    about: 'a majority of the present members commits a configuration without the next ones',
+    wrappers: [
+      wrap<typeof membership>('src/log/membership.ts', {
+        Membership: (Membership) =>
+          override(Membership, {
+            get electorates() {
+              return [this.configuration];
+            },
+          }),
+      }),
+    ],
+    test: { file: 'test/log/membership.test.ts', title: 'decides besides the committed one' },
+  },
+  {
+    id: 'claimed-without-grants',
+    rule: 'E',
+    about: 'a start acts as a member before a majority has granted its claim',
+    wrappers: [
+      aroundReplica((step) => (state, event) => {
+        state.label = { ...state.label, isClaimed: true };
+        return step(state, event);
+      }),
+    ],
+    test: { file: 'test/replica/membership-scenes.test.ts', title: 'a start that is not claimed' },
   },
   {
     id: 'next-before-in-force',

@@ -1,7 +1,7 @@
-/** Violations of the book of invariants that audit.test.ts and the explorer's tests do not plant. */
+/** Violations of the book of invariants that audit.test.ts does not plant. */
 
 import { expect } from 'chai';
-import { InvariantBook } from '../../lab/invariants/book.js';
+import { type CountHolders, InvariantBook } from '../../lab/invariants/book.js';
 import { Names } from '../../lab/invariants/names.js';
 import { memberIdOf, type Name, type Origin } from '../../src/base/ids.js';
 import type { ForcedEntry } from '../../src/log/forced-log.js';
@@ -12,6 +12,8 @@ const NAME = 'rm-1' as Name;
 const MEMBER = memberIdOf(NAME, 'aa');
 const ORIGIN = `${MEMBER}~11` as Origin;
 const VIEW = { n: 1, owner: MEMBER };
+
+const allHold: CountHolders = (_, members) => members.length;
 
 const upTo = (seq: number): VectorTimestamp => VectorTimestamp.of([[ORIGIN, seq]]);
 
@@ -33,23 +35,31 @@ function bookInSecondEpoch(): InvariantBook {
     { kind: 'activate', epoch: 2, cut: upTo(1), finals: [{ origin: ORIGIN, final: 1 }] },
   ];
   for (const [index, change] of changes.entries()) {
-    expect(book.commit(NAME, { ...noOp(index + 1), kind: 'change', change }, VIEW)).to.equal(null);
+    expect(
+      book.commit(NAME, { ...noOp(index + 1), kind: 'change', change }, VIEW, allHold),
+    ).to.equal(null);
   }
   return book;
 }
 
 describe('the book of invariants', () => {
-  it('finds two entries with one name, in one log or in two', () => {
-    const [one, other] = [new Names(), new Names()];
-    one.addEntry(noOp(1));
-    other.addEntry(noOp(1, upTo(1)));
-    expect(one.addEntry(noOp(1))).to.equal(null);
-    expect(one.conflictWith(other)).to.match(/^I21: entry 1 /);
-    expect(other.addEntry(noOp(1))).to.match(/^I21: entry 1 /);
+  it('finds two entries with one name', () => {
+    const names = new Names();
+    expect([names.addEntry(noOp(1)), names.addEntry(noOp(1))]).to.deep.equal([null, null]);
+    expect(names.addEntry(noOp(1, upTo(1)))).to.match(/^I21: entry 1 /);
+  });
+
+  it('finds a committed entry that is replaced, or that a later view lacks', () => {
+    const book = new InvariantBook();
+    book.commit(NAME, noOp(1), VIEW, allHold);
+    expect(book.commit(NAME, noOp(1, upTo(1)), VIEW, allHold)).to.match(
+      /^I11: rm-1 has another entry 1/,
+    );
+    expect(book.checkLog(NAME, { ...VIEW, n: 2 }, () => false)).to.match(/^I14: view 2 /);
   });
 
   it('finds a gap in the commits', () => {
-    expect(new InvariantBook().commit(NAME, noOp(2), VIEW)).to.match(/^I11: /);
+    expect(new InvariantBook().commit(NAME, noOp(2), VIEW, allHold)).to.match(/^I11: /);
   });
 
   it('finds a view that begins twice', () => {

@@ -60,7 +60,7 @@ const random = Math.random() + Date.now();
 setTimeout(() => console.log(drive({ nowMs: () => random }), encode(1), readFileSync), 1);
 `,
   'src/index.ts': "export { drive } from './server/replica/driver.js';\n",
-  'lab/explore/main.ts':
+  'lab/sim/main.ts':
     "import { drive } from '../../src/server/replica/driver.js';\n\ndrive({ nowMs: () => 0 });\n",
 };
 
@@ -126,7 +126,7 @@ const FORBIDDEN_IMPORTS = `
   discovery/import-log < ../log/timer.js
   launch/import-replica < ../replica/step.js
   launch/import-transport < ../transport/import-wire.js
-  launch/import-explorer < ../../lab/explore/walk.js
+  launch/import-cores < ../../lab/cores/cluster.js
   replica/import-laboratory < type ../../lab/sim/world.js
   lab/sim/import-ws < ws
   lab/sim/import-node < node:fs
