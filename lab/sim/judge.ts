@@ -66,7 +66,7 @@ export function judge(init: JudgeInit): PlayReport {
   const { plan, world, recorder, hasLostDisks, hasRetired } = init;
   const history = recorder.history({
     leastCopies: hasLostDisks || hasRetired ? 2 : 1,
-    takesBack: plan.members !== 'fixed' && (hasLostDisks || hasRetired),
+    takesBack: hasLostDisks || hasRetired,
     clocksHold: [...world.machines.values()].every(({ clockHolds }) => clockHolds),
     finalHashes: world.stateHashes(),
   });

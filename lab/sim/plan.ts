@@ -10,14 +10,13 @@ import { leastReplicas } from './faults/fault.js';
 import { drawSites, type Sites } from './sites.js';
 import { WORKLOADS } from './workloads/all.js';
 import type { ServiceName, Workload } from './workloads/workload.js';
-import type { Founding } from './world.js';
 
 export interface Plan {
   readonly seed: number;
   readonly service: ServiceName;
-  readonly members: Founding;
-  /** How long a listed cluster stays in epoch 1, so that faults strike before, while and after it forms. */
-  readonly formingMs: number;
+  readonly members: 'founded' | 'listed';
+  /** Keeps a listed cluster in epoch 1, so that faults also strike while it forms; null: as in production. */
+  readonly formingMs: number | null;
   readonly replicas: number;
   readonly frontends: number;
   readonly clients: number;
@@ -41,7 +40,7 @@ export interface Plan {
   readonly network: MemoryNetworkInit;
   /** Null for one site without zones. */
   readonly sites: Sites | null;
-  /** Heals all but one replica first, and requires progress of the rest. */
+  /** Kills one replica after the faults, and requires progress of the rest. */
   readonly healsInTwoSteps: boolean;
 }
 
@@ -60,7 +59,7 @@ const THINK_MS = [10, 25, 60];
 export function drawPlan(seed: number): Plan {
   const random = new SeededRandom(seed).child('plan');
   const forming = random.child('forming');
-  const members = random.chance(2, 3) ? 'founded' : forming.pick(['fixed', 'listed'] as const);
+  const members = random.chance(2, 3) ? 'founded' : 'listed';
   const replicas = random.pick(members === 'founded' ? FOUNDED : REPLICAS);
   const service = random.pick(SERVICES);
   const fitting = WORKLOADS.filter((workload) => workload.service === service);
@@ -70,13 +69,13 @@ export function drawPlan(seed: number): Plan {
     members === 'founded' && service === 'kv' && random.child('values').chance(1, 3);
   // No seed that a test names draws sites from this stream.
   const geography = random.child('sites-217');
-  const hasSites = members !== 'fixed' && replicas > 1 && geography.chance(1, 4);
+  const hasSites = replicas > 1 && geography.chance(1, 4);
   return {
     seed,
     sites: hasSites ? drawSites(geography, replicas) : null,
     service,
     members,
-    formingMs: forming.below(2000),
+    formingMs: forming.pick([false, true]) ? forming.below(2000) : null,
     replicas,
     frontends: 1 + smaller(random, FRONTENDS_MOST),
     clients,
@@ -128,9 +127,8 @@ export function describePlan(plan: Plan): string {
   const { members, replicas, frontends, clients, service, workloads, faults } = plan;
   const values = plan.hasLargeValues ? ' with large values' : '';
   const sites = plan.sites === null ? '' : ` at ${plan.sites.length} sites`;
-  const are = members === 'fixed' ? 'given' : members;
   return (
-    `${replicas} replicas (${are})${sites}, ${frontends} front ends, ${clients} clients of ${service}${values}: ` +
+    `${replicas} replicas (${members})${sites}, ${frontends} front ends, ${clients} clients of ${service}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms`

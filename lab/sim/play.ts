@@ -49,9 +49,7 @@ export interface PlayOptions {
 const ACKNOWLEDGED_AT_LEAST = 12;
 const ANSWERED_AT_LEAST = 12;
 const ORDERED_AT_LEAST = 6;
-const OVERTIME_MS = 40_000;
-/** Where members change: such faults take longer. */
-const FOUNDED_OVERTIME_MS = 120_000;
+const OVERTIME_MS = 120_000;
 
 /** A run that goes on for what it has not shown yet does so with fewer requests. */
 const OVERTIME_THINKING = 10;
@@ -155,10 +153,10 @@ class Run {
   #takePlayers(): void {
     const world = this.#world;
     const recorder = this.#recorder;
-    const { clients, members, replicas, timeoutMs, thinkMs } = this.#plan;
+    const { clients, replicas, timeoutMs, thinkMs } = this.#plan;
     const isOver = (): boolean => this.#isOver();
     const mayBeStuck = (): boolean => this.#mayBeStuck();
-    const isCareful = members !== 'fixed' && replicas > 1;
+    const isCareful = replicas > 1;
     const steps = this.#steps;
     this.#players = Array.from({ length: clients }, (_, index) => {
       const number = index + 1;
@@ -177,8 +175,7 @@ class Run {
 
   /** A session waits for ever for what only a disk held that was lost in epoch 1 (known gaps). */
   #mayBeStuck(): boolean {
-    if (this.#plan.members === 'listed') return this.#scene?.hasLostUnrecorded === true;
-    return this.#plan.members === 'fixed' && this.#scene?.hasLostDisks === true;
+    return this.#plan.members === 'listed' && this.#scene?.hasLostUnrecorded === true;
   }
 
   /** Clients play and faults strike. */
@@ -224,10 +221,9 @@ class Run {
 
   #isOver(): boolean {
     const nowMs = this.#world.scheduler.monotonicMs();
-    const { faults, frontends, members, workloads } = this.#plan;
+    const { faults, frontends, workloads } = this.#plan;
     const { acknowledged, ordered, answered, travelled } = this.#recorder.progress;
-    const overtimeMs = members !== 'fixed' ? FOUNDED_OVERTIME_MS : OVERTIME_MS;
-    if (nowMs >= this.#endMs + overtimeMs) return true;
+    if (nowMs >= this.#endMs + OVERTIME_MS) return true;
     if (nowMs < this.#endMs || acknowledged < ACKNOWLEDGED_AT_LEAST) return false;
     if (answered < ANSWERED_AT_LEAST) return false;
     if (workloads.some(({ isForced }) => isForced) && ordered < ORDERED_AT_LEAST) return false;
@@ -235,17 +231,13 @@ class Run {
     return this.#strikes.size === faults.length;
   }
 
-  /** Everything is mended; where the plan says so, all but one replica first, or without one again. */
+  /** Ends all faults. Some plans then kill one replica, and require progress of the rest. */
   async #heal(): Promise<void> {
     const scene = this.#scene;
     if (scene === null) return;
-    const { members, healsInTwoSteps } = this.#plan;
-    if (healsInTwoSteps && members === 'fixed') {
-      await this.#healAllButOne(scene, this.#random.pick(this.#world.replicas));
-    }
     await this.#healAll(scene);
-    if (members === 'fixed' || this.#problems.length > 0) return;
-    if (healsInTwoSteps && this.#world.replicas.length >= 3) {
+    if (this.#problems.length > 0) return;
+    if (this.#plan.healsInTwoSteps && this.#world.replicas.length >= 3) {
       // Who the members are must be clear before: of two that are left, one alone decides nothing.
       const victim = this.#random.pick(this.#world.replicas);
       this.#problems.push(
