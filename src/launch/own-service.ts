@@ -23,6 +23,7 @@ const MEMBERS: Readonly<
       | 'completeSchemaOf'
       | 'edition'
       | 'generatedArgument'
+      | 'parsesPlainly'
       | 'schemaOf'
       | 'visibleStatements'
       | 'warnings'

@@ -44,6 +44,7 @@ import {
   operationsOf,
   unknownOperation,
 } from './operations.js';
+import { isPlain } from './schema-parts.js';
 import { expectFinished, expectSynchronous, isJson, ReturnedRefusal } from './returned-values.js';
 import { ServiceEdition } from './sql/edition.js';
 import { allRowsByKeyOf, allRowsOf } from './sql/all-rows.js';
@@ -98,6 +99,8 @@ export interface Service {
    * HearsayError INVALID for some invalid arguments. Absent if an older copy of the package defined the service.
    */
   generatedArgument?(operation: string, rawArgs: Arguments): string | undefined;
+  /** Whether `parse` runs no service code for this update. Absent if an older copy of the package defined the service. */
+  parsesPlainly?(operation: string): boolean;
   /** Runs an update's precondition on parsed arguments. Returns undefined if it holds. */
   check(db: Database, operation: string, args: Arguments, user: string): Refusal | undefined;
   /** Runs a query. Throws HearsayError REFUSED if the service refuses. */
@@ -202,6 +205,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   const foreignKeys = new ForeignKeys({ ...definition, schema }, tables);
   const migrations = new Migrations({ ...definition, schema }, tables, foreignKeys, merged);
   const users = new UserCheck(definition.user);
+  const hasPlainUsers = definition.user === undefined || isPlain(definition.user);
   const guard = new StatementGuard(name, tables, merged, edition.number);
 
   /** Finds the requested operation and validates the user. */
@@ -247,6 +251,11 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
 
     generatedArgument: (operation, rawArgs) =>
       updates.get(operation)?.generated?.complete.missingIn(rawArgs),
+
+    parsesPlainly(operation) {
+      const update = updates.get(operation);
+      return update?.isPlain === true && (hasPlainUsers || update.description.anonymous);
+    },
 
     check(db, operation, args, user) {
       const { definition: update } = known(updates, operation);

@@ -9,7 +9,7 @@ import type { Arguments, Outside, Query, Update } from './contract.js';
 import { failureText } from './failure-text.js';
 import { GeneratedValues, isSame } from './generated-values.js';
 import { alternatives, show } from './messages.js';
-import { definitionOf, partsOf, SAME, type AnySchema, schemasIn } from './schema-parts.js';
+import { definitionOf, isPlain, partsOf, SAME, type AnySchema, schemasIn } from './schema-parts.js';
 
 export type OperationKind = OperationDescription['kind'];
 
@@ -25,6 +25,8 @@ export interface Operation<Definition extends Query | Update> {
   readonly given: ArgumentCheck;
   /** All arguments: those that the client gives and those that a lookup finds. */
   readonly complete: ArgumentCheck;
+  /** Whether `complete` has only types and bounds. */
+  readonly isPlain: boolean;
   /** The values that the schemas of `given` and `complete` generate. Null for a query, which needs no fixed body. */
   readonly generated: Readonly<Record<'given' | 'complete', GeneratedValues>> | null;
 }
@@ -79,7 +81,14 @@ export function operationsOf<Definition extends Query | Update>(
       administrator: update?.administrator ?? false,
       ...(checkConsistency === 'auto' ? {} : { checkConsistency }),
     };
-    operations.set(name, { definition, description, given, complete, generated });
+    operations.set(name, {
+      definition,
+      description,
+      given,
+      complete,
+      generated,
+      isPlain: isPlain(whole),
+    });
   }
   return operations;
 }

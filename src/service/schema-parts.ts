@@ -76,3 +76,27 @@ function placeAfter(place: string, step: Part[0]): string {
   if (step === EACH) return `${place}[]`;
   return place === '' ? step : `${place}.${step}`;
 }
+
+const PLAIN_TYPES: ReadonlySet<string> = new Set([
+  ...['object', 'array', 'tuple', 'optional', 'nullable', 'readonly', 'never'],
+  ...['string', 'number', 'boolean', 'null', 'literal', 'enum', 'any', 'unknown'],
+]);
+
+const PLAIN_CHECKS: ReadonlySet<string> = new Set([
+  ...['min_length', 'max_length', 'length_equals'],
+  ...['greater_than', 'less_than', 'multiple_of', 'number_format'],
+]);
+
+/** Whether a schema has only types and bounds. Parsing then runs no service code, and takes linear time. */
+export const isPlain = (root: AnySchema): boolean =>
+  [...schemasIn(root).keys()].every((schema) => {
+    const definition = definitionOf(schema);
+    // A format such as `z.email()` is its own check.
+    // oxlint-disable-next-line no-underscore-dangle -- zod documents this field for libraries
+    const rules = [definition, ...(definition.checks ?? []).map((check) => check._zod.def)];
+    return (
+      PLAIN_TYPES.has(definition.type) &&
+      knownPartsOf(schema) !== null &&
+      rules.every((rule) => !rule.error && (!('check' in rule) || PLAIN_CHECKS.has(rule.check)))
+    );
+  });

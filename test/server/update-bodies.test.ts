@@ -219,3 +219,20 @@ describe('messages about arguments', () => {
     expect(warnings.map((text) => text.split(' ')[2])).to.deep.equal(['done', 'changes.done']);
   });
 });
+
+describe('an update that is validated without the watchdog', () => {
+  const isPlain = (value: z.ZodType) => new UpdateBodies(withValue(value)).isPlain('sell');
+
+  it('has only types and bounds', () => {
+    const item = z.object({ name: z.string().max(9), count: z.int().min(1).optional() });
+    expect(isPlain(z.array(item).nonempty())).to.equal(true);
+  });
+
+  it('has no code and no regular expression, at any depth', () => {
+    const withCode = [
+      ...[z.string().regex(/(a+)+$/), z.email(), z.string().trim(), z.int().refine(Boolean)],
+      ...[CENTS, ID, z.int().catch(0), z.custom(Boolean), z.int({ error: () => 'no' })],
+    ];
+    for (const value of withCode) expect(isPlain(z.array(z.object({ value })))).to.equal(false);
+  });
+});

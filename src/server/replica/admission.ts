@@ -84,15 +84,20 @@ export class Admission {
   #validateAll(arrivals: readonly Arrival[]): number {
     const { supervisor, operations } = this.#init.work;
     if (!supervisor.isReady) return 0;
-    const nowMs = this.#context.loop.nowMs();
-    const overrun = supervisor.run(() => {
+    const { loop, service } = this.#context;
+    const nowMs = loop.nowMs();
+    const validate = (): null => {
       for (const arrival of arrivals) arrival.outcome = this.#validate(arrival, nowMs);
-    });
+      return null;
+    };
+    // Supervision costs more than parsing a few plain updates.
+    const arePlain = arrivals.every(({ request }) => service.bodies.isPlain(request.operation));
+    const overrun = arePlain ? validate() : supervisor.run(validate);
     const stopped = overrun === null ? undefined : arrivals.find(({ outcome }) => outcome === null);
     if (overrun === null || stopped === undefined) return arrivals.length;
     const { request } = stopped;
     const message = schemaOverrun(request.operation, supervisor.describe(overrun));
-    this.#probation.onOverrun(request, message, this.#context.loop.nowMs());
+    this.#probation.onOverrun(request, message, loop.nowMs());
     operations.onStopped(request.operation, message);
     stopped.outcome = new HearsayError('TOO_LARGE', message);
     return arrivals.indexOf(stopped) + 1;

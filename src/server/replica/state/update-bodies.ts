@@ -39,6 +39,11 @@ export class UpdateBodies {
     return RESOLUTIONS.has(operation) ? 'forced' : this.#service.orderingOf(operation);
   }
 
+  /** Whether `bodyOf` runs no service code for this update, and so needs neither a limit nor the write time. */
+  isPlain(operation: string): boolean {
+    return this.#service.parsesPlainly?.(operation) === true;
+  }
+
   /** Checks an update's arguments and makes its body. Throws HearsayError INVALID. */
   bodyOf(request: Update | Forward, hasPeers = true): UpdateBody {
     const { operation, user, stamp, session, n } = request;
@@ -65,6 +70,7 @@ export class UpdateBodies {
 
   #parse(call: Call, args: Arguments): Arguments {
     const { operation, user } = call;
+    if (this.isPlain(operation)) return this.#service.parse('update', operation, args, user);
     if (!RESOLUTIONS.has(operation))
       return during(call, () => this.#service.parse('update', operation, args, user));
     const { id } = args;
@@ -165,10 +171,19 @@ const during = <Result>(call: Call, work: () => Result): Result =>
 const notExecutable = (what: string, reason: string): HearsayError =>
   new HearsayError('INVALID', `${what} cannot be executed here: ${reason}`);
 
-/** Whether parsing kept every value as it came. Schemas copy objects and lists, so those count as changed. */
-function isUnchanged(parsed: Arguments, given: Arguments): boolean {
-  for (const key in parsed) {
-    if (parsed[key] !== given[key] || parsed[key] === undefined) return false;
+/** Whether parsing added and changed no value. It may have dropped properties. */
+function isUnchanged(parsed: unknown, given: unknown): boolean {
+  if (parsed === given) return parsed !== undefined;
+  if (Array.isArray(parsed)) {
+    if (!Array.isArray(given) || parsed.length !== given.length) return false;
+    for (let at = 0; at < parsed.length; at++)
+      if (!isUnchanged(parsed[at], given[at])) return false;
+    return true;
   }
+  if (!isPlainObject(parsed) || !isPlainObject(given)) return false;
+  for (const key in parsed) if (!isUnchanged(parsed[key], given[key])) return false;
   return true;
 }
+
+const isPlainObject = (value: unknown): value is Arguments =>
+  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;
