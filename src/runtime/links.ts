@@ -113,6 +113,11 @@ export class Links {
     return link.id;
   }
 
+  /** Returns an id that no link will get, for a caller in this process. */
+  reserveId(): LinkId {
+    return this.#nextId++;
+  }
+
   /** The protocol version agreed with the other end; the oldest until its hello has come. */
   versionOf(id: LinkId): number {
     return this.#links.get(id)?.version ?? OLDEST_PROTOCOL;

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { FatalError, HearsayError } from '../../src/base/errors.js';
-import { RESUBMIT } from '../../src/server/replica/life/resubmission.js';
+import { RESUBMIT } from '../../src/server/replica/succession/resubmission.js';
 import { STARTED } from '../../src/observe/trace.js';
 import type { Residence } from '../../src/ports/replica-place.js';
 import { MemoryDisk } from '../../src/storage/memory-journal.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { UpdateBody } from '../../src/log/record.js';
-import { isForCore, refusalOfMessage, updateEvent } from '../../src/server/replica/messages.js';
+import { refusalOfMessage, updateEvent } from '../../src/server/replica/messages.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Forward } from '../../src/wire/forced-messages.js';
 import type { Hello, Message, MessageKind, Update } from '../../src/wire/messages.js';
@@ -37,25 +37,6 @@ const SENT: Readonly<Record<Hello['role'], readonly MessageKind[]>> = {
   joiner: ['get-snapshot'],
 };
 
-/** Those that the driver must look at before, or in place of the core. */
-const FOR_DRIVER: readonly MessageKind[] = [
-  ...(['update', 'forward'] as const),
-  ...([
-    'status-request',
-    'set-status',
-    'watch',
-    'follow-table',
-    'get-backup',
-    'get-failed-updates',
-    'rebuild',
-    'state-check',
-    'state-cut',
-    'snapshot-turn',
-    'hold-log',
-    'overrun',
-  ] as const),
-];
-
 /** A message of this kind, as far as these functions look at it. */
 const message = (kind: MessageKind, fields: object = {}): Message =>
   ({ kind, ...fields }) as unknown as Message;
@@ -75,13 +56,6 @@ describe('messages to a replica', () => {
         }
       }
     }
-  });
-
-  it('go to the core as they came, unless the driver has something to do first', () => {
-    const taken = [...FROM_FRONTENDS, ...FROM_REPLICAS];
-    const expected = taken.filter((kind) => !FOR_DRIVER.includes(kind));
-    const forCore = KINDS.filter((kind) => isForCore(message(kind)));
-    expect(forCore).to.have.members(expected);
   });
 
   it('are refused where what they bring cannot be executed', () => {

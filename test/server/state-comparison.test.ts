@@ -127,7 +127,7 @@ class Cluster {
       if (load === 'busy') for (const replica of this.replicas) replica.update();
       for (const replica of this.replicas) {
         if (load === 'refused') replica.refuseAtQuota();
-        replica.comparison.tick();
+        replica.comparison.eachSecond();
       }
       this.scheduler.runUntil(this.scheduler.monotonicMs() + 1000);
     }

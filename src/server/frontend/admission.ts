@@ -126,19 +126,19 @@ export class ClientAccess {
     return this.#visitors.get(link) ?? null;
   }
 
-  /** Throws HearsayError OVERLOADED above the rate. HTTP requests are exempt: each has a link of its own. */
+  /** Throws HearsayError OVERLOADED above the rate. */
   expectRate(link: LinkId, nowMs: number): void {
-    if (this.#rate !== null && link > 0) this.#rate.take(link, nowMs);
+    this.#rate?.take(link, nowMs);
   }
 
   /** The gossip log shows the requests of other users, so it is for administrators. */
-  mayWatch(link: LinkId): boolean {
+  isAdministrator(link: LinkId): boolean {
     return this.#visitors.get(link)?.isAdministrator !== false;
   }
 
   /** Why this link may not run the cluster, or null. */
   objectionTo(link: LinkId, what: string): HearsayError | null {
-    if (this.mayWatch(link)) return null;
+    if (this.isAdministrator(link)) return null;
     const remedy = '"hearsay token make --role admin" makes one';
     return new HearsayError('UNAUTHORIZED', `${what} needs a token with the role admin: ${remedy}`);
   }

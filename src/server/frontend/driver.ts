@@ -43,11 +43,12 @@ import type {
 import type { Address, FrontendFlags } from '../flags.js';
 import { figuresOf, type FrontendFigures, type OperationMeter } from './metrics.js';
 import { versionMismatch } from '../shared/handshake.js';
-import { Watchers } from '../shared/watchers.js';
+import { EventLog } from '../shared/event-log.js';
+import { Callers } from './callers.js';
 import { LocalClients } from './local-clients.js';
 import { FrontendCluster } from './cluster.js';
 import { FrontendLookups } from './lookups.js';
-import { isSharedRun, LiveQueries } from './live/live-queries.js';
+import { LiveQueries } from './live/live-queries.js';
 import { Moves } from './live/moves.js';
 import { OperatorRequests } from './operators.js';
 import { FrontendRollout } from './rollout.js';
@@ -111,7 +112,7 @@ export class FrontendDriver {
   readonly #init: FrontendInit;
   readonly #state: FrontendState;
   readonly #links: Links;
-  readonly #watchers: Watchers;
+  readonly #eventLog: EventLog;
   readonly #loop: CoreLoop<FrontendEvent, FrontendEffect>;
   readonly #operators: OperatorRequests;
   readonly #requests: RequestCheck;
@@ -120,6 +121,7 @@ export class FrontendDriver {
   readonly #cluster: FrontendCluster;
   readonly #troubles: TroubleLog;
   readonly #clients: ClientAccess;
+  readonly #callers: Callers;
   readonly #moves: Moves;
   readonly #live: LiveQueries;
   /** Clients that cannot reach the advertised addresses, because a proxy hides them. */
@@ -151,7 +153,7 @@ export class FrontendDriver {
       perform: (effects) => this.#perform(effects),
       beforeFlush: () => {
         this.#cancelLater(scheduler);
-        this.#cluster.watch(this.#watchers.size > 0);
+        this.#cluster.watch(this.#eventLog.size > 0);
       },
       flush: () => this.#links.flush(),
     });
@@ -184,8 +186,14 @@ export class FrontendDriver {
         for (const link of this.#clients) this.#announce(link, frontends);
       },
     });
-    const context = { ...components, state: this.#state, links: this.#links };
-    this.#watchers = new Watchers({ ...context, host: init.name });
+    this.#callers = new Callers(this.#links);
+    const context = {
+      ...components,
+      state: this.#state,
+      links: this.#links,
+      callers: this.#callers,
+    };
+    this.#eventLog = new EventLog({ ...context, host: init.name });
     this.#lookups = new FrontendLookups({
       ...context,
       send: (link, message) => this.#answer(link, message),
@@ -238,7 +246,7 @@ export class FrontendDriver {
 
   /** Listens, and begins to look for replicas. Rejects with FatalError when the address cannot be bound. */
   async start(): Promise<void> {
-    if (this.#init.trace) this.#watchers.note({ event: STARTED });
+    if (this.#init.trace) this.#eventLog.note({ event: STARTED });
     const { transport, sink, visitorAt = () => null } = this.#components;
     const { listen, onHttp, httpService, web = {} } = this.#init;
     this.#listener = await transport.listen({
@@ -261,10 +269,11 @@ export class FrontendDriver {
     this.#links.flush();
     this.#loop.stop();
     this.#cluster.stop();
-    this.#watchers.close();
+    this.#eventLog.stop();
     this.#troubles.close();
     this.#lookups.close();
     this.here.close();
+    this.#callers.stop();
     this.#live.close();
     this.#moves.close();
     this.#operators.close();
@@ -325,6 +334,7 @@ export class FrontendDriver {
       return new HearsayError('INVALID', message);
     }
     this.#clients.add(link);
+    this.#callers.addSocket(link);
     const clockMs = clusterClockMs(this.#state, this.#loop.nowMs());
     this.#links.send(link, { ...this.#hello(), ...(clockMs === null ? {} : { clockMs }) });
     this.#announce(link, this.#cluster.frontends);
@@ -359,9 +369,9 @@ export class FrontendDriver {
       case 'follow':
         return this.#moves.set(link, message.on);
       case 'watch':
-        if (message.on && !this.#clients.mayWatch(link)) this.#links.send(link, this.#noLog());
-        else if (message.on) this.#watchers.start(link);
-        else this.#watchers.stop(link);
+        if (message.on && !this.#clients.isAdministrator(link))
+          this.#links.send(link, this.#noLog());
+        else this.#eventLog.onMessage(link, message);
         return this.#loop.flushSoon();
       default:
         this.#links.reject(
@@ -371,7 +381,7 @@ export class FrontendDriver {
     }
   }
 
-  /** The line that a client gets instead of the log if it may not watch. */
+  /** The line that a client gets instead of the log if it is no administrator. */
   #noLog(): Message {
     const event = 'the log needs a token with the role admin';
     const { name: host } = this.#init;
@@ -407,7 +417,7 @@ export class FrontendDriver {
         this.#operators.onAnswer(message);
         return;
       case 'events':
-        for (const event of message.events) this.#watchers.pass(event);
+        for (const event of message.events) this.#eventLog.pass(event);
         return;
       default:
         this.#links.reject(
@@ -424,7 +434,8 @@ export class FrontendDriver {
     try {
       const { conflict } = this.#cluster;
       if (conflict !== null) throw new HearsayError('UNAVAILABLE', conflict);
-      this.#clients.expectRate(client, nowMs);
+      // The rate is that of a connection, and each HTTP request is a caller of its own.
+      if (this.#callers.get(client)?.kind === 'socket') this.#clients.expectRate(client, nowMs);
       operation = this.#requests.operationOf(request, visitor);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
@@ -461,10 +472,14 @@ export class FrontendDriver {
   /** Ends a request of a client. */
   #answer(client: LinkId, message: ClientAnswer): void {
     this.#components.meter?.end(client, message, this.#loop.nowMs());
-    if (client > 0) return this.#links.send(client, message);
-    if (isSharedRun(client)) return this.#live.onRunEnded(client, message);
+    const caller = this.#callers.get(client);
+    if (caller?.kind !== 'socket') this.#forget(client);
+    caller?.answer(message);
+  }
+
+  #forget(client: LinkId): void {
+    this.#callers.delete(client);
     this.#components.meter?.forget(client);
-    this.here.answer(client, message);
   }
 
   #onDown(link: LinkId): void {
@@ -473,14 +488,14 @@ export class FrontendDriver {
       return this.#operators.onReplicaDown(link);
     }
     this.#clients.delete(link);
-    this.#watchers.stop(link);
+    this.#eventLog.onLinkDown(link);
     this.#moves.set(link, false);
     this.#live.onClientDown(link);
     this.#onClientGone(link);
   }
 
   #onClientGone(client: LinkId): void {
-    this.#components.meter?.forget(client);
+    this.#forget(client);
     this.#loop.flushSoon();
     this.#loop.handle({ kind: 'client-down', client, nowMs: this.#loop.nowMs() });
   }
@@ -515,7 +530,7 @@ export class FrontendDriver {
           this.#loop.wakeAt(effect.atMs);
           break;
         case 'trace':
-          this.#watchers.note(effect.trace);
+          this.#eventLog.note(effect.trace);
           break;
         default:
           unreachable(effect);

@@ -1,7 +1,4 @@
-/**
- * Takes requests from the HTTP API in the front end's own process. To the core, each request is a client of its
- * own. Its link is negative, so that it differs from every connection.
- */
+/** Takes requests from the HTTP API in the front end's own process. Each request is a caller of its own. */
 
 import { HearsayError } from '../../base/errors.js';
 import type { RequestSignal } from '../../base/request-signal.js';
@@ -10,15 +7,16 @@ import type { FrontendState } from '../../frontend/state.js';
 import type { Scheduler } from '../../ports/scheduler.js';
 import type { Visitor } from '../../ports/visitor.js';
 import type { LinkId } from '../../runtime/links.js';
-import { Questions } from '../../runtime/questions.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import type { LiveQueries } from './live/live-queries.js';
 import { type ClientAnswer, type ClientRequest, refusalOf } from './admission.js';
+import type { Callers } from './callers.js';
 import type { FrontendRollout } from './rollout.js';
 
 export interface LocalClientsInit {
   readonly scheduler: Scheduler;
   readonly state: FrontendState;
+  readonly callers: Pick<Callers, 'add'>;
   readonly live: LiveQueries;
   /** The cluster that is served, as it is known now. */
   readonly clusterId: () => string;
@@ -31,8 +29,6 @@ export interface LocalClientsInit {
 
 export class LocalClients {
   readonly #init: LocalClientsInit;
-  /** The link of a request is the negated id of its question. */
-  readonly #questions = new Questions<ClientAnswer>();
   #isClosed = false;
 
   constructor(init: LocalClientsInit) {
@@ -68,32 +64,25 @@ export class LocalClients {
   ): Promise<ClientAnswer> {
     return new Promise((resolve) => {
       if (this.#isClosed) return resolve(stopping(request.requestId));
-      const giveUp = (): void => {
-        if (this.#questions.drop(id)) this.#init.giveUp(-id);
-      };
-      const id = this.#questions.open((outcome) => {
+      const giveUp = (): void => this.#init.giveUp(id);
+      const answer = (message: ClientAnswer): void => {
         signal.removeEventListener('abort', giveUp);
-        resolve(outcome instanceof HearsayError ? stopping(request.requestId) : outcome);
-      });
+        resolve(message);
+      };
+      const onStop = (): void => answer(stopping(request.requestId));
+      const id = this.#init.callers.add({ kind: 'http', answer, onStop });
       signal.addEventListener('abort', giveUp);
-      this.#init.begin(-id, request, visitor);
+      this.#init.begin(id, request, visitor);
     });
   }
 
-  answer(link: LinkId, message: ClientAnswer): void {
-    this.#questions.end(-link, message);
-  }
-
-  /** Ends all open requests with an unknown outcome. */
+  /** Refuses all later requests. */
   close(): void {
     this.#isClosed = true;
-    this.#questions.failAll(STOPPING);
   }
 }
 
-const STOPPING = 'this front end is stopping';
-
 const stopping = (requestId: number): ClientAnswer => ({
-  ...refusalOf(requestId, new HearsayError('UNAVAILABLE', STOPPING)),
+  ...refusalOf(requestId, new HearsayError('UNAVAILABLE', 'this front end is stopping')),
   definite: false,
 });

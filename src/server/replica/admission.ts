@@ -16,6 +16,7 @@ import type { Rollout } from './rollout.js';
 import type { Quota } from './state/quota.js';
 import { declined } from './state/service-state.js';
 import type { ServiceWork } from './work/service-work.js';
+import type { DriverPart } from './parts.js';
 
 type UpdateEvent = ReturnType<typeof updateEvent>;
 
@@ -32,7 +33,8 @@ export interface AdmissionInit {
   readonly quota: Quota;
 }
 
-export class Admission {
+export class Admission implements DriverPart {
+  readonly kinds = ['update', 'forward'] as const;
   readonly #context: ReplicaContext;
   readonly #init: AdmissionInit;
   readonly #probation = new Probation();
@@ -43,13 +45,14 @@ export class Admission {
     this.#init = init;
   }
 
-  onUpdate(link: LinkId, request: Update): void {
+  onMessage(link: LinkId, request: Update | Forward): void {
+    if (request.kind === 'forward') return this.#onForward(link, request);
     this.#arrivals.push({ link, request, outcome: null });
     this.#context.loop.flushSoon();
   }
 
   /** The forwarding replica has validated the update, so no schema runs. */
-  onForward(link: LinkId, request: Forward): void {
+  #onForward(link: LinkId, request: Forward): void {
     try {
       this.#init.rollout.expectKnown(request);
       this.#admit(this.#eventOf(link, request));

@@ -1,11 +1,11 @@
 /**
- * The driver of a replica. `#onMessage` turns messages into events for the core, and `#perform` performs the
- * core's effects. All input of one turn of the event loop shares one transaction, one group commit and one frame
- * for each connection.
+ * The driver of a replica. `#onMessage` passes each message to the core or to one of the driver's parts, and
+ * `#perform` performs the core's effects. All input of one turn of the event loop shares one transaction, one group
+ * commit and one frame for each connection.
  */
 
 import { unreachable } from '../../base/assert.js';
-import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import { FatalError, thrownText } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import type { ForcedResult } from '../../log/results-table.js';
 import { STARTED } from '../../observe/trace.js';
@@ -16,7 +16,6 @@ import type { ReplicaEvent } from '../../replica/events.js';
 import { clockAheadMs } from '../../replica/gossip/clocks.js';
 import { isMember } from '../../replica/gossip/label.js';
 import { isBusy, queueLength } from '../../replica/load.js';
-import { describeForming } from '../../replica/members/forming.js';
 import { waitsFor } from '../../replica/members/operators.js';
 import type { ReplicaState } from '../../replica/state.js';
 import { startReplica, step } from '../../replica/step.js';
@@ -24,17 +23,16 @@ import { CoreLoop } from '../../runtime/core-loop.js';
 import { type LinkId, Links } from '../../runtime/links.js';
 import { pause } from '../../runtime/retry.js';
 import { TroubleLog } from '../../runtime/trouble-log.js';
-import type { GetBackup, GetSnapshot } from '../../wire/membership-messages.js';
-import type { Hello, Message, ReplicaStatus, SetStatus } from '../../wire/messages.js';
+import type { Hello, Message, MessageKind, ReplicaStatus } from '../../wire/messages.js';
 import { foundedCluster } from '../shared/handshake.js';
-import { Watchers } from '../shared/watchers.js';
+import { EventLog } from '../shared/event-log.js';
 import { Admission } from './admission.js';
 import { MUST_RECOVER, type RecoveredReplica, recoverReplica } from './disk/recovery.js';
 import { ReplicaDisk } from './disk/disk.js';
-import { identityEnd } from './life/own-updates.js';
-import { Rebuilder } from './life/rebuild.js';
-import { Resubmission } from './life/resubmission.js';
-import { type Written, writtenToFounder } from './life/second-cluster.js';
+import { identityEnd } from './succession/own-updates.js';
+import { Rebuilder } from './succession/rebuild.js';
+import { Resubmission } from './succession/resubmission.js';
+import { type Written, writtenToFounder } from './succession/second-cluster.js';
 import { ReplicaMeetings } from './meetings.js';
 import {
   identityOf,
@@ -44,15 +42,16 @@ import {
   type ReplicaInit,
 } from './components.js';
 import { isForCore, refusalOfMessage } from './messages.js';
+import { type DriverPart, partsByKind } from './parts.js';
+import { StatusRequests } from './status-requests.js';
 import { type ReplicaFigures, replicaFigures, replicaReport } from './report.js';
 import { Rejections } from './rejections.js';
 import { Rollout } from './rollout.js';
 import { failureNotice } from './state/failed-updates.js';
 import { Quota } from './state/quota.js';
-import { declined, ServiceState } from './state/service-state.js';
+import { ServiceState } from './state/service-state.js';
 import { StateComparison } from './state/comparison.js';
 import { TableNotices } from './state/table-notices.js';
-import { StateHasher } from './state/hasher.js';
 import { ClockWarning, StatusKeeper } from './health.js';
 import { TombstoneSweeper } from './state/tombstone-sweeper.js';
 import { type ServiceWork, serviceWork } from './work/service-work.js';
@@ -76,9 +75,8 @@ export class ReplicaDriver {
   readonly #work: ServiceWork;
   readonly #disk: ReplicaDisk;
   readonly #links: Links;
-  readonly #watchers: Watchers;
+  readonly #eventLog: EventLog;
   readonly #status: StatusKeeper;
-  readonly #clockWarning: ClockWarning;
   readonly #troubles: TroubleLog;
   readonly #meetings: ReplicaMeetings;
   readonly #notices: TableNotices;
@@ -86,10 +84,11 @@ export class ReplicaDriver {
   readonly #rollout: Rollout;
   readonly #rejections: Rejections;
   readonly #sweeper: TombstoneSweeper;
-  readonly #hasher: StateHasher;
   readonly #resubmission: Resubmission;
   readonly #comparison: StateComparison;
   readonly #rebuilder: Rebuilder;
+  readonly #parts: readonly DriverPart[];
+  readonly #partByKind: ReadonlyMap<MessageKind, DriverPart>;
   #clockTimer: TimerHandle | null = null;
   #listener: Listener | null = null;
   #executed = 0;
@@ -113,7 +112,7 @@ export class ReplicaDriver {
     const { state, effects } = startReplica(identity, init.tuning, found, nowMs, random);
     const rollout = await Rollout.open(components, state, effects);
     const driver = new ReplicaDriver(components, init, state, recovered, standings, rollout);
-    if (init.tuning.trace) driver.#watchers.note({ event: STARTED });
+    if (init.tuning.trace) driver.#eventLog.note({ event: STARTED });
     driver.#work.queue.replay(() => driver.#loop.perform(effects));
     driver.#loop.flush();
     if (standings.isNew && components.watchdog !== undefined) await standings.save();
@@ -210,7 +209,7 @@ export class ReplicaDriver {
       onExecuted: (result) => this.#onExecuted(result),
     });
     this.#disk = new ReplicaDisk(context, recovered);
-    this.#watchers = new Watchers({ ...context, host: init.name });
+    this.#eventLog = new EventLog({ ...context, host: init.name });
     const { schemaHash, visibleStatements } = components.service;
     const definition = JSON.stringify([schemaHash, visibleStatements]);
     this.#comparison = new StateComparison({ ...context, definition });
@@ -220,7 +219,6 @@ export class ReplicaDriver {
       valueTimestamp: () => state.value.value(),
     });
     this.#sweeper = new TombstoneSweeper(context);
-    this.#hasher = new StateHasher(scheduler, this.#service);
     const quota = new Quota({
       ...context,
       name: init.name,
@@ -229,13 +227,30 @@ export class ReplicaDriver {
     this.#admission = new Admission(context, { work: this.#work, rollout, quota });
     this.#rebuilder = new Rebuilder(context);
     this.#resubmission = new Resubmission(context, this.#disk.writer);
-    this.#clockWarning = new ClockWarning(init.name, sink);
+    const clockWarning = new ClockWarning(init.name, sink);
     this.#status = new StatusKeeper({
       scheduler,
       random: components.random.child('status'),
       load: () => ({ loopDelayMs: components.loopDelayMs(), queueLength: queueLength(state) }),
       onChange: (status) => this.#onStatus(status),
     });
+    this.#parts = [
+      this.#admission,
+      this.#work.queue,
+      this.#work.verdicts,
+      this.#meetings,
+      this.#disk,
+      this.#status,
+      new StatusRequests(context, { status: this.#status, report: (hash) => this.report(hash) }),
+      this.#comparison,
+      this.#notices,
+      this.#rebuilder,
+      this.#rejections,
+      rollout.peers,
+      this.#eventLog,
+      { eachSecond: () => clockWarning.check(clockAheadMs(state)) },
+    ];
+    this.#partByKind = partsByKind(this.#parts);
     components.followDisturbance?.(({ gossip, delayMs }) => {
       this.#loop.handle({ kind: 'disturbance', gossip, delayMs, nowMs: this.#loop.nowMs() });
     });
@@ -344,12 +359,7 @@ export class ReplicaDriver {
     this.#loop.handle({ kind: 'clock', wallMs: scheduler.wallMs(), nowMs: this.#loop.nowMs() });
     this.#onConfigured();
     if (this.#loop.isStopped) return;
-    this.#work.verdicts.tick();
-    this.#disk.tick();
-    this.#comparison.tick();
-    this.#rebuilder.tick();
-    this.#rejections.tick();
-    this.#clockWarning.check(clockAheadMs(this.#state));
+    for (const part of this.#parts) part.eachSecond?.();
     this.#clockTimer = scheduler.after(CLOCK_PERIOD_MS, () => this.#eachSecond());
   }
 
@@ -367,12 +377,7 @@ export class ReplicaDriver {
   }
 
   #onDown(link: LinkId): void {
-    this.#admission.onLinkDown(link);
-    this.#disk.onLinkDown(link);
-    this.#watchers.stop(link);
-    this.#notices.onLinkDown(link);
-    this.#comparison.onLinkDown(link);
-    this.#rollout.peers.onLinkDown(link);
+    for (const part of this.#parts) part.onLinkDown?.(link);
     this.#loop.handle({ kind: 'link-down', link, nowMs: this.#loop.nowMs() });
   }
 
@@ -385,70 +390,10 @@ export class ReplicaDriver {
       this.#rejections.note(link, refusal);
       return links.reject(link, refusal);
     }
-    switch (message.kind) {
-      case 'update':
-        return this.#admission.onUpdate(link, message);
-      case 'forward':
-        return this.#admission.onForward(link, message);
-      case 'status-request': {
-        const { requestId, hash } = message;
-        const answer = (): void =>
-          links.send(link, { kind: 'status-report', requestId, report: this.report(hash) });
-        return hash ? this.#hasher.ask(answer) : answer();
-      }
-      case 'state-check':
-      case 'state-cut':
-        return this.#comparison.onMessage(link, message);
-      case 'snapshot-turn':
-        return this.#disk.turns.onMessage(link, message);
-      case 'overrun':
-        return this.#work.verdicts.onMessage(link, message);
-      case 'hold-log':
-        return this.#disk.hold.extend(message.name, message.forMs);
-      case 'rebuild':
-        return void this.#rebuilder.onRequest(link, message);
-      case 'get-failed-updates': {
-        const { requestId, after } = message;
-        return links.send(link, {
-          kind: 'status-report',
-          requestId,
-          report: service.failed.page(after),
-        });
-      }
-      case 'set-status':
-        return this.#setStatus(link, message);
-      case 'follow-table':
-        return this.#notices.follow(link, message.table, message.on);
-      case 'watch':
-        return message.on ? this.#watchers.start(link) : this.#watchers.stop(link);
-      case 'get-snapshot':
-      case 'get-backup':
-        return this.#onGetSnapshot(link, message);
-      default:
-        // Others were refused above.
-        if (isForCore(message)) {
-          const nowMs = loop.nowMs();
-          meter?.countMessage(link, message, state, nowMs);
-          loop.handle({ kind: 'message', link, message, nowMs });
-        }
-    }
-  }
-
-  #setStatus(link: LinkId, { requestId, value }: SetStatus): void {
-    this.#status.set(value);
-    this.#links.send(link, { kind: 'status-report', requestId, report: this.report(false) });
-  }
-
-  #onGetSnapshot(link: LinkId, message: GetSnapshot | GetBackup): void {
-    const { init, links } = this.#context;
-    if (message.kind === 'get-snapshot' && this.#state.membership.isForming) {
-      return links.reject(link, new HearsayError('UNAVAILABLE', describeForming(this.#state)));
-    }
-    if (this.isMember && this.#service.settle()) return this.#disk.onRequest(link, message);
-    const why = this.isMember ? 'has updates left to execute' : 'is not a member yet';
-    const error = new HearsayError('UNAVAILABLE', `${init.name} ${why}`);
-    if (message.kind === 'get-snapshot') links.reject(link, error);
-    else links.send(link, declined(message.requestId, error));
+    if (!isForCore(message)) return this.#partByKind.get(message.kind)?.onMessage?.(link, message);
+    const nowMs = loop.nowMs();
+    meter?.countMessage(link, message, state, nowMs);
+    loop.handle({ kind: 'message', link, message, nowMs });
   }
 
   /** Performs a step's effects. Those that call the service are queued until the turn ends. */
@@ -483,7 +428,7 @@ export class ReplicaDriver {
           this.#loop.wakeAt(effect.atMs);
           break;
         case 'trace':
-          this.#watchers.note(effect.trace);
+          this.#eventLog.note(effect.trace);
           break;
         case 'probe':
           this.#probe(effect.peer);
@@ -619,14 +564,8 @@ export class ReplicaDriver {
 
   #stop(message: string): void {
     this.#loop.stop();
-    this.#work.queue.stop();
-    this.#meetings.stop();
-    this.#disk.stop();
-    this.#status.stop();
     this.#clockTimer?.cancel();
-    this.#comparison.stop();
-    this.#notices.stop();
-    this.#watchers.close();
+    for (const part of this.#parts) part.stop?.();
     this.#troubles.close();
     this.#links.closeAll(message);
   }

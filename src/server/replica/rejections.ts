@@ -8,11 +8,12 @@ import { majorityIn } from '../../log/membership.js';
 import type { LinkId } from '../../replica/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Rejected } from '../../wire/messages.js';
+import type { DriverPart } from './parts.js';
 
 /** A peer that still objects rejects a new connection at the first gossip. This many ticks without that end the matter. */
 const CALM_TICKS = 2;
 
-export class Rejections {
+export class Rejections implements DriverPart {
   readonly #state: ReplicaState;
   readonly #byPeer = new Map<Name, { readonly reason: string; calmTicks: number }>();
 
@@ -27,8 +28,7 @@ export class Rejections {
     this.#byPeer.set(peer.name, { reason: message, calmTicks: 0 });
   }
 
-  /** Call once a second. */
-  tick(): void {
+  eachSecond(): void {
     for (const [name, rejection] of this.#byPeer) {
       const peer = this.#state.peers.get(name);
       rejection.calmTicks = peer?.link === null ? 0 : rejection.calmTicks + 1;

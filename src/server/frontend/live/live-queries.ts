@@ -5,20 +5,21 @@ import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Scheduler } from '../../../ports/scheduler.js';
 import type { LinkId, Links } from '../../../runtime/links.js';
-import { ABOVE_CORE_IDS } from '../../../runtime/questions.js';
 import type { ClientQuery } from '../../../wire/messages.js';
 import { type ClientAnswer, refusalOf } from '../admission.js';
+import type { Callers } from '../callers.js';
 import { FollowedTables } from './followed-tables.js';
 import { type Run, SharedQuery, type SharedQueryHost, type Watcher } from './shared-query.js';
 
-/** The owner of all HTTP watches. Each of their requests has a negative link of its own. */
-const LOCAL: LinkId = 0;
+/** A socket owns its watches. HTTP watches outlive their requests, so they share one owner. */
+type OwnerId = LinkId | 'http';
 
 /** A watch counts as one more for so many characters of arguments. */
 const WEIGHT_LENGTH = 2048;
 
 interface LiveQueriesInit extends Pick<SharedQueryHost, 'moves' | 'answer'> {
   readonly scheduler: Scheduler;
+  readonly callers: Pick<Callers, 'add' | 'get'>;
   readonly links: Pick<Links, 'send'>;
   /** Passes a query to the core. */
   readonly run: (client: LinkId, request: ClientQuery) => void;
@@ -39,21 +40,16 @@ interface RunQueue {
   running: number;
 }
 
-/** To the core, each shared run is a client of its own, with a link below those of HTTP requests. */
-export const isSharedRun = (link: LinkId): boolean => link <= -ABOVE_CORE_IDS;
-
 export class LiveQueries {
   readonly tables: FollowedTables;
   readonly #init: LiveQueriesInit;
   readonly #host: SharedQueryHost;
-  readonly #owners = new Map<LinkId, Owner>();
+  readonly #owners = new Map<OwnerId, Owner>();
   readonly #queries = new Map<string, SharedQuery>();
   readonly #localListeners = new Map<number, () => void>();
   /** Without a quorum, `fresh` runs last until their deadline. They must not hold up the others. */
   readonly #freshQueue: RunQueue = { waiting: new Set(), running: 0 };
   readonly #otherQueue: RunQueue = { waiting: new Set(), running: 0 };
-  readonly #running = new Map<LinkId, { readonly query: SharedQuery; readonly run: Run }>();
-  #nextRun: LinkId = -ABOVE_CORE_IDS;
   #weight = 0;
   #answeredBytes = 0;
   #willAdvance = false;
@@ -84,10 +80,10 @@ export class LiveQueries {
     request: ClientQuery,
     { id, waitedMs }: NonNullable<ClientQuery['watch']>,
   ): void {
-    const link = Math.max(client, LOCAL);
+    const ownerId = this.#init.callers.get(client)?.kind === 'http' ? 'http' : client;
     const key = keyOf(request);
-    const known = this.#owners.get(link)?.watches.get(id);
-    const watch = known?.key === key ? known : this.#add(link, id, key, request);
+    const known = this.#owners.get(ownerId)?.watches.get(id);
+    const watch = known?.key === key ? known : this.#add(ownerId, id, key, request);
     if (watch instanceof HearsayError)
       return this.#init.answer(client, refusalOf(request.requestId, watch));
     watch.query.ask(watch, {
@@ -102,27 +98,27 @@ export class LiveQueries {
     this.#localListeners.set(id, onChange);
     return () => {
       this.#localListeners.delete(id);
-      this.unwatch(LOCAL, id);
+      this.unwatch('http', id);
     };
   }
 
-  unwatch(link: LinkId, id: number): void {
-    const owner = this.#owners.get(link);
+  unwatch(ownerId: OwnerId, id: number): void {
+    const owner = this.#owners.get(ownerId);
     const watch = owner?.watches.get(id);
     if (owner === undefined || watch === undefined) return;
     const { key, query } = watch;
     owner.watches.delete(id);
     owner.weight -= weightOf(key);
     this.#weight -= weightOf(key);
-    if (owner.watches.size === 0) this.#owners.delete(link);
+    if (owner.watches.size === 0) this.#owners.delete(ownerId);
     query.remove(watch);
     if (query.isWatched) return;
     this.#queries.delete(key);
     this.#queueOf(query).waiting.delete(query);
   }
 
-  onClientDown(link: LinkId): void {
-    for (const id of this.#owners.get(link)?.watches.keys() ?? []) this.unwatch(link, id);
+  onClientDown(ownerId: OwnerId): void {
+    for (const id of this.#owners.get(ownerId)?.watches.keys() ?? []) this.unwatch(ownerId, id);
   }
 
   /** The replica's last notices may be lost, and the remaining replicas may run another version of the service. */
@@ -131,29 +127,26 @@ export class LiveQueries {
     for (const query of this.#queries.values()) query.reset();
   }
 
-  onRunEnded(link: LinkId, outcome: ClientAnswer): void {
+  #onRunEnded(query: SharedQuery, run: Run, outcome: ClientAnswer): void {
     assert(outcome.kind === 'answered' || outcome.kind === 'failed', 'a shared run is a query');
     // The core is in the middle of a step, and the end of a run can start further queries.
     this.#init.scheduler.soon(() => {
-      const running = this.#running.get(link);
-      if (running === undefined) return;
-      const queue = this.#queueOf(running.query);
-      this.#running.delete(link);
+      const queue = this.#queueOf(query);
       queue.running--;
-      running.query.end(running.run, outcome);
+      query.end(run, outcome);
       if (queue.waiting.size > 0) this.#advanceSoon();
     });
   }
 
   close(): void {
-    for (const link of this.#owners.keys()) this.onClientDown(link);
+    for (const ownerId of this.#owners.keys()) this.onClientDown(ownerId);
   }
 
-  #add(link: LinkId, id: number, key: string, request: ClientQuery): Watch | HearsayError {
-    this.unwatch(link, id);
-    const owner = this.#owners.get(link) ?? { watches: new Map<number, Watch>(), weight: 0 };
+  #add(ownerId: OwnerId, id: number, key: string, request: ClientQuery): Watch | HearsayError {
+    this.unwatch(ownerId, id);
+    const owner = this.#owners.get(ownerId) ?? { watches: new Map<number, Watch>(), weight: 0 };
     const weight = weightOf(key);
-    if (link !== LOCAL && owner.weight + weight > LIMITS.connectionWatches) {
+    if (ownerId !== 'http' && owner.weight + weight > LIMITS.connectionWatches) {
       return new HearsayError(
         'TOO_LARGE',
         `a client may have ${LIMITS.connectionWatches} watches: end those that it does not need`,
@@ -167,12 +160,12 @@ export class LiveQueries {
     }
     const query = this.#queries.get(key) ?? new SharedQuery(this.#host, request);
     const notify = (): void =>
-      link === LOCAL
+      ownerId === 'http'
         ? this.#localListeners.get(id)?.()
-        : this.#init.links.send(link, { kind: 'answer-changed', id });
+        : this.#init.links.send(ownerId, { kind: 'answer-changed', id });
     const watch = { key, query, notify };
     this.#queries.set(key, query);
-    this.#owners.set(link, owner);
+    this.#owners.set(ownerId, owner);
     owner.watches.set(id, watch);
     owner.weight += weight;
     this.#weight += weight;
@@ -200,10 +193,9 @@ export class LiveQueries {
       if (queue.running >= LIMITS.watchRuns) return;
       queue.waiting.delete(query);
       queue.running++;
-      const link = this.#nextRun--;
       const run = query.begin();
-      this.#running.set(link, { query, run });
-      this.#init.run(link, run.request);
+      const answer = (outcome: ClientAnswer): void => this.#onRunEnded(query, run, outcome);
+      this.#init.run(this.#init.callers.add({ kind: 'shared-run', answer }), run.request);
     }
   }
 }

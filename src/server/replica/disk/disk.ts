@@ -1,5 +1,6 @@
 /** Connects a replica's journal writer, snapshot saver and snapshot donor. */
 
+import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import type { LinkId } from '../../../replica/events.js';
 import { logBytes } from '../../../replica/gossip/collect.js';
@@ -13,6 +14,10 @@ import {
 } from '../../../replica/snapshots.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { GetBackup, GetSnapshot } from '../../../wire/membership-messages.js';
+import { isMember } from '../../../replica/gossip/label.js';
+import { describeForming } from '../../../replica/members/forming.js';
+import type { Message } from '../../../wire/messages.js';
+import { declined } from '../state/service-state.js';
 import type { ReplicaContext } from '../components.js';
 import { JournalWriter } from './journal-writer.js';
 import { LogHold } from './log-hold.js';
@@ -21,6 +26,7 @@ import { type Donation, SnapshotDonor } from './snapshot-donor.js';
 import { SnapshotSaver, type TakenSnapshot } from './snapshot-saver.js';
 import { SnapshotTurns } from './snapshot-turns.js';
 import { packSnapshot } from './snapshot.js';
+import type { DriverPart } from '../parts.js';
 
 /** A failed `apply` causes a snapshot, but no sooner than this after the previous snapshot. */
 const FAILURE_SNAPSHOT_MS = 60_000;
@@ -36,7 +42,10 @@ const LOADED_BYTES_A_MS = 2000;
 /** The logs decline updates at twice their limit. */
 const NEARLY_FULL = 1.5;
 
-export class ReplicaDisk {
+const KINDS = ['snapshot-turn', 'hold-log', 'get-snapshot', 'get-backup'] as const;
+
+export class ReplicaDisk implements DriverPart {
+  readonly kinds = KINDS;
   readonly #context: ReplicaContext;
   readonly turns: SnapshotTurns;
   readonly hold: LogHold;
@@ -138,7 +147,20 @@ export class ReplicaDisk {
     this.#joiners.set(link, name);
   }
 
-  onRequest(link: LinkId, message: GetSnapshot | GetBackup): void {
+  onMessage(link: LinkId, message: Extract<Message, { kind: (typeof KINDS)[number] }>): void {
+    const { state, service, links } = this.#context;
+    if (message.kind === 'snapshot-turn') return this.turns.onMessage(link, message);
+    if (message.kind === 'hold-log') return this.hold.extend(message.name, message.forMs);
+    if (message.kind === 'get-snapshot' && state.membership.isForming)
+      return links.reject(link, new HearsayError('UNAVAILABLE', describeForming(state)));
+    if (isMember(state) && service.settle()) return this.#onRequest(link, message);
+    const why = isMember(state) ? 'has updates left to execute' : 'is not a member yet';
+    const error = new HearsayError('UNAVAILABLE', `${state.self.name} ${why}`);
+    if (message.kind === 'get-snapshot') links.reject(link, error);
+    else links.send(link, declined(message.requestId, error));
+  }
+
+  #onRequest(link: LinkId, message: GetSnapshot | GetBackup): void {
     const { service, state, links } = this.#context;
     const name = this.#joiners.get(link);
     if (name !== undefined && service.usedBytes >= SMALL_STATE_BYTES) {
@@ -160,8 +182,7 @@ export class ReplicaDisk {
     this.turns.onLinkDown(link);
   }
 
-  /** Called each second. */
-  tick(): void {
+  eachSecond(): void {
     this.hold.releaseIfDue();
     this.donor.serve();
   }

@@ -16,7 +16,7 @@ import { withPast } from '../disk/restored-past.js';
 import { packSnapshot } from '../disk/snapshot.js';
 import type { LifeComponents, LifeInit } from './components.js';
 import type { Joined } from './join.js';
-import { encodeUpdates, RESUBMIT } from './resubmission.js';
+import { encodeUpdates, RESUBMIT } from '../succession/resubmission.js';
 
 /** Characters of an identity's nonce: 36^8, so that no two are ever the same by chance. */
 const MEMBER_NONCE = 8;

@@ -32,9 +32,13 @@ import type { LifeComponents, LifeInit, WantedCluster } from './components.js';
 import { FrontDoor } from './front-door.js';
 import { expectSuitable, makeFirstIdentity, makeJoinedIdentity, nextBoot } from './identity.js';
 import { Joiner, type JoinInit } from './join.js';
-import { readDonor } from './rebuild.js';
-import { readUpdates, RESUBMIT } from './resubmission.js';
-import { describeFirstCluster, giveUpSecond, resolveSecondCluster } from './second-cluster.js';
+import { readDonor } from '../succession/rebuild.js';
+import { readUpdates, RESUBMIT } from '../succession/resubmission.js';
+import {
+  describeFirstCluster,
+  giveUpSecond,
+  resolveSecondCluster,
+} from '../succession/second-cluster.js';
 import { SnapshotDownload } from './snapshot-download.js';
 
 export type { LifeComponents, LifeInit, WantedCluster } from './components.js';

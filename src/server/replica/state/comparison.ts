@@ -24,6 +24,7 @@ import {
   settle,
 } from './state-readings.js';
 import { type MemberComparison, ComparisonResults } from './comparison-results.js';
+import type { DriverPart } from '../parts.js';
 
 /** The length of one slice of hashing, and of the pause after it in a lull. */
 const SLICE_MS = 5;
@@ -58,7 +59,8 @@ interface Exchange {
   restedAtMs?: number;
 }
 
-export class StateComparison {
+export class StateComparison implements DriverPart {
+  readonly kinds = ['state-check', 'state-cut'] as const;
   readonly #init: StateComparisonInit;
   readonly #exchanges = new Map<LinkId, Exchange>();
   readonly #results: ComparisonResults;
@@ -100,8 +102,8 @@ export class StateComparison {
       .sort((one, other) => compareNames(one.name, other.name));
   }
 
-  /** Called each second. Reads and sends nothing while the state stays the same. */
-  tick(): void {
+  /** Reads and sends nothing while the state stays the same. */
+  eachSecond(): void {
     this.#guarded(() => this.#onTick());
   }
 

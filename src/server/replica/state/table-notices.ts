@@ -4,6 +4,8 @@ import type { TableTracking } from '../../../ports/database.js';
 import type { Scheduler, TimerHandle } from '../../../ports/scheduler.js';
 import type { LinkId, Links } from '../../../runtime/links.js';
 import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import type { Message } from '../../../wire/messages.js';
+import type { DriverPart } from '../parts.js';
 
 /** The first change is reported at once. Further changes within this time share the next notice. */
 const PAUSE_MS = 5;
@@ -15,7 +17,8 @@ interface TableNoticesInit {
   readonly valueTimestamp: () => VectorTimestamp;
 }
 
-export class TableNotices {
+export class TableNotices implements DriverPart {
+  readonly kinds = ['follow-table'] as const;
   readonly #init: TableNoticesInit;
   readonly #followers = new Map<string, Set<LinkId>>();
   #pause: TimerHandle | null = null;
@@ -24,7 +27,11 @@ export class TableNotices {
     this.#init = init;
   }
 
-  follow(link: LinkId, table: string, on: boolean): void {
+  onMessage(link: LinkId, { table, on }: Extract<Message, { kind: 'follow-table' }>): void {
+    this.#follow(link, table, on);
+  }
+
+  #follow(link: LinkId, table: string, on: boolean): void {
     const { tracking, links, valueTimestamp } = this.#init;
     if (tracking === undefined) return;
     const followers = this.#followers.get(table) ?? new Set();
@@ -37,7 +44,7 @@ export class TableNotices {
   }
 
   onLinkDown(link: LinkId): void {
-    for (const table of this.#followers.keys()) this.follow(link, table, false);
+    for (const table of this.#followers.keys()) this.#follow(link, table, false);
   }
 
   /** Reports the changes of executed updates. Called after each turn. */

@@ -15,6 +15,7 @@ import {
   type UpdateMark,
 } from '../../../wire/overrun-messages.js';
 import { keyOf, type Standing, type Standings } from './standings.js';
+import type { DriverPart } from '../parts.js';
 
 /** The wait for absent members: enough for a member to overrun itself, lose its connections and return. */
 const PATIENCE_MS = LIMITS.applyMs + LIMITS.deadPeerMs + LIMITS.reconnectMaxMs;
@@ -40,7 +41,8 @@ interface Question {
   readonly voters: Set<Name>;
 }
 
-export class Verdicts {
+export class Verdicts implements DriverPart {
+  readonly kinds = ['overrun'] as const;
   readonly #init: VerdictsInit;
   #question: Question | null = null;
 
@@ -57,12 +59,12 @@ export class Verdicts {
     this.#question = question;
     this.#keep(update, hasRetried ? 'ends' : 'gave-up', () => {
       if (isMember(state)) question.voters.add(state.self.name);
-      this.tick();
+      this.eachSecond();
     });
   }
 
-  /** Repeats the open question. Called each second. */
-  tick(): void {
+  /** Repeats the open question. */
+  eachSecond(): void {
     const question = this.#question;
     if (question === null) return;
     const { state, links } = this.#init;

@@ -1,6 +1,6 @@
 /**
  * Rebuilds this replica from a chosen member, the donor (rule C6). The replica leaves like any retired member,
- * which loses nothing (C5). Then its process joins again with the donor's snapshot (`life.ts`).
+ * which loses nothing (C5). Then its process joins again with the donor's snapshot (`life/life.ts`).
  */
 
 import { HearsayError } from '../../../base/errors.js';
@@ -14,6 +14,7 @@ import type { Rebuild } from '../../../wire/membership-messages.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
 import type { ReplicaContext } from '../components.js';
 import { declined } from '../state/service-state.js';
+import type { DriverPart } from '../parts.js';
 
 /** The journal's metadata that name the donor. Without them a crash would turn a rebuild into a retirement. */
 const DONOR = 'rebuild-from';
@@ -27,7 +28,8 @@ export async function readDonor(journal: Journal): Promise<MemberId | null> {
   return bytes === null ? null : (unpack(bytes) as MemberId);
 }
 
-export class Rebuilder {
+export class Rebuilder implements DriverPart {
+  readonly kinds = ['rebuild'] as const;
   readonly #context: ReplicaContext;
   #donor: MemberId | null;
   #pendingWrites = 0;
@@ -42,19 +44,23 @@ export class Rebuilder {
     return this.#donor === null ? null : nameOf(this.#donor);
   }
 
+  onMessage(link: LinkId, request: Rebuild): void {
+    void this.#onRequest(link, request);
+  }
+
   /** Answers with the id of the identity that will end, once the request is durable. */
-  async onRequest(link: LinkId, { requestId, from }: Rebuild): Promise<void> {
+  async #onRequest(link: LinkId, { requestId, from }: Rebuild): Promise<void> {
     const { state, links, sink } = this.#context;
     const donor = this.#checkedDonor(from);
     if (donor instanceof HearsayError) return links.send(link, declined(requestId, donor));
     if (!(await this.#store(donor))) return;
     sink.say('info', `leaves the cluster to be rebuilt from ${from}`);
     links.send(link, { kind: 'status-report', requestId, report: { id: state.self.memberId } });
-    this.tick();
+    this.eachSecond();
   }
 
-  /** Called each second. Repeats the request to leave, because the primary may have changed. */
-  tick(): void {
+  /** Repeats the request to leave, because the primary may have changed. */
+  eachSecond(): void {
     const { state, loop, sink } = this.#context;
     const donor = this.#donor;
     if (donor === null || this.#pendingWrites > 0 || !isMember(state)) return;

@@ -1,5 +1,5 @@
 /**
- * Writes the gossip log and streams it to watchers. A watcher gets the recent lines, then new lines at a bounded
+ * Writes the event log and streams it to subscribers. A subscriber gets the recent lines, then new lines at a bounded
  * rate. If the backlog is full, lines are dropped and their count is sent. The recent lines go out at most once in
  * each period, so that a few bytes cannot request megabytes.
  */
@@ -8,7 +8,7 @@ import { Newest, RecentEvents, toTraceEvent } from '../../observe/trace.js';
 import type { EventSink } from '../../ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
 import type { LinkId } from '../../runtime/links.js';
-import type { Events, Trace, TraceEvent } from '../../wire/messages.js';
+import type { Events, Message, Trace, TraceEvent } from '../../wire/messages.js';
 
 const PERIOD_MS = 100;
 const LINES_A_PERIOD = 200;
@@ -17,26 +17,27 @@ const LINES_WAITING = 5000;
 /** A line may carry two long timestamps, so few lines fit into a message. */
 const LINES_A_MESSAGE = 10;
 
-export interface WatchersInit {
+export interface EventLogInit {
   readonly host: string;
   readonly sink: Pick<EventSink, 'trace'>;
   readonly scheduler: Scheduler;
   readonly links: { send(link: LinkId, message: Events): void };
 }
 
-export class Watchers {
-  readonly #init: WatchersInit;
+export class EventLog {
+  readonly kinds = ['watch'] as const;
+  readonly #init: EventLogInit;
   readonly #links = new Set<LinkId>();
-  /** Watchers that got the recent lines in this period. */
+  /** Subscribers that got the recent lines in this period. */
   readonly #greeted = new Set<LinkId>();
   readonly #recent: RecentEvents;
-  /** Recent lines of other processes. They resend those only after a time without watchers. */
+  /** Recent lines of other processes. They resend those only after a time without subscribers. */
   #passed = new Newest<TraceEvent>(LINES_WAITING);
   #pending: TraceEvent[] = [];
   #leftOut = 0;
   #timer: TimerHandle | null = null;
 
-  constructor(init: WatchersInit) {
+  constructor(init: EventLogInit) {
     this.#init = init;
     this.#recent = new RecentEvents(init.host);
   }
@@ -53,24 +54,25 @@ export class Watchers {
     if (this.#links.size > 0) this.#enqueue(toTraceEvent(trace, this.#init.host, atMs));
   }
 
-  /** Forwards a line of another process, and keeps it for later watchers. */
+  /** Forwards a line of another process, and keeps it for later subscribers. */
   pass(event: TraceEvent): void {
     if (this.#links.size > 0) this.#passed.add(event);
     this.#enqueue(event);
   }
 
-  start(link: LinkId): void {
+  onMessage(link: LinkId, { on }: Extract<Message, { kind: 'watch' }>): void {
+    if (!on) return this.onLinkDown(link);
     if (this.#links.has(link)) return;
     if (!this.#greeted.has(link)) this.#greet(link);
     this.#links.add(link);
   }
 
-  stop(link: LinkId): void {
+  onLinkDown(link: LinkId): void {
     this.#links.delete(link);
     if (this.#links.size === 0) this.#passed = new Newest(LINES_WAITING);
   }
 
-  close(): void {
+  stop(): void {
     this.#timer?.cancel();
     this.#links.clear();
   }
@@ -83,7 +85,7 @@ export class Watchers {
 
   #greet(link: LinkId): void {
     const events = [...this.#recent.list(), ...this.#passed.list()];
-    // Send the backlog first, or the new watcher would get those lines twice.
+    // Send the backlog first, or the new subscriber would get those lines twice.
     this.#sendPending(LINES_WAITING);
     this.#greeted.add(link);
     this.#sendLater();
