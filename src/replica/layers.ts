@@ -46,7 +46,7 @@ import {
   tendMembership,
 } from './members/advance.js';
 import { onClaimGranted, onClaimRefused } from './members/claim.js';
-import { onRetired } from './members/ending.js';
+import { noteFetched, onRetired } from './members/ending.js';
 import { followLog } from './members/follow-log.js';
 import { askToLeave, onLeave } from './members/leave.js';
 import { onChangeMembers } from './members/operators.js';
@@ -271,6 +271,7 @@ function onPeerMessage(turn: ReplicaTurn, peer: MemberPeer, message: PeerMessage
       const before = onFetched(turn, peer, message);
       storeCommitted(turn, message.entries);
       afterFetched(turn, peer, message, before);
+      noteFetched(turn.state, peer, message.serial);
       // Fetch the dependencies of these records at once, because an on-demand fetch must not pause.
       return fetchBeforeEarly(turn);
     }

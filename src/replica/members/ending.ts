@@ -7,8 +7,10 @@ import { type MemberId, memberOf as memberOfOrigin, type Origin } from '../../ba
 import { copiesIn, type Final } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Retired } from '../../wire/membership-messages.js';
+import { fetchMissing } from '../gossip/fetch.js';
 import { primaryHeard, stepBack } from '../order/follow.js';
 import { isElector } from '../order/quorum.js';
+import type { OrderPeer } from '../order/state.js';
 import { heldByMembers, type MembersState, type MembersTurn } from './state.js';
 
 /** Origins of this identity, of this start and earlier ones, that timestamps name. */
@@ -124,21 +126,48 @@ export function beginAnewWhenBehind(turn: MembersTurn): void {
   const isLearner = !isElector(state, self.name);
   // Without a primary, or while a member is away, the missing records may still exist.
   const isLed = primaryHeard(turn) !== null || hearsOfPrimary(state);
-  const mayLack = isLed && (isLearner || areAllConnected(state));
-  const lacks = [...state.peers.values()].some(({ link, epoch, timestamp, standing }) => {
+  const mayLack = isLed && (isLearner || (state.gossip === 'on' && areAllConnected(state)));
+  const ahead = [...state.peers.values()].filter(({ link, epoch, timestamp, standing }) => {
     const commit = standing?.commit ?? 0;
     const isAhead = !timestamp.leq(received) || commit > forced.log.commit;
     return mayLack && link !== null && epoch > 0 && isAhead;
   });
+  const lacks = ahead.length > 0;
   const progress = lacks ? `${JSON.stringify(received.value())} ${forced.log.commit}` : '';
   if (!lacks || progress !== ending.progress) {
     ending.progress = progress;
     ending.progressAtMs = nowMs;
+    ending.lastResort = null;
   }
   if (nowMs - ending.progressAtMs < (isLearner ? BEHIND_MS : MEMBER_BEHIND_MS)) return;
+  if (!hasFetchedInVain(turn, ahead)) return;
   const what = isLearner ? 'took its snapshot too long ago' : 'runs on an older copy of its disk';
   const message = `${self.name} ${what}: the records it lacks were compacted; it rejoins as a new member`;
   turn.effects.push({ kind: 'end', reason: 'behind', message, finals: finalsKnownTo(state) });
+}
+
+/**
+ * Fetches what these peers have reported, and returns whether all of them have answered. Time alone proves no
+ * compaction: this process may have been paused, or the peers may not hear it.
+ */
+function hasFetchedInVain(turn: MembersTurn, ahead: readonly OrderPeer[]): boolean {
+  const { state, nowMs } = turn;
+  const { ending, received, forced, membership } = state;
+  ending.lastResort ??= { firstSerial: state.nextFetchSerial, answered: new Set() };
+  const { answered } = ending.lastResort;
+  const silent = ahead.filter(({ name }) => !answered.has(name));
+  for (const { timestamp, standing } of silent) {
+    const to = standing?.commit ?? 0;
+    const from = forced.log.commit + 1;
+    const entries = from <= to ? [{ origin: membership.order, from, to }] : [];
+    fetchMissing(turn, [...timestamp.missingFrom(received), ...entries], nowMs + FETCH_FOR_MS);
+  }
+  return silent.length === 0;
+}
+
+export function noteFetched({ ending }: MembersState, peer: OrderPeer, serial: number): void {
+  const { lastResort } = ending;
+  if (lastResort !== null && serial >= lastResort.firstSerial) lastResort.answered.add(peer.name);
 }
 
 const areAllConnected = ({ membership, peers, self }: MembersState): boolean =>
@@ -156,6 +185,7 @@ const hearsOfPrimary = ({ peers }: MembersState): boolean =>
 /** A learner that makes no progress for this long cannot catch up, ms. */
 const BEHIND_MS = 5000;
 const MEMBER_BEHIND_MS = 10_000;
+const FETCH_FOR_MS = 1000;
 
 /** Halts a process that cannot run the cluster's version. Skipping entries would make its state diverge. */
 export function haltWhenOutdated({ state, effects }: MembersTurn): void {

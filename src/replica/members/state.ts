@@ -112,6 +112,8 @@ export interface Ending {
   /** How far this identity has caught up, and when it last made progress. */
   progress: string;
   progressAtMs: number;
+  /** The fetches after too long a time without progress, and the peers that have answered one. */
+  lastResort: { readonly firstSerial: number; readonly answered: Set<Name> } | null;
 }
 
 /** What was last announced to front ends about the members (`tell.ts`). */
@@ -206,6 +208,7 @@ export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
     hasLeft: false,
     progress: '',
     progressAtMs: Number.POSITIVE_INFINITY,
+    lastResort: null,
   },
   telling: { frontendsVersion: 0, told: null, toldAtMs: 0 },
 });
