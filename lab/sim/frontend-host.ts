@@ -1,7 +1,9 @@
 /** A front end's machine. It keeps nothing that outlives the process. */
 
 import type { Name } from '../../src/base/ids.js';
-import { FrontendDriver } from '../../src/server/frontend/driver.js';
+import { frontendName, type WrapTransport } from '../../src/launch/both-servers.js';
+import type { Scheduler } from '../../src/ports/scheduler.js';
+import { FrontendDriver, type FrontendInit } from '../../src/server/frontend/driver.js';
 import { Host, type Surroundings } from './host.js';
 
 export class FrontendHost extends Host {
@@ -10,7 +12,7 @@ export class FrontendHost extends Host {
 
   constructor(surroundings: Surroundings, name: Name) {
     super(surroundings, name);
-    this.address = `${name}:7100`;
+    this.address = frontendAddressOf(name);
   }
 
   /** The process that runs, or null. */
@@ -19,33 +21,7 @@ export class FrontendHost extends Host {
   }
 
   async start(): Promise<void> {
-    const { name, service } = this;
-    const { random, outside, members, discoveryOf, trace } = this.surroundings;
-    const { transportOf, keepConnected, sinkOf } = this.surroundings;
-    const scheduler = this.begin();
-    const transport = transportOf(name);
-    this.#driver = new FrontendDriver(
-      {
-        scheduler,
-        random: random.child(name),
-        transport,
-        keepConnected: keepConnected(name, transport, scheduler),
-        discovery: discoveryOf(name, scheduler),
-        service,
-        outside,
-        sink: sinkOf(name),
-      },
-      {
-        name,
-        members,
-        listen: this.address,
-        pid: 1,
-        trace,
-        administrator: 'admin',
-        minZones: this.surroundings.minZones,
-        ...this.surroundings.zoneFlagOf(name),
-      },
-    );
+    this.#driver = newFrontend(this.surroundings, this, this.begin());
     await this.#driver.start();
   }
 
@@ -63,4 +39,34 @@ export class FrontendHost extends Host {
     await driver?.close();
     this.end();
   }
+}
+
+export const frontendAddressOf = (machine: Name): string => `${machine}:7100`;
+
+/** Builds the front end of a process. The last two arguments are those of `serve`. */
+export function newFrontend(
+  surroundings: Surroundings,
+  { name: machine, service }: Host,
+  scheduler: Scheduler,
+  wrap?: WrapTransport,
+  ownReplica?: FrontendInit['ownReplica'],
+): FrontendDriver {
+  const { random, outside, members, discoveryOf, trace, minZones } = surroundings;
+  const name = ownReplica === undefined ? machine : (frontendName(ownReplica.name) as Name);
+  const transport = surroundings.transportOf(machine, wrap, name);
+  return new FrontendDriver(
+    {
+      ...{ scheduler, transport, service, outside },
+      random: random.child(name),
+      keepConnected: surroundings.keepConnected(name, transport, scheduler),
+      discovery: discoveryOf(name, scheduler),
+      sink: surroundings.sinkOf(name),
+    },
+    {
+      ...{ name, members, trace, minZones, pid: 1, administrator: 'admin' },
+      listen: frontendAddressOf(machine),
+      ...(ownReplica === undefined ? {} : { ownReplica }),
+      ...surroundings.zoneFlagOf(machine),
+    },
+  );
 }

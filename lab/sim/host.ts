@@ -5,6 +5,7 @@
 
 import type { Name } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
+import type { WrapTransport } from '../../src/launch/both-servers.js';
 import type { Discovery } from '../../src/ports/discovery.js';
 import type { EventSink } from '../../src/ports/event-sink.js';
 import type { Scheduler } from '../../src/ports/scheduler.js';
@@ -32,7 +33,10 @@ export interface Surroundings {
   readonly trace: boolean;
   readonly zoneFlagOf: (host: Name) => { readonly zone?: string };
   readonly minZones: 1 | 2;
-  readonly transportOf: (host: Name) => Transport;
+  /** `name` differs from `host` for the front end of `serve`. */
+  readonly transportOf: (host: Name, wrap?: WrapTransport, name?: Name) => Transport;
+  /** Names of the optional features that have run. */
+  readonly features: Set<string>;
   readonly keepConnected: (host: Name, transport: Transport, scheduler: Scheduler) => KeepConnected;
   readonly sinkOf: (host: Name) => EventSink;
 }

@@ -19,13 +19,14 @@ interface Parts {
 }
 
 /** The transport of a replica or front end with a key; clients have none. */
-export function withKey({ network, scheduler, machines, frontends }: Parts, host: Name): Transport {
-  const replica = machines.get(host)?.replica;
-  if (replica === undefined && !frontends.some(({ name }) => name === host)) {
+export function withKey(parts: Parts, host: Name, name: Name): Transport {
+  const { network, scheduler, machines, frontends } = parts;
+  if (!machines.has(host) && !frontends.some((each) => each.name === host)) {
     return network.transport(host);
   }
+  const replica = machines.get(name)?.replica;
   const guards = replica !== undefined;
   // Who dials opens, shows the key and says hello; who is dialled shows it and says hello.
   const inner = network.transport(host, { dialled: 3, taken: guards ? 2 : 1 });
-  return new KeyedTransport({ inner, scheduler, name: replica ?? host, guards, keys: () => KEYS });
+  return new KeyedTransport({ inner, scheduler, name: replica ?? name, guards, keys: () => KEYS });
 }

@@ -74,7 +74,8 @@ function unrest(
     const undecided = hosts.find(({ driver }) => hasUndecided(driver?.figures));
     if (undecided !== undefined) return `${undecided.name} has entries that are not committed`;
   }
-  for (const { name, driver } of world.frontends) {
+  for (const { name, driver } of world.allFrontends) {
+    if (driver === null && world.machines.has(name)) continue;
     const pending = driver?.figures.pendingRequests ?? 0;
     if (pending > 0) return `${name} has ${pending} requests pending`;
     const reached = driver?.reachableReplicas ?? 0;

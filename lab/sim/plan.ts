@@ -18,7 +18,12 @@ export interface Plan {
   /** Keeps a listed cluster in epoch 1, so that faults also strike while it forms; null: as in production. */
   readonly formingMs: number | null;
   readonly replicas: number;
+  /** Front ends in processes of their own. */
   readonly frontends: number;
+  /** Each replica runs as `hearsay serve`, with a further front end. */
+  readonly serves: boolean;
+  /** Most starts of a replica have `--state disk`. The other starts move the state into memory. */
+  readonly hasPages: boolean;
   readonly clients: number;
   readonly workloads: readonly Workload[];
   readonly faults: readonly FaultKind[];
@@ -70,6 +75,8 @@ export function drawPlan(seed: number): Plan {
   // No seed that a test names draws sites from this stream.
   const geography = random.child('sites-217');
   const hasSites = replicas > 1 && geography.chance(1, 4);
+  const frontends = 1 + smaller(random, FRONTENDS_MOST);
+  const serves = replicas <= FRONTENDS_MOST && random.child('serve').chance(1, 3);
   return {
     seed,
     sites: hasSites ? drawSites(geography, replicas) : null,
@@ -77,7 +84,10 @@ export function drawPlan(seed: number): Plan {
     members,
     formingMs: forming.pick([false, true]) ? forming.below(2000) : null,
     replicas,
-    frontends: 1 + smaller(random, FRONTENDS_MOST),
+    // Clients keep their list of addresses, so one front end must outlast all retirements.
+    frontends: serves ? 1 : frontends,
+    serves,
+    hasPages: random.child('pages').chance(1, 3),
     clients,
     workloads: someOf(random, fitting, fitting.length),
     faults: drawFaults(random, members, replicas).filter(
@@ -127,11 +137,12 @@ export function describePlan(plan: Plan): string {
   const { members, replicas, frontends, clients, service, workloads, faults } = plan;
   const values = plan.hasLargeValues ? ' with large values' : '';
   const sites = plan.sites === null ? '' : ` at ${plan.sites.length} sites`;
+  const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}`;
   return (
     `${replicas} replicas (${members})${sites}, ${frontends} front ends, ${clients} clients of ${service}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
-    `${plan.calmMs} ms at most) for ${plan.loadMs} ms`
+    `${plan.calmMs} ms at most) for ${plan.loadMs} ms${hosts}`
   );
 }
 

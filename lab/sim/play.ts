@@ -97,9 +97,11 @@ class Run {
       ...(plan.hasLargeValues ? { logBytesLimit: LOG_BYTES_LIMIT } : {}),
     };
     this.#plan = plan;
+    const storage = new SeededRandom(seed).child('storage');
     this.#world = new World(
       {
-        ...{ seed, service, initialState, members, replicas, frontends },
+        ...{ seed, service, initialState, members, replicas, frontends, serves: plan.serves },
+        ...(plan.hasPages ? { usesPages: () => storage.chance(5, 6) } : {}),
         ...{ network, snapshotEvery, tuning, trace, hasKey, wallStartMs: MIDNIGHT_MS },
         ...(outside === undefined ? {} : { outside }),
         ...(sites === null ? {} : { zoneOf: (host) => zoneOf(sites, host) }),

@@ -8,8 +8,14 @@ import { assert } from '../../src/base/assert.js';
 import type { FatalError, HearsayError } from '../../src/base/errors.js';
 import { type MemberId, memberIdOf, type Name } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
+import { startBoth, type Stoppable, type WrapTransport } from '../../src/launch/both-servers.js';
+import type { FrontendDriver } from '../../src/server/frontend/driver.js';
 import type { ReplicaDriver } from '../../src/server/replica/driver.js';
-import { type WantedCluster, ReplicaLife } from '../../src/server/replica/life/life.js';
+import {
+  type LifeComponents,
+  type WantedCluster,
+  ReplicaLife,
+} from '../../src/server/replica/life/life.js';
 import type { StateDatabase } from '../../src/ports/database.js';
 import type { Scheduler } from '../../src/ports/scheduler.js';
 import type { Beginning, Residence } from '../../src/ports/replica-place.js';
@@ -17,6 +23,8 @@ import { DEFAULT_TUNING, type ReplicaTuning } from '../../src/replica/state.js';
 import { MemoryDisk } from '../../src/storage/memory-journal.js';
 import { MemoryPlace, type MemoryResidence } from '../../src/storage/memory-place.js';
 import type { LogAudit } from './audit/log-audit.js';
+import { copyPages, openFormerPages, openPages } from './disk-pages.js';
+import { newFrontend } from './frontend-host.js';
 import { Host, type Surroundings } from './host.js';
 import type { Service } from '../../src/service/define.js';
 import { SimulatedWatchdog } from './simulated-watchdog.js';
@@ -35,6 +43,8 @@ export interface ReplicaHostInit {
   readonly tuning: Partial<ReplicaTuning>;
   readonly initialState: Uint8Array | null;
   readonly snapshotEvery: number | undefined;
+  readonly serves: boolean;
+  readonly usesPages: () => boolean;
   /** Looks at every write to the disks. */
   readonly audit: LogAudit;
   readonly onHalt: (error: FatalError | HearsayError) => void;
@@ -56,7 +66,11 @@ const NORMAL_SPEED: DiskSpeed = { leastMs: 1, spreadMs: 4 };
 const VERSIONS = [1, 3] as const;
 
 interface Process {
+  readonly scheduler: Scheduler;
+  /** Null until the start has ended. */
+  running: Stoppable | null;
   life: ReplicaLife | null;
+  frontend: FrontendDriver | null;
   readonly databases: StateDatabase[];
   isAlive: boolean;
   /** Ends the waiting for what it was to do. */
@@ -95,6 +109,11 @@ export class ReplicaHost extends Host {
   /** The replica that runs now; null also while the process joins. */
   get driver(): ReplicaDriver | null {
     return this.#process?.life?.driver ?? null;
+  }
+
+  /** The front end of `serve`. */
+  get frontend(): FrontendDriver | null {
+    return this.#process?.frontend ?? null;
   }
 
   /** Whether the process would stay ready once its patience at the start is over, and what it waits for. */
@@ -140,29 +159,64 @@ export class ReplicaHost extends Host {
    */
   async start(): Promise<void> {
     assert(!this.isUp, `${this.name} runs already`);
-    const { trace, transportOf, keepConnected, sinkOf } = this.surroundings;
-    const { name, replica, service, versions } = this;
-    const { tuning, snapshotEvery } = this.#init;
-    const scheduler = this.begin();
     let onDeath = (): void => {};
     const death = new Promise<void>((resolve) => {
       onDeath = resolve;
     });
-    const process: Process = { life: null, databases: [], isAlive: true, death, onDeath };
+    const process: Process = {
+      ...{ scheduler: this.begin(), running: null, life: null, frontend: null },
+      ...{ databases: [], isAlive: true, death, onDeath },
+    };
     this.#process = process;
-    const transport = transportOf(name);
-    const starting = ReplicaLife.start(
+    const failures: unknown[] = [];
+    const starting = this.#init.serves ? this.#startBoth(process) : this.#startReplica(process);
+    const started = starting.then(
+      async (running) => {
+        if (process.isAlive) process.running = running;
+        else await running.kill();
+      },
+      async (error: unknown) => {
+        if (!process.isAlive) return;
+        failures.push(error);
+        await this.#end('kept');
+      },
+    );
+    await Promise.race([started, death]);
+    for (const error of failures) throw error;
+  }
+
+  #startBoth(process: Process): Promise<Stoppable> {
+    const { surroundings, replica: name, address: listen } = this;
+    const { scheduler } = process;
+    surroundings.features.add('serve');
+    return startBoth<Stoppable>({
+      ...{ name, listen, members: surroundings.members },
+      soon: (run) => scheduler.soon(run),
+      startFrontend: async (wrap, ownReplica) => {
+        const frontend = newFrontend(surroundings, this, scheduler, wrap, ownReplica);
+        await frontend.start();
+        process.frontend = frontend;
+        return { close: () => frontend.close(), kill: async () => void frontend.close() };
+      },
+      startReplica: (wrap) => this.#startReplica(process, wrap),
+    });
+  }
+
+  async #startReplica(process: Process, wrap?: WrapTransport): Promise<Stoppable> {
+    assert(process.isAlive, 'a dead process starts no replica');
+    const { trace, transportOf, keepConnected, sinkOf } = this.surroundings;
+    const { name, replica, service, versions } = this;
+    const { tuning, snapshotEvery } = this.#init;
+    const { scheduler } = process;
+    const transport = transportOf(name, wrap);
+    const life = await ReplicaLife.start(
       {
         scheduler,
         random: this.#random.child(`process-${++this.#starts}`),
         transport,
         keepConnected: keepConnected(name, transport, scheduler),
         place: this.#place,
-        openDatabase: async (member) => {
-          const database = await this.#init.openDatabase(member, this.service.edition);
-          process.databases.push(database);
-          return database;
-        },
+        ...this.#stateStorage(process),
         service,
         sink: sinkOf(name),
         watchdog: new SimulatedWatchdog(name),
@@ -188,26 +242,32 @@ export class ReplicaHost extends Host {
           void this.#end('kept');
         },
         onRemoved: () => {
-          if (!process.isAlive) return;
-          void this.#end('kept');
-          this.#init.onRemoved();
+          if (process.isAlive) void this.shutDown().then(this.#init.onRemoved);
         },
       },
     );
-    const failures: unknown[] = [];
-    const started = starting.then(
-      async (life) => {
-        if (process.isAlive) process.life = life;
-        else await life.kill();
+    process.life = life;
+    return { close: () => life.drain(), kill: () => life.kill() };
+  }
+
+  #stateStorage(process: Process): Pick<LifeComponents, 'openDatabase' | 'openFormerState'> {
+    const { features } = this.surroundings;
+    const { edition } = this.service;
+    const usesPages = this.#init.usesPages();
+    // A dead process must not touch the pages of its successor.
+    const disk = (): MemoryDisk => (process.isAlive ? this.disk : null) ?? new MemoryDisk();
+    return {
+      openDatabase: async (member) => {
+        const database = await (usesPages
+          ? openPages(disk(), edition)
+          : this.#init.openDatabase(member, edition));
+        process.databases.push(database);
+        if (usesPages) features.add('pages');
+        if (database.kept?.head?.length) features.add('restart from pages');
+        return database;
       },
-      async (error: unknown) => {
-        if (!process.isAlive) return;
-        failures.push(error);
-        await this.#end('kept');
-      },
-    );
-    await Promise.race([started, death]);
-    for (const error of failures) throw error;
+      openFormerState: async () => (usesPages ? null : openFormerPages(disk())),
+    };
   }
 
   /** The process dies between two effects; of what was not synced any part may be on the disk. */
@@ -230,7 +290,7 @@ export class ReplicaHost extends Host {
   async shutDown(): Promise<void> {
     const process = this.#process;
     if (process === null) return;
-    await Promise.race([process.life?.drain(), process.death]);
+    await Promise.race([process.running?.close(), process.death]);
     if (process.isAlive) await this.#end('kept');
   }
 
@@ -253,19 +313,20 @@ export class ReplicaHost extends Host {
   copyDisk(): MemoryResidence | null {
     const { present } = this.#place;
     if (present === null) return null;
-    const disk = new MemoryDisk();
-    present.disk.copyTo(disk);
-    this.#init.audit.copied(present.disk, disk);
-    return { ...present, disk };
+    return { ...present, disk: this.#copy(present.disk, new MemoryDisk()) };
   }
 
   /** What is there is replaced by a copy; the replica does not run. The copy can be used again. */
-  putBack({ identity, disk: copied, unsettled }: MemoryResidence): void {
+  putBack(copy: MemoryResidence): void {
     assert(!this.isUp, `${this.name} still runs`);
-    const disk = this.#newDisk();
-    copied.copyTo(disk);
-    this.#init.audit.copied(copied, disk);
-    this.#place.present = { identity, disk, unsettled };
+    this.#place.present = { ...copy, disk: this.#copy(copy.disk, this.#newDisk()) };
+  }
+
+  #copy(from: MemoryDisk, to: MemoryDisk): MemoryDisk {
+    from.copyTo(to);
+    copyPages(from, to);
+    this.#init.audit.copied(from, to);
+    return to;
   }
 
   stateHash(): string | null {
@@ -318,7 +379,7 @@ export class ReplicaHost extends Host {
     if (process === null) return;
     process.isAlive = false;
     process.onDeath();
-    await process.life?.kill();
+    await process.running?.kill();
     // What was under way with them fails, and nobody hears of it.
     for (const database of process.databases) database.close();
   }

@@ -285,6 +285,7 @@ export class SimulatedScene implements Scene {
         // A disk that cannot be used now is not a disk that is lost.
         if (host.readFault !== null || host.writeFault !== null) return;
         if (this.world.clones.includes(host)) return;
+        if (!this.#damaged.has(host)) throw error;
         await this.#giveUpDisk(host);
       }
     }

@@ -7,6 +7,7 @@
 import { assert } from '../../src/base/assert.js';
 import type { MemberId, Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
+import type { WrapTransport } from '../../src/launch/both-servers.js';
 import { founded } from '../../src/log/membership.js';
 import { SessionClient } from '../../src/client/driver.js';
 import type { Client, ClientOptions } from '../../src/client/api.js';
@@ -23,12 +24,14 @@ import {
   type MemoryNetworkInit,
   type NetworkConditions,
 } from '../network/memory-transport.js';
+import { MemoryDisk } from '../../src/storage/memory-journal.js';
 import type { MemoryResidence } from '../../src/storage/memory-place.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
 import type { MembershipCounts } from '../invariants/book.js';
 import { LogAudit } from './audit/log-audit.js';
 import { WireAudit } from './audit/wire-audit.js';
-import { FrontendHost } from './frontend-host.js';
+import { openPages } from './disk-pages.js';
+import { frontendAddressOf, FrontendHost } from './frontend-host.js';
 import { ClientHost } from './client-host.js';
 import type { Surroundings } from './host.js';
 import { addressOf, REPLICA_PORT, ReplicaHost } from './replica-host.js';
@@ -49,6 +52,10 @@ export interface WorldInit {
   readonly members?: Founding;
   readonly replicas: number;
   readonly frontends: number;
+  /** Each replica shares its process with a further front end, as under `hearsay serve`. @default false */
+  readonly serves?: boolean;
+  /** Asked at each start of a replica: whether it runs with `--state disk`. @default never */
+  readonly usesPages?: () => boolean;
   readonly tuning?: Partial<ReplicaTuning>;
   /** The state that all replicas begin with, as exported; empty tables when there is none. */
   readonly initialState?: Uint8Array;
@@ -158,7 +165,8 @@ export class World {
       trace: init.trace ?? false,
       zoneFlagOf: (host) => (init.zoneOf === undefined ? {} : { zone: init.zoneOf(host) }),
       minZones: init.minZones ?? 1,
-      transportOf: (host) => this.#transportOf(host),
+      transportOf: (...process) => this.#transportOf(...process),
+      features: this.features,
       keepConnected: (host, transport, scheduler) =>
         this.#keepConnected(host, transport, scheduler),
       sinkOf: (host) => this.#sink(host),
@@ -173,6 +181,7 @@ export class World {
   async start(): Promise<void> {
     // The first one loads SQLite from the real disk, for which virtual time does not wait.
     (await this.#components.openDatabase()).close();
+    if (this.init.usesPages !== undefined) (await openPages(new MemoryDisk())).close();
     for (const host of this.replicas) await this.until(host.start());
     for (const host of this.frontends) await this.until(host.start());
     if (this.#isFounded) await this.until(this.#joined());
@@ -366,15 +375,27 @@ export class World {
     return found(this.frontends, name);
   }
 
+  /** Includes the front ends of `serve`, which go by the names of their machines. */
+  get allFrontends(): readonly Pick<FrontendHost, 'name' | 'address' | 'driver'>[] {
+    if (this.init.serves !== true) return this.frontends;
+    const served = this.replicas.map(({ name, frontend }) => ({
+      name,
+      address: frontendAddressOf(name),
+      driver: frontend,
+    }));
+    return [...served, ...this.frontends];
+  }
+
   protected addressesOf(frontends: readonly string[]): string[] {
-    return this.frontends
+    return this.allFrontends
       .filter(({ name }) => frontends.length === 0 || frontends.includes(name))
       .map(({ address }) => address);
   }
 
-  #transportOf(host: Name): Transport {
-    const own = this.init.hasKey === true ? withKey(this, host) : this.network.transport(host);
-    const transport = this.#listenedTo(host, own);
+  #transportOf(host: Name, wrap: WrapTransport = (inner) => inner, name = host): Transport {
+    const { hasKey = false } = this.init;
+    const own = hasKey ? withKey(this, host, name) : this.network.transport(host);
+    const transport = this.#listenedTo(name, wrap(own));
     return this.init.wrapTransport?.(host, transport) ?? transport;
   }
 
@@ -394,6 +415,8 @@ export class World {
       tuning: { ...(this.#isFixed ? { formingMs: Number.POSITIVE_INFINITY } : {}), ...init.tuning },
       initialState: init.initialState ?? null,
       snapshotEvery: init.snapshotEvery,
+      serves: init.serves ?? false,
+      usesPages: init.usesPages ?? (() => false),
       audit: this.#audit,
       onHalt: (error) => {
         if (!this.expectsHalt(host)) this.halted.push(`${machine}: ${error.message}`);

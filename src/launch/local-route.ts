@@ -6,12 +6,16 @@
 import type { CloseReason, Connection, ListenInit, Transport } from '../ports/transport.js';
 import { withoutScheme } from '../runtime/address-book.js';
 
+type Soon = (run: () => void) => void;
+
 export class LocalRoute {
   readonly #addresses: Set<string>;
+  readonly #soon: Soon;
   #accept: ListenInit['onConnection'] | null = null;
 
   /** `addresses` are those that peers dial to reach the listening server. */
-  constructor(addresses: readonly string[]) {
+  constructor(addresses: readonly string[], soon: Soon) {
+    this.#soon = soon;
     this.#addresses = new Set(addresses.map(withoutScheme));
   }
 
@@ -40,7 +44,7 @@ export class LocalRoute {
       const [address] = target;
       if (!this.#addresses.has(withoutScheme(address))) return inner.dial(...target);
       if (this.#accept === null) throw new Error(`this process does not listen at ${address} yet`);
-      const dialled = new LocalConnection();
+      const dialled = new LocalConnection(this.#soon);
       this.#accept(dialled.other);
       return dialled;
     },
@@ -54,10 +58,12 @@ class LocalConnection implements Connection {
   readonly other: LocalConnection;
   onFrame: Connection['onFrame'] = () => {};
   onClose: Connection['onClose'] = () => {};
+  readonly #soon: Soon;
   #isOpen = true;
 
-  constructor(other?: LocalConnection) {
-    this.other = other ?? new LocalConnection(this);
+  constructor(soon: Soon, other?: LocalConnection) {
+    this.#soon = soon;
+    this.other = other ?? new LocalConnection(soon, this);
   }
 
   /** Sockets are flushed before microtasks run, so a remote replica starts on a request as early as the local one. */
@@ -72,7 +78,7 @@ class LocalConnection implements Connection {
     const error = kind === 'normal' || kind === 'going-away' ? null : message;
     for (const end of [this, this.other]) {
       end.#isOpen = false;
-      setImmediate(() => end.onClose(error));
+      this.#soon(() => end.onClose(error));
     }
   }
 }

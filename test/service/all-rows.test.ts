@@ -5,7 +5,7 @@ import type { StateDatabase } from '../../src/ports/database.js';
 import { defineService, type Service } from '../../src/service/define.js';
 import { openPagedDatabase } from '../../src/storage/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
-import { MemoryStore } from '../storage/pages/memory-store.js';
+import { MemoryStore } from '../../lab/sim/memory-store.js';
 
 const notes = (layout: string): Service =>
   defineService({

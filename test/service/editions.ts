@@ -10,7 +10,7 @@ import type {
 import { defineService } from '../../src/service/define.js';
 import { openPagedDatabase } from '../../src/storage/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
-import { MemoryStore } from '../storage/pages/memory-store.js';
+import { MemoryStore } from '../../lab/sim/memory-store.js';
 
 export const BUILDS = ['memory', 'pages'] as const;
 export type Build = (typeof BUILDS)[number];

@@ -6,7 +6,7 @@ import { defineService, type Service } from '../../src/service/define.js';
 import { openPagedDatabase } from '../../src/storage/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import { stampTextFrom } from '../../src/timestamp/stamp.js';
-import { MemoryStore } from '../storage/pages/memory-store.js';
+import { MemoryStore } from '../../lab/sim/memory-store.js';
 
 const NOTES = 'CREATE TABLE Notes (id TEXT PRIMARY KEY) WITHOUT ROWID';
 const TAGS =

@@ -6,7 +6,7 @@ import { FatalError } from '../../src/base/errors.js';
 import type { StateDatabase } from '../../src/ports/database.js';
 import { openPagedDatabase } from '../../src/storage/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
-import { MemoryStore } from '../storage/pages/memory-store.js';
+import { MemoryStore } from '../../lab/sim/memory-store.js';
 import { type Changes, NOTES, TASKS, tasksService } from './merged/tasks.js';
 import { OpenService } from './support.js';
 

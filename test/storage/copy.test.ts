@@ -6,7 +6,7 @@ import { FatalError } from '../../src/base/errors.js';
 import type { StateDatabase } from '../../src/ports/database.js';
 import { openPagedDatabase, UNSAVED_LIMITS } from '../../src/storage/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
-import { MemoryStore } from './pages/memory-store.js';
+import { MemoryStore } from '../../lab/sim/memory-store.js';
 
 const SCHEMA = `
   PRAGMA foreign_keys = ON;

@@ -8,7 +8,7 @@ import { openPagedDatabase } from '../../src/storage/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import { shielded } from '../../src/watchdog/signals.js';
 import { threadWatchdog } from '../../src/watchdog/thread-watchdog.js';
-import { MemoryStore } from './pages/memory-store.js';
+import { MemoryStore } from '../../lab/sim/memory-store.js';
 
 const BRIEF: Allowance = { ms: 40, bytes: 2 ** 40, countsStorage: true };
 const SMALL: Allowance = { ms: 60_000, bytes: 32 * 2 ** 20, countsStorage: true };

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { StateDatabase, TableTracking } from '../../src/ports/database.js';
 import { openPagedDatabase } from '../../src/storage/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
-import { MemoryStore } from './pages/memory-store.js';
+import { MemoryStore } from '../../lab/sim/memory-store.js';
 
 const ENGINES = {
   'in memory': openSqlDatabase,

@@ -6,7 +6,7 @@ import type { StateDatabase } from '../../src/ports/database.js';
 import { defineService } from '../../src/service/define.js';
 import { openPagedDatabase } from '../../src/storage/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
-import { MemoryStore } from '../storage/pages/memory-store.js';
+import { MemoryStore } from '../../lab/sim/memory-store.js';
 import { World } from './world.js';
 
 const START_REST_MS = 3000;

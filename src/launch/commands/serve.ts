@@ -4,7 +4,7 @@ import { address } from '../../flags/values.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS, serviceSettings } from '../../server/flags.js';
 import type { RunInit } from '../../server/replica/run.js';
 import type { FrontendOptions, ReplicaOptions, Running } from '../../server/shared/options.js';
-import { LocalRoute } from '../local-route.js';
+import { frontendName, startBoth } from '../both-servers.js';
 import { command } from '../command.js';
 import { runUnlessRetired } from '../stay-retired.js';
 import { checkReplicaFlags, replicaOptions } from './replica.js';
@@ -23,8 +23,6 @@ const CLIENT_ADDRESS = {
 };
 
 type ServeOptions = ReplicaOptions & FrontendOptions & Values<typeof CLIENT_ADDRESS>;
-
-const frontendName = (replica: string): string => `${replica}-fe`;
 
 export const serveCommand = command({
   about: 'runs one replica and one front end in one process',
@@ -65,38 +63,25 @@ export const serveCommand = command({
 async function runBoth(options: ServeOptions, init: RunInit): Promise<Running> {
   const { runFrontend } = await import('../../server/frontend/run.js');
   const { runReplica } = await import('../../server/replica/run.js');
-  const { name, listen, advertise, members, join } = options;
-  const own = members.find((member) => member.name === name)?.address ?? advertise ?? listen;
-  const route = new LocalRoute([own, advertise ?? listen]);
-  // The front end starts first, so that a mistake in its flags leaves no dead member in the cluster.
-  const frontend = await runFrontend({
+  const { replica, frontend, close, kill } = await startBoth({
     ...options,
-    name: frontendName(name),
-    listen: options.clientListen,
-    advertise: options.clientAdvertise,
-    join: [...new Set([own, ...join])],
-    ownReplica: { name, address: own },
-    wrapTransport: route.dialling,
+    soon: (run) => setImmediate(run),
+    startFrontend: (wrapTransport, ownReplica) =>
+      runFrontend({
+        ...options,
+        name: frontendName(options.name),
+        listen: options.clientListen,
+        advertise: options.clientAdvertise,
+        join: [...new Set([ownReplica.address, ...options.join])],
+        ownReplica,
+        wrapTransport,
+      }),
+    startReplica: (wrapTransport) => runReplica({ ...options, wrapTransport }, init),
   });
-  let replica: Running;
-  try {
-    replica = await runReplica({ ...options, wrapTransport: route.listening }, init);
-  } catch (error) {
-    await frontend.close();
-    throw error;
-  }
-  // The front end passes on the replica's last answers.
-  const end = (how: 'close' | 'kill') => async (): Promise<void> => {
-    try {
-      await replica[how]();
-    } finally {
-      await frontend[how]();
-    }
-  };
   return {
     address: frontend.address,
     isReady: () => replica.isReady() && frontend.isReady(),
-    close: end('close'),
-    kill: end('kill'),
+    close,
+    kill,
   };
 }

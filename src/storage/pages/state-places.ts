@@ -2,13 +2,12 @@
 
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { MemorySpool } from '../../base/byte-source.js';
 import type { Edition, FormerState, StateDatabase } from '../../ports/database.js';
 import { FileSpool } from '../file-bytes.js';
 import type { DiskPlace } from './disk-files.js';
 import { openDiskStore } from './disk-store.js';
-import { headOf, NO_STATE, PageFile, type PageStore } from './page-file.js';
-import { PageView } from './page-view.js';
+import { formerStateIn } from './former-state.js';
+import type { PageStore } from './page-file.js';
 import { openPagedDatabase, UNSAVED_LIMITS } from './paged-database.js';
 import { openPostgresStore } from './postgres-database.js';
 
@@ -28,26 +27,12 @@ export async function openStateIn(
   });
 }
 
-/** Returns null if the place has no complete state, and then deletes what an interrupted move left there. */
+/** Returns null if the place has no complete state. */
 export async function openFormerStateIn(
   state: string,
   place: DiskPlace,
 ): Promise<FormerState | null> {
-  const store = await openStore(state, place);
-  const former: FormerState = {
-    where: store.where,
-    head: headOf(store),
-    image: new PageView(new PageFile(store, store.pageCount), new MemorySpool()),
-    async discard() {
-      // This is atomic, and deleting files is not.
-      await store.save(NO_STATE);
-      if (state === 'disk') await rm(place.folder, { recursive: true });
-    },
-    close: () => store.close(),
-  };
-  if (former.head !== null) return former;
-  // Pages without any checkpoint may be damage, which an operator can still inspect.
-  if (store.head === null) former.close();
-  else await former.discard().finally(() => former.close());
-  return null;
+  return formerStateIn(await openStore(state, place), async () => {
+    if (state === 'disk') await rm(place.folder, { recursive: true });
+  });
 }

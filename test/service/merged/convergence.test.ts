@@ -7,7 +7,7 @@ import type { StateDatabase } from '../../../src/ports/database.js';
 import { openPagedDatabase } from '../../../src/storage/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/storage/sql-database.js';
 import { checkConvergence, type RandomUpdate, simulate } from '../../../src/testing.js';
-import { MemoryStore } from '../../storage/pages/memory-store.js';
+import { MemoryStore } from '../../../lab/sim/memory-store.js';
 import { OpenService } from '../support.js';
 import { NOTES, randomWrites, type Row, tasksService, type Write } from './tasks.js';
 

@@ -4,7 +4,7 @@ import type { Database } from '../../../src/ports/database.js';
 import { openPagedDatabase } from '../../../src/storage/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/storage/sql-database.js';
 import { databaseContract } from '../../contract/database-contract.js';
-import { MemoryStore } from './memory-store.js';
+import { MemoryStore } from '../../../lab/sim/memory-store.js';
 
 databaseContract('a paged database', () => openPagedDatabase(new MemoryStore()));
 
