@@ -1,6 +1,6 @@
 /** The simulator's faults. Plans draw from this list, so its order decides what every seed plays. */
 
-import { clockFaults, farClockJump } from './faults/clocks.js';
+import { clientSleep, clockFaults, farClockJump } from './faults/clocks.js';
 import { diskFaults } from './faults/disks.js';
 import { failingApply, overrunningApply } from './faults/failing-apply.js';
 import type { FaultKind } from './faults/fault.js';
@@ -29,4 +29,5 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   rebuild,
   ...siteFaults,
   overrunningApply,
+  clientSleep,
 ];

@@ -1,7 +1,6 @@
 /**
- * The clocks and timers of one simulated process. It can stand still, as on SIGSTOP: its monotonic
- * clock goes on, and timers that come due wait. Its wall clock may jump and drift; its timers do not.
- * Once the process is dead, none of its timers ever runs.
+ * The clocks and timers of one simulated process. While the process is frozen, as by SIGSTOP, due timers wait. While
+ * its machine sleeps, the monotonic clock stands still too. The wall clock may jump and drift, but timers ignore it.
  *
  * A process goes on with `network.thaw(host)` first, then `thaw()`: both set what waited to run at this
  * instant, in the order of the calls. So input comes before late timers, as in an event loop that was
@@ -22,6 +21,8 @@ export class HostScheduler implements Scheduler {
   /** Timers that are set and neither ran nor were cancelled, late ones included. */
   readonly #timers = new Set<TimerHandle>();
   #isDead = false;
+  #sleptMs = 0;
+  #asleepSinceMs: number | null = null;
   #steppedMs = 0;
   #driftPpm = 0;
   #driftSinceMs: number;
@@ -35,7 +36,7 @@ export class HostScheduler implements Scheduler {
   }
 
   monotonicMs(): number {
-    return this.#world.monotonicMs();
+    return (this.#asleepSinceMs ?? this.#world.monotonicMs()) - this.#sleptMs;
   }
 
   /** A whole number. */
@@ -46,10 +47,16 @@ export class HostScheduler implements Scheduler {
   /** Does nothing once the process is dead. */
   after(delayMs: number, run: () => void): TimerHandle {
     if (this.#isDead) return NO_TIMER;
+    let sleptMs = this.#sleptMs;
+    const dueMs = this.monotonicMs() + delayMs;
     const runNow = (): void => {
-      if (this.#timers.delete(handle)) run();
+      if (sleptMs !== this.#sleptMs && this.#timers.has(handle)) {
+        sleptMs = this.#sleptMs;
+        const leftMs = Math.max(0, dueMs - this.monotonicMs());
+        timer = this.#world.after(leftMs, () => this.#late.take(runNow));
+      } else if (this.#timers.delete(handle)) run();
     };
-    const timer = this.#world.after(delayMs, () => this.#late.take(runNow));
+    let timer = this.#world.after(delayMs, () => this.#late.take(runNow));
     const handle: TimerHandle = {
       cancel: () => {
         if (this.#timers.delete(handle)) timer.cancel();
@@ -80,13 +87,17 @@ export class HostScheduler implements Scheduler {
     this.#steppedMs += byMs;
   }
 
-  /** The process stands still: its timers wait. */
-  freeze(): void {
+  /** Stops the timers, and in a sleep also the monotonic clock. */
+  freeze(isAsleep = false): void {
+    if (isAsleep) this.#asleepSinceMs = this.#world.monotonicMs();
     this.#late.freeze();
   }
 
   /** It goes on: timers that came due run at this instant, in the order in which they were due. */
   thaw(): void {
+    if (this.#asleepSinceMs !== null)
+      this.#sleptMs += this.#world.monotonicMs() - this.#asleepSinceMs;
+    this.#asleepSinceMs = null;
     this.#late.thaw();
   }
 

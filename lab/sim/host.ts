@@ -50,6 +50,8 @@ export abstract class Host {
   #wallOffsetMs = 0;
   #driftPpm = 0;
   #isFrozen = false;
+  #frozenAtMs = 0;
+  #frozenMs = 0;
   #wasClockSet = false;
 
   constructor(surroundings: Surroundings, name: Name) {
@@ -67,20 +69,31 @@ export abstract class Host {
     return this.#isFrozen;
   }
 
-  /** Stops the process in its tracks: it hears nothing and does nothing until it is thawed. */
-  freeze(): void {
+  /** Stops the process until `thaw`. If the machine `isAsleep`, its monotonic clock stands still too. */
+  freeze({ isAsleep = false } = {}): void {
     if (this.#scheduler === null || this.#isFrozen) return;
     this.#isFrozen = true;
+    this.#frozenAtMs = this.#nowMs;
     this.surroundings.network.freeze(this.name);
-    this.#scheduler.freeze();
+    this.#scheduler.freeze(isAsleep);
   }
 
   /** It goes on with its old beliefs: what waited in the sockets comes first, then late timers. */
   thaw(): void {
     if (!this.#isFrozen) return;
+    this.#frozenMs = this.frozenMs;
     this.#isFrozen = false;
     this.surroundings.network.thaw(this.name);
     this.#scheduler?.thaw();
+  }
+
+  /** How long this machine's processes have been frozen, in total. */
+  get frozenMs(): number {
+    return this.#frozenMs + (this.#isFrozen ? this.#nowMs - this.#frozenAtMs : 0);
+  }
+
+  get #nowMs(): number {
+    return this.surroundings.scheduler.monotonicMs();
   }
 
   /** The wall clock of this machine jumps, forward or back. */

@@ -6,7 +6,6 @@ import type { History, HistoryOperation } from '../check/history.js';
 import { DIVERGED } from '../../src/server/replica/state/comparison-results.js';
 import { pack } from '../../src/wire/msgpack.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
-import { clientPause } from './faults/processes.js';
 import { describePlan, type Plan } from './plan.js';
 import type { HistoryRecorder } from './recorder.js';
 import type { World } from './world.js';
@@ -73,7 +72,7 @@ export function judge(init: JudgeInit): PlayReport {
   const { violations } = checkHistory(history);
   const problems = [
     ...init.problems,
-    ...(plan.faults.includes(clientPause) ? [] : recorder.overdue),
+    ...recorder.overdue,
     ...world.halted.map((halt) => `a replica stopped by itself: ${halt}`),
     ...world.brokenRules(),
     ...clockDamage(world),

@@ -38,6 +38,8 @@ const PATIENCE_REQUESTS = 3;
 /** Before one step in so many a client changes to another front end, faults or not. */
 const MOVES_ONE_IN = 8;
 
+const FROZEN_POLL_MS = 20;
+
 const COPY_CHOICES: readonly ClientOptions[] = [{}, { copies: 1 }, { minZones: 2 }];
 
 export class SimulatedPlayer implements Movable {
@@ -63,6 +65,7 @@ export class SimulatedPlayer implements Movable {
       await Promise.race([this.#host.client.ready().catch(ignoreHearsayError), death]);
       while (!isOver() && this.#host.isUp) {
         await world.pause(random.below(thinkMs()));
+        while (this.#host.isFrozen) await world.pause(FROZEN_POLL_MS);
         if (random.chance(1, MOVES_ONE_IN)) this.#host.breakConnection();
         await Promise.race([random.pick(steps)(player), death]);
         if (player.caller.unanswered >= PATIENCE_REQUESTS && mayBeStuck()) this.#host.vanish();
@@ -103,9 +106,10 @@ export class SimulatedPlayer implements Movable {
 
   #asPlayer(): Player {
     const { recorder, random, number, timeoutMs, isCareful, paddingMax } = this.#init;
+    const host = this.#host;
     return {
       ...{ number, random, timeoutMs, isCareful, paddingMax },
-      caller: recorder.recording(this.#host.client, this.#label()),
+      caller: recorder.recording(host.client, this.#label(), () => host.frozenMs),
       breakConnection: () => this.#host.breakConnection(),
       newValue: () => `${number}-${++this.#values}`,
     };

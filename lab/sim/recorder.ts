@@ -54,6 +54,7 @@ export class HistoryRecorder {
   #place = 0;
   #isFinal = false;
   readonly #frontends = new Map<string, string>();
+  readonly #frozenMs = new Map<string, () => number>();
   readonly #unanswered = new Map<string, number>();
   readonly #note: ((what: string, session: string) => void) | null;
 
@@ -83,7 +84,9 @@ export class HistoryRecorder {
     this.#isFinal = true;
   }
 
-  recording(client: Client, session: string): RecordingClient {
+  /** `frozenMs` is the total time for which the client's process could not run. */
+  recording(client: Client, session: string, frozenMs = (): number => 0): RecordingClient {
+    this.#frozenMs.set(session, frozenMs);
     const unanswered = (): number => this.#unanswered.get(session) ?? 0;
     return {
       session,
@@ -136,6 +139,8 @@ export class HistoryRecorder {
     const endWatch = client.onFrontend((frontend) => {
       if (frontend === null) operation.wasInterrupted = true;
     });
+    const frozenMs = (): number => this.#frozenMs.get(request.session)?.() ?? 0;
+    const frozenBeforeMs = frozenMs();
     const outcome = await send().catch(outcomeOf);
     endWatch();
     operation.answeredBy = client.frontend;
@@ -143,7 +148,7 @@ export class HistoryRecorder {
     operation.returnedMs = this.#nowMs();
     operation.outcome = outcome;
     this.#count(operation);
-    const tookMs = operation.returnedMs - operation.calledMs;
+    const tookMs = operation.returnedMs - operation.calledMs - (frozenMs() - frozenBeforeMs);
     if (options?.timeoutMs !== undefined && tookMs > options.timeoutMs + GRACE_MS) {
       this.overdue.push(
         `${request.session} waited ${tookMs} ms for ${describeRequest(operation)}, which had ` +

@@ -421,7 +421,9 @@ export class SessionClient implements PageClient, BackupClient {
     const { frontend: hello, helloAtMs } = this.#connection;
     const nowMs = this.#loop.nowMs();
     const wayMs = nowMs - helloAtMs;
-    const clock = hello?.clockMs === undefined ? {} : { clock: { clockMs: hello.clockMs, wayMs } };
+    const wallMs = this.#components.scheduler.wallMs();
+    const clockMs = hello?.clockMs;
+    const clock = clockMs === undefined ? {} : { clock: { clockMs, wayMs, wallMs } };
     this.#loop.handle({ kind: 'connected', ...clock, nowMs });
     for (const send of this.#unsent.values()) send();
   }
@@ -518,7 +520,7 @@ export class SessionClient implements PageClient, BackupClient {
         return code === 'OVERLOADED' ? void onceAwaited(reject) : reject();
       }
       case 'leave':
-        return this.#connection.leave();
+        return this.#connection.leave(effect.why);
       case 'wake':
         return this.#loop.wakeAt(effect.atMs);
       default:

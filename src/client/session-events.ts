@@ -53,8 +53,12 @@ export type SessionEvent = {
   /** A connection to a front end is ready. */
   | {
       readonly kind: 'connected';
-      /** The cluster's clock from the hello, and the round trip time of the hello. */
-      readonly clock?: { readonly clockMs: number; readonly wayMs: number };
+      /** The cluster's clock from the hello, the round trip time of the hello, and the local wall clock. */
+      readonly clock?: {
+        readonly clockMs: number;
+        readonly wayMs: number;
+        readonly wallMs: number;
+      };
     }
   | { readonly kind: 'disconnected' }
   /** A front end answered, but cannot serve this session. */
@@ -88,6 +92,6 @@ export type SessionEffect =
   | { readonly kind: 'updated'; readonly call: number; readonly message: Updated }
   | { readonly kind: 'answered'; readonly call: number; readonly message: Answered }
   | { readonly kind: 'failed'; readonly call: number; readonly error: SessionError }
-  /** This front end does not answer: connect to another one. */
-  | { readonly kind: 'leave' }
+  /** Ends the connection and connects again, to another front end if there is one. */
+  | { readonly kind: 'leave'; readonly why?: string }
   | { readonly kind: 'wake'; readonly atMs: number };

@@ -27,6 +27,28 @@ export function setClock({ state, nowMs }: Now, clockMs: number, wayMs: number):
   if (knownMs > told.aheadMs) state.clock = { ...told, aheadMs: knownMs };
 }
 
+/**
+ * Records the local wall clock. Returns true if it has jumped ahead of the monotonic clock, which stands still while
+ * a machine sleeps. The estimate of the cluster's clock may then be behind by the whole sleep.
+ */
+export function noteWallJump({ state, nowMs }: Now, wallMs: number): boolean {
+  const before = state.wallAheadMs;
+  state.wallAheadMs = wallMs - nowMs;
+  return state.clock !== null && state.wallAheadMs - before > CLOCK_SET_MS;
+}
+
+/**
+ * Whether a causal update must not be retried, because its stamp was far behind the cluster's clock when the program
+ * called. The retry must keep that stamp (rule A6), so it would be acknowledged and lose to earlier updates.
+ */
+export function isOutdated({ state: { clock } }: Now, open: OpenRequest): boolean {
+  const { call, identity, deadlineMs, unknownAttempts } = open;
+  if (clock === null || identity === null || unknownAttempts === 0) return false;
+  if (call.kind !== 'update' || call.isForced || identity.isChecked === true) return false;
+  const calledMs = deadlineMs - call.timeoutMs + clock.aheadMs;
+  return identity.stamp.physicalMs < calledMs - CLOCK_SET_MS;
+}
+
 /** Lowers the round trip estimate if this answer was the fastest so far. */
 export function noteWay({ state, nowMs }: Now, { sentAtMs }: OpenRequest): void {
   const { clock } = state;
@@ -64,7 +86,7 @@ export function stampAnew(now: Now, open: OpenRequest, restamp: Restamp): boolea
   const next = nextStamp(earlier, isLast ? timeMs : Math.max(0, timeMs - LIMITS.timeoutMs));
   // With the same stamp, the update would be ignored as an old copy.
   const stamp = compareStamps(next, restamp.stamp) === 0 ? nextStamp(next, 0) : next;
-  open.identity = { n, stamp };
+  open.identity = { n, stamp, isChecked: true };
   if (isLast) state.given = stamp;
   return true;
 }

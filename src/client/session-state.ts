@@ -26,7 +26,12 @@ export interface OpenRequest extends TimedCall {
    * An update's number and stamp: the same in every attempt that may have reached a replica. Without them
    * it can have no effect.
    */
-  identity: { readonly n: number; readonly stamp: Stamp } | null;
+  identity: {
+    readonly n: number;
+    readonly stamp: Stamp;
+    /** The stamp exceeds the greatest stamp that a front end knew after the call. */
+    readonly isChecked?: true;
+  } | null;
   readonly prev: VectorTimestamp;
   readonly alternative: VectorTimestamp;
   /** Attempts whose outcome is unknown. */
@@ -66,6 +71,8 @@ export interface SessionState extends SessionInit, Past {
   given: Stamp;
   /** Null until a front end reports the clock. Until then, stamps follow the local clock. */
   clock: ClusterClock | null;
+  /** How far the local wall clock was ahead of the monotonic clock at its last reading, ms. */
+  wallAheadMs: number;
   n: number;
   /** All updates up to `answered` are answered. These are the answered updates beyond the first gap. */
   readonly answeredAbove: Set<number>;
@@ -104,6 +111,7 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
     stamp: ZERO_STAMP,
     given: ZERO_STAMP,
     clock: null,
+    wallAheadMs: Number.POSITIVE_INFINITY,
     n: 0,
     answeredAbove: new Set(),
     answered: 0,
@@ -123,8 +131,8 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
 
 /** Replaces the session with an empty one. Request ids keep counting. */
 export function beginAnew(state: SessionState, session: SessionId): void {
-  const { connected, clock, nextRequestId, lastHeardMs, wakeAtMs } = state;
-  const kept = { connected, clock, nextRequestId, lastHeardMs, wakeAtMs };
+  const { connected, clock, wallAheadMs, nextRequestId, lastHeardMs, wakeAtMs } = state;
+  const kept = { connected, clock, wallAheadMs, nextRequestId, lastHeardMs, wakeAtMs };
   Object.assign(state, newSession({ ...state, session }), kept);
 }
 

@@ -18,7 +18,13 @@ import {
   onTick,
   timedOut,
 } from './session-deadlines.js';
-import type { SessionCall, SessionEffect, SessionEvent, SessionMessage } from './session-events.js';
+import type {
+  SessionCall,
+  SessionEffect,
+  SessionError,
+  SessionEvent,
+  SessionMessage,
+} from './session-events.js';
 import {
   begin,
   beginUpdate,
@@ -37,7 +43,7 @@ import {
   wakeBy,
   wouldOvertake,
 } from './session-requests.js';
-import { noteWay, setClock, stampAnew } from './session-stamps.js';
+import { isOutdated, noteWallJump, noteWay, setClock, stampAnew } from './session-stamps.js';
 import type { OpenRequest, SessionState } from './session-state.js';
 
 export function stepSession(state: SessionState, event: SessionEvent): SessionEffect[] {
@@ -47,13 +53,7 @@ export function stepSession(state: SessionState, event: SessionEvent): SessionEf
       onCall(turn, event.call, event.wallMs);
       break;
     case 'connected':
-      state.connected = true;
-      state.lastHeardMs = event.nowMs;
-      if (event.clock !== undefined) setClock(turn, event.clock.clockMs, event.clock.wayMs);
-      for (const open of state.open.values()) {
-        send(turn, open);
-        planNext(turn, open);
-      }
+      onConnected(turn, event);
       break;
     case 'disconnected':
       onDisconnected(turn);
@@ -92,6 +92,30 @@ export function stepSession(state: SessionState, event: SessionEvent): SessionEf
   return turn.effects;
 }
 
+const OUTDATED: SessionError = {
+  code: 'UNAVAILABLE',
+  message:
+    'the connection broke, and the write time of this update is outdated, as after a sleep; it may have taken effect, and is not retried: read the state, then repeat the update',
+  definite: false,
+};
+
+function onConnected(turn: Turn, { clock }: Extract<SessionEvent, { kind: 'connected' }>): void {
+  const { state } = turn;
+  if (clock !== undefined) {
+    noteWallJump(turn, clock.wallMs);
+    setClock(turn, clock.clockMs, clock.wayMs);
+  }
+  // A failed update lets the next one begin, which must not be sent twice. So this precedes `connected`.
+  for (const open of state.open.values())
+    if (isOutdated(turn, open)) failCall(turn, open, OUTDATED);
+  state.connected = true;
+  state.lastHeardMs = turn.nowMs;
+  for (const open of state.open.values()) {
+    send(turn, open);
+    planNext(turn, open);
+  }
+}
+
 function onCall(turn: Turn, call: SessionCall, wallMs: number): void {
   const { state, nowMs } = turn;
   const { notice } = state;
@@ -99,6 +123,11 @@ function onCall(turn: Turn, call: SessionCall, wallMs: number): void {
     state.notice = null;
     turn.effects.push({ kind: 'failed', call: call.call, error: notice });
     return;
+  }
+  if (call.kind === 'update' && noteWallJump(turn, wallMs) && state.connected) {
+    // A sleep usually kills the connection, and an update sent into it could never get another stamp (rule A8).
+    onDisconnected(turn);
+    turn.effects.push({ kind: 'leave', why: 'this machine has slept, or its clock was set' });
   }
   state.backlogs[call.kind].relax(nowMs);
   narrowIfOverdue(turn);

@@ -10,7 +10,7 @@ const at = (physicalMs: number, logical = 0): Stamp => ({ physicalMs, logical })
 function sessionAt(clockMs: number, init: { readonly pipeline?: boolean } = {}): TestSession {
   const session = new TestSession(init, false);
   session.wallMs = clockMs - 86_400_000;
-  const clock = { clockMs, wayMs: 20 };
+  const clock = { clockMs, wayMs: 20, wallMs: session.wallMs };
   session.step({ kind: 'connected', clock });
   return session;
 }

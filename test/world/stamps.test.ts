@@ -91,3 +91,38 @@ describe('a write that is done', function () {
     await world.close();
   });
 });
+
+describe('an edit after a sleep', function () {
+  this.timeout(60_000);
+
+  /** Ann's connection dies while her machine sleeps and Bob edits. She edits as soon as she wakes. */
+  async function editAfterSleep(wallMissesMs: number) {
+    const world = new World({ seed: 1, service: kv, replicas: 3, frontends: 1 });
+    await world.start();
+    const crowd = new Crowd(world, 1);
+    const [ann, bob] = [await crowd.caller(), await crowd.caller()];
+    await writes(world, ann, 'first');
+    ann.host.freeze({ isAsleep: true });
+    await world.run(4 * SECOND_MS);
+    await writes(world, bob, 'by Bob');
+    await world.run(2 * SECOND_MS);
+    ann.host.stepClock(-wallMissesMs);
+    ann.host.thaw();
+    const editing = ann.update('set', { key: 'k', value: 'by Ann' });
+    ann.host.breakConnection();
+    const outcome = await world.until(editing);
+    const { value } = ended(await world.until(ann.query('get', { key: 'k' })), 'answered');
+    await writes(world, ann, 'again');
+    await world.close();
+    return { ...outcome, value };
+  }
+
+  it('wins', async () => {
+    expect(await editAfterSleep(0)).to.include({ kind: 'updated', value: 'by Ann' });
+  });
+
+  it('fails instead of losing, if the wall clock has missed the sleep too', async () => {
+    const outcome = await editAfterSleep(6 * SECOND_MS);
+    expect(outcome).to.include({ kind: 'unknown', code: 'UNAVAILABLE', value: 'by Bob' });
+  });
+});

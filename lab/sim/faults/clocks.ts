@@ -89,4 +89,26 @@ const drift: FaultKind = {
   },
 };
 
+/** A client's machine sleeps, and its connection dies unnoticed. In a suspended VM the wall clock stands still too. */
+export const clientSleep: FaultKind = {
+  name: 'sleep of a client',
+  replicasAtLeast: 1,
+  inOneSeedOf: 6,
+  async strike(scene) {
+    const { world, random, players } = scene;
+    const { host } = random.pick(players);
+    if (!host.isUp || host.isFrozen) return false;
+    const sleepMs = drawMs(random, 200, 5000);
+    scene.note(`${host.name} sleeps for ${sleepMs} ms`);
+    host.freeze({ isAsleep: true });
+    const cutting = scene.cut(between([host.name], scene.frontendNames), sleepMs + 200);
+    await world.pause(sleepMs);
+    if (random.chance(1, 3)) host.stepClock(-sleepMs);
+    host.thaw();
+    await cutting;
+    host.breakConnection();
+    return true;
+  },
+};
+
 export const clockFaults: readonly FaultKind[] = [jump, drift];

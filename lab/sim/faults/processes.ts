@@ -86,7 +86,7 @@ const crashOfFrontend: FaultKind = {
 };
 
 /** A frozen client misses its own timeouts, so the judge does not check them. */
-export const clientPause: FaultKind = {
+const clientPause: FaultKind = {
   name: 'pause of a client',
   replicasAtLeast: 1,
   async strike({ world, random, players }) {
