@@ -16,7 +16,9 @@ export default class Reporter extends Mocha.reporters.Spec {
       lastMs = nowMs;
     };
     runner.on('pass', () => report.passed++);
-    runner.on('fail', (test) => report.failed.push(describe(test)));
+    runner.on('fail', (test, error) =>
+      report.failed.push({ ...describe(test), error: String(error?.message ?? error) }),
+    );
     runner.on('pending', (test) => report.skipped.push(describe(test)));
     runner.on('test end', addTime);
     runner.on('suite end', addTime);

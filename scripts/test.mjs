@@ -17,6 +17,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const tests = join(root, 'dist/test');
 
 const QUICK_LIST = 'test/quick-suite.txt';
+const ERROR_LENGTH = 3000;
 const UNIT_TIMEOUT_MS = 10_000;
 /** Mocha exits by itself after its tests, unless a test has left a timer or a socket open. */
 const LINGER_MS = 10_000;
@@ -155,7 +156,9 @@ mkdirSync(results, { recursive: true });
 const jobs = jobsOf(files.filter(SUITES[suite]));
 const reports = await runAll(jobs, workers, (job) => runJob(job, mochaOptions, results));
 
-const describe = ({ file, title }) => (file ? `${nameOf(file)}: ${title}` : title);
+// A log may show only its end, so the summary repeats the error of each failure.
+const describe = ({ file, title, error }) =>
+  `${file ? `${nameOf(file)}: ` : ''}${title}${error ? `\n  ${error.slice(0, ERROR_LENGTH)}` : ''}`;
 const passed = reports.reduce((sum, report) => sum + report.passed, 0);
 const failures = reports.flatMap((report) => report.failed).map(describe);
 for (const test of reports.flatMap((report) => report.skipped).map(describe)) {

@@ -14,7 +14,7 @@ const MEMORY_MAX_BYTES = 400_000_000;
 
 export class HostileCluster {
   readonly processes: ProcessCluster;
-  readonly #pids: ReadonlyMap<string, number | null>;
+  readonly #pids: Map<string, number | null>;
   readonly #witness: Witness;
 
   /** A forming cluster knows its members by name alone, so an impostor gets furthest there (rule C7). */
@@ -39,6 +39,12 @@ export class HostileCluster {
     return this.processes.part(name);
   }
 
+  /** Ends a process for good. */
+  async remove(name: string): Promise<void> {
+    this.#pids.delete(name);
+    await this.part(name).kill();
+  }
+
   connect(): Promise<Client> {
     return this.processes.client([], { user: '1' });
   }
@@ -51,8 +57,9 @@ export class HostileCluster {
   /** The other client is served, every process is the one that was started, and none has grown too large. */
   async isUnharmed(): Promise<void> {
     await this.isServed();
-    for (const part of this.processes.parts) {
-      expect(part.pid, part.name).to.be.a('number').and.to.equal(this.#pids.get(part.name));
+    for (const [name, pid] of this.#pids) {
+      const part = this.part(name);
+      expect(part.pid, name).to.be.a('number').and.to.equal(pid);
       const bytes = await part.metric('process_resident_memory_bytes');
       expect(bytes, `memory of ${part.name}`).to.be.lessThan(MEMORY_MAX_BYTES);
     }

@@ -40,6 +40,8 @@ describe('a replica that lies', function () {
   before(async () => {
     cluster = await HostileCluster.start({ staysForming: true });
     replica = await replicaHelloAt(cluster.part('rm-2').address);
+    // The real rm-1 would compete with the impostor for the one link to rm-2.
+    await cluster.remove('rm-1');
     liar = impostorHello(replica, 'rm-1');
   });
 
@@ -51,12 +53,13 @@ describe('a replica that lies', function () {
 
   after(() => cluster?.close());
 
-  /** All replicas come to one state: while the witness writes, that takes a lucky moment. */
+  /** Waits for equal hashes at rm-2 and rm-3. The witness keeps writing, so that takes several tries. */
   async function agree(): Promise<void> {
     const client = await cluster.connect();
-    await until('all replicas to agree', async () => {
+    await until('rm-2 and rm-3 to agree', async () => {
       const { members } = await client.status({ hash: true });
-      return new Set(members.map(({ stateHash }) => stateHash)).size === 1;
+      const [, second, third] = members.map(({ stateHash }) => stateHash);
+      return typeof second === 'string' && second === third;
     });
     await client.close();
   }
@@ -65,17 +68,6 @@ describe('a replica that lies', function () {
     const peer = await Peer.greet(cluster.part('rm-2').address, liar);
     peer.send(...messages);
     return peer;
-  }
-
-  /** The real rm-1 connects anew when somebody has taken its place, and may be faster than an answer. */
-  async function answered<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
-    for (;;) {
-      try {
-        return await ask();
-      } catch (error) {
-        if (!String(error).includes('a newer connection of rm-1')) throw error;
-      }
-    }
   }
 
   const gossip = (serial: number, ...records: readonly LogRecord[]): Message => ({
@@ -131,11 +123,8 @@ describe('a replica that lies', function () {
           entries: [],
         } as const,
       ]) {
-        const end = await answered(async () => {
-          const ending = await (await lie(message)).ended();
-          if (typeof ending === 'string') throw new Error(ending);
-          return ending;
-        });
+        const end = await (await lie(message)).ended();
+        if (typeof end === 'string') throw new Error(end);
         expect(end).to.include({ code: 'INVALID' });
         expect(end.message).to.match(words);
         await cluster.part('rm-2').says(words, from);
@@ -149,13 +138,11 @@ describe('a replica that lies', function () {
     if (origin === undefined) throw new Error('rm-2 holds nothing');
     const range = { origin, from: 1, to: Number.MAX_SAFE_INTEGER };
     const ranges = Array.from({ length: 4096 }, () => range);
-    const { records } = await answered(async () => {
-      const peer = await lie(
-        { kind: 'fetch', serial: 1, ranges },
-        { kind: 'fetch', serial: 2, ranges },
-      );
-      return peer.first('fetched');
-    });
+    const peer = await lie(
+      { kind: 'fetch', serial: 1, ranges },
+      { kind: 'fetch', serial: 2, ranges },
+    );
+    const { records } = await peer.first('fetched');
     expect(records.length).to.be.within(1, 2000);
     expect(new Set(records.map(({ seq }) => seq)).size).to.equal(records.length);
   });

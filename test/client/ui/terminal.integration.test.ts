@@ -71,15 +71,19 @@ describe('the terminal client in a terminal', () => {
     await terminal.see(/Enter run/);
     terminal.press('1');
     await terminal.see(/movieId \* 1 /);
-    // A cluster that has just begun may reach no more than `causal`: ask until it does.
+    // A new or busy cluster may answer `causal`, so ask until one screen shows a fresh answer.
+    let screen = '';
     await until(
       () => {
         terminal.press('Enter');
-        return /average movieId=1 +fresh/.test(terminal.screen());
+        screen = terminal.screen();
+        return /level auto → fresh/.test(screen);
       },
-      () => `no fresh answer:\n${terminal.screen()}`,
+      () => `no fresh answer:\n${screen}`,
     );
-    expect(await terminal.see(/level auto → fresh/)).to.match(/mean +[0-9.]+/);
+    expect(screen)
+      .to.match(/average movieId=1 +fresh/)
+      .and.match(/mean +[0-9.]+/);
 
     terminal.press('Escape');
     await terminal.see(/Enter open/);
@@ -94,6 +98,7 @@ describe('the terminal client in a terminal', () => {
     terminal.press('Enter');
     await terminal.see(/Enter open/);
     terminal.press('Enter');
+    await terminal.see(/Enter run/);
     terminal.press('1');
     terminal.press('Tab');
     terminal.type('4.5');
@@ -105,6 +110,11 @@ describe('the terminal client in a terminal', () => {
     terminal.press('4');
     await terminal.see(/p pause/);
     terminal.press('/');
+    // Keys that arrive together with an Enter between them count as a paste, so wait for each screen.
+    await until(
+      () => !terminal.screen().includes('p pause'),
+      () => `no prompt:\n${terminal.screen()}`,
+    );
     terminal.type('gossip');
     await terminal.see(/rm-[1-3] +gossip (sent|received)/);
     terminal.press('Enter');
