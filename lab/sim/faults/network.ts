@@ -2,6 +2,8 @@
 
 import type { Random } from '../../../src/base/random.js';
 import {
+  between,
+  drawCutMs,
   flappingLink,
   isolatedReplica,
   oneWayCut,
@@ -35,6 +37,43 @@ const weather = (
   },
 });
 
+/** Leaves a chain, or any other graph, so that replicas can be several hops apart. */
+const sparseLinks: FaultKind = {
+  name: 'sparse links',
+  replicasAtLeast: 3,
+  inOneSeedOf: 10,
+  async strike(scene) {
+    const { random, replicaNames } = scene;
+    const first = random.below(replicaNames.length);
+    const names = [...replicaNames.slice(first), ...replicaNames.slice(0, first)];
+    const isChain = random.chance(1, 2);
+    const links = names.flatMap((one, index) => {
+      const later = names.slice(index + 1);
+      return between([one], isChain ? later.slice(1) : later.filter(() => random.chance(1, 3)));
+    });
+    scene.note(`cut links: ${links.map((link) => link.join('>')).join(' ')}`);
+    await scene.cut(links, drawCutMs(scene));
+    return links.length > 0;
+  },
+};
+
+/** Unlike a cut, a reset loses the frames in flight and lets both ends reconnect at once. */
+const resetConnections: FaultKind = {
+  name: 'reset connections',
+  replicasAtLeast: 1,
+  inOneSeedOf: 10,
+  async strike(scene) {
+    const { world, random } = scene;
+    for (let resets = 1 + random.below(4); resets > 0; resets--) {
+      const name = random.pick(scene.replicaNames);
+      scene.note(`the connections of ${name} are reset`);
+      world.network.breakConnectionsOf(name);
+      await world.pause(drawMs(random, 1, 400));
+    }
+    return true;
+  },
+};
+
 export const networkFaults: readonly FaultKind[] = [
   oneWayCut,
   partition,
@@ -48,4 +87,6 @@ export const networkFaults: readonly FaultKind[] = [
   weather('lost frames', (random) => ({ lossPerMille: random.pick([5, 30, 120]) })),
   weather('duplicated frames', (random) => ({ duplicatePerMille: random.pick([20, 100, 300]) })),
   weather('reordered frames', (random) => ({ reorderPerMille: random.pick([20, 100, 300]) })),
+  sparseLinks,
+  resetConnections,
 ];
