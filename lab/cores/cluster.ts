@@ -1,13 +1,14 @@
 /**
  * Replica cores in virtual time, with a network and disks that take as long as one likes: processes that start,
- * crash and stand still, and what front ends ask of them. `Watch` looks after each step whether an invariant is
+ * crash and stand still, and what front ends ask of them. `ClusterAudit` looks after each step whether an invariant is
  * broken; then the call that let time go by throws. Members are given here once for all
- * (`GivenCluster`), or come and go (`FoundedCluster`).
+ * (`FormedCluster`), or come and go (`FoundedCluster`).
  */
 
 import { assert } from '../../src/base/assert.js';
 import type { MemberId, Name, Origin } from '../../src/base/ids.js';
 import { type Random, SeededRandom } from '../../src/base/random.js';
+import { CLUSTER_VERSIONS } from '../../src/log/membership.js';
 import { isForCore } from '../../src/server/replica/messages.js';
 import type { ReplicaEffect } from '../../src/replica/effects.js';
 import type { LinkId, ReplicaEvent } from '../../src/replica/events.js';
@@ -22,7 +23,10 @@ import { FRONTEND_LINK, Network, type Parcel } from './network.js';
 import type { Node, Saved } from './node.js';
 import { bodyOf, queryOf, type RequestInit, requestOf, WALL_MS } from './requests.js';
 import { VirtualTime } from './virtual-time.js';
-import { Watch } from './watch.js';
+import { ClusterAudit } from './cluster-audit.js';
+
+/** Like its driver, the cluster sends each core the wall clock at this interval. */
+const CLOCK_MS = 1000;
 
 export interface ClusterInit {
   readonly seed?: number;
@@ -39,13 +43,15 @@ export abstract class Cluster {
   readonly time = new VirtualTime();
   readonly random: Random;
   readonly nodes: Node[] = [];
-  readonly watch: Watch;
+  readonly audit: ClusterAudit;
   readonly network: Network;
   readonly links: Links;
   /** Answers to front ends, by the request's number. */
   readonly answers = new Map<number, { readonly from: MemberId; readonly answer: Answer }[]>();
   /** Directions with a delay of their own, `rm-1>rm-2`: ms. */
   readonly slow = new Map<string, number>();
+  /** The errors of the wall clocks, by place. */
+  readonly clocksAheadMs = new Map<string, number>();
   /** Told of every message that leaves a core, and of every step when it is done. */
   onSend: (node: Node, message: Travelling) => void = () => {};
   onStep: (node: Node, effects: readonly ReplicaEffect[]) => void = () => {};
@@ -64,12 +70,10 @@ export abstract class Cluster {
       (from, to) => this.slow.get(`${from}>${to}`) ?? networkMs(delays),
       (place, link, parcel) => this.receive(this.node(place), link, parcel),
     );
-    this.watch = new Watch(this.nodes);
+    this.audit = new ClusterAudit(this.nodes);
     this.links = new Links(this.nodes, this.network, this.time);
+    this.#keepSendingClocks();
   }
-
-  /** Names of all members where they are given once for all; else null. */
-  protected abstract readonly given: readonly Name[] | null;
 
   /** A process, or its identity, is over. */
   protected abstract onEnd(node: Node, end: Ending): void;
@@ -100,6 +104,17 @@ export abstract class Cluster {
     return leaders.toSorted((a, b) => viewOf(b) - viewOf(a))[0] ?? null;
   }
 
+  /** The leader, if it has executed the first entry of its view. */
+  protected get readyLeader(): Node | null {
+    const { leader } = this;
+    const forced = leader?.state?.forced;
+    return forced !== undefined && forced.executed >= forced.noOpSeq ? leader : null;
+  }
+
+  protected newMember(name: Name): MemberId {
+    return `${name}.d${this.nextNonce++}` as MemberId;
+  }
+
   // ---- Time ----
 
   run(ms: number): void {
@@ -119,6 +134,16 @@ export abstract class Cluster {
     return WALL_MS + this.time.nowMs;
   }
 
+  #sendClock(node: Node): void {
+    const wallMs = this.wallMs + (this.clocksAheadMs.get(node.place) ?? 0);
+    this.step(node, { kind: 'clock', wallMs });
+  }
+
+  #keepSendingClocks(): void {
+    for (const node of this.running) this.#sendClock(node);
+    this.time.after(CLOCK_MS, () => this.#keepSendingClocks());
+  }
+
   // ---- Processes ----
 
   start(place: string): void {
@@ -126,15 +151,15 @@ export abstract class Cluster {
     const { directory, name } = node;
     assert(node.state === null && directory !== null, `${place} runs, or has no data`);
     node.renew();
-    const { disk, member, joins, labels, hasForgotten } = directory;
+    const { disk, member, joins, epochs, hasForgotten } = directory;
     const from = directory.saved ?? directory.beginning;
     const origin = `${member}~s${this.nextNonce++}` as Origin;
     node.service = from.service.copy();
     const core = new Core({
       identity: {
-        ...{ name, memberId: member, origin, joins, address: place, members: this.given },
+        ...{ name, memberId: member, origin, joins, address: place, members: null },
         boot: { number: ++directory.boots, nonce: `b${this.nextNonce++}` },
-        versions: [1, 1],
+        versions: CLUSTER_VERSIONS,
       },
       tuning: this.#tuning,
       recovered: {
@@ -144,14 +169,15 @@ export abstract class Cluster {
         mustRecover: null,
         hasForgotten,
       },
-      ...{ disk, service: node.service, labels: this.given === null ? labels : null },
+      ...{ disk, service: node.service, epochs },
       ...{ nowMs: this.time.nowMs, random: this.random.child(`core ${origin}`) },
       surroundings: this.#surroundingsOf(node),
     });
     node.core = core;
-    this.watch.started(node);
+    this.audit.started(node);
     core.begin();
     this.step(node, { kind: 'link-up', link: FRONTEND_LINK, counterpart: frontendNamed('fe-1') });
+    this.#sendClock(node);
   }
 
   /** The process is gone. Of what was not written, the disk keeps the first `keeps` items. */
@@ -253,7 +279,7 @@ export abstract class Cluster {
   // ---- Events and effects ----
 
   step(node: Node, event: WithoutTime<ReplicaEvent>): void {
-    if (event.kind === 'update') this.watch.asked(event.request);
+    if (event.kind === 'update') this.audit.asked(event.request);
     this.#let(node, (core) => core.step({ ...event, nowMs: this.time.nowMs }));
   }
 
@@ -284,13 +310,13 @@ export abstract class Cluster {
       send: (link, message) => this.#onSent(node, link, message),
       outside: (effect) => this.#onOutside(node, effect),
       done: (effects) => this.onDone(node, effects),
-      executed: (result) => this.watch.executed(node, result),
+      executed: (result) => this.audit.executed(node, result),
       broken: (fault) => assert(false, fault),
     };
   }
 
   #onSent(node: Node, link: LinkId, message: Travelling): void {
-    this.watch.sent(node, message);
+    this.audit.sent(node, message);
     this.onSend(node, message);
     if (link !== FRONTEND_LINK) return this.network.send(node.place, link, message);
     if (!('requestId' in message) || node.state === null) return;
@@ -307,7 +333,7 @@ export abstract class Cluster {
   }
 
   protected onDone(node: Node, effects: readonly ReplicaEffect[]): void {
-    this.watch.check(node, effects);
+    this.audit.check(node, effects);
     const end = effects.find((effect) => effect.kind === 'end' || effect.kind === 'halt');
     if (end !== undefined) return this.onEnd(node, end);
     this.#write(node);

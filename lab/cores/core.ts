@@ -14,8 +14,8 @@ import { type Recovered, startReplica, step as stepReplica } from '../../src/rep
 import type { Outcome, Query } from '../../src/wire/messages.js';
 import type { Disk } from './disk.js';
 import type { Travelling } from './greeting.js';
-import type { LabelWatch } from './label-watch.js';
-import { faultsOfMessage } from './told-checks.js';
+import type { EpochAudit } from './epoch-audit.js';
+import { faultsOfMessage } from './message-checks.js';
 
 /** An event to which whoever hands it on adds the time. */
 export type WithoutTime<Event> = Event extends unknown ? Omit<Event, 'nowMs'> : never;
@@ -52,8 +52,8 @@ export interface CoreInit {
   readonly nowMs: number;
   readonly disk: Disk;
   readonly service: CoreService;
-  /** Null where the members are given once for all. */
-  readonly labels: LabelWatch | null;
+  /** Null in a forming cluster, which fences no start. */
+  readonly epochs: EpochAudit | null;
   readonly surroundings: Surroundings;
 }
 
@@ -70,7 +70,7 @@ export class Core {
     this.#init = init;
     this.#atStart = effects;
     this.state = state;
-    init.labels?.begin();
+    init.epochs?.begin();
   }
 
   begin(): void {
@@ -85,7 +85,7 @@ export class Core {
   step(event: ReplicaEvent): void {
     if (this.#isOver) return;
     if (event.kind === 'message' && event.message.kind === 'claim-granted') {
-      this.#init.labels?.granted(this.state.peerByLink.get(event.link)?.name ?? null);
+      this.#init.epochs?.granted(this.state.peerByLink.get(event.link)?.name ?? null);
     }
     this.#perform(stepReplica(this.state, event), event.nowMs);
   }
@@ -99,9 +99,9 @@ export class Core {
 
   /** Nothing that is not on disk may be told (PROTOCOL A2). */
   send(link: LinkId, message: Travelling): void {
-    const { disk, labels, surroundings } = this.#init;
+    const { disk, epochs, surroundings } = this.#init;
     surroundings.send(link, message);
-    this.#note(labels?.faultsOf(disk, message));
+    this.#note(epochs?.faultsOf(disk, message));
     this.#note(faultsOfMessage(this.state, disk, message));
   }
 

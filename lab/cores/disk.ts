@@ -12,7 +12,7 @@ import {
   NO_FORCED,
 } from '../../src/log/forced-log.js';
 import type { Configuration } from '../../src/log/membership.js';
-import { idOf, numberOf, type TravellingRecord } from '../../src/log/record.js';
+import type { TravellingRecord } from '../../src/log/record.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../src/replica/state.js';
 import { TimestampBuilder, type VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 
@@ -81,24 +81,13 @@ export class Disk {
     return this.#beginning.log.base + this.#records.length;
   }
 
-  /** Records written, synced or not. */
-  get recordsWritten(): number {
-    return this.#records.length + this.unsynced.filter(({ kind }) => kind === 'record').length;
-  }
-
-  /** Transitions written, synced or not. */
   get transitionsWritten(): number {
-    return this.#items.length - this.recordsWritten;
+    return this.#items.filter(({ kind }) => kind === 'transition').length;
   }
 
   /** The forced log that a start would find here now, were nothing else synced. */
   get forced(): ForcedLog {
     return this.#forced;
-  }
-
-  /** The forced log with all that is written. */
-  get forcedWritten(): ForcedLog {
-    return this.#forcedWritten;
   }
 
   /** Configurations that are known here to be committed, by epoch. */
@@ -150,20 +139,6 @@ export class Disk {
     for (const item of this.#items.slice(0, Math.min(count, this.#synced))) copy.write(item);
     copy.sync(count);
     return copy;
-  }
-
-  /** Updates (`session:n`) that are on this disk, in either log, with the causal records of each. */
-  updates(): Map<string, readonly TravellingRecord[]> {
-    const updates = new Map<string, TravellingRecord[]>();
-    for (const record of this.#records) {
-      const name = numberOf(idOf(record));
-      const named = updates.get(name) ?? [];
-      updates.set(name, [...named, record]);
-    }
-    for (const entry of this.#forced.slice(1, this.#forced.op)) {
-      if (entry.kind === 'update') updates.set(numberOf(entry.body), []);
-    }
-    return updates;
   }
 
   #knowCommitted(before: number): void {

@@ -4,7 +4,7 @@
  */
 
 import { assert } from '../../src/base/assert.js';
-import { memberOf, type MemberId, type Name, type Origin } from '../../src/base/ids.js';
+import { memberOf, type Name, type Origin } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import { isAlias, type LogRecord } from '../../src/log/record.js';
 import type { ReplicaEffect } from '../../src/replica/effects.js';
@@ -16,16 +16,12 @@ import { foundation, retirementFor } from './identities.js';
 import type { Parcel } from './network.js';
 import { copyOf, type Directory, newDirectory, Node } from './node.js';
 
-/** The wall clock is told so often. */
-const CLOCK_MS = 1000;
-
 export interface FoundedClusterInit extends ClusterInit {
   /** From the choice of a donor to the start on its donation. */
   readonly donationMs?: (random: Random) => number;
 }
 
 export class FoundedCluster extends Cluster {
-  protected readonly given = null;
   /** What ended, in words. */
   readonly ends: { readonly place: string; readonly reason: string; readonly message: string }[] =
     [];
@@ -34,16 +30,13 @@ export class FoundedCluster extends Cluster {
   constructor({ donationMs = () => 20, ...init }: FoundedClusterInit = {}) {
     super(init);
     this.#donationMs = donationMs;
-    this.#tellClock();
   }
 
   // ---- Who is there ----
 
   /** Whoever leads the latest view and can order. */
   get primary(): Node | null {
-    const { leader } = this;
-    const forced = leader?.state?.forced;
-    return forced !== undefined && forced.executed >= forced.noOpSeq ? leader : null;
+    return this.readyLeader;
   }
 
   /** Names of the members as the one knows them whose log is the furthest. */
@@ -86,25 +79,15 @@ export class FoundedCluster extends Cluster {
     });
   }
 
-  /** All that run are connected, with nobody held up. */
-  get isWhole(): boolean {
-    const { running } = this;
-    return running.every(({ place: a, pausedUntilMs }, index) => {
-      const others = running.slice(index + 1);
-      const isSlow = pausedUntilMs > this.time.nowMs;
-      return !isSlow && others.every(({ place: b }) => this.network.areConnected(a, b));
-    });
-  }
-
   // ---- Processes and directories ----
 
   /** Founds the cluster. */
   found(name: string): Node {
     const node = this.#add(name);
-    const member = this.#newMember(node.name);
+    const member = this.newMember(node.name);
     const snapshot = foundation([{ name: node.name, id: member, address: name }]);
     node.directory = newDirectory(node.name, member, snapshot);
-    this.watch.book.found(snapshot.membership);
+    this.audit.book.found(snapshot.membership);
     this.start(name);
     return node;
   }
@@ -139,16 +122,11 @@ export class FoundedCluster extends Cluster {
       this.time.after(this.#donationMs(this.random), () => {
         if (node.life !== life || node.wants === null) return;
         const more = { joins: node.wants, service };
-        node.directory = newDirectory(name, this.#newMember(name), snapshot, more);
+        node.directory = newDirectory(name, this.newMember(name), snapshot, more);
         node.wants = null;
         this.start(node.place);
       });
     });
-  }
-
-  override start(place: string): void {
-    super.start(place);
-    this.step(this.node(place), { kind: 'clock', wallMs: this.wallMs });
   }
 
   /** The data of a process that is down is gone: it comes back as another member. */
@@ -157,7 +135,7 @@ export class FoundedCluster extends Cluster {
     assert(node.state === null, `${place} runs`);
     node.directory = null;
     node.takenOver = [];
-    this.watch.lostDisks++;
+    this.audit.lostDisks++;
   }
 
   /** What its directory is now, to be put back later. */
@@ -171,7 +149,7 @@ export class FoundedCluster extends Cluster {
     const node = this.node(place);
     assert(node.state === null, `${place} runs`);
     node.directory = copyOf(node.name, directory);
-    this.watch.lostDisks++;
+    this.audit.lostDisks++;
   }
 
   /** A second process on a copy of a directory. */
@@ -195,15 +173,6 @@ export class FoundedCluster extends Cluster {
     const node = new Node(name, place);
     this.nodes.push(node);
     return node;
-  }
-
-  #newMember(name: Name): MemberId {
-    return `${name}.d${this.nextNonce++}` as MemberId;
-  }
-
-  #tellClock(): void {
-    for (const node of this.running) this.step(node, { kind: 'clock', wallMs: this.wallMs });
-    this.time.after(CLOCK_MS, () => this.#tellClock());
   }
 
   // ---- Identities ----
@@ -239,7 +208,7 @@ export class FoundedCluster extends Cluster {
     if (end.kind === 'halt' || reason === 'removed' || state === null || directory === null) return;
     node.takenOver = [...node.takenOver, ...ownAbove(state, directory, end.finals)];
     node.directory = null;
-    this.watch.lostDisks++;
+    this.audit.lostDisks++;
     node.wants = isNamed === true ? 'replace' : 'add';
     this.#takeSnapshot(node);
   }

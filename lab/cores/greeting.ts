@@ -16,14 +16,13 @@ export type Travelling = Message | Greeting;
 
 /** What a replica says first. */
 export function greetingOf(state: ReplicaState): Greeting {
-  const { name, memberId, origin, address, boot, versions, joins, members } = state.self;
+  const { name, memberId, origin, address, boot, versions, joins } = state.self;
   const counterpart = {
     role: 'replica',
     ...{ name, memberId, origin, address, boot, versions },
     joins: isMember(state) ? null : joins,
     epoch: state.label.epoch,
-    // Nobody counts what was promised where the members are given.
-    promises: members === null ? state.forced.durable.promises : 0,
+    promises: state.forced.durable.promises,
     replicaTimestamp: state.durable.value(),
   } as const;
   return { kind: 'greeting', counterpart };

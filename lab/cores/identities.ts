@@ -1,9 +1,8 @@
-/** Who replicas are: where the members are given once for all, and where some have founded a cluster. */
+/** The identities of replicas and front ends in tests of cores, and the first state of their cluster. */
 
 import type { MemberId, Name, Origin } from '../../src/base/ids.js';
 import { NO_FORCED } from '../../src/log/forced-log.js';
-import { founded, type Member } from '../../src/log/membership.js';
-import { retirementOf } from '../../src/server/replica/handshake.js';
+import { CLUSTER_VERSIONS, founded, type Member } from '../../src/log/membership.js';
 import type { Counterpart } from '../../src/replica/events.js';
 import {
   EMPTY_SNAPSHOT,
@@ -11,39 +10,25 @@ import {
   type ReplicaState,
   type SnapshotState,
 } from '../../src/replica/state.js';
+import { retirementOf } from '../../src/server/replica/handshake.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Retired } from '../../src/wire/membership-messages.js';
 
-interface Who {
-  readonly name: Name;
-  readonly memberId: MemberId;
-  readonly origin: Origin;
-}
-
-/** A first start that says nothing else of itself. */
-const START = {
-  address: '',
-  boot: { number: 1, nonce: 'start-1' },
-  versions: [1, 1],
-  joins: null,
-} as const;
-
-/** Who a replica is in a cluster whose members are given once for all. */
-export const identityAmong = (members: readonly Name[], who: Who): ReplicaIdentity => ({
-  ...who,
-  ...START,
-  members,
+/** Identifies start number `start` of a member of a formed cluster, at the newest version. */
+export const identityOf = (name: Name, memberId: MemberId, start = 1): ReplicaIdentity => ({
+  ...{ name, memberId, origin: `${memberId}~s${start}` as Origin, address: '' },
+  boot: { number: start, nonce: `start-${start}` },
+  ...{ versions: CLUSTER_VERSIONS, joins: null, members: null },
 });
 
-/** The same as a peer that such a replica meets. */
-export const counterpartOf = (who: Who, replicaTimestamp: VectorTimestamp): Counterpart => ({
-  role: 'replica',
-  ...who,
-  ...START,
-  epoch: 1,
-  promises: 0,
-  replicaTimestamp,
+/** Describes a replica to the peer that it greets. */
+export const counterpartOf = (
+  { members: _, ...identity }: ReplicaIdentity,
+  replicaTimestamp: VectorTimestamp,
+): Extract<Counterpart, { role: 'replica' }> => ({
+  ...{ role: 'replica', ...identity },
+  ...{ epoch: 1, promises: 0, replicaTimestamp },
 });
 
 export const frontendNamed = (name: string): Counterpart => ({
@@ -52,19 +37,19 @@ export const frontendNamed = (name: string): Counterpart => ({
   address: '',
 });
 
-/** What a replica has in its directory when these have founded a cluster. */
-export function foundation(members: readonly Member[]) {
+/** The first snapshot of a formed cluster. */
+export function foundation(members: readonly Member[], version: number = CLUSTER_VERSIONS[1]) {
   const forced = { ...NO_FORCED, mayVote: true, executed: 0, executedView: ZERO_BALLOT };
-  return { ...EMPTY_SNAPSHOT, membership: founded(members, 1), forced } satisfies SnapshotState;
+  const membership = founded(members, version);
+  return { ...EMPTY_SNAPSHOT, membership, forced } satisfies SnapshotState;
 }
 
-/** What hellos say of such a cluster. */
 const CLUSTER = {
   ...{ clusterId: 'c', generation: 0, epoch: 1, service: 'kv' },
   serviceVersion: [1, 1],
   schemaHash: '',
 } as const;
 
-/** What a replica that says hello is told where it is a member no more, else null. */
+/** Returns the answer to the greeting of a retired replica, or null. */
 export const retirementFor = (state: ReplicaState, counterpart: Counterpart): Retired | null =>
   counterpart.role === 'replica' ? retirementOf(state, { ...counterpart, cluster: CLUSTER }) : null;

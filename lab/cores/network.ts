@@ -70,9 +70,9 @@ export class Network {
     return this.#between(a, b).length > 0;
   }
 
-  /** Breaks the connection of two cores; `keeps` says how many of the parcels under way arrive. */
-  sever(a: string, b: string, keeps: (parcels: number) => number = () => 0): void {
-    for (const connection of this.#between(a, b)) this.#break(connection, keeps);
+  /** Breaks the connection of two cores, and drops its parcels. */
+  sever(a: string, b: string): void {
+    for (const connection of this.#between(a, b)) this.#break(connection, () => 0);
   }
 
   /** A process ends: nothing reaches it any more, and its peers see the end of their connections. */

@@ -6,7 +6,7 @@ import type { ReplicaState, SnapshotState } from '../../src/replica/state.js';
 import type { Trace } from '../../src/wire/messages.js';
 import type { Core } from './core.js';
 import { Disk } from './disk.js';
-import { LabelWatch } from './label-watch.js';
+import { EpochAudit } from './epoch-audit.js';
 import { Stock } from './stock.js';
 
 /** A state to start from, with how much of the journal it stands for. */
@@ -28,7 +28,7 @@ export interface Directory {
   boots: number;
   /** A part of what was on it is gone. */
   readonly hasForgotten: boolean;
-  readonly labels: LabelWatch;
+  readonly epochs: EpochAudit;
 }
 
 export function newDirectory(
@@ -42,7 +42,7 @@ export function newDirectory(
     ...{ member, joins, boots: 0, saved: null, hasForgotten: false },
     beginning: { items: 0, transitions: 0, snapshot, service },
     disk: new Disk(name, snapshot),
-    labels: new LabelWatch(name, member),
+    epochs: new EpochAudit(name, member),
   };
 }
 
@@ -53,7 +53,7 @@ export function copyOf(name: Name, directory: Directory, items?: number): Direct
   const isWhole = saved !== null && saved.items <= disk.synced;
   return {
     ...directory,
-    ...{ disk, saved: isWhole ? saved : null, labels: new LabelWatch(name, member) },
+    ...{ disk, saved: isWhole ? saved : null, epochs: new EpochAudit(name, member) },
     hasForgotten: items !== undefined,
   };
 }

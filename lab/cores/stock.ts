@@ -13,14 +13,14 @@ export class Stock implements CoreService {
   readonly done: string[] = [];
   readonly applied = new Set<string>();
   /** The same with their digests: of a client that lied both bodies are executed. */
-  readonly keys = new Set<string>();
+  readonly #keys = new Set<string>();
   stock = 10;
 
   copy(): Stock {
     const copy = new Stock();
     copy.done.push(...this.done);
     for (const id of this.applied) copy.applied.add(id);
-    for (const key of this.keys) copy.keys.add(key);
+    for (const key of this.#keys) copy.#keys.add(key);
     copy.stock = this.stock;
     return copy;
   }
@@ -50,8 +50,8 @@ export class Stock implements CoreService {
 
   #enter(body: UpdateBody): string | null {
     const key = keyOf(body);
-    const isRepeated = this.keys.has(key);
-    this.keys.add(key);
+    const isRepeated = this.#keys.has(key);
+    this.#keys.add(key);
     return isRepeated ? `${numberOf(body)} takes effect a second time` : null;
   }
 }

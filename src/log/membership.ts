@@ -375,6 +375,9 @@ export class Membership {
   }
 }
 
+/** The oldest and newest cluster version that this program can run (rules I). */
+export const CLUSTER_VERSIONS = [1, 3] as const;
+
 /** The first configuration of a cluster, in force from the start. */
 export const founded = (members: readonly Member[], version: number): KeptMembership => ({
   configuration: { epoch: 1, members, leaving: [], closing: [], version },

@@ -77,10 +77,9 @@ const newsOf = ({ durableLength, forced }: ReplicaState): number =>
 /** Whether a member is missing, or an operation waits for all members' heartbeats or for a timer. */
 function isAwaited(turn: ReplicaTurn): boolean {
   const { state, nowMs } = turn;
-  const { membership, label, peers, tuning, status } = state;
+  const { membership, label, peers, status } = state;
   if (status.value !== 'ACTIVE') return true;
   if (!isMember(state) || !label.isClaimed || !membership.isActivated) return true;
-  if (tuning.forced === 'off') return false;
   const primary = primaryHeard(turn);
   if (primary === null) return true;
   return [...peers.values()].some(({ name, link, heardAtMs, joins }) => {

@@ -11,8 +11,6 @@ export interface ReplicaTuning {
   readonly gossipIntervalMs: number;
   /** The least time between two gossip messages to a peer that asks for nothing, ms; 0: none. */
   readonly gossipPauseMs: number;
-  /** With `off`, no primary is elected and forced operations fail. This isolates the gossip layer. */
-  readonly forced: 'on' | 'off';
   /** How long results of forced operations are kept; the same at all replicas. @default 24 hours */
   readonly resultTtlMs: number;
   /** Held records beyond which a member that lacks them is retired (rule A13). @default `LIMITS.logRecords` */

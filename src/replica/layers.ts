@@ -302,7 +302,6 @@ function onOrderMessage(
   peer: MemberPeer,
   message: Exclude<ForcedMessage, { kind: 'forward' }>,
 ): void {
-  if (turn.state.tuning.forced === 'off') return;
   switch (message.kind) {
     case 'pre-vote':
       return onPreVote(turn, peer, message);

@@ -46,7 +46,6 @@ export const DEFAULT_TUNING: ReplicaTuning = {
   gossip: 'on',
   gossipIntervalMs: 1000,
   gossipPauseMs: 20,
-  forced: 'on',
   resultTtlMs: RESULT_TTL_MS,
   logLimit: LIMITS.logRecords,
   logBytesLimit: LIMITS.logBytes,

@@ -33,7 +33,7 @@ const action = fc.oneof(
 
 /** One update, and what the replicas did about it. */
 class Run {
-  readonly frontend = new TestFrontend({ isFounded: true, up: REPLICAS });
+  readonly frontend = new TestFrontend({ isConfigured: false, up: REPLICAS });
   readonly #up = new Set<number>(REPLICAS);
   readonly #disks = new Map<number, number>();
   /** Replicas that were sent it and have not answered. */

@@ -17,7 +17,7 @@ import {
 /** Replicas 1 to `up` are connected; 1 to `members` are the members of epoch 1. */
 function founded(members = 3, up = members): TestFrontend {
   const numbers = Array.from({ length: up }, (_, i) => i + 1);
-  const frontend = new TestFrontend({ isFounded: true, up: numbers });
+  const frontend = new TestFrontend({ isConfigured: false, up: numbers });
   frontend.configured(1, numbers.slice(0, members));
   return frontend;
 }
@@ -38,7 +38,7 @@ describe('a front end that knows no member yet', () => {
   };
   for (const [what, send] of Object.entries(begin)) {
     it(`keeps ${what} until a replica comes and tells who the members are`, () => {
-      const frontend = new TestFrontend({ isFounded: true, up: [] });
+      const frontend = new TestFrontend({ isConfigured: false, up: [] });
       expect(replies([...send(frontend), ...frontend.wait(2000)])).to.deep.equal([]);
       expect(sends(frontend.up(2), 'update')).to.deep.equal([]);
       const effects = frontend.configured(1, [1, 2, 3]);
@@ -48,7 +48,7 @@ describe('a front end that knows no member yet', () => {
   }
 
   it('says so when the time is up, and that an update certainly had no effect', () => {
-    const frontend = new TestFrontend({ isFounded: true, up: [] });
+    const frontend = new TestFrontend({ isConfigured: false, up: [] });
     frontend.update({ timeoutMs: 500 });
     const failed = reply(frontend.wait(600), 'failed');
     expect(failed).to.deep.include({ code: 'UNAVAILABLE', definite: true });
@@ -56,7 +56,7 @@ describe('a front end that knows no member yet', () => {
   });
 
   it('names the members that it cannot reach in their order', () => {
-    const frontend = new TestFrontend({ isFounded: true, up: [3] });
+    const frontend = new TestFrontend({ isConfigured: false, up: [3] });
     frontend.configured(1, [10, 3, 2]);
     frontend.query({ consistency: 'fresh', timeoutMs: 500 });
     const failed = reply(frontend.wait(600), 'failed');
@@ -64,7 +64,7 @@ describe('a front end that knows no member yet', () => {
   });
 
   it('takes more copies than it knows members', () => {
-    const frontend = new TestFrontend({ isFounded: true, up: [] });
+    const frontend = new TestFrontend({ isConfigured: false, up: [] });
     expect(replies(frontend.update({ minCopies: 2 }))).to.deep.equal([]);
   });
 });

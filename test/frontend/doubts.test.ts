@@ -54,8 +54,22 @@ describe('a replica that declined for the time being', () => {
 });
 
 describe('copies', () => {
-  it('of a disk that was lost since do not count', () => {
+  it('on a lost disk do not count, once its replacement is a member', () => {
     const frontend = new TestFrontend({ members: 2 });
+    frontend.update({ minCopies: 2 });
+    frontend.acknowledges(1);
+    frontend.down(1);
+    expect(asked(frontend.up(1, 'd2'), 'update'), 'not a member yet').to.deep.equal([]);
+    frontend.epoch = 2;
+    const effects = frontend.configured(2, [1, 2], ts({}), { 1: 'd2' });
+    expect(asked(effects, 'update')).to.deep.equal([1]);
+    expect(replies(frontend.acknowledges(2))).to.deep.equal([]);
+    const done = reply(frontend.acknowledges(1, { timestamp: ts({ 1: 9 }) }), 'updated');
+    expect(done.copies).to.equal(2);
+  });
+
+  it('on a lost disk do not count in a forming cluster', () => {
+    const frontend = new TestFrontend({ members: 2, isForming: true });
     frontend.update();
     frontend.acknowledges(1);
     frontend.hushed.add(2);

@@ -16,7 +16,7 @@ import {
 
 /** Of a founded cluster of three; its present epoch is `epoch`, its cut `cut`. */
 function founded(epoch = 2, cut: VectorTimestamp | null = VectorTimestamp.zero): TestFrontend {
-  const frontend = new TestFrontend({ isFounded: true });
+  const frontend = new TestFrontend({ isConfigured: false });
   frontend.epoch = epoch;
   frontend.configured(epoch, [1, 2, 3], cut);
   return frontend;

@@ -90,7 +90,7 @@ describe('routing at the front end', () => {
     expect(pairAt(frontend)).to.deep.equal([first, third]);
   });
 
-  it('takes all OVERLOADED for all ACTIVE', () => {
+  it('keeps its pair if every replica is OVERLOADED', () => {
     const frontend = new TestFrontend();
     const pair = pairAt(frontend);
     for (const number of [1, 2, 3]) frontend.status(number, 'OVERLOADED');

@@ -10,6 +10,7 @@ import type { FrontendEffect, FrontendEvent } from '../../src/frontend/events.js
 import { emptyState, type FrontendState } from '../../src/frontend/state.js';
 import { step } from '../../src/frontend/step.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
+import { CLUSTER_VERSIONS } from '../../src/log/membership.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { ForcedAnswered, ForcedStanding, Tip } from '../../src/wire/forced-messages.js';
@@ -141,18 +142,22 @@ export class TestFrontend {
   readonly #primaryAsHeard = new Map<number, NonNullable<ForcedStanding['primary']>>();
   #wakeAtMs = Number.POSITIVE_INFINITY;
 
-  /** All members are up unless `up` names fewer. In a founded cluster replicas have to tell who they are. */
+  /** The cluster is formed, and all its members are up unless `up` names fewer. */
   constructor(
     init: {
       readonly members?: number;
       readonly up?: readonly number[];
-      readonly isFounded?: boolean;
+      /** With false, no replica has sent a configuration yet. */
+      readonly isConfigured?: boolean;
+      /** The front end knows only the names of `--members` (rule C7). */
+      readonly isForming?: boolean;
     } = {},
   ) {
     const numbers = Array.from({ length: init.members ?? 3 }, (_, i) => i + 1);
-    const members = init.isFounded === true ? null : numbers.map(nameOf);
+    const members = init.isForming === true ? numbers.map(nameOf) : null;
     const self = { name: 'fe-1' as Name, members, firstRequestId: 100 };
     this.state = emptyState(self, { trace: false });
+    if (members === null && init.isConfigured !== false) this.configured(1, numbers);
     for (const number of init.up ?? numbers) this.up(number);
   }
 
@@ -191,7 +196,13 @@ export class TestFrontend {
       id: memberOf(number, disks[number]),
       address: `rm-${number}:7200`,
     }));
-    const configuration = { epoch, members, leaving: [], closing: [], version: 1 };
+    const configuration = {
+      epoch,
+      members,
+      leaving: [],
+      closing: [],
+      version: CLUSTER_VERSIONS[1],
+    };
     return this.step({ kind: 'configuration', configuration, cut });
   }
 

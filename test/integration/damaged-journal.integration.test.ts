@@ -104,7 +104,7 @@ describe('a replica whose journal was damaged while it was down', function () {
             ...{ address: '', boot: { number: 1, nonce: 'test' } },
             ...{ versions: [1, 1] as const, joins: null },
           },
-          { ...DEFAULT_TUNING, forced: 'off' },
+          DEFAULT_TUNING,
           { ...recovered, mustRecover: null },
           0,
           new SeededRandom(1),

@@ -48,8 +48,8 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/paper/exchange-rules.test.ts',
-      title: 'a starting replica is not counted until it covers what all others held',
+      file: 'test/replica/counted.test.ts',
+      title: 'durably holds what each member reported first',
     },
   },
   {
@@ -69,7 +69,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/counted.test.ts',
-      title: 'not while one member was not heard since the start',
+      title: 'only when it has heard every member',
     },
   },
   {

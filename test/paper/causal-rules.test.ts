@@ -5,7 +5,6 @@
 
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
 import {
   aliasOf,
   appended,
@@ -25,13 +24,13 @@ import {
 
 describe('A1 origins', () => {
   it('every start writes an entry of its own, so nothing is told twice with another meaning', () => {
-    const first = new TestReplica({ members: 1, start: 's1' });
+    const first = new TestReplica({ members: 1, start: 1 });
     first.frontend();
     first.update(body(1));
     first.durable();
     const second = new TestReplica({
       members: 1,
-      start: 's2',
+      start: 2,
       recovered: { records: first.records },
     });
     second.frontend();
@@ -226,11 +225,10 @@ describe('A5 executed table, A6 same id, two bodies', () => {
     one.update(body(1));
     one.durable();
     const again = new TestReplica({
-      start: 's2',
+      start: 2,
       recovered: {
         records: one.records,
         snapshot: {
-          ...EMPTY_SNAPSHOT,
           valueTimestamp: one.state.value.value(),
           executed: one.state.executed.entries(),
           latest: one.state.latest,

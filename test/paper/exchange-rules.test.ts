@@ -2,18 +2,13 @@
 
 import { expect } from 'chai';
 import type { Name, SessionId } from '../../src/base/ids.js';
-import { SeededRandom } from '../../src/base/random.js';
 import { LIMITS } from '../../src/base/limits.js';
-import { DEFAULT_TUNING, EMPTY_SNAPSHOT } from '../../src/replica/state.js';
-import { startReplica } from '../../src/replica/step.js';
-import { identityAmong } from '../../lab/cores/identities.js';
 import {
   appended,
   body,
   connectedReplica as replica,
   effectsOf,
   linksOf,
-  memberOf,
   origin,
   record,
   sends,
@@ -57,20 +52,6 @@ describe('A10 queries', () => {
     const later = one.gossip(2, [record('rm-2', 1)]);
     expect(effectsOf(later, 'read')).to.have.length(1);
     expect(sends(later, 'collected'), 'told once').to.deep.equal([]);
-  });
-
-  it('a starting replica is not counted until it covers what all others held', () => {
-    const one = new TestReplica();
-    one.frontend();
-    one.peer(2, ts({ 'rm-2': 1 }));
-    const basisOf = (): boolean | undefined => effectsOf(one.query(), 'read')[0]?.basis.counted;
-    expect(basisOf(), 'rm-3 was not heard').to.equal(false);
-    one.peer(3);
-    expect(basisOf(), 'rm-2:1 is missing').to.equal(false);
-    one.gossip(2, [record('rm-2', 1)]);
-    expect(basisOf(), 'rm-2:1 is not durable').to.equal(false);
-    one.durable();
-    expect(basisOf()).to.equal(true);
   });
 
   it('either form of the past will do: the record of a dead replica blocks nobody', () => {
@@ -222,21 +203,8 @@ describe('A15 bounds', () => {
 
 describe('recovery', () => {
   it('a snapshot above the log is a broken invariant', () => {
-    const name = 'rm-1' as Name;
-    const start = () =>
-      startReplica(
-        identityAmong([name], { name, memberId: memberOf(name), origin: origin(name) }),
-        DEFAULT_TUNING,
-        {
-          snapshot: { ...EMPTY_SNAPSHOT, valueTimestamp: ts({ 'rm-1': 1 }) },
-          records: [],
-          mustRecover: null,
-          transitions: [],
-          hasForgotten: false,
-        },
-        0,
-        new SeededRandom(1),
-      );
+    const snapshot = { valueTimestamp: ts({ 'rm-1': 1 }) };
+    const start = () => new TestReplica({ recovered: { snapshot } });
     expect(start).to.throw(/more than the log/);
   });
 });

@@ -8,8 +8,18 @@ import type { ReplicaEffect } from '../../src/replica/effects.js';
 import { laggards, logBytes } from '../../src/replica/gossip/collect.js';
 import { reflectedBy } from '../../src/replica/snapshots.js';
 import type { Heartbeat } from '../../src/wire/messages.js';
-import { GivenCluster } from '../../lab/cores/given-cluster.js';
-import { body, record, sends, sent, TestReplica, ts, updateOf, WALL_MS } from './support.js';
+import { FormedCluster } from '../../lab/cores/formed-cluster.js';
+import {
+  body,
+  connectedReplica,
+  record,
+  sends,
+  sent,
+  type TestReplica,
+  ts,
+  updateOf,
+  WALL_MS,
+} from './support.js';
 
 const args = { key: 'k', value: 'x'.repeat(100_000) };
 const BYTES = bytesOf(args);
@@ -17,15 +27,9 @@ const FULL_QUEUE = Math.ceil(LIMITS.queueBytes / BYTES);
 
 const large = (n: number): UpdateBody => body(n, { args });
 
-function connectedReplica(...init: ConstructorParameters<typeof TestReplica>): TestReplica {
-  const replica = new TestReplica(...init).peers();
-  replica.frontend();
-  return replica;
-}
-
 /** A replica whose log has reached twice its limit, with four updates. */
 function filled(): TestReplica {
-  const replica = connectedReplica({ founded: true, tuning: { logBytesLimit: 2 * BYTES } });
+  const replica = connectedReplica({ tuning: { logBytesLimit: 2 * BYTES } });
   for (let n = 1; n <= 4; n++) replica.update(large(n));
   replica.durable();
   replica.hears(2, ts({ 'rm-1': 4 }));
@@ -68,7 +72,7 @@ describe('the byte limit of the logs (A13)', () => {
     };
     const withRoom = heartbeatOf();
     full.gossip(2, [record('rm-2', 1, large(5)), record('rm-2', 2, large(6))]);
-    const peer = connectedReplica({ founded: true });
+    const peer = connectedReplica();
     peer.message(12, heartbeatOf());
     expect(sent(peer.update(body(1)), 'declined').message).to.contain('the log of rm-2 is full');
     peer.message(12, withRoom);
@@ -86,7 +90,7 @@ describe('the byte limit of the logs (A13)', () => {
 
   for (const tuning of [{ logLimit: 3 }, { logBytesLimit: 3 * bytesOf({ amount: 1 }) }]) {
     it(`bounds the forced log by ${Object.keys(tuning).join()}`, () => {
-      const cluster = new GivenCluster({ tuning });
+      const cluster = new FormedCluster({ tuning });
       const primary = cluster.elect();
       for (let n = 1; n <= 6; n++) cluster.ask(primary, { n });
       cluster.run(100);
@@ -136,7 +140,7 @@ describe('an update over the quota (A18)', () => {
 describe('the byte limit of queues', () => {
   for (const ordering of ['causal', 'forced'] as const) {
     it(`bounds waiting ${ordering} updates, until their time is up`, () => {
-      const replica = connectedReplica({ tuning: { forced: 'on' } });
+      const replica = connectedReplica();
       const declinesOf = (n: number): string[] => {
         const request = updateOf(large(n), { requestId: n, prev: ts({ 'rm-2': 1 }) });
         const update = { link: 1, request, body: large(n), ordering, wallMs: WALL_MS };

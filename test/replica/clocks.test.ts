@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { aheadOfMedian, clockAheadMs } from '../../src/replica/gossip/clocks.js';
-import { GivenCluster } from '../../lab/cores/given-cluster.js';
+import { FormedCluster } from '../../lab/cores/formed-cluster.js';
 
 describe('the median of the clocks', () => {
   it('is that of the middle one, or between the middle two', () => {
@@ -30,17 +30,10 @@ describe('the median of the clocks', () => {
 
 describe('a replica whose clock is wrong', () => {
   it('knows it from the heartbeats of the others, and they know that theirs are right', () => {
-    const cluster = new GivenCluster({ members: 3 });
-    const wallMs = 1_700_000_000_000;
-    const clocks = { 'rm-1': 0, 'rm-2': 45_000, 'rm-3': 0 };
-    for (const { state } of cluster.nodes) {
-      expect(state === null ? undefined : clockAheadMs(state)).to.equal(null);
-    }
-    for (const [name, ahead] of Object.entries(clocks)) {
-      const clock = { kind: 'clock', wallMs: wallMs + cluster.time.nowMs + ahead } as const;
-      cluster.step(cluster.node(name), clock);
-    }
-    cluster.run(1000);
+    const cluster = new FormedCluster({ members: 3 });
+    expect(clockAheadMs(cluster.core('rm-2'))).to.equal(null);
+    cluster.clocksAheadMs.set('rm-2', 45_000);
+    cluster.run(3000);
     expect(clockAheadMs(cluster.core('rm-2'))).to.be.within(44_900, 45_100);
     for (const name of ['rm-1', 'rm-3']) {
       expect(clockAheadMs(cluster.core(name)), name).to.be.within(-100, 100);

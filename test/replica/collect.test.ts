@@ -33,7 +33,7 @@ function bothHear(replica: TestReplica, counts: Readonly<Record<string, number>>
 
 /** rm-1 with updates 1 to `count` of its own, durable and executed. */
 function replicaWith(count: number): TestReplica {
-  const replica = connectedReplica({ founded: true });
+  const replica = connectedReplica();
   for (let n = 1; n <= count; n++) replica.update(body(n));
   replica.durable();
   return replica;
@@ -61,7 +61,7 @@ describe('collecting the update log (A13)', () => {
   });
 
   it('takes a member of which nothing is known since this start for one that holds nothing', () => {
-    const replica = new TestReplica({ founded: true });
+    const replica = new TestReplica();
     replica.frontend();
     replica.update(body(1));
     replica.durable();
@@ -77,7 +77,7 @@ describe('collecting the update log (A13)', () => {
     const replica = replicaWith(1);
     replica.hears(2, ts({ 'rm-1': 1 }));
     replica.hears(3, ts({ 'rm-1': 1 }));
-    replica.peer(2, ts({}), { link: 22, start: 's2', disk: 'd2' });
+    replica.peer(2, ts({}), { link: 22, start: 2, disk: 'd2' });
     save(replica);
     expect(replica.state.log.base).to.equal(0);
   });
@@ -108,7 +108,7 @@ describe('collecting the update log (A13)', () => {
   });
 
   it('needs only its snapshot where it is alone', () => {
-    const replica = new TestReplica({ members: 1, founded: true });
+    const replica = new TestReplica({ members: 1 });
     replica.frontend();
     replica.update(body(1));
     replica.durable();
@@ -142,7 +142,7 @@ describe('collecting the update log (A13)', () => {
       ).records.map(({ seq }) => seq);
     expect(fetch(3)).to.deep.equal([3]);
     expect(fetch(2), 'with a gap before it, it could not be stored').to.deep.equal([]);
-    const effects = replica.peer(2, ts({}), { link: 22, start: 's2', disk: 'd2' });
+    const effects = replica.peer(2, ts({}), { link: 22, start: 2, disk: 'd2' });
     const records = sends(effects, 'gossip').flatMap((gossip) => gossip.records);
     expect(records.map(({ seq }) => seq)).to.deep.equal([3]);
   });
@@ -166,7 +166,7 @@ describe('collecting the update log (A13)', () => {
   });
 
   it('retires nobody who was heard of lately, then names who keeps the log too long', () => {
-    const replica = new TestReplica({ founded: true, tuning: { logLimit: 2 } }).peers();
+    const replica = new TestReplica({ tuning: { logLimit: 2 } }).peers();
     replica.frontend();
     for (let n = 1; n <= 3; n++) replica.update(body(n));
     replica.durable();
@@ -185,7 +185,7 @@ describe('collecting the update log (A13)', () => {
   });
 
   it('takes no new update once it holds twice the limit, but knows those that it has', () => {
-    const replica = new TestReplica({ founded: true, tuning: { logLimit: 2 } }).peers();
+    const replica = new TestReplica({ tuning: { logLimit: 2 } }).peers();
     replica.frontend();
     for (let n = 1; n <= 4; n++) replica.update(body(n));
     replica.durable();
@@ -204,7 +204,7 @@ describe('collecting the update log (A13)', () => {
   });
 
   it('keeps every record while the cluster is forming, and names the remedy', () => {
-    const replica = new TestReplica({ tuning: { logLimit: 2 } }).peers();
+    const replica = new TestReplica({ isForming: true, tuning: { logLimit: 2 } }).peers();
     replica.frontend();
     for (let n = 1; n <= 4; n++) replica.update(body(n));
     replica.durable();
@@ -237,7 +237,7 @@ describe('a snapshot of a log that was collected (A14)', () => {
     const snapshot = snapshotOf(replica.state);
     expect(snapshot.log.base).to.equal(1);
     const records = [aliasOf(record('rm-2', 1, body(1)))];
-    const again = new TestReplica({ founded: true, start: 's2', recovered: { snapshot, records } });
+    const again = new TestReplica({ start: 2, recovered: { snapshot, records } });
     expect(applied(again.startEffects)).to.deep.equal([]);
     expect(again.state.log.length).to.equal(2);
     expect(again.state.log.at(1).body).to.deep.equal(body(1));
@@ -250,7 +250,7 @@ describe('a snapshot of a log that was collected (A14)', () => {
     const replica = replicaWith(2);
     const snapshot = { ...snapshotForJoiner(replica.state), forced: null };
     expect(snapshot.log.base).to.equal(0);
-    const other = new TestReplica({ founded: true, name: 'rm-3', recovered: { snapshot } });
+    const other = new TestReplica({ name: 'rm-3', recovered: { snapshot } });
     other.peer(2);
     const effects = other.gossip(2, [aliasOf(record('rm-2', 1, body(2)))], ts({ 'rm-2': 1 }));
     expect(appended(effects), 'its disk has the body in the snapshot').to.deep.equal(["rm-2:1'"]);
@@ -296,7 +296,7 @@ describe('the floor and the horizon (A8)', () => {
     replica.message(10 + number, heartbeat(floorMs, counts));
 
   it('is promised durably before it is told, once a minute at most, and follows no jump of the clock', () => {
-    const replica = connectedReplica({ founded: true });
+    const replica = connectedReplica();
     const floors = (wallMs: number) =>
       effectsOf(clock(replica, wallMs), 'persist').map(({ transition }) => transition.floorMs);
     expect(floors(NOW_MS)).to.deep.equal([NOW_MS - TTL_MS]);
@@ -314,7 +314,7 @@ describe('the floor and the horizon (A8)', () => {
   });
 
   it('leaves out own records that are not durable', () => {
-    const replica = connectedReplica({ founded: true });
+    const replica = connectedReplica();
     replica.update(body(1));
     const [effect] = effectsOf(clock(replica, NOW_MS), 'persist');
     expect(effect?.transition.floorMs).to.equal(WALL_MS);
@@ -351,13 +351,13 @@ describe('the floor and the horizon (A8)', () => {
   });
 
   it('counts a floor once all is here that its member had made by then', () => {
-    const replica = connectedReplica({ founded: true });
+    const replica = connectedReplica();
     tell(replica, 2, WALL_MS, { 'rm-2': 1 });
     expect(replica.state.peers.get('rm-2' as never)?.floorMs).to.equal(0);
     replica.gossip(2, [record('rm-2', 1)]);
     tell(replica, 2, WALL_MS, { 'rm-2': 1 });
     expect(replica.state.peers.get('rm-2' as never)?.floorMs).to.equal(WALL_MS);
-    replica.peer(2, ts({}), { link: 22, start: 's2', disk: 'd2' });
+    replica.peer(2, ts({}), { link: 22, start: 2, disk: 'd2' });
     expect(
       replica.state.peers.get('rm-2' as never)?.floorMs,
       'another disk has promised nothing',
@@ -365,7 +365,7 @@ describe('the floor and the horizon (A8)', () => {
   });
 
   it('counts a floor that came ahead of its records once they are here, whatever is told meanwhile', () => {
-    const replica = connectedReplica({ founded: true });
+    const replica = connectedReplica();
     const floor = () => replica.state.peers.get('rm-2' as never)?.floorMs;
     tell(replica, 2, WALL_MS, { 'rm-2': 1 });
     for (let seq = 1; seq <= 3; seq++) {
@@ -373,14 +373,14 @@ describe('the floor and the horizon (A8)', () => {
       tell(replica, 2, WALL_MS + seq, { 'rm-2': seq + 1 });
       expect(floor()).to.equal(WALL_MS + seq - 1);
     }
-    replica.peer(2, ts({}), { link: 22, start: 's2', disk: 'd2' });
+    replica.peer(2, ts({}), { link: 22, start: 2, disk: 'd2' });
     replica.gossip(3, [record('rm-2', 4)]);
     replica.message(22, heartbeat(0, {}));
     expect(floor(), 'what another disk had promised').to.equal(0);
   });
 
   it('counts a floor that is covered though an earlier one names what never comes', () => {
-    const replica = connectedReplica({ founded: true });
+    const replica = connectedReplica();
     tell(replica, 2, WALL_MS, { 'rm-9': 1 });
     tell(replica, 2, WALL_MS + 1, {});
     expect(replica.state.peers.get('rm-2' as never)?.floorMs).to.equal(WALL_MS + 1);

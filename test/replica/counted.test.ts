@@ -1,55 +1,61 @@
 import { expect } from 'chai';
 import { effectsOf, record, TestReplica, ts } from './support.js';
 
-describe('when a replica is counted for fresh queries (A10)', () => {
-  const isCounted = (replica: TestReplica): boolean =>
-    effectsOf(replica.query(), 'read')[0]?.basis.counted === true;
+const isInSync = (replica: TestReplica): boolean =>
+  effectsOf(replica.query(), 'read')[0]?.basis.counted === true;
 
-  it('an only member is, from its start', () => {
-    expect(isCounted(new TestReplica({ members: 1 }))).to.equal(true);
+describe('a replica is in sync for fresh queries (A10)', () => {
+  it('at once if it is the only member', () => {
+    expect(isInSync(new TestReplica({ members: 1, start: 2 }))).to.equal(true);
   });
 
-  it('not while one member was not heard since the start, however long', () => {
-    const replica = new TestReplica({ members: 5 });
+  it('at its first start as soon as that start is granted', () => {
+    const replica = new TestReplica({ members: 2 });
+    expect(isInSync(replica)).to.equal(false);
+    replica.peer(2, ts({ 'rm-2': 7 }));
+    expect(isInSync(replica)).to.equal(true);
+  });
+
+  it('after a restart only when it has heard every member', () => {
+    const replica = new TestReplica({ members: 5, start: 2 });
     for (const number of [2, 3, 4]) replica.peer(number);
     replica.wait(60_000);
-    expect(isCounted(replica)).to.equal(false);
+    expect(isInSync(replica)).to.equal(false);
     replica.peer(5);
-    expect(isCounted(replica)).to.equal(true);
+    expect(isInSync(replica)).to.equal(true);
   });
 
-  it('when it durably holds all that each said first, whatever they have by then', () => {
-    const replica = new TestReplica({ members: 2 });
+  it('when it durably holds what each member reported first', () => {
+    const replica = new TestReplica({ members: 2, start: 2 });
     replica.peer(2, ts({ 'rm-2': 2 }));
     replica.hears(2, ts({ 'rm-2': 9 }));
+    expect(isInSync(replica), 'records are missing').to.equal(false);
     replica.gossip(2, [record('rm-2', 1), record('rm-2', 2)]);
-    expect(isCounted(replica), 'not on the disk').to.equal(false);
+    expect(isInSync(replica), 'records are not durable').to.equal(false);
     replica.durable();
-    expect(isCounted(replica)).to.equal(true);
+    expect(isInSync(replica)).to.equal(true);
   });
 
-  it('it goes on being counted when members go and come', () => {
-    const replica = new TestReplica().peers();
+  it('also while members disconnect and return', () => {
+    const replica = new TestReplica({ start: 2 }).peers();
     replica.down(12);
     replica.down(13);
-    expect(isCounted(replica)).to.equal(true);
+    expect(isInSync(replica)).to.equal(true);
     replica.peer(2, ts({ 'rm-2': 5 }), { link: 22 });
-    expect(isCounted(replica)).to.equal(true);
+    expect(isInSync(replica)).to.equal(true);
   });
 
-  it('what a member said does not count any more when its disk was lost since', () => {
-    const replica = new TestReplica({ members: 2 });
-    replica.peer(2, ts({ 'rm-2': 7 }));
-    replica.down(12);
-    expect(isCounted(replica)).to.equal(false);
-    replica.peer(2, ts({}), { link: 22, disk: 'd2' });
-    expect(isCounted(replica), 'nobody has those records: waiting would never end').to.equal(true);
-  });
-
-  it('a member that only started again is still held to what it said first', () => {
-    const replica = new TestReplica({ members: 2 });
-    replica.peer(2, ts({ 'rm-2': 7 }));
-    replica.peer(2, ts({}), { link: 22, start: 's2' });
-    expect(isCounted(replica)).to.equal(false);
-  });
+  for (const [disk, what] of [
+    ['d1', 'only with the records that a member reported before its restart'],
+    ['d2', 'without the records of a lost disk'],
+  ] as const) {
+    it(`in a forming cluster ${what}`, () => {
+      const recovered = { transitions: [{ mayVote: true }] };
+      const replica = new TestReplica({ members: 2, isForming: true, recovered });
+      replica.peer(2, ts({ 'rm-2': 7 }));
+      replica.down(12);
+      replica.peer(2, ts({}), { link: 22, start: 2, disk });
+      expect(isInSync(replica)).to.equal(disk === 'd2');
+    });
+  }
 });

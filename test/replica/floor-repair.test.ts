@@ -1,22 +1,8 @@
 /** A floor that is ahead of the time goes back, but never below what a member may have forgotten (rule A8). */
 
 import { expect } from 'chai';
-import { counterpartOf } from '../../lab/cores/identities.js';
-import type { Name } from '../../src/base/ids.js';
-import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
-import {
-  body,
-  effectsOf,
-  memberOf,
-  origin,
-  record,
-  sends,
-  sent,
-  TestReplica,
-  ts,
-  WALL_MS,
-} from './support.js';
+import { body, effectsOf, record, sends, sent, TestReplica, ts, WALL_MS } from './support.js';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
@@ -27,19 +13,20 @@ const stampAt = (physicalMs: number) => ({ physicalMs, logical: 0 });
 const floorOf = ({ state }: TestReplica): number => state.forced.log.floorMs;
 
 /** Starts with this floor, and with no memory of the sessions that wrote up to `WALL_MS`. */
-function replicaWithFloor(members: number, floorMs: number, wallMs: number = NOW_MS): TestReplica {
-  const snapshot = { ...EMPTY_SNAPSHOT, latest: stampAt(WALL_MS) };
-  const replica = new TestReplica({ members, recovered: { snapshot, transitions: [{ floorMs }] } });
+function replicaWithFloor(
+  members: number,
+  floorMs: number,
+  { wallMs = NOW_MS, ...init }: { wallMs?: number; version?: number } = {},
+): TestReplica {
+  const snapshot = { latest: stampAt(WALL_MS) };
+  const replica = new TestReplica({
+    ...init,
+    members,
+    recovered: { snapshot, transitions: [{ floorMs }] },
+  });
   replica.frontend();
   replica.step({ kind: 'clock', wallMs });
   return replica;
-}
-
-function connect(replica: TestReplica, number: number, version: number = 3): void {
-  const name = `rm-${number}` as Name;
-  const who = { name, memberId: memberOf(name), origin: origin(name) };
-  const counterpart = { ...counterpartOf(who, ts({})), versions: [1, version] as const };
-  replica.step({ kind: 'link-up', link: 10 + number, counterpart });
 }
 
 const hear = (replica: TestReplica, number: number, floorMs: number, counts = {}) =>
@@ -66,22 +53,22 @@ describe('a floor that is ahead (A8)', () => {
   it('goes back to the floor of a sound member, which hears of that at once', () => {
     const replica = replicaWithFloor(2, SPOILED_MS);
     expect(sent(replica.update(body(1)), 'declined').message).to.include('a clock is or was wrong');
-    connect(replica, 2);
+    replica.peer(2);
     const heartbeats = sends(hear(replica, 2, NOW_MS - DAY_MS), 'heartbeat');
     expect(heartbeats.at(-1)?.floorMs).to.equal(NOW_MS - DAY_MS);
     expect(sends(replica.update(body(1)), 'declined')).to.deep.equal([]);
   });
 
   it('stays while a member runs a version that relies on it', () => {
-    const replica = replicaWithFloor(2, SPOILED_MS);
-    connect(replica, 2, 2);
+    const replica = replicaWithFloor(2, SPOILED_MS, { version: 2 });
+    replica.peer(2, ts({}), { versions: [1, 2] });
     hear(replica, 2, NOW_MS - DAY_MS);
     expect(floorOf(replica)).to.equal(SPOILED_MS);
   });
 
   it('at all members goes back only above all that they hold', () => {
     const replica = replicaWithFloor(3, SPOILED_MS);
-    for (const number of [2, 3]) connect(replica, number);
+    for (const number of [2, 3]) replica.peer(number);
     hear(replica, 2, SPOILED_MS);
     expect(floorOf(replica), 'rm-3 is not heard').to.equal(SPOILED_MS);
     hear(replica, 3, SPOILED_MS, { 'rm-3': 1 });
@@ -102,7 +89,7 @@ describe('a floor that is ahead (A8)', () => {
   });
 
   it('of a clock that is behind the data too: front ends get a stamp that is accepted', () => {
-    const replica = replicaWithFloor(1, WALL_MS + 5 * DAY_MS, WALL_MS - 2 * DAY_MS);
+    const replica = replicaWithFloor(1, WALL_MS + 5 * DAY_MS, { wallMs: WALL_MS - 2 * DAY_MS });
     const { latest } = sent(replica.frontend(2, { stamps: true }), 'applied');
     replica.update(body(1, { stamp: { ...latest, logical: 1 } }));
     sent(replica.durable(), 'acknowledged');
@@ -110,7 +97,7 @@ describe('a floor that is ahead (A8)', () => {
 
   it('of a peer counts only as far as the time has come, since the peer may take it back', () => {
     const replica = replicaWithFloor(2, NOW_MS - DAY_MS);
-    connect(replica, 2);
+    replica.peer(2);
     hear(replica, 2, SPOILED_MS);
     replica.down(12);
     replica.nowMs += DAY_MS;
@@ -129,7 +116,7 @@ describe('a floor that is ahead (A8)', () => {
 describe('a floor after a long downtime (A8)', () => {
   it('catches up once the clock has held for an hour', () => {
     const laterMs = WALL_MS + 30 * DAY_MS;
-    const replica = replicaWithFloor(1, WALL_MS - DAY_MS, laterMs);
+    const replica = replicaWithFloor(1, WALL_MS - DAY_MS, { wallMs: laterMs });
     expect(floorOf(replica)).to.equal(WALL_MS - DAY_MS);
     replica.nowMs += HOUR_MS;
     replica.step({ kind: 'clock', wallMs: laterMs + HOUR_MS });

@@ -24,7 +24,6 @@ const VIEW_1: ForcedTransition = {
 function candidate(): TestReplica {
   const replica = new TestReplica({
     members: 5,
-    tuning: { forced: 'on' },
     recovered: { transitions: [VIEW_1] },
   }).peers();
   const [asked] = sends(replica.wait(2000), 'pre-vote');

@@ -7,17 +7,17 @@ import type { UpdateBody } from '../../src/log/record.js';
 import { weightOf } from '../../src/log/update-log.js';
 import { encodeFrames } from '../../src/wire/codec.js';
 import type { ReplicaToReplica } from '../../src/wire/messages.js';
-import { GivenCluster } from '../../lab/cores/given-cluster.js';
+import { FormedCluster } from '../../lab/cores/formed-cluster.js';
 import { FRONTEND_LINK } from '../../lab/cores/network.js';
 import { requestOf, WALL_MS } from '../../lab/cores/requests.js';
-import { allExecuted, othersThan } from './forced-shapes.js';
+import { allExecuted, othersThan } from './cluster-support.js';
 import { ts } from './support.js';
 
 /** What nobody has: whoever depends on it waits until its deadline. */
 const MISSING = ts({ 'rm-9': 5 });
 
 /** Ticks come and go, and all that waits is looked at again: so many have been answered, no more. */
-function expectAnswered(cluster: GivenCluster, count: number): void {
+function expectAnswered(cluster: FormedCluster, count: number): void {
   expect(cluster.answers.size).to.equal(count);
   cluster.run(400);
   expect(cluster.answers.size, 'after some ticks').to.equal(count);
@@ -25,9 +25,9 @@ function expectAnswered(cluster: GivenCluster, count: number): void {
 
 describe('forced updates that a replica was asked for', () => {
   /** A replica that reaches nobody: it passes nothing on. */
-  function alone(): GivenCluster {
-    const cluster = new GivenCluster({ down: true, tuning: { trace: false } });
-    cluster.start('rm-1');
+  function alone(): FormedCluster {
+    const cluster = new FormedCluster({ tuning: { trace: false } });
+    cluster.links.isolate('rm-1');
     return cluster;
   }
 
@@ -58,7 +58,7 @@ describe('forced updates that a replica was asked for', () => {
 describe('forced updates that wait at a primary for what they depend on', () => {
   /** A primary at which `count` updates wait. */
   function waiting(count: number) {
-    const cluster = new GivenCluster({ tuning: { trace: false } });
+    const cluster = new FormedCluster({ tuning: { trace: false } });
     const primary = cluster.elect();
     for (let n = 1; n <= count; n++) {
       cluster.ask(primary, { session: 'session-2', n, prev: MISSING });
@@ -92,10 +92,10 @@ describe('forced updates that wait at a primary for what they depend on', () => 
 
 /** Updates of a certain weight, one after the other, at one core. */
 class Heavy {
-  readonly #cluster: GivenCluster;
+  readonly #cluster: FormedCluster;
   #n = 0;
 
-  constructor(cluster: GivenCluster) {
+  constructor(cluster: FormedCluster) {
     this.#cluster = cluster;
   }
 
@@ -126,7 +126,7 @@ function padded(body: UpdateBody, bytes: number): UpdateBody {
 describe('forced updates that are ordered and not committed', () => {
   /** A cluster whose primary commits nothing until it is let go. */
   function holding(members = 3) {
-    const cluster = new GivenCluster({ members, tuning: { trace: false } });
+    const cluster = new FormedCluster({ members, tuning: { trace: false } });
     const primary = cluster.elect();
     cluster.until('the first view is told', () => allExecuted(cluster));
     const backups = othersThan(cluster, primary);

@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import { GivenCluster } from '../../lab/cores/given-cluster.js';
+import { FormedCluster } from '../../lab/cores/formed-cluster.js';
 import { ts } from './support.js';
 
 const MISSING = ts({ 'rm-9': 5 });
 
 describe('forced updates that wait at a primary, with two forms of their past', () => {
   it('count once each, and no tick turns one away', () => {
-    const cluster = new GivenCluster({ tuning: { trace: false } });
+    const cluster = new FormedCluster({ tuning: { trace: false } });
     const primary = cluster.elect();
     const alternative = ts({ 'rm-8': 5 });
     for (let n = 1; n <= LIMITS.parkedForced; n++) {
@@ -19,7 +19,7 @@ describe('forced updates that wait at a primary, with two forms of their past', 
     expect(cluster.answers.size, 'after some ticks').to.equal(0);
   });
   it('an accepted one is not turned away by a tick', () => {
-    const cluster = new GivenCluster({ tuning: { trace: false } });
+    const cluster = new FormedCluster({ tuning: { trace: false } });
     const primary = cluster.elect();
     const alternative = ts({ 'rm-8': 5 });
     for (let n = 1; n < LIMITS.parkedForced; n++)

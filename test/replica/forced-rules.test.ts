@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
 import { LIMITS } from '../../src/base/limits.js';
-import { GivenCluster } from '../../lab/cores/given-cluster.js';
+import { FormedCluster } from '../../lab/cores/formed-cluster.js';
 import { placeOf, WALL_MS } from '../../lab/cores/requests.js';
-import { allExecuted, othersThan } from './forced-shapes.js';
+import { allExecuted, othersThan } from './cluster-support.js';
 import { ts } from './support.js';
 
 describe('the normal case of forced updates (B)', () => {
   it('orders, commits, executes everywhere, and answers with the result', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const primary = cluster.elect();
     const answer = cluster.answer(cluster.ask(primary, { amount: 5 }), 'forced-answered');
     expect(answer.outcome).to.deep.equal({ kind: 'value', value: 15 });
@@ -18,14 +18,14 @@ describe('the normal case of forced updates (B)', () => {
   });
 
   it('a replica that is not the primary passes a request on, and answers', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const [backup] = othersThan(cluster, cluster.elect());
     const answer = cluster.answer(cluster.ask(backup as Name, { amount: 2 }), 'forced-answered');
     expect(answer.outcome).to.deep.equal({ kind: 'value', value: 12 });
   });
 
   it('a bridge passes a request on to a primary that its sender does not hear', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const primary = cluster.elect();
     const [bridge, far] = othersThan(cluster, primary) as [Name, Name];
     cluster.links.only([
@@ -39,7 +39,7 @@ describe('the normal case of forced updates (B)', () => {
   });
 
   it('gives a retry elsewhere the same result, a refusal too, and executes it once', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const primary = cluster.elect();
     const first = cluster.answer(
       cluster.ask(primary, { operation: 'take', amount: 50 }),
@@ -57,7 +57,7 @@ describe('the normal case of forced updates (B)', () => {
   });
 
   it('says only that it was done once the client has freed the result', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const primary = cluster.elect();
     cluster.answer(cluster.ask(primary), 'forced-answered');
     cluster.answer(cluster.ask(primary, { n: 2, answered: 1 }), 'forced-answered');
@@ -66,7 +66,7 @@ describe('the normal case of forced updates (B)', () => {
   });
 
   it('refuses another body under the same number', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const primary = cluster.elect();
     cluster.answer(cluster.ask(primary, { amount: 1 }), 'forced-answered');
     const lie = cluster.answer(cluster.ask(primary, { amount: 2 }), 'declined');
@@ -74,7 +74,7 @@ describe('the normal case of forced updates (B)', () => {
   });
 
   it('lets a request whose past is missing wait alone, and names what it lacks (I19)', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const primary = cluster.elect();
     const prev = ts({ 'rm-9': 5 });
     const stuck = cluster.ask(primary, { session: 'session-2', prev, timeoutMs: 2000 });
@@ -82,11 +82,11 @@ describe('the normal case of forced updates (B)', () => {
     const declined = cluster.answer(stuck, 'declined');
     expect(declined.code).to.equal('TIMEOUT');
     expect(declined.message).to.contain('rm-9:1..5');
-    expect(cluster.watch.order.join()).not.to.contain('session-2');
+    expect(cluster.audit.order.join()).not.to.contain('session-2');
   });
 
   it('a backup fetches the past of an entry before it takes it (F1)', () => {
-    const cluster = new GivenCluster({ tuning: { gossip: 'off' } });
+    const cluster = new FormedCluster({ tuning: { gossip: 'off' } });
     const primary = cluster.elect();
     const past = cluster.ask(primary, { session: 'session-2', operation: 'set' });
     const { timestamp } = cluster.answer(past, 'acknowledged');
@@ -98,7 +98,7 @@ describe('the normal case of forced updates (B)', () => {
   });
 
   it('refuses a stamp ahead of its clock before it is ordered', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const primary = cluster.elect();
     const stampMs = WALL_MS + cluster.time.nowMs + LIMITS.stampAheadMs + 5000;
     const declined = cluster.answer(cluster.ask(primary, { stampMs }), 'declined');
@@ -107,19 +107,19 @@ describe('the normal case of forced updates (B)', () => {
   });
 
   it('answers EXPIRED to what is too old, and orders nothing', () => {
-    const cluster = new GivenCluster({ tuning: { resultTtlMs: 10_000 } });
+    const cluster = new FormedCluster({ tuning: { resultTtlMs: 10_000 } });
     const primary = cluster.elect();
     cluster.answer(cluster.ask(primary), 'forced-answered');
-    const before = cluster.watch.committed;
+    const before = cluster.audit.committed;
     const stampMs = WALL_MS + cluster.time.nowMs - 20_000;
     const old = cluster.ask(primary, { session: 'session-2', stampMs });
     expect(cluster.answer(old, 'forced-answered').outcome).to.deep.equal({ kind: 'expired' });
     cluster.run(1000);
-    expect(cluster.watch.committed).to.equal(before);
+    expect(cluster.audit.committed).to.equal(before);
   });
 
   it('orders no more than fits into one message before some of it is committed', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const primary = cluster.elect();
     const count = LIMITS.uncommittedEntries + 20;
     const { log } = cluster.core(primary).forced;
@@ -131,7 +131,7 @@ describe('the normal case of forced updates (B)', () => {
   });
 
   it('works alone (N=1)', () => {
-    const cluster = new GivenCluster({ members: 1 });
+    const cluster = new FormedCluster({ members: 1 });
     const primary = cluster.elect(2000);
     expect(cluster.answer(cluster.ask(primary), 'forced-answered').copies).to.equal(1);
   });
@@ -139,7 +139,7 @@ describe('the normal case of forced updates (B)', () => {
 
 describe('fresh queries and the forced log (B)', () => {
   it('an answer waits for the entry that a tip names', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const primary = cluster.elect();
     const [backup] = othersThan(cluster, primary) as [Name];
     cluster.slow.set(`${primary}>${backup}`, 300);
@@ -152,7 +152,7 @@ describe('fresh queries and the forced log (B)', () => {
   });
 
   it('or for the first entry of a later view, where the entry was discarded', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const first = cluster.elect();
     cluster.links.isolate(first);
     cluster.ask(first, { timeoutMs: 100 });
@@ -167,7 +167,7 @@ describe('fresh queries and the forced log (B)', () => {
   });
 
   it('one that cannot be known ends as TIMEOUT', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const first = cluster.elect();
     const [backup] = othersThan(cluster, first) as [Name];
     const { view } = cluster.answer(cluster.query(first), 'answer').tip;

@@ -1,14 +1,14 @@
 import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
-import { GivenCluster } from '../../lab/cores/given-cluster.js';
-import { allExecuted, othersThan, pairsOf } from './forced-shapes.js';
+import { FormedCluster } from '../../lab/cores/formed-cluster.js';
+import { allExecuted, othersThan, pairsOf } from './cluster-support.js';
 
-const viewOf = (cluster: GivenCluster, name: string): number =>
+const viewOf = (cluster: FormedCluster, name: string): number =>
   cluster.core(name).forced.log.view.n;
 
 describe('views and their primaries (B)', () => {
   it('a new primary has what was committed, and what a majority held', () => {
-    const cluster = new GivenCluster({ members: 3 });
+    const cluster = new FormedCluster({ members: 3 });
     const first = cluster.elect();
     cluster.answer(cluster.ask(first), 'forced-answered');
     cluster.ask(first, { n: 2 });
@@ -19,8 +19,8 @@ describe('views and their primaries (B)', () => {
     cluster.crash(first);
     const second = cluster.elect();
     expect(second).not.to.equal(first);
-    expect(cluster.watch.order[1]).to.contain('session-1:1:');
-    expect(cluster.watch.order[2]).to.contain('session-1:2:');
+    expect(cluster.audit.order[1]).to.contain('session-1:1:');
+    expect(cluster.audit.order[2]).to.contain('session-1:2:');
     expect(cluster.answer(cluster.ask(second, { n: 2 }), 'forced-answered').outcome.kind).to.equal(
       'value',
     );
@@ -28,7 +28,7 @@ describe('views and their primaries (B)', () => {
   });
 
   it('what only the old primary held is replaced, and the retry is executed once', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const first = cluster.elect();
     cluster.links.isolate(first);
     const lost = cluster.ask(first, { amount: 3, timeoutMs: 60_000 });
@@ -45,7 +45,7 @@ describe('views and their primaries (B)', () => {
   });
 
   it('a primary without a majority answers nothing, and steps down', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const first = cluster.elect();
     cluster.links.isolate(first);
     const request = cluster.ask(first, { timeoutMs: 10_000 });
@@ -58,7 +58,7 @@ describe('views and their primaries (B)', () => {
   });
 
   it('nobody who comes back disturbs a primary that works', () => {
-    const cluster = new GivenCluster({ members: 5 });
+    const cluster = new FormedCluster({ members: 5 });
     const primary = cluster.elect();
     const [away] = othersThan(cluster, primary) as [Name];
     cluster.links.isolate(away);
@@ -71,7 +71,7 @@ describe('views and their primaries (B)', () => {
   });
 
   it('one who hears the primary by way of a bridge only disturbs nobody either', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const primary = cluster.elect();
     const [bridge, far] = othersThan(cluster, primary) as [Name, Name];
     cluster.links.only([
@@ -85,14 +85,14 @@ describe('views and their primaries (B)', () => {
   });
 
   it('a primary that can send and not receive steps down', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const first = cluster.elect();
     for (const name of othersThan(cluster, first)) cluster.network.block(name, first);
     cluster.until('another primary', () => cluster.primary !== first && cluster.primary !== null);
   });
 
   it('who can send and not receive changes nothing', () => {
-    const cluster = new GivenCluster({ members: 3 });
+    const cluster = new FormedCluster({ members: 3 });
     const primary = cluster.elect();
     const [deaf] = othersThan(cluster, primary) as [Name];
     for (const name of othersThan(cluster, deaf)) cluster.network.block(name, deaf);
@@ -103,7 +103,7 @@ describe('views and their primaries (B)', () => {
   });
 
   it('a star whose centre is behind takes the better log over (N=5)', () => {
-    const cluster = new GivenCluster({ members: 5 });
+    const cluster = new FormedCluster({ members: 5 });
     const first = cluster.elect();
     const [centre, ...leaves] = othersThan(cluster, first) as [Name, ...Name[]];
     cluster.links.isolate(centre);
@@ -118,7 +118,7 @@ describe('views and their primaries (B)', () => {
   });
 
   it('a view that was promised and never begun is passed over (N=3, one more down)', () => {
-    const cluster = new GivenCluster({ networkMs: () => 10 });
+    const cluster = new FormedCluster({ networkMs: () => 10 });
     const first = cluster.elect();
     const [candidate, voter] = othersThan(cluster, first) as [Name, Name];
     cluster.links.only([[candidate, voter]]);
@@ -143,7 +143,7 @@ describe('views and their primaries (B)', () => {
   });
 
   it('when the process of the primary is gone another one leads in less than a second', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const first = cluster.elect();
     cluster.run(1000);
     cluster.crash(first);
@@ -151,7 +151,7 @@ describe('views and their primaries (B)', () => {
   });
 
   it('all that stop and start again go on where they were', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     cluster.answer(cluster.ask(cluster.elect(), { amount: 4 }), 'forced-answered');
     cluster.save('rm-1');
     cluster.run(1000);
@@ -166,7 +166,7 @@ describe('views and their primaries (B)', () => {
   });
 
   it('a pause of the primary’s own process is not taken for silence of the others', () => {
-    const cluster = new GivenCluster();
+    const cluster = new FormedCluster();
     const primary = cluster.elect();
     cluster.run(1000);
     cluster.pause(primary, 1800);
@@ -175,7 +175,7 @@ describe('views and their primaries (B)', () => {
   });
 
   it('a partition of four lets the side with three go on', () => {
-    const cluster = new GivenCluster({ members: 4 });
+    const cluster = new FormedCluster({ members: 4 });
     const first = cluster.elect();
     const rest = othersThan(cluster, first);
     cluster.links.only(pairsOf(rest));
@@ -185,35 +185,18 @@ describe('views and their primaries (B)', () => {
 });
 
 describe('a replica that has forgotten (B)', () => {
-  it('does not vote after its disk is lost until it has heard all others', () => {
-    const cluster = new GivenCluster({ members: 3 });
-    const first = cluster.elect();
-    const [lost, other] = othersThan(cluster, first) as [Name, Name];
-    cluster.answer(cluster.ask(first), 'forced-answered');
-    cluster.crash(lost);
-    cluster.loseDisk(lost);
-    cluster.crash(first);
-    cluster.start(lost);
-    cluster.run(15_000);
-    expect(cluster.core(lost).forced.log.mayVote).to.equal(false);
-    expect(cluster.primary).to.equal(null);
-    expect(cluster.core(other).forced.log.op).to.be.at.least(1);
-    cluster.start(first);
-    cluster.elect();
-    cluster.until('it may vote', () => cluster.core(lost).forced.durable.mayVote);
-    cluster.until('all executed it', () => allExecuted(cluster));
-  });
-
   it('does not vote after damage took a part of its log until it has it again', () => {
-    const cluster = new GivenCluster({ members: 3 });
+    const cluster = new FormedCluster({ members: 3 });
     const first = cluster.elect();
     const [damaged, other] = othersThan(cluster, first) as [Name, Name];
+    cluster.run(1000);
+    const kept = cluster.node(damaged).directory?.disk.synced ?? 0;
     cluster.links.sever(first, other);
     cluster.links.sever(damaged, other);
     const request = cluster.ask(first);
     cluster.answer(request, 'forced-answered');
     cluster.crash(damaged);
-    cluster.damageDisk(damaged, 1);
+    cluster.damageDisk(damaged, kept);
     cluster.crash(first);
     cluster.start(damaged);
     cluster.links.mend(damaged, other);
@@ -223,6 +206,6 @@ describe('a replica that has forgotten (B)', () => {
     cluster.links.mend(first, other);
     cluster.elect();
     cluster.until('all executed it', () => allExecuted(cluster));
-    expect(cluster.watch.order[1]).to.contain('session-1:1:');
+    expect(cluster.audit.order[1]).to.contain('session-1:1:');
   });
 });

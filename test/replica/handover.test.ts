@@ -1,13 +1,13 @@
 import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
-import { GivenCluster } from '../../lab/cores/given-cluster.js';
+import { FormedCluster } from '../../lab/cores/formed-cluster.js';
 import type { ClusterInit } from '../../lab/cores/cluster.js';
-import { countOf, othersThan } from './forced-shapes.js';
+import { countOf, othersThan } from './cluster-support.js';
 
 /** Longer than a round trip and the writing to the disk, so that requests meet the handover under way. */
 const SLOW: ClusterInit = { networkMs: () => 5, diskMs: () => 5 };
 
-const viewOf = (cluster: GivenCluster, name: string): number =>
+const viewOf = (cluster: FormedCluster, name: string): number =>
   cluster.core(name).forced.log.view.n;
 
 describe('a handover', function () {
@@ -15,7 +15,7 @@ describe('a handover', function () {
 
   it('of a primary that goes OFFLINE takes some round trips, not a suspicion', () => {
     // With seed 1 another member happens to stand at the same moment.
-    const cluster = new GivenCluster({ members: 3, seed: 2, ...SLOW });
+    const cluster = new FormedCluster({ members: 3, seed: 2, ...SLOW });
     const first = cluster.elect();
     const view = viewOf(cluster, first);
     cluster.setStatus(first, 'OFFLINE');
@@ -32,7 +32,7 @@ describe('a handover', function () {
 
   it('loses and doubles no request under way, and none waits long', () => {
     for (let seed = 1; seed <= 10; seed++) {
-      const cluster = new GivenCluster({ members: 3, seed, ...SLOW });
+      const cluster = new FormedCluster({ members: 3, seed, ...SLOW });
       const first = cluster.elect();
       const asked: { readonly request: number; readonly atMs: number }[] = [];
       let n = 0;
@@ -66,7 +66,7 @@ describe('a handover', function () {
 
   it('goes to a member that is ACTIVE', () => {
     for (let seed = 1; seed <= 5; seed++) {
-      const cluster = new GivenCluster({ members: 5, seed });
+      const cluster = new FormedCluster({ members: 5, seed });
       const first = cluster.elect();
       const [a, b, c, active] = othersThan(cluster, first) as [Name, Name, Name, Name];
       for (const name of [a, b]) cluster.setStatus(name, 'OFFLINE');
@@ -78,7 +78,7 @@ describe('a handover', function () {
   });
 
   it('of an OVERLOADED primary comes after 5 s, and only where a member is ACTIVE', () => {
-    const cluster = new GivenCluster({ members: 3 });
+    const cluster = new FormedCluster({ members: 3 });
     const first = cluster.elect();
     for (const { name } of cluster.nodes) cluster.setStatus(name, 'OVERLOADED');
     cluster.run(20_000);
@@ -94,7 +94,7 @@ describe('a handover', function () {
   });
 
   it('that nobody takes ends soon: the primary goes on, and tries again after 10 s', () => {
-    const cluster = new GivenCluster({ members: 3 });
+    const cluster = new FormedCluster({ members: 3 });
     const first = cluster.elect();
     // It is not known yet that the others do not want to lead either.
     for (const name of othersThan(cluster, first)) cluster.setStatus(name, 'OFFLINE');
@@ -116,7 +116,7 @@ describe('a handover', function () {
   });
 
   it('leaves an OFFLINE primary in its place where nobody else can lead', () => {
-    const cluster = new GivenCluster({ members: 3 });
+    const cluster = new FormedCluster({ members: 3 });
     const first = cluster.elect();
     for (const name of othersThan(cluster, first)) cluster.setStatus(name, 'OFFLINE');
     cluster.run(400);
@@ -127,18 +127,18 @@ describe('a handover', function () {
   });
 
   it('waits for a member to have what the primary has', () => {
-    const cluster = new GivenCluster({ members: 3, ...SLOW });
+    const cluster = new FormedCluster({ members: 3, ...SLOW });
     const first = cluster.elect();
     const request = cluster.ask(first);
     cluster.setStatus(first, 'OFFLINE');
     expect(countOf(cluster, 'hands over')).to.equal(0);
     cluster.answer(request, 'forced-answered', 300);
     cluster.until('another primary', () => cluster.primary !== first, 300);
-    expect(cluster.watch.order[1]).to.contain('session-1:1:');
+    expect(cluster.audit.order[1]).to.contain('session-1:1:');
   });
 
   it('is asked for by the primary of the view and by nobody else', () => {
-    const cluster = new GivenCluster({ members: 3 });
+    const cluster = new FormedCluster({ members: 3 });
     const first = cluster.elect();
     cluster.setStatus(first, 'OFFLINE');
     const early = cluster.core(first).forced.log.view;
@@ -165,7 +165,7 @@ describe('a handover', function () {
 
 describe('an OFFLINE replica', () => {
   it('goes on with what it was asked before, and takes nothing new', () => {
-    const cluster = new GivenCluster({ members: 3, ...SLOW });
+    const cluster = new FormedCluster({ members: 3, ...SLOW });
     const first = cluster.elect();
     const [backup] = othersThan(cluster, first) as [Name];
     const before = [
@@ -188,7 +188,7 @@ describe('an OFFLINE replica', () => {
   });
 
   it('votes, holds entries and orders what others forward: draining costs no quorum', () => {
-    const cluster = new GivenCluster({ members: 3 });
+    const cluster = new FormedCluster({ members: 3 });
     const first = cluster.elect();
     const [second, third] = othersThan(cluster, first) as [Name, Name];
     cluster.setStatus(second, 'OFFLINE');
@@ -202,7 +202,7 @@ describe('an OFFLINE replica', () => {
 
   it('leaves elections to others, unless there is none', () => {
     for (let seed = 1; seed <= 10; seed++) {
-      const cluster = new GivenCluster({ members: 3, seed });
+      const cluster = new FormedCluster({ members: 3, seed });
       const first = cluster.elect();
       const [second, third] = othersThan(cluster, first) as [Name, Name];
       cluster.setStatus(second, 'OFFLINE');

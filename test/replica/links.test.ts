@@ -2,6 +2,8 @@ import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Peer } from '../../src/replica/gossip/state.js';
+import { FormedCluster } from '../../lab/cores/formed-cluster.js';
+import { othersThan } from './cluster-support.js';
 import {
   aliasOf,
   body,
@@ -29,13 +31,20 @@ describe('connections of a replica', () => {
     expect(linksOf(replica.peer(2), 'heartbeat')).to.deep.equal([12]);
   });
 
-  it('all of them are told again once a second, and none that is gone', () => {
+  it('sends heartbeats once a second while it hears its primary, and only on open links', () => {
+    const cluster = new FormedCluster();
+    const [backup] = othersThan(cluster, cluster.elect()) as [Name];
+    cluster.run(5000);
+    let heartbeats = 0;
+    cluster.onSend = ({ name }, { kind }) => {
+      if (name === backup && kind === 'heartbeat') heartbeats++;
+    };
+    cluster.run(5000);
+    expect(heartbeats, 'to two peers and a front end').to.equal(15);
     replica.frontend(1);
     replica.peer(2);
-    expect(linksOf(replica.wait(300), 'heartbeat')).to.deep.equal([1, 12]);
     replica.down(12);
     expect(linksOf(replica.wait(300), 'heartbeat')).to.deep.equal([1]);
-    expect(linksOf(replica.wait(5000), 'heartbeat')).to.deep.equal([1, 1, 1, 1, 1]);
   });
 
   it('after a quiet time news are told within 300 ms, and once more after as long', () => {
@@ -49,13 +58,13 @@ describe('connections of a replica', () => {
   });
 
   it('a replica whose primary is not connected looks for it every 300 ms', () => {
-    const backup = new TestReplica({ founded: true, tuning: { forced: 'on' } });
+    const backup = new TestReplica();
     backup.peer(2);
     expect(linksOf(backup.wait(1500), 'heartbeat').length).to.be.at.least(5);
   });
 
   it('a front end that wants to know is told the greatest stamp, before anything else and every 300 ms', () => {
-    replica = new TestReplica({ founded: true });
+    replica = new TestReplica();
     const stamp = { physicalMs: 7000, logical: 2 };
     replica.state.latest = stamp;
     expect(linksOf(replica.frontend(1), 'applied')).to.deep.equal([]);
@@ -71,9 +80,9 @@ describe('connections of a replica', () => {
   });
 
   it('a front end is told of as many others as may be named, the oldest', () => {
-    const founded = new TestReplica({ founded: true });
+    const founded = new TestReplica();
     for (let link = 100; link < 100 + LIMITS.frontendsTold; link++) founded.frontend(link);
-    const { frontends } = sent(founded.frontend(1), 'configuration');
+    const { frontends = [] } = sends(founded.frontend(1), 'configuration')[0] ?? {};
     expect(frontends).to.have.length(LIMITS.frontendsTold);
     expect(frontends[0]?.name).to.equal('fe-100');
   });
@@ -118,7 +127,8 @@ describe('connections of a replica', () => {
     expect(linksOf(replica.durable(), 'gossip')).to.deep.equal([22]);
   });
 
-  it('nobody who is no member gets to be a peer', () => {
+  it('a forming replica ignores a peer that --members does not name', () => {
+    replica = new TestReplica({ isForming: true });
     expect(replica.peer(9)).to.deep.equal([]);
     expect(replica.down(19)).to.deep.equal([]);
   });
@@ -155,7 +165,7 @@ describe('connections of a replica', () => {
     replica.durable();
     replica.message(12, { kind: 'gossip-acknowledged', serial: 1, replicaTimestamp: ts({}) });
     replica.down(12);
-    const { records } = sent(replica.peer(2, ts({}), { link: 22, start: 's2' }), 'gossip');
+    const { records } = sent(replica.peer(2, ts({}), { link: 22, start: 2 }), 'gossip');
     expect(records.map(shown)).to.deep.equal(['rm-1:1']);
   });
 
@@ -166,7 +176,7 @@ describe('connections of a replica', () => {
     replica.gossip(2, [aliasOf(record('rm-2', 1, body(1))), record('rm-2', 2)]);
     replica.durable();
     replica.down(12);
-    const effects = replica.peer(2, ts({}), { link: 22, start: 's2', disk: 'd2' });
+    const effects = replica.peer(2, ts({}), { link: 22, start: 2, disk: 'd2' });
     const { records } = sent(effects, 'gossip');
     expect(records.map(shown)).to.deep.equal(['rm-1:1', "rm-2:1'", 'rm-2:2']);
     expect(peerOf(2).memberId).to.equal(memberOf('rm-2', 'd2'));

@@ -130,7 +130,7 @@ describe('records of a member that leaves', () => {
     const late = [2, 3].map((seq) => ({
       ...{ origin, seq, prev: VectorTimestamp.zero, body: body(seq) },
     }));
-    for (const record of late) cluster.watch.made(cluster.node(gone), record);
+    for (const record of late) cluster.audit.made(cluster.node(gone), record);
     cluster.crash(gone);
     cluster.crash(silent);
     cluster.run(100);

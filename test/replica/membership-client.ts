@@ -95,11 +95,11 @@ export class MembershipClient {
 
 /** Asks all that run what they hold; answers whether a fresh read could be made of it. */
 export function readFresh(cluster: FoundedCluster, onDone: (done: boolean) => void): void {
-  const { watch, time } = cluster;
-  const acknowledged = [...watch.book.durable.keys()];
+  const { audit, time } = cluster;
+  const acknowledged = [...audit.book.durable.keys()];
   const asked = cluster.running.map(({ place }) => cluster.query(place, { timeoutMs: 1000 }));
   time.after(200, () => {
-    for (const [epoch, configuration] of watch.book.configurations) {
+    for (const [epoch, configuration] of audit.book.configurations) {
       const held = new Map<string, VectorTimestamp>();
       for (const requestId of asked) {
         for (const { from, answer } of cluster.answers.get(requestId) ?? []) {
@@ -107,15 +107,15 @@ export function readFresh(cluster: FoundedCluster, onDone: (done: boolean) => vo
           held.set(from, answer.replicaTimestamp);
         }
       }
-      const cut = epoch === 1 ? VectorTimestamp.zero : (watch.book.cuts.get(epoch) ?? null);
+      const cut = epoch === 1 ? VectorTimestamp.zero : (audit.book.cuts.get(epoch) ?? null);
       if (cut === null || held.size < collectionIn(configuration)) continue;
       // Any R of them must do; these are the ones that hold least.
       for (const left of subsets([...held.keys()], collectionIn(configuration))) {
         const target = left.reduce((sum, id) => sum.merge(held.get(id) ?? sum), cut);
         for (const id of acknowledged) {
           assert(
-            watch.book.mayLose || watch.book.isCovered(id, target),
-            `I8: a fresh read under ${epoch} by ${left.join(' ')} misses ${id}, acknowledged under ${watch.book.durable.get(id)}`,
+            audit.book.mayLose || audit.book.isCovered(id, target),
+            `I8: a fresh read under ${epoch} by ${left.join(' ')} misses ${id}, acknowledged under ${audit.book.durable.get(id)}`,
           );
         }
       }

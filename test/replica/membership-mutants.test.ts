@@ -24,7 +24,7 @@ function atRest(cluster: FoundedCluster): void {
   }
 }
 
-describe('labels and configurations', () => {
+describe('epochs and configurations', () => {
   it('what a member has said under an epoch it remembers after a crash', () => {
     for (const name of ['rm-1', 'rm-2', 'rm-3']) {
       const cluster = clusterOf(3, { diskMs: () => 4 });
@@ -115,7 +115,7 @@ describe('labels and configurations', () => {
     cluster.links.heal();
     cluster.until('it is settled', () => cluster.core(away).membership.isActivated);
     atRest(cluster);
-    expect([...cluster.watch.book.durable.keys()]).to.deep.equal(['session-1:1']);
+    expect([...cluster.audit.book.durable.keys()]).to.deep.equal(['session-1:1']);
     expect([...cluster.node(others[2] ?? '').service.applied]).to.deep.equal(['session-1:1']);
   }).timeout(60_000);
 });

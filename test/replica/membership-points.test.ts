@@ -38,7 +38,7 @@ function crashAfter(ms: number, change: (cluster: FoundedCluster) => void): Foun
   } catch (error) {
     throw new Error(`${ms} ms after it began: ${why}`, { cause: error });
   }
-  for (const id of cluster.watch.book.durable.keys()) {
+  for (const id of cluster.audit.book.durable.keys()) {
     expect(cluster.running[0]?.service.applied.has(id), `${id} after ${ms} ms`).to.equal(true);
   }
   return cluster;

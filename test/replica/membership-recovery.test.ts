@@ -5,7 +5,6 @@ import type { Name, Origin } from '../../src/base/ids.js';
 import type { ForcedEntry, ForcedTransition } from '../../src/log/forced-log.js';
 import type { ReplicaEffect } from '../../src/replica/effects.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import { counterpartOf } from '../../lab/cores/identities.js';
 import { body, effectsOf, memberOf, origin, record, sends, TestReplica, ts } from './support.js';
 
 const FRONTEND = 1;
@@ -32,8 +31,6 @@ function entry(seq: number): ForcedEntry {
 function survivor(members: number): TestReplica {
   const replica = new TestReplica({
     members,
-    founded: true,
-    tuning: { forced: 'on' },
     recovered: { transitions: [ORDERED] },
   });
   replica.frontend(FRONTEND);
@@ -119,17 +116,13 @@ describe('a recovery', () => {
 
   /** `rm-1` of two, whose disks are in one hand; `rm-2` stands there with an empty one. */
   function pair(transitions: readonly ForcedTransition[]): TestReplica {
-    const tuning = { forced: 'on', recoversPair: true } as const;
+    const tuning = { recoversPair: true } as const;
     const replica = new TestReplica({
-      ...{ members: 2, founded: true, tuning },
+      members: 2,
+      tuning,
       recovered: { transitions },
     });
-    const name = 'rm-2' as Name;
-    const who = {
-      ...{ name, memberId: memberOf(name, 'd2'), origin: origin(name, 's1', 'd2') },
-    };
-    const counterpart = { ...counterpartOf(who, VectorTimestamp.zero), joins: 'replace' } as const;
-    replica.step({ kind: 'link-up', link: 12, counterpart });
+    replica.peer(2, VectorTimestamp.zero, { disk: 'd2', joins: 'replace' });
     replica.wait(3000);
     settle(replica);
     return replica;

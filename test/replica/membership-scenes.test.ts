@@ -180,7 +180,7 @@ describe('members that come and go', () => {
     expect(prev.size).to.be.at.least(5);
     const asked = cluster.query('rm-2', { prev });
     cluster.answer(asked, 'answer', 1000);
-    expect(cluster.watch.book.counts.dropped).to.be.at.least(5);
+    expect(cluster.audit.book.counts.dropped).to.be.at.least(5);
   });
 
   it('nothing is dropped because another identity under the name of a member holds it', () => {
@@ -250,7 +250,7 @@ describe('members that come and go', () => {
     cluster.run(10_000);
     expect(cluster.answerTo(asked)).to.equal(null);
     expect(cluster.core(others[2] ?? '').membership.isActivated).to.equal(false);
-    cluster.watch.book.mayLose = true;
+    cluster.audit.book.mayLose = true;
     const forced = cluster.retire(other, true);
     cluster.answer(asked, 'members-changed');
     cluster.answer(forced, 'members-changed');

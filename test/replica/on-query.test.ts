@@ -1,7 +1,16 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
 import type { SessionId } from '../../src/base/ids.js';
-import { body, effectsOf, record, sends, sent, TestReplica, ts } from './support.js';
+import {
+  body,
+  connectedReplica,
+  effectsOf,
+  record,
+  sends,
+  sent,
+  TestReplica,
+  ts,
+} from './support.js';
 
 describe('a replica answers a query (A10)', () => {
   let replica: TestReplica;
@@ -45,17 +54,13 @@ describe('a replica answers a query (A10)', () => {
 });
 
 describe('a replica that is OVERLOADED', () => {
-  const fill = (replica: TestReplica, count: number): void => {
-    for (let i = 0; i < count; i++) replica.state.waitingById.set(`other/${i}`, []);
-  };
-
-  it(`sheds queries beyond ${LIMITS.queueForQueries} requests in hand, with words, and nothing else`, () => {
-    const replica = new TestReplica().peers();
-    replica.frontend(1);
+  it(`sheds queries beyond ${LIMITS.queueForQueries} requests in progress, but accepts checks and updates`, () => {
+    const replica = connectedReplica();
+    const wait = (requestId: number) => replica.query({ requestId, prev: ts({ 'rm-2': 1 }) }, 2);
+    for (let id = 1; id <= LIMITS.queueForQueries; id++) wait(id);
     replica.status('OVERLOADED');
-    fill(replica, LIMITS.queueForQueries);
     expect(effectsOf(replica.query({ requestId: 1 }), 'read')).to.have.length(1);
-    fill(replica, LIMITS.queueForQueries + 1);
+    wait(0);
     const { code, message } = sent(replica.query({ requestId: 2, collect: true }), 'declined');
     expect(code).to.equal('OVERLOADED');
     expect(message).to.contain('2001 requests in progress');

@@ -20,6 +20,7 @@ import {
   EMPTY_SNAPSHOT,
   type ReplicaState,
   type ReplicaTuning,
+  type SnapshotState,
 } from '../../src/replica/state.js';
 import type { Recovered } from '../../src/replica/step.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
@@ -28,11 +29,12 @@ import type { ForcedStanding } from '../../src/wire/forced-messages.js';
 import type { Query, StatusValue, Update } from '../../src/wire/messages.js';
 import { Core, type WithoutTime } from '../../lab/cores/core.js';
 import { Disk } from '../../lab/cores/disk.js';
+import { EpochAudit } from '../../lab/cores/epoch-audit.js';
 import {
   counterpartOf,
   foundation,
   frontendNamed,
-  identityAmong,
+  identityOf,
 } from '../../lab/cores/identities.js';
 import { faultsOfTimestamps } from '../../lab/cores/replica-checks.js';
 import { Stock } from '../../lab/cores/stock.js';
@@ -148,13 +150,24 @@ const memberNamed = (name: Name) => ({ name, id: memberOf(name), address: '' });
 
 interface TestReplicaInit {
   readonly members?: number;
-  /** The cluster was founded, and these are its members now; else they are given once for all. */
-  readonly founded?: boolean;
+  /** The cluster is in epoch 1 of `--members` (rule C7). @default false */
+  readonly isForming?: boolean;
+  /** The cluster version, for tests of upgrades. @default the newest */
+  readonly version?: number;
   readonly name?: string;
   /** Which start of the process this is. */
-  readonly start?: string;
+  readonly start?: number;
   readonly tuning?: Partial<ReplicaTuning>;
-  readonly recovered?: Partial<Recovered>;
+  readonly recovered?: Partial<Omit<Recovered, 'snapshot'> & { snapshot: Partial<SnapshotState> }>;
+}
+
+interface PeerInit {
+  /** @default 10 + the peer's number */
+  readonly link?: number;
+  readonly start?: number;
+  readonly disk?: string;
+  readonly versions?: readonly [number, number];
+  readonly joins?: 'replace';
 }
 
 export class TestReplica {
@@ -169,13 +182,10 @@ export class TestReplica {
   constructor(init: TestReplicaInit = {}) {
     const name = (init.name ?? 'rm-1') as Name;
     const members = Array.from({ length: init.members ?? 3 }, (_, i) => `rm-${i + 1}` as Name);
-    const who = { name, memberId: memberOf(name), origin: origin(name, init.start) };
-    const isFounded = init.founded === true;
-    const recovered = {
-      ...NOTHING_RECOVERED,
-      ...(isFounded ? { snapshot: foundation(members.map(memberNamed)) } : {}),
-      ...init.recovered,
-    };
+    const isForming = init.isForming === true;
+    const first = isForming ? EMPTY_SNAPSHOT : foundation(members.map(memberNamed), init.version);
+    const snapshot = { ...first, ...init.recovered?.snapshot };
+    const recovered = { ...NOTHING_RECOVERED, ...init.recovered, snapshot };
     this.#disk = new Disk(name, recovered.snapshot);
     for (const each of recovered.records) this.#disk.write({ kind: 'record', record: each });
     for (const transition of recovered.transitions) {
@@ -183,10 +193,14 @@ export class TestReplica {
     }
     this.#disk.sync(this.#disk.written);
     this.#core = new Core({
-      identity: { ...identityAmong(members, who), ...(isFounded ? { members: null } : {}) },
-      tuning: { ...DEFAULT_TUNING, gossipPauseMs: 0, forced: 'off', ...init.tuning },
+      identity: {
+        ...identityOf(name, memberOf(name), init.start),
+        members: isForming ? members : null,
+      },
+      tuning: { ...DEFAULT_TUNING, gossipPauseMs: 0, ...init.tuning },
       ...{ recovered, nowMs: this.nowMs, random: new SeededRandom(1) },
-      ...{ disk: this.#disk, service: new Stock(), labels: null },
+      ...{ disk: this.#disk, service: new Stock() },
+      epochs: isForming ? null : new EpochAudit(name, memberOf(name)),
       surroundings: {
         ...{ send: () => {}, outside: () => {}, executed: () => {} },
         done: (effects) => {
@@ -222,26 +236,25 @@ export class TestReplica {
     return this.step({ kind: 'link-up', link, counterpart });
   }
 
-  /** A connection to the peer with this number; link 10 + number unless another one is given. */
+  /** Connects a peer, which grants this replica's start. */
   peer(
     number: number,
-    replicaTimestamp: VectorTimestamp = VectorTimestamp.zero,
-    at: { readonly link?: number; readonly start?: string; readonly disk?: string } = {},
+    replicaTimestamp = VectorTimestamp.zero,
+    init: PeerInit = {},
   ): ReplicaEffect[] {
+    const { link = 10 + number, start, disk, ...more } = init;
     const name = `rm-${number}` as Name;
-    return this.step({
-      kind: 'link-up',
-      link: at.link ?? 10 + number,
-      counterpart: counterpartOf(
-        { name, memberId: memberOf(name, at.disk), origin: origin(name, at.start, at.disk) },
-        replicaTimestamp,
-      ),
-    });
+    const greeting = counterpartOf(identityOf(name, memberOf(name, disk), start), replicaTimestamp);
+    return [
+      ...this.step({ kind: 'link-up', link, counterpart: { ...greeting, ...more } }),
+      ...this.message(link, { kind: 'claim-granted', boot: this.state.self.boot }),
+    ];
   }
 
   /** Connections to all other members, which hold nothing yet. */
   peers(): this {
     for (const name of this.state.peers.keys()) this.peer(Number(name.slice(3)));
+    this.durable();
     return this;
   }
 
@@ -318,7 +331,9 @@ export class TestReplica {
   /** The disk has written the log up to a length; all that there is unless told otherwise. */
   durable(length?: number): ReplicaEffect[] {
     const { unsynced, length: before } = this.#disk;
-    this.#core.sync(length === undefined ? unsynced.length : length - before, this.nowMs);
+    const records = [...unsynced.keys()].filter((index) => unsynced[index]?.kind === 'record');
+    const firstUnsynced = length === undefined ? undefined : records[length - before];
+    this.#core.sync(firstUnsynced ?? unsynced.length, this.nowMs);
     return this.#wanted();
   }
 
@@ -352,7 +367,7 @@ export function timestampOfAll(records: readonly TravellingRecord[]): VectorTime
 }
 
 /** rm-1 of three, connected to a front end (link 1) and both peers (links 12 and 13). */
-export function connectedReplica(init: Pick<TestReplicaInit, 'founded'> = {}): TestReplica {
+export function connectedReplica(init: TestReplicaInit = {}): TestReplica {
   const replica = new TestReplica(init).peers();
   replica.frontend();
   return replica;

@@ -7,7 +7,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { SeededRandom } from '../../src/base/random.js';
-import type { MemberId, Name, Origin } from '../../src/base/ids.js';
+import type { MemberId, Name } from '../../src/base/ids.js';
 import { JournalWriter } from '../../src/server/replica/disk/journal-writer.js';
 import { recoverReplica } from '../../src/server/replica/disk/recovery.js';
 import { encodeSnapshot, packSnapshot } from '../../src/server/replica/disk/snapshot.js';
@@ -20,7 +20,7 @@ import { DEFAULT_TUNING, EMPTY_SNAPSHOT, type ReplicaState } from '../../src/rep
 import { startReplica, step } from '../../src/replica/step.js';
 import { MemoryDisk, MemoryJournal, type WriteFate } from '../../src/storage/memory-journal.js';
 import { bodyDigest } from '../../src/wire/digest.js';
-import { frontendNamed, identityAmong } from '../../lab/cores/identities.js';
+import { frontendNamed, identityOf } from '../../lab/cores/identities.js';
 import { requestOf, WALL_MS } from '../../lab/cores/requests.js';
 
 const SNAPSHOT_EVERY = 80;
@@ -78,7 +78,7 @@ class Replica {
     const name = 'rm-1' as Name;
     const memberId = 'rm-1.d1' as MemberId;
     const { state, effects } = startReplica(
-      identityAmong([name], { name, memberId, origin: `${memberId}~${start}` as Origin }),
+      { ...identityOf(name, memberId, this.starts), members: [name] },
       DEFAULT_TUNING,
       recovered,
       this.#nowMs,

@@ -45,6 +45,5 @@ export function updateCounted(turn: Turn): void {
     }
   }
   // The forced log must be complete too, which it is once the replica may vote.
-  const remembers = state.tuning.forced === 'off' || state.forced.durable.mayVote;
-  if (remembers && told.leq(state.durable)) state.counted = true;
+  if (state.forced.durable.mayVote && told.leq(state.durable)) state.counted = true;
 }

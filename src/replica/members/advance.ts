@@ -25,7 +25,6 @@ export const membersAwaitRecords = ({ membership, forced, self }: MembersState):
  */
 export function raiseLabel(turn: MembersTurn): void {
   const { state } = turn;
-  if (state.tuning.forced === 'off') return;
   // A peer that is in epoch 2 already may need this grant before it can tell of that epoch.
   if (state.membership.isForming) return grantClaims(turn);
   updateClaim(turn);
@@ -38,7 +37,6 @@ export function raiseLabel(turn: MembersTurn): void {
 /** Continues the change in progress, or starts the next change. */
 export function advanceMembers(turn: MembersTurn): void {
   const { state } = turn;
-  if (state.tuning.forced === 'off') return;
   if (state.membership.isForming) return formWhenReady(turn);
   report(turn);
   activateWhenReported(turn);
@@ -51,7 +49,7 @@ export function advanceMembers(turn: MembersTurn): void {
 /** Runs background checks with each heartbeat. */
 export function tendMembership(turn: MembersTurn): void {
   const { state } = turn;
-  if (state.membership.isForming || state.tuning.forced === 'off') return;
+  if (state.membership.isForming) return;
   state.proposals.isDue = true;
   haltWhenOutdated(turn);
   tellNowAndThen(turn);

@@ -22,7 +22,6 @@ export const orderAwaitsRecords = ({ forced }: OrderState): boolean =>
 export function advanceOrder(turn: OrderTurn): void {
   const { state } = turn;
   const { forced } = state;
-  if (state.tuning.forced === 'off') return;
   regainVote(turn);
   appendEarly(turn);
   askForVotes(turn);

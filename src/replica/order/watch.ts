@@ -33,7 +33,6 @@ export function onStanding(
 ): void {
   const { state, nowMs } = turn;
   const { forced } = state;
-  if (state.tuning.forced === 'off') return;
   peer.standing = standing;
   peer.heardAtMs = nowMs;
   peer.status = status.value;
@@ -104,7 +103,6 @@ export function probePrimary(turn: OrderTurn): void {
 export function watchOnTick(turn: OrderTurn): void {
   const { state, nowMs } = turn;
   const { forced } = state;
-  if (state.tuning.forced === 'off') return;
   if (forced.role === 'primary' && !isAnswered(turn)) {
     stepBack(turn, 'no majority answers');
     readyAll(turn);

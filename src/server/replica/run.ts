@@ -11,6 +11,7 @@ import { getHeapStatistics } from 'node:v8';
 import { type FatalError, HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { CLUSTER_VERSIONS } from '../../log/membership.js';
 import type { Discovery } from '../../ports/discovery.js';
 import type { ReplicaPlace } from '../../ports/replica-place.js';
 import { DEFAULT_TUNING } from '../../replica/state.js';
@@ -39,9 +40,6 @@ import {
 import { prepareInitialState } from './disk/initial-state.js';
 import { type WantedCluster, type LifeComponents, ReplicaLife } from './life/life.js';
 import { quotaFrom } from './state/quota.js';
-
-/** Cluster versions that this program can run (rules I). */
-const CLUSTER_VERSIONS = [1, 3] as const;
 
 /** Callbacks for a replica that stops by itself. */
 export interface RunInit {

@@ -9,7 +9,7 @@ import { majorityIn } from '../../src/log/membership.js';
 import type { Disk } from './disk.js';
 import type { Travelling } from './greeting.js';
 
-export class LabelWatch {
+export class EpochAudit {
   readonly #name: Name;
   readonly #id: MemberId;
   /** The greatest label that this identity has told, in whatever life. */

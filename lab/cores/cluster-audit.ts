@@ -16,11 +16,10 @@ import { describeEntry, isSameEntry, type Violation } from '../invariants/names.
 import type { Travelling } from './greeting.js';
 import type { Node } from './node.js';
 import { faultsOfTimestamps } from './replica-checks.js';
-import { resultToldBy } from './told-checks.js';
+import { resultToldBy } from './message-checks.js';
 
-export class Watch {
+export class ClusterAudit {
   readonly book = new InvariantBook();
-  readonly counts = { views: 0, results: 0, refusals: 0 };
   /** Disks that were lost or damaged. Each may have held any entry. */
   lostDisks = 0;
   readonly #nodes: readonly Node[];
@@ -72,7 +71,6 @@ export class Watch {
     const isAhead = durable.commit > log.commit || isLater(durable.lnv, log.lnv);
     assert(!isAhead, `I12: the disk of ${place} is ahead of it`);
     if (role === 'starting' && seen.role !== role) {
-      this.counts.views++;
       failOn(book.beginView(log.view, state.self.origin));
       failOn(book.checkLog(place, log.view, (entry) => holds(log, entry)));
     }
@@ -128,7 +126,6 @@ export class Watch {
     const known = this.#resultsByUpdate.get(update) ?? text;
     assert(known === text, `I16: ${update} returned "${known}" and "${text}"`);
     this.#resultsByUpdate.set(update, text);
-    this.counts[result.startsWith('refused') ? 'refusals' : 'results']++;
   }
 
   readonly #countHolders: CountHolders = (entry, members) => {
@@ -136,7 +133,7 @@ export class Watch {
     const holders = this.#nodes.filter(
       ({ directory }) =>
         directory !== null &&
-        members.some(({ id }) => id === null || id === directory.member) &&
+        members.some(({ id }) => id === directory.member) &&
         holds(directory.disk.forced, entry),
     );
     return holders.length + this.lostDisks;
