@@ -24,7 +24,7 @@ export const identityOf = (name: Name, memberId: MemberId, start = 1): ReplicaId
 
 /** Describes a replica to the peer that it greets. */
 export const counterpartOf = (
-  { members: _, ...identity }: ReplicaIdentity,
+  identity: ReplicaIdentity,
   replicaTimestamp: VectorTimestamp,
 ): Extract<Counterpart, { role: 'replica' }> => ({
   ...{ role: 'replica', ...identity },

@@ -28,8 +28,8 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/paper/exchange-rules.test.ts',
-      title: 'a query is answered when prev is covered, and fetches what is missing at once',
+      file: 'test/replica/on-query.test.ts',
+      title: 'waits for missing dependencies, and fetches them at once',
     },
   },
   {
@@ -86,8 +86,8 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/paper/exchange-rules.test.ts',
-      title: 'gossip that is not acknowledged is sent again',
+      file: 'test/replica/gossip.test.ts',
+      title: 'resends unacknowledged records to the peers that lack them',
     },
   },
   {
@@ -106,8 +106,8 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/paper/exchange-rules.test.ts',
-      title: 'hello sets tableTS, also downwards, and sending starts over from there',
+      file: 'test/replica/gossip.test.ts',
+      title: 'restarts from the timestamp in a greeting, even a lower one',
     },
   },
   {
@@ -122,7 +122,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/fetch.test.ts',
-      title: 'gives up at the last deadline of those who wait',
+      title: 'gives up at the last deadline of the waiting requests',
     },
   },
   {
@@ -214,7 +214,7 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/start.test.ts',
-      title: 'executes all of the log above its snapshot',
+      title: 'executes all of the log above its snapshot, each update once',
     },
   },
   {

@@ -44,7 +44,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/paper/causal-rules.test.ts',
+      file: 'test/replica/on-update.test.ts',
       title: 'acknowledges a record once it is durable, not before',
     },
   },
@@ -97,8 +97,8 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/paper/causal-rules.test.ts',
-      title: 'records are written in one order, and durable is a prefix of it',
+      file: 'test/replica/on-update.test.ts',
+      title: 'treats only the synced prefix of the log as durable',
     },
   },
   {
@@ -115,8 +115,8 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/paper/causal-rules.test.ts',
-      title: 'replicaTS never follows from what a sender says it holds',
+      file: 'test/replica/on-update.test.ts',
+      title: 'never takes its replicaTS from the report of a peer',
     },
   },
   {
@@ -134,8 +134,8 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
       ),
     ],
     test: {
-      file: 'test/paper/causal-rules.test.ts',
-      title: 'waits until prev is covered, fetching what is missing at once',
+      file: 'test/replica/on-update.test.ts',
+      title: 'waits for missing dependencies, and fetches them at once',
     },
   },
   {
@@ -153,8 +153,8 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
       ),
     ],
     test: {
-      file: 'test/paper/causal-rules.test.ts',
-      title: 'waits until prev is covered, fetching what is missing at once',
+      file: 'test/replica/on-update.test.ts',
+      title: 'waits for missing dependencies, and fetches them at once',
     },
   },
   {
@@ -204,8 +204,8 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
       ),
     ],
     test: {
-      file: 'test/paper/causal-rules.test.ts',
-      title: 'an alias without its body is not stored, and the body is asked for',
+      file: 'test/replica/store.test.ts',
+      title: 'fetches the body of an alias before it stores the alias',
     },
   },
   {
@@ -224,7 +224,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/store.test.ts',
-      title: 'when that comes before its own is durable',
+      title: 'executes the record of a peer that arrives before its own is durable',
     },
   },
   {
@@ -247,8 +247,8 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/paper/causal-rules.test.ts',
-      title: 'what was executed before is not executed again',
+      file: 'test/replica/on-update.test.ts',
+      title: 'does not execute an update again after a restart from a snapshot',
     },
   },
   {

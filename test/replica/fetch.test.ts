@@ -5,6 +5,7 @@ import {
   aliasOf,
   appended,
   body,
+  connectedReplica,
   effectsOf,
   linksOf,
   origin,
@@ -20,7 +21,7 @@ import {
 const needs = (replica: TestReplica, counts: Record<string, number>, requestId = 1) =>
   replica.query({ requestId, prev: ts(counts), timeoutMs: 10_000 });
 
-describe('asking for what is missing (A12)', () => {
+describe('fetching missing records (A12)', () => {
   let replica: TestReplica;
 
   beforeEach(() => {
@@ -28,18 +29,18 @@ describe('asking for what is missing (A12)', () => {
     replica.frontend(1);
   });
 
-  it('asks one who is known to have all of it, whoever made it', () => {
+  it('prefers a peer that holds the whole range to its origin', () => {
     replica.hears(2, ts({ 'rm-3': 4 }));
     replica.hears(4, ts({ 'rm-3': 5 }));
     expect(linksOf(needs(replica, { 'rm-3': 5 }), 'fetch')).to.deep.equal([14]);
   });
 
-  it('asks one who has a part of it rather than one who has nothing', () => {
+  it('prefers a peer that holds a part to a peer that holds nothing', () => {
     replica.hears(4, ts({ 'rm-9': 2 }));
     expect(linksOf(needs(replica, { 'rm-9': 3 }), 'fetch')).to.deep.equal([14]);
   });
 
-  it('is not led astray by a forged count that shares a real one’s fetch', () => {
+  it('serves a real dependency that shares its fetch with a forged one', () => {
     replica.hears(4, ts({ 'rm-9': 2 }));
     needs(replica, { 'rm-9': Number.MAX_SAFE_INTEGER }, 1);
     needs(replica, { 'rm-9': 2 }, 2);
@@ -47,13 +48,13 @@ describe('asking for what is missing (A12)', () => {
     expect(effectsOf(effects, 'read').map(({ query }) => query.requestId)).to.deep.equal([2]);
   });
 
-  it('sends one message to a peer for all that it is asked', () => {
+  it('sends all ranges for a peer in one message', () => {
     replica.hears(2, ts({ 'rm-2': 3, 'rm-3': 3 }));
     const { ranges } = sent(needs(replica, { 'rm-2': 3, 'rm-3': 3 }), 'fetch');
     expect(ranges).to.have.length(2);
   });
 
-  it('asks once for all who wait; a later one’s greater need is asked for with the answer', () => {
+  it('shares one fetch among waiting requests, and then fetches the rest', () => {
     replica.hears(2, ts({ 'rm-2': 9 }));
     needs(replica, { 'rm-2': 2 }, 1);
     expect(sends(needs(replica, { 'rm-2': 1 }, 2), 'fetch')).to.deep.equal([]);
@@ -65,19 +66,19 @@ describe('asking for what is missing (A12)', () => {
     ]);
   });
 
-  it('asks another one, then another, while none has news', () => {
+  it('tries each peer in turn while none answers', () => {
     const first = linksOf(needs(replica, { 'rm-2': 1 }), 'fetch');
     const rest = linksOf(replica.wait(250), 'fetch');
     expect([...first, ...rest]).to.have.members([12, 13, 14]);
   });
 
-  it('does not ask again at once after an answer without news: an empty peer is not flooded', () => {
+  it('pauses after an empty answer', () => {
     needs(replica, { 'rm-2': 1 });
     expect(sends(replica.fetched(2, []), 'fetch')).to.deep.equal([]);
     expect(sends(replica.wait(100), 'fetch').length).to.be.at.least(1);
   });
 
-  it('asks at once for what an answer’s records depend on, and not for the same again', () => {
+  it('fetches only the dependencies of fetched records that are out of order', () => {
     replica.hears(2, ts({ 'rm-2': 2, 'rm-3': 5 }));
     needs(replica, { 'rm-2': 2 });
     const early = [record('rm-2', 1, body(1), ts({ 'rm-3': 5 })), record('rm-2', 2)];
@@ -87,15 +88,14 @@ describe('asking for what is missing (A12)', () => {
     expect(effectsOf(replica.fetched(2, rest), 'read')).to.have.length(1);
   });
 
-  // Seeds 8941 and 9927 of the simulator: nothing was left of a range, and it was asked for all the same.
-  it('asks nobody when the one asked goes away, and what it was asked for came from another', () => {
+  it('does not repeat a lost fetch if gossip has brought the records', () => {
     const [asked] = linksOf(needs(replica, { 'rm-2': 1 }), 'fetch');
     const other = asked === 13 ? 4 : 3;
     replica.gossip(other, [record('rm-2', 1)]);
     expect(sends(replica.down(asked ?? 0), 'fetch')).to.deep.equal([]);
   });
 
-  it('asks as soon as somebody can be reached', () => {
+  it('fetches as soon as a peer connects', () => {
     const alone = new TestReplica();
     alone.frontend(1);
     expect(sends(needs(alone, { 'rm-2': 1 }), 'fetch')).to.deep.equal([]);
@@ -103,7 +103,7 @@ describe('asking for what is missing (A12)', () => {
     expect(linksOf(effects, 'fetch')).to.include(13);
   });
 
-  it('gives up at the last deadline of those who wait', () => {
+  it('gives up at the last deadline of the waiting requests', () => {
     replica.query({ requestId: 1, prev: ts({ 'rm-2': 1 }), timeoutMs: 300 });
     replica.query({ requestId: 2, prev: ts({ 'rm-2': 1 }), timeoutMs: 900 });
     expect(sends(replica.wait(700), 'fetch').length).to.be.greaterThan(3);
@@ -125,7 +125,7 @@ describe('answering a fetch (A12)', () => {
     replica.durable();
   });
 
-  it('gives what was asked for in log order, whole bodies also for second records', () => {
+  it('returns the ranges in log order, with the bodies of second records', () => {
     const answer = ask(
       { origin: origin('rm-3'), from: 1, to: 1 },
       { origin: origin('rm-2'), from: 2, to: 2 },
@@ -134,7 +134,7 @@ describe('answering a fetch (A12)', () => {
     expect(answer.records.map(shown)).to.deep.equal(['rm-2:2', 'rm-3:1']);
   });
 
-  it('gives what there is of a range, however large', () => {
+  it('returns the existing part of a range of any size', () => {
     const from = Number.MAX_SAFE_INTEGER - 1;
     const answer = ask(
       { origin: origin('rm-2'), from: 1, to: Number.MAX_SAFE_INTEGER },
@@ -144,7 +144,7 @@ describe('answering a fetch (A12)', () => {
     expect(answer.records.map(shown)).to.deep.equal(['rm-2:1', 'rm-2:2']);
   });
 
-  it('gives a bounded number at a time', () => {
+  it('bounds the records of an answer', () => {
     const small = (seq: number) => record('rm-3', seq, body(100 + seq, { user: '', args: {} }));
     const many = Array.from({ length: LIMITS.gossipRecords + 5 }, (_, i) => small(i + 2));
     replica.gossip(3, many);
@@ -155,7 +155,7 @@ describe('answering a fetch (A12)', () => {
     expect(records.map(({ seq }) => seq).at(-1)).to.equal(LIMITS.gossipRecords);
   });
 
-  it('gives a bounded number of bytes at a time, and one record at least', () => {
+  it('bounds the bytes of an answer, but returns at least one record', () => {
     const large = (seq: number) =>
       record('rm-3', seq, body(100 + seq, { args: { value: 'x'.repeat(LIMITS.gossipBytes / 8) } }));
     replica.gossip(3, [large(2), large(3), large(4), large(5)]);
@@ -164,7 +164,7 @@ describe('answering a fetch (A12)', () => {
     expect(records.length).to.be.within(1, 3);
   });
 
-  it('is told nothing when the link is none of a peer', () => {
+  it('ignores fetches and their answers from a front end', () => {
     replica.frontend(1);
     const ranges = [{ origin: origin('rm-2'), from: 1, to: 2 }];
     expect(replica.message(1, { kind: 'fetch', serial: 1, ranges })).to.deep.equal([]);
@@ -180,5 +180,31 @@ describe('answering a fetch (A12)', () => {
         }),
       ),
     ).to.deep.equal([]);
+  });
+});
+
+describe('fetches among three replicas (A12)', () => {
+  it('waits longer for an answer if messages are delayed on purpose', () => {
+    const replica = connectedReplica();
+    replica.step({ kind: 'disturbance', gossip: 'on', delayMs: 200 });
+    replica.query({ prev: ts({ 'rm-2': 1 }) });
+    expect(linksOf(replica.wait(490), 'fetch')).to.deep.equal([]);
+    expect(linksOf(replica.wait(50), 'fetch')).to.deep.equal([13]);
+  });
+
+  it('tries another peer at once when a connection ends', () => {
+    const replica = connectedReplica();
+    replica.query({ prev: ts({ 'rm-2': 1 }) });
+    expect(linksOf(replica.down(12), 'fetch')).to.deep.equal([13]);
+  });
+
+  it('serves only durable records', () => {
+    const replica = connectedReplica();
+    replica.update(body(1));
+    const ranges = [{ origin: origin('rm-1'), from: 1, to: 5 }];
+    const ask = () => sent(replica.message(12, { kind: 'fetch', serial: 1, ranges }), 'fetched');
+    expect(ask().records).to.deep.equal([]);
+    replica.durable();
+    expect(ask().records.map(({ seq }) => seq)).to.deep.equal([1]);
   });
 });

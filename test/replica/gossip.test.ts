@@ -2,7 +2,18 @@ import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Name } from '../../src/base/ids.js';
 import type { ReplicaEffect } from '../../src/replica/effects.js';
-import { body, linksOf, record, sends, sent, shown, TestReplica, ts } from './support.js';
+import {
+  body,
+  connectedReplica,
+  linksOf,
+  origin,
+  record,
+  sends,
+  sent,
+  shown,
+  TestReplica,
+  ts,
+} from './support.js';
 
 /** `12: rm-1:1 rm-1:2'` for each gossip message. */
 const gossip = (effects: readonly ReplicaEffect[]): string[] =>
@@ -18,10 +29,63 @@ describe('eager gossip (A11)', () => {
     replica.message(10 + number, { kind: 'gossip-acknowledged', serial, replicaTimestamp });
 
   beforeEach(() => {
-    replica = new TestReplica().peers();
+    replica = connectedReplica();
   });
 
-  it('an acknowledgement of another message releases nothing', () => {
+  it('only serves fetches while it is off, and catches up when it is on', () => {
+    replica.step({ kind: 'disturbance', gossip: 'off', delayMs: 0 });
+    replica.update(body(1));
+    expect(sends([...replica.durable(), ...replica.wait(3000)], 'gossip')).to.deep.equal([]);
+    const ranges = [{ origin: origin('rm-1'), from: 1, to: 1 }];
+    const answer = replica.message(12, { kind: 'fetch', serial: 1, ranges });
+    expect(sent(answer, 'fetched').records).to.have.length(1);
+    const on = replica.step({ kind: 'disturbance', gossip: 'on', delayMs: 0 });
+    expect(linksOf(on, 'gossip')).to.deep.equal([12, 13]);
+  });
+
+  it('is sent at once, and batched while a message is in flight', () => {
+    replica.update(body(1));
+    expect(linksOf(replica.durable(), 'gossip')).to.deep.equal([12, 13]);
+    replica.update(body(2));
+    replica.update(body(3));
+    expect(sends(replica.durable(), 'gossip')).to.deep.equal([]);
+    const replicaTimestamp = ts({ 'rm-1': 1 });
+    const next = replica.message(12, { kind: 'gossip-acknowledged', serial: 1, replicaTimestamp });
+    expect(sent(next, 'gossip').records.map(({ seq }) => seq)).to.deep.equal([2, 3]);
+  });
+
+  it('carries the body from the first holder, and an alias from the second', () => {
+    const holders = (names: string[]): boolean[] => {
+      replica = connectedReplica();
+      replica.update(body(1), { holders: names as Name[] });
+      return sends(replica.durable(), 'gossip').map(({ records }) => 'body' in (records[0] ?? {}));
+    };
+    expect(holders(['rm-1', 'rm-2']), 'to rm-2 and rm-3').to.deep.equal([false, true]);
+    expect(holders(['rm-2', 'rm-1']), 'to rm-2 and rm-3').to.deep.equal([false, false]);
+  });
+
+  it('restarts from the timestamp in a greeting, even a lower one', () => {
+    replica.update(body(1));
+    replica.durable();
+    replica.message(12, {
+      kind: 'gossip-acknowledged',
+      serial: 1,
+      replicaTimestamp: ts({ 'rm-1': 1 }),
+    });
+    replica.down(12);
+    const again = replica.peer(2, ts({}), { link: 22, disk: 'd2' });
+    expect(sent(again, 'gossip').records.map(({ seq }) => seq)).to.deep.equal([1]);
+  });
+
+  it('leaves the records of other origins to anti-entropy', () => {
+    replica.gossip(2, [record('rm-2', 1)]);
+    expect(sends(replica.durable(), 'gossip'), 'not at once: rm-2 does').to.deep.equal([]);
+    const repairs = replica.wait(2500);
+    expect(linksOf(repairs, 'gossip')).to.deep.equal([13]);
+    expect(sent(repairs, 'gossip').records[0]?.origin).to.equal(origin('rm-2'));
+  });
+
+  it('ignores an acknowledgement with an unknown serial', () => {
     replica.update(body(1));
     replica.durable();
     replica.update(body(2));
@@ -34,12 +98,20 @@ describe('eager gossip (A11)', () => {
     expect(answer).to.deep.include({ serial: 1, replicaTimestamp: ts({}) });
   });
 
-  it('a replica named as a third, or alone, sends the body itself', () => {
+  it('sends the body to every peer if gossip was off when the update arrived', () => {
+    replica.step({ kind: 'disturbance', gossip: 'off', delayMs: 0 });
+    replica.update(body(1), { holders: ['rm-1', 'rm-2'] as Name[] });
+    replica.durable();
+    const effects = replica.step({ kind: 'disturbance', gossip: 'on', delayMs: 0 });
+    expect(gossip(effects)).to.deep.equal(['12: rm-1:1', '13: rm-1:1']);
+  });
+
+  it('carries the body if the sender is the only holder', () => {
     replica.update(body(1), { holders: ['rm-1'] as Name[] });
     expect(gossip(replica.durable())).to.deep.equal(['12: rm-1:1', '13: rm-1:1']);
   });
 
-  it('a message is bounded in records; the rest follows the acknowledgement', () => {
+  it('bounds the records of a message, and sends the rest after the acknowledgement', () => {
     for (let n = 1; n <= LIMITS.gossipRecords + 3; n++) {
       replica.update(body(n, { user: '', args: {} }));
     }
@@ -48,7 +120,7 @@ describe('eager gossip (A11)', () => {
     expect(sent(acknowledge(2, 1), 'gossip').records).to.have.length(3);
   });
 
-  it('a message is bounded in bytes, and takes one record at least', () => {
+  it('bounds the bytes of a message, but sends at least one record', () => {
     const args = { value: 'x'.repeat(LIMITS.gossipBytes / 3) };
     for (let n = 1; n <= 3; n++) replica.update(body(n, { args }));
     expect(gossip(replica.durable())).to.deep.equal(['12: rm-1:1', '13: rm-1:1']);
@@ -75,18 +147,18 @@ describe('the pause after gossip (A11)', () => {
     takeAll(1);
   });
 
-  it('gathers what comes meanwhile into one message', () => {
+  it('batches new records into one message', () => {
     expect(gossip([...write(2), ...write(3)])).to.deep.equal([]);
     expect(gossip(replica.wait(PAUSE_MS - 1))).to.deep.equal([]);
     expect(gossip(replica.wait(1))).to.deep.equal(["12: rm-1:2' rm-1:3'", '13: rm-1:2 rm-1:3']);
   });
 
-  it('is over when nothing came: the next record goes at once', () => {
+  it('does not delay a record after an idle time', () => {
     replica.wait(PAUSE_MS);
     expect(gossip(write(2))).to.deep.equal(["12: rm-1:2'", '13: rm-1:2']);
   });
 
-  it('is not made for a peer that asks for records', () => {
+  it('is skipped for a peer that fetches records', () => {
     const ranges = [{ origin: record('rm-1', 1).origin, from: 1, to: 1 }];
     replica.message(13, { kind: 'fetch', serial: 1, ranges });
     expect(gossip(write(2))).to.deep.equal(['13: rm-1:2']);
@@ -106,7 +178,7 @@ describe('anti-entropy (A11)', () => {
     replica = new TestReplica().peers();
   });
 
-  it('sends again what was never acknowledged, to those who lack it', () => {
+  it('resends unacknowledged records to the peers that lack them', () => {
     replica.update(body(1));
     replica.durable();
     replica.hears(2, ts({ 'rm-1': 1 }));
@@ -115,7 +187,7 @@ describe('anti-entropy (A11)', () => {
     expect(gossip(again)).to.include('13: rm-1:1');
   });
 
-  it('repairs what was acknowledged but not kept', () => {
+  it('resends records that a peer acknowledged but did not store', () => {
     replica.update(body(1));
     replica.durable();
     for (const link of [12, 13]) {
@@ -125,26 +197,17 @@ describe('anti-entropy (A11)', () => {
     expect(linksOf(replica.wait(2100), 'gossip')).to.deep.equal([12]);
   });
 
-  it('leaves alone what is newer than a round: it is on its way', () => {
+  it('skips records that are newer than one round', () => {
     replica.gossip(2, [record('rm-2', 1)]);
     replica.durable();
     expect(gossip(replica.wait(900))).to.deep.equal([]);
   });
 
-  it('ends when all have everything', () => {
+  it('stops when every peer has every record', () => {
     replica.update(body(1));
     replica.durable();
     for (const number of [2, 3]) replica.hears(number, ts({ 'rm-1': 1 }));
     replica.wait(2500);
     expect(gossip(replica.wait(10_000))).to.deep.equal([]);
-  });
-
-  it('is off, as all gossip, where tuning says so; fetches are answered all the same', () => {
-    const quiet = new TestReplica({ tuning: { gossip: 'off' } }).peers();
-    quiet.update(body(1));
-    expect(gossip([...quiet.durable(), ...quiet.wait(5000)])).to.deep.equal([]);
-    const ranges = [{ origin: quiet.state.self.origin, from: 1, to: 1 }];
-    const answer = quiet.message(12, { kind: 'fetch', serial: 1, ranges });
-    expect(sent(answer, 'fetched').records).to.have.length(1);
   });
 });

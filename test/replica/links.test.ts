@@ -181,13 +181,4 @@ describe('connections of a replica', () => {
     expect(records.map(shown)).to.deep.equal(['rm-1:1', "rm-2:1'", 'rm-2:2']);
     expect(peerOf(2).memberId).to.equal(memberOf('rm-2', 'd2'));
   });
-
-  it('gossip of a connection that ended is sent again on the next', () => {
-    replica.peer(2);
-    replica.update(body(1));
-    replica.durable();
-    expect(peerOf(2).inFlight).to.have.length(1);
-    replica.down(12);
-    expect(sends(replica.peer(2, ts({}), { link: 22 }), 'gossip')).to.have.length(1);
-  });
 });

@@ -6,22 +6,13 @@ import { activateWhenReported } from '../../src/replica/members/activate.js';
 import type { MembersTurn } from '../../src/replica/members/state.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { clusterOf, type FoundedCluster } from '../../lab/cores/founded-cluster.js';
-import { unrest } from './membership-rest.js';
+import { atRest } from './membership-rest.js';
 
 /** The primary, and the other members. */
 function roles(cluster: FoundedCluster): { readonly first: string; readonly others: string[] } {
   cluster.until('a primary', () => cluster.primary !== null);
   const first = cluster.primary?.place ?? '';
   return { first, others: cluster.members.filter((name) => name !== first) };
-}
-
-function atRest(cluster: FoundedCluster): void {
-  let why: string | null = '';
-  try {
-    cluster.until('rest', () => (why = unrest(cluster)) === null, 40_000);
-  } catch (error) {
-    throw new Error(`no rest: ${why}`, { cause: error });
-  }
 }
 
 describe('epochs and configurations', () => {

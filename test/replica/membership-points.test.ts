@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { MembershipClient } from './membership-client.js';
 import { FoundedCluster } from '../../lab/cores/founded-cluster.js';
-import { unrest } from './membership-rest.js';
+import { atRest } from './membership-rest.js';
 
 /** Members `rm-1` to `rm-3` with traffic, on disks and a network that take a few milliseconds. */
 function busy(): {
@@ -32,12 +32,7 @@ function crashAfter(ms: number, change: (cluster: FoundedCluster) => void): Foun
   }
   cluster.run(3000);
   for (const client of clients) client.isStopped = true;
-  let why: string | null = '';
-  try {
-    cluster.until('rest', () => (why = unrest(cluster)) === null, 60_000);
-  } catch (error) {
-    throw new Error(`${ms} ms after it began: ${why}`, { cause: error });
-  }
+  atRest(cluster, 60_000);
   for (const id of cluster.audit.book.durable.keys()) {
     expect(cluster.running[0]?.service.applied.has(id), `${id} after ${ms} ms`).to.equal(true);
   }

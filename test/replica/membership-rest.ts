@@ -1,12 +1,21 @@
-/** A cluster at rest: who is there agrees on everything, and nothing is left to do. */
+/** Waits until the replicas of a cluster agree and have no work left. */
 
 import type { FoundedCluster } from '../../lab/cores/founded-cluster.js';
 import type { Node } from '../../lab/cores/node.js';
+import { assert } from '../../src/base/assert.js';
 import { isReservedOrigin } from '../../src/base/ids.js';
 import type { ReplicaState } from '../../src/replica/state.js';
 
-/** Why the cluster is not at rest, or null. */
-export function unrest(cluster: FoundedCluster, isShort = true): string | null {
+export function atRest(cluster: FoundedCluster, withinMs = 40_000): void {
+  const endMs = cluster.time.nowMs + withinMs;
+  for (let why = unrest(cluster); why !== null; why = unrest(cluster)) {
+    assert(cluster.time.nowMs < endMs, `no rest: ${why}`);
+    cluster.run(50);
+  }
+}
+
+/** Describes why the cluster is not at rest, or returns null. */
+function unrest(cluster: FoundedCluster): string | null {
   const { running, primary } = cluster;
   const first = primary?.state;
   if (primary === null || first == null) return 'there is no primary';
@@ -26,7 +35,6 @@ export function unrest(cluster: FoundedCluster, isShort = true): string | null {
     running.every(({ state }) => state?.self.memberId !== id),
   );
   if (missing !== undefined) return `${missing.id} is a member and does not run`;
-  if (!isShort) return null;
   const origins = new Set(running.map(({ state }) => state?.self.origin));
   const long = [...first.value.value()].find(
     ([origin]) => !isReservedOrigin(origin) && !origins.has(origin),
@@ -60,7 +68,7 @@ const words = ({ value }: ReplicaState): string =>
     .toSorted()
     .join(' ');
 
-/** The membership without what is the same for all by another way: the cut's order of entries. */
+/** Describes the membership with sorted lists, because their order differs between replicas. */
 function keptWords({ membership }: ReplicaState): string {
   const { configuration, settled, dropped, retired, cut } = membership.kept();
   const sorted = (of: readonly string[]): string => of.toSorted().join(' ');

@@ -4,17 +4,7 @@ import { step } from '../../src/replica/step.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { MembershipClient, readFresh } from './membership-client.js';
 import { clusterOf, FoundedCluster } from '../../lab/cores/founded-cluster.js';
-import { unrest } from './membership-rest.js';
-
-function atRest(cluster: FoundedCluster): void {
-  let why: string | null = '';
-  const isAtRest = (): boolean => (why = unrest(cluster)) === null;
-  try {
-    cluster.until('rest', isAtRest, 40_000);
-  } catch (error) {
-    throw new Error(`no rest: ${why}`, { cause: error });
-  }
-}
+import { atRest } from './membership-rest.js';
 
 const clientsOf = (cluster: FoundedCluster): MembershipClient[] =>
   [1, 2, 3].map((i) => new MembershipClient(cluster, `session-${i}`));

@@ -2,9 +2,11 @@ import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
 import type { SessionId } from '../../src/base/ids.js';
 import {
+  appended,
   body,
   connectedReplica,
   effectsOf,
+  linksOf,
   record,
   sends,
   sent,
@@ -12,7 +14,7 @@ import {
   ts,
 } from './support.js';
 
-describe('a replica answers a query (A10)', () => {
+describe('answering a query (A10)', () => {
   let replica: TestReplica;
 
   beforeEach(() => {
@@ -20,13 +22,52 @@ describe('a replica answers a query (A10)', () => {
     replica.frontend(1);
   });
 
-  it('at once when the state covers prev, with what the state holds as its timestamp', () => {
-    replica.gossip(2, [record('rm-2', 1)]);
+  it('waits for missing dependencies, and fetches them at once', () => {
+    const waits = replica.query({ prev: ts({ 'rm-3': 2 }) });
+    expect(effectsOf(waits, 'read')).to.deep.equal([]);
+    expect(linksOf(waits, 'fetch')).to.deep.equal([13]);
+    expect(effectsOf(replica.fetched(3, [record('rm-3', 1)]), 'read')).to.deep.equal([]);
+    const [read] = effectsOf(replica.fetched(3, [record('rm-3', 2)]), 'read');
+    expect(read?.basis.valueTimestamp.toJSON()).to.deep.equal(ts({ 'rm-3': 2 }).toJSON());
+  });
+
+  it('reports its replicaTS at once if a quorum read has to wait', () => {
+    replica.gossip(3, [record('rm-3', 1)]);
     replica.durable();
-    const [read] = effectsOf(replica.query({ prev: ts({ 'rm-2': 1 }) }), 'read');
-    expect(read?.link).to.equal(1);
-    expect(read?.basis.valueTimestamp.equals(ts({ 'rm-2': 1 }))).to.equal(true);
-    expect(read?.basis.counted).to.equal(true);
+    const effects = replica.query({ requestId: 7, collect: true, prev: ts({ 'rm-2': 1 }) });
+    const collected = sent(effects, 'collected');
+    expect(collected).to.include({ requestId: 7, counted: true });
+    expect(collected.replicaTimestamp.equals(ts({ 'rm-3': 1 }))).to.equal(true);
+    expect(effectsOf(effects, 'read')).to.deep.equal([]);
+    const later = replica.gossip(2, [record('rm-2', 1)]);
+    expect(effectsOf(later, 'read')).to.have.length(1);
+    expect(sends(later, 'collected'), 'told once').to.deep.equal([]);
+  });
+
+  it('accepts either form of the dependencies, so a dead replica blocks no request', () => {
+    const past = { prev: ts({ 'rm-2': 1 }), alternative: ts({ 'rm-3': 1 }) };
+    replica.query({ requestId: 1, ...past });
+    replica.update(body(1), { requestId: 2, ...past });
+    const effects = replica.gossip(3, [record('rm-3', 1)]);
+    expect(effectsOf(effects, 'read')).to.have.length(1);
+    expect(appended(effects)).to.include('rm-1:1');
+    expect(replica.state.log.at(1).prev, 'the form that was covered').to.deep.equal(
+      past.alternative,
+    );
+    const again = [...replica.gossip(2, [record('rm-2', 1)]), ...replica.wait(2000)];
+    expect(effectsOf(again, 'read'), 'served once').to.deep.equal([]);
+    expect(sends(again, 'declined')).to.deep.equal([]);
+    expect([replica.state.waiting.size, replica.state.waitingById.size]).to.deep.equal([0, 0]);
+  });
+
+  it('drops a cancelled query, but not a query with the same id on another link', () => {
+    replica.frontend(2);
+    const prev = ts({ 'rm-2': 1 });
+    replica.query({ requestId: 4, prev }, 1);
+    replica.query({ requestId: 4, prev }, 2);
+    replica.message(1, { kind: 'cancel', requestIds: [4, 99] });
+    const effects = replica.gossip(2, [record('rm-2', 1)]);
+    expect(effectsOf(effects, 'read').map(({ link }) => link)).to.deep.equal([2]);
   });
 
   it('shows no record that is not durable', () => {
@@ -36,20 +77,10 @@ describe('a replica answers a query (A10)', () => {
     expect(read?.basis.replicaTimestamp.size).to.equal(0);
   });
 
-  it('tells it with the answer when there is nothing to wait for', () => {
+  it('sends only the answer if a quorum read need not wait', () => {
     const effects = replica.query({ collect: true });
     expect(sends(effects, 'collected')).to.deep.equal([]);
     expect(effectsOf(effects, 'read')).to.have.length(1);
-  });
-
-  describe('a precondition (A9)', () => {
-    const precondition = { session: 'session-1' as SessionId, n: 1 };
-
-    it('waits for prev before the executed table is looked at', () => {
-      replica.query({ precondition, prev: ts({ 'rm-2': 1 }) });
-      const effects = replica.gossip(2, [record('rm-2', 1, body(1))]);
-      expect(sent(effects, 'answer').outcome).to.deep.equal({ kind: 'executed' });
-    });
   });
 });
 
@@ -82,7 +113,7 @@ describe('a replica that is OFFLINE', () => {
     replica.frontend(1);
   });
 
-  it('says so to front ends and peers at once', () => {
+  it('reports its status to front ends and peers at once', () => {
     const heartbeats = sends(replica.status('OFFLINE'), 'heartbeat');
     expect(heartbeats).to.have.length(3);
     for (const { status } of heartbeats) {
@@ -90,7 +121,7 @@ describe('a replica that is OFFLINE', () => {
     }
   });
 
-  it('takes no queries, no collections and no updates', () => {
+  it('declines queries, quorum reads and updates', () => {
     replica.status('OFFLINE');
     const query = replica.query({ collect: true });
     expect(sent(query, 'declined').code).to.equal('UNAVAILABLE');
@@ -99,7 +130,7 @@ describe('a replica that is OFFLINE', () => {
     expect(replica.state.log.length).to.equal(0);
   });
 
-  it('goes on with an update and a query that had waited since before', () => {
+  it('completes requests that were already waiting', () => {
     replica.update(body(1), { prev: ts({ 'rm-2': 1 }) });
     replica.query({ requestId: 2, prev: ts({ 'rm-2': 1 }) });
     replica.status('OFFLINE');
@@ -108,7 +139,7 @@ describe('a replica that is OFFLINE', () => {
     expect(sends([...effects, ...replica.durable()], 'acknowledged')).to.have.length(1);
   });
 
-  it('still acknowledges what it had taken, still gossips and serves its peers', () => {
+  it('still acknowledges accepted updates, gossips and serves fetches', () => {
     replica.update(body(1));
     replica.status('OFFLINE');
     const written = replica.durable();
@@ -120,9 +151,31 @@ describe('a replica that is OFFLINE', () => {
     ).to.have.length(1);
   });
 
-  it('takes requests again when it is ACTIVE', () => {
+  it('accepts requests again when it is ACTIVE', () => {
     replica.status('OFFLINE');
     replica.status('ACTIVE');
     expect(effectsOf(replica.query(), 'read')).to.have.length(1);
+  });
+});
+
+describe('a precondition (A9)', () => {
+  it('waits for its dependencies before it looks for the update', () => {
+    const replica = connectedReplica();
+    const precondition = { session: 'session-1' as SessionId, n: 1 };
+    replica.query({ precondition, prev: ts({ 'rm-2': 1 }) });
+    const effects = replica.gossip(2, [record('rm-2', 1, body(1))]);
+    expect(sent(effects, 'answer').outcome).to.deep.equal({ kind: 'executed' });
+  });
+
+  it('reports an executed update as executed, and does not check it again', () => {
+    const replica = connectedReplica();
+    replica.update(body(1));
+    replica.durable();
+    const precondition = { session: 'session-1' as SessionId, n: 1 };
+    expect(sent(replica.query({ precondition }), 'answer').outcome).to.deep.equal({
+      kind: 'executed',
+    });
+    const next = { session: 'session-1' as SessionId, n: 2 };
+    expect(effectsOf(replica.query({ precondition: next }), 'read')).to.have.length(1);
   });
 });

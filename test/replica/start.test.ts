@@ -1,8 +1,14 @@
 import { expect } from 'chai';
 import { aliasOf, body, effectsOf, record, sent, shown, TestReplica, ts } from './support.js';
 
-describe('a replica that starts again from its disk', () => {
-  it('executes all of the log above its snapshot, once an update', () => {
+describe('a replica that restarts', () => {
+  it('rejects a snapshot that is ahead of its log', () => {
+    const snapshot = { valueTimestamp: ts({ 'rm-1': 1 }) };
+    const start = () => new TestReplica({ recovered: { snapshot } });
+    expect(start).to.throw(/more than the log/);
+  });
+
+  it('executes all of the log above its snapshot, each update once', () => {
     const [first, second] = [record('rm-2', 1, body(1)), record('rm-1', 1, body(1))];
     const records = [first, aliasOf(second), record('rm-1', 2, body(2))];
     const snapshot = {
@@ -18,13 +24,13 @@ describe('a replica that starts again from its disk', () => {
     expect(replica.state.latest).to.deep.equal(body(2).stamp);
   });
 
-  it('from an older snapshot it executes more of the log, to the same end', () => {
+  it('executes the whole log if it has no snapshot', () => {
     const records = [1, 2, 3].map((seq) => record('rm-2', seq));
     const replica = new TestReplica({ start: 2, recovered: { records } });
     expect(effectsOf(replica.startEffects, 'apply')).to.have.length(3);
   });
 
-  it('answers a retry of an update that its earlier start took', () => {
+  it('acknowledges a retry of an update from its earlier start', () => {
     const records = [record('rm-1', 1, body(1))];
     const replica = new TestReplica({ start: 2, recovered: { records } });
     replica.frontend(1);
@@ -39,14 +45,14 @@ describe('a replica that starts again from its disk', () => {
     expect(sent(replica.peer(2), 'gossip').records.map(shown)).to.deep.equal(['rm-1:1']);
   });
 
-  it('stops where damage took away what no member has, naming it, once all were heard', () => {
+  it('halts once every member has reported that it lacks the damaged records', () => {
     const replica = new TestReplica({ start: 2, recovered: { mustRecover: ts({ 'rm-3': 4 }) } });
     expect(effectsOf(replica.peer(2, ts({ 'rm-3': 3 })), 'halt')).to.deep.equal([]);
     const [halt] = effectsOf(replica.peer(3, ts({ 'rm-3': 2 })), 'halt');
     expect(halt?.message).to.include('no member has rm-3:4');
   });
 
-  it('says when all that damage took away is here again', () => {
+  it('reports the repair once the damaged records are durable again', () => {
     const replica = new TestReplica({
       members: 2,
       start: 2,

@@ -5,8 +5,6 @@ import {
   applied,
   body,
   effectsOf,
-  linksOf,
-  memberOf,
   origin,
   record,
   sends,
@@ -15,7 +13,7 @@ import {
   ts,
 } from './support.js';
 
-describe('requests that wait for what they depend on (A2.2, A10)', () => {
+describe('requests that wait for their dependencies (A2, A10, A15)', () => {
   let replica: TestReplica;
 
   beforeEach(() => {
@@ -23,7 +21,21 @@ describe('requests that wait for what they depend on (A2.2, A10)', () => {
     replica.frontend(1);
   });
 
-  it('asks at once for exactly what is missing', () => {
+  it('never takes the timestamp of a client as a report of a peer', () => {
+    replica.query({ prev: ts({ 'rm-2': 5, 'rm-3': 7 }) });
+    for (const peer of replica.state.peers.values()) expect(peer.timestamp.size).to.equal(0);
+    expect(replica.state.received.value().size).to.equal(0);
+  });
+
+  it('declines a request beyond the limit as OVERLOADED', () => {
+    const prev = ts({ 'rm-2': 1 });
+    for (let id = 1; id <= LIMITS.waitingRequests; id++) replica.query({ requestId: id, prev });
+    const refusal = sent(replica.query({ requestId: 0, prev }), 'declined');
+    expect(refusal).to.include({ requestId: 0, code: 'OVERLOADED' });
+    expect(effectsOf(replica.query({ requestId: 0 }), 'read'), 'served at once').to.have.length(1);
+  });
+
+  it('fetches exactly the missing records', () => {
     replica.gossip(2, [record('rm-2', 1)]);
     replica.durable();
     const effects = replica.update(body(1), { prev: ts({ 'rm-2': 3, 'rm-3': 2 }) });
@@ -35,7 +47,7 @@ describe('requests that wait for what they depend on (A2.2, A10)', () => {
     expect(appended(effects)).to.deep.equal([]);
   });
 
-  it('goes on when the last entry that was missing is executed, not before', () => {
+  it('continues once the last dependency is executed', () => {
     replica.query({ prev: ts({ 'rm-2': 1, 'rm-3': 1 }) });
     expect(effectsOf(replica.gossip(2, [record('rm-2', 1)]), 'read')).to.deep.equal([]);
     const order = replica
@@ -45,7 +57,7 @@ describe('requests that wait for what they depend on (A2.2, A10)', () => {
     expect(order).to.deep.equal(['apply', 'read']);
   });
 
-  it('waits for the disk, and asks nobody, where prev names a record made here', () => {
+  it('waits for the disk, and fetches nothing, if it made the dependency itself', () => {
     replica.update(body(1));
     const effects = replica.query({ prev: ts({ 'rm-1': 1 }) });
     expect(effectsOf(effects, 'read')).to.deep.equal([]);
@@ -53,7 +65,7 @@ describe('requests that wait for what they depend on (A2.2, A10)', () => {
     expect(effectsOf(replica.durable(), 'read')).to.have.length(1);
   });
 
-  it('names a few of the entries when a thousand are missing: the message must fit', () => {
+  it('names only a few of a thousand missing dependencies', () => {
     const counts = Object.fromEntries(
       Array.from({ length: LIMITS.timestampEntries }, (_, i) => [
         `${'x'.repeat(32)}.nonce~${i}`,
@@ -66,7 +78,7 @@ describe('requests that wait for what they depend on (A2.2, A10)', () => {
     expect(message).to.include(`and ${LIMITS.timestampEntries - 8} more`);
   });
 
-  it('a prev that nobody can cover blocks nobody else', () => {
+  it('serves other requests while a forged dependency is missing', () => {
     const forged = ts({ 'rm-9': Number.MAX_SAFE_INTEGER, 'rm-2': 10 ** 12, '!0': 1 });
     replica.update(body(1), { requestId: 1, prev: forged });
     replica.query({ requestId: 2, prev: forged });
@@ -77,7 +89,7 @@ describe('requests that wait for what they depend on (A2.2, A10)', () => {
     expect(replica.state.fetches.size).to.equal(0);
   });
 
-  it('a request sent again under its number takes the place of the one that waits', () => {
+  it('replaces a waiting request by a request with the same id', () => {
     replica.query({ requestId: 4, prev: ts({ 'rm-2': 9 }) });
     replica.query({ requestId: 4, prev: ts({ 'rm-2': 1 }) });
     expect(replica.state.waiting.size).to.equal(1);
@@ -87,7 +99,7 @@ describe('requests that wait for what they depend on (A2.2, A10)', () => {
     expect(replica.state.waiting.size).to.equal(0);
   });
 
-  it('forgets what a front end that is gone had asked for', () => {
+  it('drops the requests of a disconnected front end', () => {
     replica.update(body(1), { prev: ts({ 'rm-2': 1 }) });
     replica.down(1);
     expect(replica.state.waiting.size).to.equal(0);
@@ -95,7 +107,7 @@ describe('requests that wait for what they depend on (A2.2, A10)', () => {
     expect(replica.state.log.length).to.equal(1);
   });
 
-  it('fetches for a real prev however many forged ones came first', () => {
+  it('fetches a real dependency after many forged ones', () => {
     for (let id = 1; id <= 8; id++) {
       const counts: Record<string, number> = {};
       for (let i = 0; i < LIMITS.timestampEntries; i++) counts[`rm-2.forged${id}~${i}`] = 1;
@@ -105,11 +117,5 @@ describe('requests that wait for what they depend on (A2.2, A10)', () => {
     replica.hears(3, ts({ 'rm-3': 1 }));
     const asked = sent(replica.query({ requestId: 9, prev: ts({ 'rm-3': 1 }) }), 'fetch');
     expect(asked.ranges).to.deep.equal([{ origin: origin('rm-3'), from: 1, to: 1 }]);
-  });
-
-  it('is fetched from the peer that made it when nobody is known to have it', () => {
-    expect(replica.state.peers.get('rm-3' as never)?.memberId).to.equal(memberOf('rm-3'));
-    const effects = replica.query({ prev: ts({ 'rm-3': 1 }) });
-    expect(linksOf(effects, 'fetch')).to.deep.equal([13]);
   });
 });

@@ -112,7 +112,7 @@ describe('JournalWriter', () => {
     expect(writes(), 'nothing is left').to.equal(0);
   });
 
-  it('lets records that nobody waits for wait for one that somebody does, or for their time', async () => {
+  it('delays records until one is awaited or their time is up', async () => {
     let isAwaited = false;
     const { writer, append, endWrite, groups, timers, writes } = open({
       isAwaited: () => isAwaited,

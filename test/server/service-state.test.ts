@@ -35,26 +35,18 @@ function refusalOf(check: () => void): string {
 }
 
 describe('ServiceState', () => {
-  it('takes causal records, and aliases, which have no body', () => {
+  it('rejects only the forced update among records and aliases', () => {
     const { session: by, n, digest } = FORCED;
-    const alias = { ...record(CAUSAL), body: undefined, id: { session: by, n, digest } };
-    state.bodies.checkRecords([record(CAUSAL), alias], true);
-  });
-
-  it('takes forced entries, and no-ops', () => {
-    state.bodies.checkEntries([aNoOp(6), entry(FORCED)], true);
-  });
-
-  it('refuses a forced update as a record: replicas would not agree on its place', () => {
+    const alias = { ...record(CAUSAL), seq: 2, body: undefined, id: { session: by, n, digest } };
     const message = refusalOf(() =>
-      state.bodies.checkRecords([record(CAUSAL), record(FORCED)], true),
+      state.bodies.checkRecords([{ ...record(CAUSAL), seq: 1 }, alias, record(FORCED)], true),
     );
     expect(message).to.contain(`${ORIGIN}:3`).and.contain('put is not causal');
   });
 
-  it('refuses a causal update as an entry of the one order', () => {
+  it('rejects only the causal update among forced entries and no-ops', () => {
     const message = refusalOf(() =>
-      state.bodies.checkEntries([entry(FORCED), entry(CAUSAL)], true),
+      state.bodies.checkEntries([aNoOp(5), { ...entry(FORCED), seq: 6 }, entry(CAUSAL)], true),
     );
     expect(message).to.contain('!:7').and.contain('set is not forced');
   });

@@ -103,26 +103,6 @@ describe('hungry', () => {
     expect(query('motd')).to.equal('Later');
   });
 
-  it('leaves its settings and its administrator to the front end', () => {
-    expect(hungry.settings).to.have.all.keys('postcodesIo', 'getthedata');
-    const administrators = hungry.operations.filter(({ administrator }) => administrator);
-    expect(administrators.map(({ name }) => name)).to.deep.equal(['setMotd', 'setItem']);
-    const lookups = hungry.operations.filter(({ hasLookup }) => hasLookup);
-    expect(lookups.map(({ name }) => name)).to.deep.equal(['register']);
-    const described = hungry.operations.find(({ name }) => name === 'register');
-    expect(described?.arguments.map(({ name }) => name)).to.deep.equal(Object.keys(ALICE));
-    for (const [name, ordering] of [
-      ['register', 'causal'],
-      ['setMotd', 'causal'],
-      ['order', 'forced'],
-      ['cancel', 'forced'],
-      ['setItem', 'forced'],
-      ['menu', undefined],
-    ] as const) {
-      expect(hungry.orderingOf(name), name).to.equal(ordering);
-    }
-  });
-
   const details = { ...ALICE, ...OXFORD };
   const wrong: [operation: string, args: Record<string, unknown>, message: string][] = [
     ['register', { ...details, first: '  ' }, 'first must be 1 to 64 printable characters'],

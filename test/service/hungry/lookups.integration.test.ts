@@ -122,8 +122,14 @@ describe('an update of hungry', function () {
   });
 
   it('is for the administrator only where the service says so', async () => {
-    const error = await errorOf((await clientOf('alice')).update('setMotd', { text: 'Closed' }));
-    expect(error).to.include({ code: 'UNAUTHORIZED', definite: true });
+    const alice = await clientOf('alice');
+    const errors = [
+      await errorOf(alice.update('setMotd', { text: 'Closed' })),
+      await errorOf(
+        alice.update('setItem', { item: 'soup', name: 'Cold Soup', price: 500, stock: 4 }),
+      ),
+    ];
+    for (const error of errors) expect(error).to.include({ code: 'UNAUTHORIZED', definite: true });
     const boss = await clientOf('boss');
     await boss.update('setMotd', { text: 'Open all night' });
     expect((await boss.query('motd')).value).to.deep.equal('Open all night');
