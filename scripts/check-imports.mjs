@@ -281,7 +281,7 @@ const TABLE = {
         'discovery/dns-name',
       ],
       ...['storage/memory', 'lab/network', 'lab/faults', 'lab/invariants', 'transport/dialer'],
-      ...['storage/pages', 'launch/both-servers'],
+      ...['storage/pages', 'launch/both-servers', 'zod'],
     ],
     main: ['lab/sim', 'lab/sim/components', 'lab/sim/crew', 'node:*'],
   },

@@ -86,6 +86,8 @@ export class MemoryNetwork {
   readonly conditions: NetworkConditions;
   /** The one-way delay that the distance between two hosts adds to each frame. */
   distanceMs: (from: string, to: string) => number = () => 0;
+  /** By host: its frames leave no sooner than this. */
+  readonly busyUntilMs = new Map<string, number>();
   /** By host: called before each frame that it sends; may crash the host, and the frame stays. */
   readonly onSend = new Map<string, () => void>();
   readonly limits: TransportLimits;
@@ -112,7 +114,9 @@ export class MemoryNetwork {
       scheduler,
       limits: this.limits,
       weather: new MemoryWeather(this.conditions, random),
-      distanceMs: (from, to) => this.distanceMs(from, to),
+      distanceMs: (from, to) =>
+        this.distanceMs(from, to) +
+        Math.max(0, (this.busyUntilMs.get(from) ?? 0) - scheduler.monotonicMs()),
       isPassable: (from, to) => !this.#cuts.has(linkName(from, to)),
       count: (what) => {
         this.statistics[what] += 1;
@@ -167,6 +171,7 @@ export class MemoryNetwork {
   crash(host: string): void {
     for (const transport of this.#transports.get(host) ?? []) transport.isAlive = false;
     this.#transports.delete(host);
+    this.busyUntilMs.delete(host);
     this.#backlogs.get(host)?.clear();
     this.#backlogs.delete(host);
     for (const [address, listener] of this.#listeners) {

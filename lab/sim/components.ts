@@ -6,7 +6,7 @@ import { hungry } from '../../src/service/hungry/hungry.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { movies } from '../../src/service/movies/movies.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
-import { withTraps } from './faults/failing-apply.js';
+import { withMarks } from './marks.js';
 import type { PlayComponents, SimulatedService } from './play.js';
 import { hungryOutside, hungrySource } from './workloads/hungry.js';
 import { movieSource } from './workloads/movies.js';
@@ -27,7 +27,7 @@ export async function makeComponents(): Promise<PlayComponents> {
 const NO_SOURCE: Source = { label: 'nothing', rows: () => [] };
 
 async function simulated(plain: Service, source: Source): Promise<SimulatedService> {
-  const service = withTraps(plain);
+  const service = withMarks(plain);
   const database = await openSqlDatabase();
   service.createTables(database);
   service.seed(database, source, () => {});

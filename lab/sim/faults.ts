@@ -2,7 +2,7 @@
 
 import { clientSleep, clockFaults, farClockJump } from './faults/clocks.js';
 import { diskFaults } from './faults/disks.js';
-import { failingApply, overrunningApply } from './faults/failing-apply.js';
+import { failingApply } from './faults/failing-apply.js';
 import type { FaultKind } from './faults/fault.js';
 import { founderFaults } from './faults/founders.js';
 import { identityFaults } from './faults/identities.js';
@@ -10,6 +10,7 @@ import { memberFaults } from './faults/members.js';
 import { networkFaults } from './faults/network.js';
 import { processFaults } from './faults/processes.js';
 import { rebuild } from './faults/rebuilds.js';
+import { serviceFaults } from './faults/service-code.js';
 import { siteFaults } from './faults/sites.js';
 import { viewFaults } from './faults/views.js';
 
@@ -28,6 +29,6 @@ export const FAULT_KINDS: readonly FaultKind[] = [
   ...founderFaults,
   rebuild,
   ...siteFaults,
-  overrunningApply,
+  ...serviceFaults,
   clientSleep,
 ];

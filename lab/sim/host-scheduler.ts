@@ -23,6 +23,7 @@ export class HostScheduler implements Scheduler {
   #isDead = false;
   #sleptMs = 0;
   #asleepSinceMs: number | null = null;
+  #busyUntilMs = 0;
   #steppedMs = 0;
   #driftPpm = 0;
   #driftSinceMs: number;
@@ -36,12 +37,23 @@ export class HostScheduler implements Scheduler {
   }
 
   monotonicMs(): number {
-    return (this.#asleepSinceMs ?? this.#world.monotonicMs()) - this.#sleptMs;
+    return (this.#asleepSinceMs ?? this.#world.monotonicMs()) + this.leadMs - this.#sleptMs;
+  }
+
+  /** Moves this process's clocks ahead of the world, because its running code has taken `ms`. */
+  skip(ms: number): void {
+    this.#busyUntilMs = this.#world.monotonicMs() + this.leadMs + ms;
+  }
+
+  get leadMs(): number {
+    return Math.max(0, this.#busyUntilMs - this.#world.monotonicMs());
   }
 
   /** A whole number. */
   wallMs(): number {
-    return Math.floor(this.#world.wallMs() + this.#steppedMs + this.#drifted() / MILLION);
+    return Math.floor(
+      this.#world.wallMs() + this.leadMs + this.#steppedMs + this.#drifted() / MILLION,
+    );
   }
 
   /** Does nothing once the process is dead. */
@@ -56,7 +68,9 @@ export class HostScheduler implements Scheduler {
         timer = this.#world.after(leftMs, () => this.#late.take(runNow));
       } else if (this.#timers.delete(handle)) run();
     };
-    let timer = this.#world.after(delayMs, () => this.#late.take(runNow));
+    let timer = this.#world.after(this.leadMs + Math.max(0, delayMs), () =>
+      this.#late.take(runNow),
+    );
     const handle: TimerHandle = {
       cancel: () => {
         if (this.#timers.delete(handle)) timer.cancel();

@@ -45,6 +45,8 @@ export abstract class Host {
   readonly name: Name;
   /** The service of its next start. */
   service: Service;
+  /** Otherwise service code overruns without any time passing. */
+  codeTakesTime = false;
   protected readonly surroundings: Surroundings;
   #scheduler: HostScheduler | null = null;
   #wallOffsetMs = 0;
@@ -69,6 +71,11 @@ export abstract class Host {
     return this.#isFrozen;
   }
 
+  /** Whether service code occupies the process. */
+  get isBlocked(): boolean {
+    return this.#scheduler !== null && this.#scheduler.leadMs > 0;
+  }
+
   /** Stops the process until `thaw`. If the machine `isAsleep`, its monotonic clock stands still too. */
   freeze({ isAsleep = false } = {}): void {
     if (this.#scheduler === null || this.#isFrozen) return;
@@ -78,11 +85,29 @@ export abstract class Host {
     this.#scheduler.freeze(isAsleep);
   }
 
-  /** It goes on with its old beliefs: what waited in the sockets comes first, then late timers. */
   thaw(): void {
     if (!this.#isFrozen) return;
     this.#frozenMs = this.frozenMs;
     this.#isFrozen = false;
+    this.#resume();
+  }
+
+  /** Lets the running code take `ms`. The rest of its turn happens that much later, and other events wait. */
+  block(ms: number): void {
+    const scheduler = this.#scheduler;
+    if (scheduler === null || ms === 0 || !this.codeTakesTime) return;
+    const { network, scheduler: world, features } = this.surroundings;
+    features.add('slow code');
+    scheduler.skip(ms);
+    network.busyUntilMs.set(this.name, world.monotonicMs() + scheduler.leadMs);
+    network.freeze(this.name);
+    scheduler.freeze(false);
+    world.after(scheduler.leadMs, () => this.#resume());
+  }
+
+  /** The input that waited in the sockets comes first, then the late timers. */
+  #resume(): void {
+    if (this.#isFrozen || this.isBlocked) return;
     this.surroundings.network.thaw(this.name);
     this.#scheduler?.thaw();
   }
@@ -119,7 +144,7 @@ export abstract class Host {
   get clockErrorMs(): number {
     return this.#scheduler === null
       ? this.#wallOffsetMs
-      : this.#scheduler.wallMs() - this.surroundings.scheduler.wallMs();
+      : this.#scheduler.wallMs() - this.#scheduler.leadMs - this.surroundings.scheduler.wallMs();
   }
 
   /** Timers of the process that lives here; of nobody when none does. */

@@ -9,7 +9,6 @@ import type { Client } from '../../src/client/api.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { killUnderLoad } from './dead-replica.js';
 import { canElect, converge, shrinks } from './liveness.js';
-import { failingApply, trapProblems } from './faults/failing-apply.js';
 import { leastReplicas } from './faults/fault.js';
 import { judge, type PlayReport } from './judge.js';
 import { awaitSmallLogs, LOG_BYTES_LIMIT, VALUE_BYTES_MAX, watchLogBytes } from './log-bytes.js';
@@ -274,7 +273,7 @@ class Run {
     const { trouble, tookMs } = await converge(world, world.replicas, circumstances);
     this.#convergenceMs = Math.max(this.#convergenceMs, tookMs);
     if (trouble !== null) this.#problems.push(`no rest after ${tookMs} ms: ${trouble}`);
-    else if (this.#plan.faults.includes(failingApply)) this.#problems.push(...trapProblems(world));
+    else for (const check of scene.checksAtRest) this.#problems.push(...check(world));
   }
 
   /** Updates get through while one replica is away; fresh queries may have to wait for it. */

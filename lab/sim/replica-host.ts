@@ -219,7 +219,7 @@ export class ReplicaHost extends Host {
         ...this.#stateStorage(process),
         service,
         sink: sinkOf(name),
-        watchdog: new SimulatedWatchdog(name),
+        watchdog: new SimulatedWatchdog(this),
         loopDelayMs: () => 0,
       },
       {

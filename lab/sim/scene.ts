@@ -45,6 +45,8 @@ export class SimulatedScene implements Scene {
   readonly players: readonly Movable[];
   readonly note: (what: string) => void;
   readonly leastReplicas: number;
+  /** Faults add checks here, which return their problems once the cluster is at rest. */
+  readonly checksAtRest = new Set<(world: World) => string[]>();
   readonly #init: SimulatedSceneInit;
   /** The replica that lost its disk and may not be in sync yet. */
   #recovering: ReplicaHost | null = null;
@@ -219,6 +221,8 @@ export class SimulatedScene implements Scene {
   async mendAll(except: ReplicaHost | null): Promise<void> {
     const { world } = this;
     const clients = this.players.map(({ host }) => host);
+    for (const host of world.machines.values()) host.codeTakesTime = false;
+    while (world.replicas.some(({ isBlocked }) => isBlocked)) await this.pause(START_AGAIN_MS);
     world.network.mendAll();
     world.dns.isAway = false;
     Object.assign(world.network.conditions, world.normalConditions);

@@ -2,23 +2,28 @@
 
 import { FatalError } from '../../src/base/errors.js';
 import type { Allowance, Excess, Watchdog } from '../../src/ports/watchdog.js';
+import type { Host } from './host.js';
 
 /** A FatalError passes every handler of service errors, as a real interruption does. */
 const STOPPED = new FatalError('stopped by the watchdog');
 
-let running: { readonly replica: string; readonly allowance: Allowance } | null = null;
+let running: { readonly host: Host; readonly allowance: Allowance } | null = null;
 
-/** Stops the calling service code if it needs more time at this replica than it has. */
-export function spend(msAt: (replica: string) => number): void {
-  if (running !== null && msAt(running.replica) > running.allowance.ms) throw STOPPED;
+/** Blocks the process of the calling service code. Stops that code if it needs more time than it has. */
+export function spend(msAt: (machine: string) => number): void {
+  if (running === null) return;
+  const { host, allowance } = running;
+  const ms = msAt(host.name);
+  host.block(Math.min(ms, allowance.ms));
+  if (ms > allowance.ms) throw STOPPED;
 }
 
 export class SimulatedWatchdog implements Watchdog {
   readonly spareBytes = Number.POSITIVE_INFINITY;
-  readonly #replica: string;
+  readonly #host: Host;
 
-  constructor(replica: string) {
-    this.#replica = replica;
+  constructor(host: Host) {
+    this.#host = host;
   }
 
   supervise(batch: () => void): Excess | null {
@@ -32,7 +37,7 @@ export class SimulatedWatchdog implements Watchdog {
   }
 
   limit<Result>(allowance: Allowance, work: () => Result): Result {
-    running = { replica: this.#replica, allowance };
+    running = { host: this.#host, allowance };
     try {
       return work();
     } finally {

@@ -121,6 +121,8 @@ export class World {
   readonly frontends: readonly FrontendHost[];
   readonly clients: ClientHost[] = [];
   readonly dns = new SimulatedDns(REPLICA_PORT, () => this.replicas.map(({ name }) => name));
+  /** The service of new machines. */
+  service: Service;
   protected readonly init: WorldInit;
   readonly #components: WorldComponents;
   readonly #surroundings: Surroundings;
@@ -136,6 +138,7 @@ export class World {
 
   constructor(init: WorldInit, components: WorldComponents) {
     this.init = init;
+    this.service = init.service;
     this.#components = components;
     this.random = new SeededRandom(init.seed);
     this.scheduler = new VirtualScheduler({ wallStartMs: init.wallStartMs ?? 1_700_000_000_000 });
@@ -427,6 +430,7 @@ export class World {
         this.#clusters.add(clusterId);
       },
     });
+    host.service = this.service;
     this.machines.set(machine, host);
     this.#nextReplica++;
     return host;

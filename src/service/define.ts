@@ -360,7 +360,17 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       return visibleState.map((statement) => guarded.all(statement));
     },
   };
+  definitions.set(service, definition);
   return Object.freeze(service);
+}
+
+const definitions = new WeakMap<Service, ServiceInput<Schemas, Schemas>>();
+
+/** Returns the argument of `defineService`. The simulator derives further versions from it. */
+export function definitionOf(service: Service): ServiceInput<Schemas, Schemas> {
+  const definition = definitions.get(service);
+  assert(definition !== undefined, `${service.name} does not come from defineService`);
+  return definition;
 }
 
 function wholeSchema(handWritten: Schema, merged: MergedTables): Schema {

@@ -1,17 +1,17 @@
 /**
- * Updates whose `apply` writes and then throws (rule A19), never ends, or is slow at one replica (rule A26). They
- * count their runs in a table of their own, so the checkers of histories need not know them.
+ * Updates whose `apply` writes and then throws (rule A19). They count their runs in a table of their own, so the
+ * checkers of histories need not know them.
  */
 
 import { HearsayError } from '../../../src/base/errors.js';
-import { LIMITS } from '../../../src/base/limits.js';
 import { NOW, type OperationDescription } from '../../../src/base/operation-description.js';
+import type { Client } from '../../../src/client/api.js';
 import { FailedUpdates } from '../../../src/server/replica/state/failed-updates.js';
 import type { Database, StateDatabase } from '../../../src/ports/database.js';
 import type { Arguments, Ordering } from '../../../src/service/contract.js';
 import type { Service } from '../../../src/service/define.js';
 import { RETRY } from '../../../src/wire/failed-updates.js';
-import { spend } from '../simulated-watchdog.js';
+import type { SimulatedScene } from '../scene.js';
 import type { World } from '../world.js';
 import type { FaultKind } from './fault.js';
 
@@ -20,8 +20,6 @@ const ORDERINGS: ReadonlyMap<string, Ordering> = new Map([
   ['trap', 'causal'],
   ['forcedTrap', 'forced'],
   ['disarm', 'causal'],
-  ['slow', 'causal'],
-  ['slowForced', 'forced'],
 ]);
 
 const TABLE = 'CREATE TABLE hearsay_traps (operation TEXT NOT NULL, key TEXT NOT NULL)';
@@ -29,15 +27,10 @@ const TABLE = 'CREATE TABLE hearsay_traps (operation TEXT NOT NULL, key TEXT NOT
 function runTrap(db: Database, operation: string, args: Arguments): null {
   const key = String(args['key']);
   db.run('INSERT INTO hearsay_traps VALUES (?, ?)', [operation, key]);
-  if (operation.startsWith('slow')) {
-    spend((replica) => (replica === args['at'] ? 3 * LIMITS.applyMs : 0));
-    return null;
-  }
   const disarmed = db.get("SELECT 1 FROM hearsay_traps WHERE operation = 'disarm' AND key = ?", [
     key,
   ]);
   if (disarmed !== undefined) return null;
-  if (args['isEndless'] === true) spend(() => Number.POSITIVE_INFINITY);
   if (args['inSql'] === true) db.run('INSERT OR ROLLBACK INTO hearsay_traps VALUES (NULL, NULL)');
   throw new Error('the trap is armed');
 }
@@ -79,66 +72,47 @@ export const failingApply: FaultKind = {
   inOneSeedOf: 10,
   replicasAtLeast: 1,
   async strike(scene) {
-    const { world, random } = scene;
+    const { random } = scene;
     const key = random.nonce(8);
     const operation = random.pick(['trap', 'trap', 'forcedTrap']);
-    const host = world.newClient([], { timeoutMs: 1500 }, `trap-${key}`);
-    const errorOf = (request: Promise<unknown>) => request.then(() => null, expectedError);
-    const send = (name: string, args: Arguments) => errorOf(host.client.update(name, args));
-    try {
-      if ((await errorOf(host.client.ready())) !== null) return false;
-      scene.note(`${operation} ${key} is sent, and its apply throws`);
-      const error = await send(operation, { key, inSql: random.chance(1, 2) });
-      if (error === null) throw new Error(`${operation} ${key} failed, and its client saw success`);
-      const id = /update (\S+) was rolled back/.exec(error.message)?.[1];
-      if (id !== undefined && random.chance(2, 3)) {
-        scene.note(`trap ${key} is disarmed and retried twice`);
-        await send('disarm', { key });
-        await send(RETRY.name, { id });
-        await send(RETRY.name, { id });
-      }
-      return error.code === 'REFUSED';
-    } finally {
-      host.vanish();
+    scene.checksAtRest.add(trapProblems);
+    scene.note(`${operation} ${key} is sent, and its apply throws`);
+    const args = { key, inSql: random.chance(1, 2) };
+    const error = await failureOf(scene, (client) => client.update(operation, args));
+    if (error === null) throw new Error(`${operation} ${key} failed, and its client saw success`);
+    const id = /update (\S+) was rolled back/.exec(error.message)?.[1];
+    if (id !== undefined && random.chance(2, 3)) {
+      scene.note(`trap ${key} is disarmed and retried twice`);
+      await failureOf(scene, async (client) => {
+        await client.update('disarm', { key });
+        for (let left = 2; left > 0; left--) await client.update(RETRY.name, { id });
+      });
     }
+    return error.code === 'REFUSED';
   },
 };
 
-export const overrunningApply: FaultKind = {
-  name: 'overrunning apply',
-  inOneSeedOf: 8,
-  replicasAtLeast: 1,
-  async strike(scene) {
-    const { world, random } = scene;
-    const key = random.nonce(8);
-    const operation = random.pick(['trap', 'forcedTrap', 'slow', 'slowForced']);
-    const isSlow = operation.startsWith('slow');
-    const { name: at } = random.pick(world.replicas);
-    const host = world.newClient([], { timeoutMs: 1500 }, `overrun-${key}`);
-    try {
-      await host.client.ready();
-      scene.note(`${operation} ${key} is sent, and ${isSlow ? `is slow at ${at}` : 'never ends'}`);
-      await host.client.update(operation, { key, at, isEndless: !isSlow });
-      if (!isSlow) throw new Error(`${operation} ${key} never ends, and its client saw success`);
-      return true;
-    } catch (error) {
-      return expectedError(error).code === 'REFUSED';
-    } finally {
-      host.vanish();
-    }
-  },
-};
-
-function expectedError(error: unknown): HearsayError {
-  if (error instanceof HearsayError) return error;
-  throw error;
+/** Sends requests in a new session. Returns their error, or null. */
+export async function failureOf(
+  { world, random }: SimulatedScene,
+  send: (client: Client) => Promise<unknown>,
+): Promise<HearsayError | null> {
+  const options = { user: random.pick(['1', '2']), timeoutMs: random.pick([1500, 6000]) };
+  const host = world.newClient([], options, `job-${random.nonce(4)}`);
+  try {
+    await host.client.ready();
+    await send(host.client);
+    return null;
+  } catch (error) {
+    if (error instanceof HearsayError) return error;
+    throw error;
+  } finally {
+    host.vanish();
+  }
 }
 
-/**
- * At rest, every replica has each causal trap exactly once, run or kept as failed, and no forced trap's write. A slow
- * update has run at all replicas or at none.
- */
-export function trapProblems({ replicas }: World): string[] {
+/** At rest, every replica has each causal trap exactly once, run or kept as failed, and no forced trap's write. */
+function trapProblems({ replicas }: World): string[] {
   const held = replicas.flatMap(({ name, database }) =>
     database === null ? [] : [{ name, traps: trapsIn(database) }],
   );
@@ -160,9 +134,6 @@ function trapsIn(database: StateDatabase): string[] {
   const kept = new FailedUpdates(database).page('').updates;
   return [
     ...run.map(({ trap }) => trap),
-    ...kept.map(
-      ({ operation, args }) =>
-        `${operation === 'slow' ? 'failed ' : ''}${operation} ${String(args['key'])}`,
-    ),
+    ...kept.map(({ operation, args }) => `${operation} ${String(args['key'])}`),
   ];
 }
