@@ -41,8 +41,19 @@ const COPY_CACHE_KIBIBYTES = 2048;
 /** `run` returns the changed rows, which SQLite counts only for these statements. */
 const CHANGES_ROWS = /^\s*(?:INSERT|UPDATE|DELETE|REPLACE|WITH)\b/i;
 
-/** Also true of `INSERT … RETURNING` behind a comment or a `WITH`. A read that matches does no harm. */
-const MAY_WRITE = /^(?!\s*(?:SELECT|EXPLAIN)\b).*?\b(?:INSERT|UPDATE|DELETE|REPLACE)\b/is;
+/** Comments, texts, quoted names, parameters and words. Only a whole token can be a keyword. */
+const TOKENS =
+  /--[^\n]*|\/\*.*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|(?!\s)[:@#]?[\w$\u0080-\uffff]+/gs;
+/** INTO stands for INSERT and REPLACE, because `replace` is also a function. */
+const WRITE_KEYWORD = /^(?:INTO|UPDATE|DELETE)$/i;
+
+/**
+ * Also true of `INSERT … RETURNING` behind a comment or a `WITH`. It must be false of every read: a write outside an
+ * update drops the redo list, and an interruption would then lose the open transaction.
+ */
+const isWrite = (sql: string): boolean =>
+  !/^\s*(?:SELECT|EXPLAIN)\b/i.test(sql) &&
+  (sql.match(TOKENS) ?? []).some((token) => WRITE_KEYWORD.test(token));
 
 const STATEMENTS_BETWEEN_STACK_CHECKS = 64;
 
@@ -530,7 +541,7 @@ function prepare(connection: SqlConnection, sql: string): Prepared {
     columns: statement.getColumnNames(),
     parameterCount: countParameters(statement),
     changesRows: CHANGES_ROWS.test(sql),
-    mayWrite: MAY_WRITE.test(sql),
+    mayWrite: isWrite(sql),
   };
 }
 

@@ -120,6 +120,14 @@ describe('the watchdog', () => {
         expectRecovery();
       });
 
+      it('keeps the open transaction after queries that only mention a write', () => {
+        db.get("WITH one AS (SELECT replace('a', 'a', 'b')) SELECT * FROM one");
+        db.get('-- delete these\nSELECT 1 /* update */ AS "insert", :delete AS [update]', [0]);
+        const endless = `${NUMBERS} SELECT count(*) FROM c WHERE i <> 'delete'`;
+        expect(limited(BRIEF, () => db.get(endless))).to.equal('time');
+        expectRecovery();
+      });
+
       it('undoes an update that is stopped after writing more than the cache holds', () => {
         const endless = () => {
           insert(3);
