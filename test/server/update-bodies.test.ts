@@ -105,6 +105,14 @@ describe('a schema that generates values', () => {
     expect(bodyOf(service, args, false).args['value']).to.have.length(37);
   });
 
+  it('is refused if it drops a nested property that an older peer would miss', () => {
+    const login = z.object({ name: z.string(), password: z.string() });
+    const service = withValue(login.transform(({ name }) => ({ name })));
+    expect(() => bodyOf(service, { value: { name: 'ann', password: 'x' } })).to.throw(
+      'must return JSON that the schema itself accepts',
+    );
+  });
+
   it('is refused if an older copy of the package defined the service', () => {
     const older = { ...withValue(ID) };
     Reflect.deleteProperty(older, 'generatedArgument');

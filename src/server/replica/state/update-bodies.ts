@@ -171,7 +171,7 @@ const during = <Result>(call: Call, work: () => Result): Result =>
 const notExecutable = (what: string, reason: string): HearsayError =>
   new HearsayError('INVALID', `${what} cannot be executed here: ${reason}`);
 
-/** Whether parsing added and changed no value. It may have dropped properties. */
+/** Whether parsing added, changed and dropped no value. */
 function isUnchanged(parsed: unknown, given: unknown): boolean {
   if (parsed === given) return parsed !== undefined;
   if (Array.isArray(parsed)) {
@@ -182,6 +182,7 @@ function isUnchanged(parsed: unknown, given: unknown): boolean {
   }
   if (!isPlainObject(parsed) || !isPlainObject(given)) return false;
   for (const key in parsed) if (!isUnchanged(parsed[key], given[key])) return false;
+  for (const key in given) if (!(key in parsed)) return false;
   return true;
 }
 
