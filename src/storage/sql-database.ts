@@ -334,7 +334,7 @@ export class SqlDatabase implements StateDatabase {
     const { buffer, byteOffset, byteLength } = this.export();
     // sql.js adopts a Buffer without copying it once more.
     const bytes = Buffer.from(buffer, byteOffset, byteLength);
-    return new SqlDatabase(this.#engine.forCopies ?? this.#engine, this.edition, bytes);
+    return new SqlDatabase(this.#engine, this.edition, bytes);
   }
 
   /** Throws, and keeps the current state, if `bytes` are not a database. */

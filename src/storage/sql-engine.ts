@@ -37,8 +37,6 @@ export interface SqlConnection {
 export interface SqlEngine {
   /** Opens the database in `bytes`, or an empty one. Throws if the bytes are not a database. */
   open(bytes: Uint8Array | null): SqlConnection;
-  /** Opens copies on the same module. @default this engine */
-  readonly forCopies?: SqlEngine;
   /** Present if the database has the WebAssembly module to itself. */
   readonly spare?: {
     load(): Promise<void>;
@@ -90,9 +88,6 @@ function interruptibleEngine(module: ReplaceableModule<SqlJsModule>): SqlEngine 
   }
   return {
     open,
-    forCopies: {
-      open: (bytes) => connectionOf(module.current, new module.current.Database(bytes)),
-    },
     spare: {
       load: () => module.loadSpare(),
       takeOver(connection) {
