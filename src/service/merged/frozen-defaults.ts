@@ -13,13 +13,13 @@ export function dropFrozenDefaults(db: StateDatabase, { name, columns }: MergedT
   const computed = columns.filter((column) => column.hasComputedDefault);
   if (computed.length === 0) return;
   const stored = db.get<{ sql: string }>(
-    "SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ?",
+    "SELECT sql FROM sqlite_schema WHERE type = 'table' AND name = ? COLLATE NOCASE",
     [name],
   )?.sql;
   if (stored === undefined) return;
   let sql = stored;
   for (const { declaration } of computed) {
-    const frozen = new RegExp(`${declaration} DEFAULT (?:'(?:[^']|'')*'|[^,]+)`);
+    const frozen = new RegExp(`${declaration} DEFAULT (?:'(?:[^']|'')*'|[^,]+)`, 'i');
     sql = sql.replace(frozen, declaration);
   }
   if (sql === stored) return;

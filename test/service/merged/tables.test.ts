@@ -224,6 +224,13 @@ describe('a merged table', () => {
     expect(rowsOf(open)).to.deep.equal(before);
   });
 
+  it('opens such a table if it is stored in another case', async () => {
+    const earlier = { ...TASKS, columns: { ...TASKS.columns, Year: z.int().default(2001) } };
+    const open = await openService(tasksService({ tables: { Tasks: earlier, notes: NOTES } }));
+    const year = z.int().default(() => new Date().getUTCFullYear());
+    expect(() => tasksService(withColumns({ year })).bringForward(open.db)).not.to.throw();
+  });
+
   it('is in the visible state, with all other tables by default', () => {
     const forced = `CREATE TABLE pins (a DEFAULT ',', "check" DECIMAL(4, 2), /* , */ PRIMARY KEY (a, "check"))`;
     const merged = ['tasks', 'notes'].map((table) => `SELECT * FROM "${table}" ORDER BY "id"`);
