@@ -286,10 +286,20 @@ const TABLE = {
     main: ['lab/sim', 'lab/sim/components', 'lab/sim/crew', 'node:*'],
   },
   // What the simulator's world is given from outside.
-  'lab/sim/components': { may: ['lab/sim', 'storage', 'service', 'service/hungry', 'type:ports'] },
+  'lab/sim/components': {
+    may: [
+      'lab/sim',
+      'lab/sim/workloads/boards-service',
+      'storage',
+      'service',
+      'service/hungry',
+      'type:ports',
+    ],
+  },
   'lab/sim/run-seeds': {
     may: ['observe', 'lab/check', 'lab/sim', 'lab/sim/components', 'lab/sim/crew', 'node:*'],
   },
+  'lab/sim/workloads/boards-service': { may: ['service', 'lab/check', 'zod', 'type:ports'] },
   'lab/sim/crew': { may: ['lab/sim', 'node:worker_threads'] },
   // The simulator's world around somebody's own service.
   'lab/own-service': {

@@ -10,6 +10,7 @@ import type { History } from '../check/history.js';
 import { serviceByName } from '../../src/service/registry.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { HistoryRecorder } from '../sim/recorder.js';
+import { LAST_STEPS, Watches, watchUser } from '../sim/watches.js';
 import { WORKLOADS } from '../sim/workloads/all.js';
 import type { Play } from '../sim/workloads/workload.js';
 import type { ChaosCluster } from './cluster.js';
@@ -27,7 +28,7 @@ import { QuietRequests } from './quiet-requests.js';
 import { ChaosScene } from './scene.js';
 import { CHAOS_SERVICES } from './services.js';
 import type { Story } from './story.js';
-import { Watcher } from './watcher.js';
+import { Recoveries } from './recoveries.js';
 
 export interface CampaignInit {
   readonly options: ChaosOptions;
@@ -54,6 +55,9 @@ const CALM_MS = 2000;
 /** Deadlines of requests are drawn up to this, ms. */
 const TIMEOUT_MS = 8000;
 
+/** Slow readers of watches keep the history small enough for the checkers. */
+const READER_MS = 1000;
+
 /** Without faults all is quiet and equal within this long, ms. */
 const REST_MS = 60_000;
 
@@ -71,7 +75,7 @@ export class Campaign {
   readonly #players: readonly ChaosPlayer[];
   readonly #scene: ChaosScene;
   readonly #nemesis: Nemesis<ChaosScene>;
-  readonly #watcher: Watcher;
+  readonly #recoveries: Recoveries;
   readonly #quiet: QuietRequests;
   /** Faults and clients stop when it is over. */
   readonly #over = new AbortController();
@@ -100,6 +104,7 @@ export class Campaign {
       const number = index + 1;
       return new ChaosPlayer({
         ...{ cluster, number, isOver, pause },
+        ...(options.watches ? { user: watchUser(service, number) } : {}),
         recorder: this.#recorder,
         random: random.child(`player-${number}`),
         steps: this.#plays.flatMap((play) => play.steps),
@@ -107,12 +112,12 @@ export class Campaign {
         thinkMs: thinkMs(options),
       });
     });
-    this.#watcher = new Watcher(cluster.entrance);
+    this.#recoveries = new Recoveries(cluster.entrance);
     this.#scene = new ChaosScene({
       ...{ cluster, isOver, pause },
       random: random.child('nemesis'),
       players: this.#players,
-      watcher: this.#watcher,
+      recoveries: this.#recoveries,
       note: (what) => story.note(what),
     });
     this.#nemesis = new Nemesis(this.#scene, {
@@ -134,20 +139,22 @@ export class Campaign {
     await this.#rest('after the start');
     await this.#cluster.formed();
     await this.#quiet.readAtFirst();
-    this.#watcher.start();
+    this.#recoveries.start();
+    const watches = this.#startWatches();
     this.#beganMs = performance.now();
     this.#endMs = this.#beganMs + this.#init.options.minutes * 60_000;
     const load = this.#players.map((player) => player.play());
     const faults = this.#nemesis.strikeUntil(() => this.#over.signal.aborted);
-    const work = [...load, faults, this.#keepTime(), this.#watchMemory()];
+    const work = [...load, faults, this.#keepTime(), this.#sampleMemory()];
     this.#work = Promise.allSettled(work);
     await Promise.all(work);
     this.#init.story.note('all is mended');
     this.#convergenceMs = await this.#rest('after all faults');
+    await this.#finishWatches(watches);
     await this.#quiet.serveEverybody();
     await this.#rest('after everybody was served');
     await this.#quiet.readEverything();
-    await this.#watcher.stop();
+    await this.#recoveries.stop();
     await this.#cluster.end();
   }
 
@@ -157,7 +164,7 @@ export class Campaign {
     // After an early end nobody waits for what is under way.
     for (const player of this.#players) player.vanish();
     await this.#work;
-    await this.#watcher.stop();
+    await this.#recoveries.stop();
   }
 
   result(problems: readonly string[]): ChaosResult {
@@ -171,16 +178,17 @@ export class Campaign {
       }),
       this.#cluster.frontendNames(),
     );
-    const service = serviceByName(options.service);
-    const isForced = (operation: string): boolean => service.orderingOf(operation) === 'forced';
+    const hasForced = CHAOS_SERVICES[options.service].forcedUpdate !== null;
+    const isForced = (operation: string): boolean =>
+      hasForced && serviceByName(options.service).orderingOf(operation) === 'forced';
     const figures: ChaosFigures = {
       seconds: (performance.now() - this.#beganMs) / 1000,
-      ...requestFigures(history.operations),
+      ...requestFigures(this.#recorder.operations),
       forced: forcedFigures(history.operations, isForced),
       lastView: this.#lastView,
       strikes: new Map(options.faults.map((name) => [name, this.#nemesis.strikes.get(name) ?? 0])),
       restarts: this.#cluster.parts.reduce((sum, { restarts }) => sum + restarts, 0),
-      recoveries: spreadOf(this.#watcher.recoveriesMs),
+      recoveries: spreadOf(this.#recoveries.timesMs),
       convergenceMs: this.#convergenceMs,
     };
     const memory = judgeMemory(this.#memory);
@@ -189,14 +197,38 @@ export class Campaign {
       frontends: options.frontends,
       travelled: this.#recorder.progress.travelled,
       timeoutMs: TIMEOUT_MS,
-      hasForced: CHAOS_SERVICES[options.service].forcedUpdate !== null,
+      hasForced,
       requestsMeant: options.minutes * 60 * requestsPerSecond(options),
     });
     return { ...verdict, figures, memoryLines: memory.lines, history };
   }
 
+  #startWatches(): Watches | null {
+    const { watches, seed } = this.#init.options;
+    if (!watches) return null;
+    const random = new SeededRandom(seed).child('watches');
+    return new Watches({ recorder: this.#recorder, random, pause: sleep, readerMs: READER_MS });
+  }
+
+  async #finishWatches(watches: Watches | null): Promise<void> {
+    if (watches === null) return;
+    const clients = this.#players.flatMap(({ client }) => client ?? []);
+    const random = new SeededRandom(this.#init.options.seed).child('last steps');
+    const steps = this.#plays.flatMap((play) => play.steps);
+    const play = async (player: ChaosPlayer): Promise<void> => {
+      for (let left = LAST_STEPS; left > 0; left--)
+        await player.takeStep(random.pick(steps), 'same', TIMEOUT_MS);
+    };
+    const problems = await watches.finish(clients, async () => {
+      await Promise.all(this.#players.map(play));
+      await this.#rest('after the last updates');
+    });
+    for (const problem of problems) this.#init.onProblem(problem);
+    if (watches.changes === 0) this.#init.onProblem('this run proves nothing: no watch changed');
+  }
+
   /** Samples the second half of the run, which begins only when every kind of fault has struck. */
-  async #watchMemory(): Promise<void> {
+  async #sampleMemory(): Promise<void> {
     const { options, story } = this.#init;
     if (!options.flatMemory) return;
     const halfMs = options.minutes * 30_000;

@@ -12,6 +12,8 @@ export interface ChaosClusterInit {
   readonly service: string;
   /** Uses a cluster key, tokens, and TLS on every connection. */
   readonly isSecure: boolean;
+  /** Runs each replica and its front end in one process. */
+  readonly isServe: boolean;
   /** The `--state` of each replica that does not keep its state in memory. */
   readonly states: ReadonlyMap<string, string>;
   /** A folder of initial data, or null for the shipped data. */
@@ -25,9 +27,12 @@ export interface ChaosClusterInit {
 
 export class ChaosCluster {
   readonly replicas: readonly PartProcess[];
+  /** The front ends that have a process of their own. */
   readonly frontends: readonly PartProcess[];
+  /** The front ends that clients dial. */
+  readonly entryNames: readonly string[];
   readonly links: Links;
-  /** To the front ends past all proxies: for who watches, not for who is watched. */
+  /** Bypasses the proxies, for status requests. */
   readonly entrance: Entrance;
   readonly #processes: ProcessCluster;
 
@@ -50,14 +55,15 @@ export class ChaosCluster {
       (from, to) => links.addressFor(from, to),
       (frontend) => links.addressFor(clientName(1), frontend),
     );
-    return new ChaosCluster(processes, links);
+    return new ChaosCluster(processes, links, init.isServe);
   }
 
-  private constructor(processes: ProcessCluster, links: Links) {
+  private constructor(processes: ProcessCluster, links: Links, isServe: boolean) {
     this.#processes = processes;
     this.links = links;
     this.replicas = processes.names('replica').map((name) => processes.part(name));
-    this.frontends = processes.names('frontend').map((name) => processes.part(name));
+    this.entryNames = processes.names('frontend');
+    this.frontends = isServe ? [] : this.entryNames.map((name) => processes.part(name));
     this.entrance = processes.entrance;
   }
 
@@ -67,7 +73,7 @@ export class ChaosCluster {
 
   /** How a client reaches all front ends, through its proxies. */
   entranceFor(client: string): Entrance {
-    const urls = this.frontends.map(({ name }) =>
+    const urls = this.entryNames.map((name) =>
       this.#processes.urlOf(this.links.addressFor(client, name)),
     );
     return { ...this.entrance, urls };
@@ -75,7 +81,7 @@ export class ChaosCluster {
 
   /** Breaks a client's connections, so that it goes to another front end. */
   move(client: string): void {
-    for (const { name } of this.frontends) this.links.reset(client, name);
+    for (const name of this.entryNames) this.links.reset(client, name);
   }
 
   /** Front ends by the URLs that clients use. */

@@ -190,7 +190,7 @@ const clientCut: ChaosFault = {
   replicasAtLeast: 1,
   async strike(scene) {
     const { random } = scene;
-    const both = bothWays(random.pick(scene.players).name, random.pick(scene.frontendNames));
+    const both = bothWays(random.pick(scene.players).name, random.pick(scene.cluster.entryNames));
     const links = random.chance(1, 3) ? both : [random.pick(both)];
     scene.note(`nothing gets from ${links.map(([from, to]) => `${from} to ${to}`).join(', ')}`);
     await scene.cut(links, drawCutMs(scene));

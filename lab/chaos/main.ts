@@ -29,9 +29,10 @@ async function run(options: ChaosOptions): Promise<number> {
   for (const name of END_SIGNALS) process.once(name, () => interruption.abort());
   const { signal } = interruption;
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-chaos-'));
-  const { replicas, frontends, clients, service, secure, minutes, seed, faults } = options;
+  const { replicas, frontends, clients, service, secure, serve, watches, minutes, seed, faults } =
+    options;
   say(
-    `seed ${seed}: ${replicas} replicas, ${frontends} front ends, ${clients} clients of ${service}${secure ? ', with keys, tokens and TLS' : ''}`,
+    `seed ${seed}: ${replicas} replicas, ${frontends} front ends${serve ? ' in their processes' : ''}, ${clients} clients of ${service}${watches ? ' with watches' : ''}${secure ? ', with keys, tokens and TLS' : ''}`,
   );
   say(`for ${minutes} minutes; states: ${options.states.join(', ')}; faults: ${faults.join(', ')}`);
   let keeps = options.keep;
@@ -42,6 +43,9 @@ async function run(options: ChaosOptions): Promise<number> {
     });
     for (const line of [
       ...figureLines(figures),
+      ...(watches
+        ? [`watches: ${history.operations.filter(({ isWatched }) => isWatched).length} answers`]
+        : []),
       ...memoryLines,
       ...notes.map((note) => `note: ${note}`),
     ])

@@ -26,7 +26,13 @@ export const FLAGS = {
     2,
   ),
   clients: flag('--clients N', 'number of clients', wholeNumber(1, CLIENTS_MAX)).default(6),
-  service: flag('--service', 'the service', oneOf(['kv', 'movies', 'hungry'])).default('kv'),
+  service: flag(
+    '--service',
+    'the service; boards has merged tables',
+    oneOf(['kv', 'movies', 'hungry', 'boards']),
+  ).default('kv'),
+  serve: toggle('--serve', 'run each replica with its own front end, as "hearsay serve"'),
+  watches: toggle('--watches', 'let clients also watch some of their queries'),
   secure: toggle('--secure', 'use a cluster key, tokens, and TLS on every connection'),
   states: flag(
     '--states KIND,…',
@@ -65,8 +71,12 @@ export function readFlags(words: readonly string[], init: ReadFlagsInit): ChaosO
   const given = splitWords('chaos', FLAGS, words);
   if (given.has('--help')) return null;
   const values = readValues(FLAGS, given);
+  if (values.serve && (values.replicas < 2 || given.has('--frontends'))) {
+    throw usageError('--serve needs two or more --replicas, and takes no --frontends');
+  }
   return {
     ...values,
+    frontends: values.serve ? values.replicas : values.frontends,
     seed: values.seed ?? init.drawSeed(),
     faults: faults(values.faults, init.faults, values.replicas),
   };

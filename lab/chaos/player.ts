@@ -26,6 +26,8 @@ export interface ChaosPlayerInit {
   readonly recorder: HistoryRecorder;
   readonly random: Random;
   readonly number: number;
+  /** @default a user of its own */
+  readonly user?: string;
   readonly steps: readonly Step[];
   /** Deadlines are drawn up to this, ms. */
   readonly timeoutMs: number;
@@ -80,6 +82,10 @@ export class ChaosPlayer {
     await this.#take(caller, step, timeoutMs);
   }
 
+  get client(): Client | undefined {
+    return this.#caller?.client;
+  }
+
   vanish(): void {
     const caller = this.#caller;
     this.#caller = null;
@@ -109,7 +115,7 @@ export class ChaosPlayer {
   async #connect(): Promise<Client | null> {
     const { cluster, random, number } = this.#init;
     const { urls, options, tokenOf } = cluster.entranceFor(this.name);
-    const user = userOf(number);
+    const { user = userOf(number) } = this.#init;
     const login = tokenOf === undefined ? { user } : { token: await tokenOf(user) };
     const left = [...urls];
     const { length } = left;

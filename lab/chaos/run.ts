@@ -52,7 +52,7 @@ async function runCampaign(
   states: ReadonlyMap<string, string>,
 ): Promise<ChaosResult> {
   const { options, folder, progress } = init;
-  const { replicas, frontends, clients, service, secure: isSecure } = options;
+  const { replicas, frontends, clients, service, secure: isSecure, serve: isServe } = options;
   const story = new Story(join(folder, 'story.log'));
   const problems: string[] = [];
   const failure = new AbortController();
@@ -63,12 +63,13 @@ async function runCampaign(
   };
   // What comes after something was wrong proves nothing more.
   const signal = AbortSignal.any([init.signal, failure.signal]);
-  const { initial, outside } = CHAOS_SERVICES[service];
+  const { initial, outside, file } = CHAOS_SERVICES[service];
   const importFrom = initial === null ? null : join(folder, 'initial');
   if (initial !== null && importFrom !== null) writeInitialData(importFrom, initial);
   const outsideServer = outside === null ? null : await OutsideServer.listen(outside);
   const cluster = await ChaosCluster.open({
-    ...{ replicas, frontends, clients, service, isSecure, states, folder, importFrom },
+    ...{ replicas, frontends, clients, isSecure, isServe, states, folder, importFrom },
+    service: file ?? service,
     frontendWords: outsideServer?.words ?? [],
     watch: { note: (what) => story.note(what), onProblem },
   });

@@ -9,13 +9,13 @@ import type { Conditions } from './conditions.js';
 import { isCaughtUp, nameOfPrimary } from './observer.js';
 import type { ChaosPlayer } from './player.js';
 import { RestartBudget } from './restart-budget.js';
-import type { Watcher } from './watcher.js';
+import type { Recoveries } from './recoveries.js';
 
 export interface ChaosSceneInit {
   readonly cluster: ChaosCluster;
   readonly random: Random;
   readonly players: readonly ChaosPlayer[];
-  readonly watcher: Watcher;
+  readonly recoveries: Recoveries;
   readonly isOver: () => boolean;
   /** Returns early when the run is over. */
   readonly pause: (ms: number) => Promise<void>;
@@ -112,7 +112,7 @@ export class ChaosScene implements Scene {
   async start(name: string, ...flags: readonly string[]): Promise<void> {
     const child = this.#process(name);
     child.start(...flags);
-    if (child.role === 'replica') this.#init.watcher.expectRecovery(child);
+    if (child.role === 'replica') this.#init.recoveries.expectRecovery(child);
   }
 
   freeze(name: string): void {
@@ -124,7 +124,7 @@ export class ChaosScene implements Scene {
   }
 
   async loseDisk(name: string): Promise<boolean> {
-    const { watcher } = this.#init;
+    const { recoveries } = this.#init;
     const replica = this.#process(name);
     const last = this.#lastToLoseDisk;
     const losses = this.#losses;
@@ -133,7 +133,7 @@ export class ChaosScene implements Scene {
     if (this.#losses !== losses) return false;
     this.#losses++;
     this.#lastToLoseDisk = replica;
-    watcher.expectLoss(replica);
+    recoveries.expectLoss(replica);
     await replica.kill();
     this.cluster.loseDisk(replica);
     return true;
@@ -142,7 +142,7 @@ export class ChaosScene implements Scene {
   /** Whether the new identity is a member, its epoch is in force, and it holds what the lost disk held. */
   async #isReplaced(replica: PartProcess): Promise<boolean> {
     return (
-      this.#init.watcher.isCounted(replica) &&
+      this.#init.recoveries.hasRecovered(replica) &&
       (await replica.readiness()) === 'ready' &&
       (await isCaughtUp(this.cluster.entrance))
     );
@@ -166,7 +166,9 @@ export class ChaosScene implements Scene {
 
   disconnectClient(): boolean {
     const { name } = this.random.pick(this.players);
-    const broken = this.frontendNames.map((frontend) => this.cluster.links.reset(name, frontend));
+    const broken = this.cluster.entryNames.map((frontend) =>
+      this.cluster.links.reset(name, frontend),
+    );
     return broken.some((count) => count > 0);
   }
 

@@ -1,5 +1,6 @@
 /** What a run needs of each service, and how much of it its checkers can take. */
 
+import { fileURLToPath } from 'node:url';
 import type { Outside } from '../../src/service/contract.js';
 import { hungryOutside, hungrySource } from '../sim/workloads/hungry.js';
 import { movieSource } from '../sim/workloads/movies.js';
@@ -7,6 +8,8 @@ import type { ServiceName, Step } from '../sim/workloads/workload.js';
 import type { InitialData } from './initial-data.js';
 
 export interface ChaosService {
+  /** The module of a service that is not built in. */
+  readonly file?: string;
   /** What it begins with; null: the shipped data. */
   readonly initial: InitialData | null;
   /** What its lookups find; null: it has none. */
@@ -73,6 +76,19 @@ export const CHAOS_SERVICES: Readonly<Record<ServiceName, ChaosService>> = {
       await caller.update('order', args, { timeoutMs });
     },
     isPersonal: true,
+    hasKeys: false,
+  },
+  boards: {
+    file: fileURLToPath(new URL('../sim/workloads/boards-service.js', import.meta.url)),
+    initial: null,
+    outside: null,
+    requestsPerSecond: 50,
+    requestsMost: 50_000,
+    query: async ({ caller, timeoutMs }) => {
+      await caller.query('board', { board: 0 }, { timeoutMs });
+    },
+    forcedUpdate: null,
+    isPersonal: false,
     hasKeys: false,
   },
 };

@@ -4,6 +4,7 @@
  */
 
 import { HearsayError } from '../../src/base/errors.js';
+import { boardsMeaning } from './boards-meaning.js';
 import { findCircle } from './conflicts.js';
 import { Explainer } from './explain.js';
 import { type CheckFigures, figuresOf } from './figures.js';
@@ -34,6 +35,7 @@ const SERVICES: Readonly<Record<string, CheckedService>> = {
   kv: { meaning: kvMeaning, forced: kvForced },
   movies: { meaning: moviesMeaning, forced: null },
   hungry: { meaning: hungryMeaning, forced: hungryForced },
+  boards: { meaning: boardsMeaning, forced: null },
 };
 
 /** So many violations are reported in words; `figures` counts all. */

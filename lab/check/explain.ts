@@ -29,7 +29,8 @@ export class Explainer {
     const { read, shown, missed } = broken;
     const story = new Story(this.#history.operations);
     const name = this.#meaning.registers[read.register]?.name ?? '';
-    const value = this.#meaning.writeOf[missed]?.value ?? '';
+    const writes = this.#meaning.writesOf[missed];
+    const value = writes?.find(({ register }) => register === read.register)?.value ?? '';
     let words =
       `${story.tell(read.operation)} showed ${name} as ${read.value}` +
       `${this.#shownBy(broken, story)}; it had to show ${value}, ` +

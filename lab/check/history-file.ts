@@ -57,6 +57,7 @@ const OPERATION = z.strictObject({
   returnedMs: z.number().nullable(),
   outcome: OUTCOME,
   wasInterrupted: z.exactOptional(z.boolean()),
+  isWatched: z.exactOptional(z.boolean()),
   final: z.boolean(),
 });
 

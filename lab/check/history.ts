@@ -54,12 +54,14 @@ export interface HistoryOperation {
   readonly outcome: HistoryOutcome;
   /** The connection broke before it was answered, so it was sent more than once. @default false */
   readonly wasInterrupted?: boolean;
+  /** An answer of a watch. `called` is when its reader began to wait. @default false */
+  readonly isWatched?: boolean;
   /** Asked after all faults had ended and everything was quiet: reflects all that was acknowledged. */
   readonly final: boolean;
 }
 
 export interface History {
-  /** Says what operations mean: `kv`, `movies` or `hungry`. */
+  /** Says what operations mean: `kv`, `movies`, `hungry` or `boards`. */
   readonly service: string;
   /** Updates with fewer copies may be gone: disks were lost. */
   readonly leastCopies: number;

@@ -1,7 +1,7 @@
 /**
  * What a history says about registers: a service's meaning (`kv-meaning.ts`, `movies-meaning.ts`) turns
  * its operations into writes and reads of registers, and the checkers look at nothing else. Values are
- * compared as text. An update writes at most one register; a query may read many, all at one instant.
+ * compared as text. An operation may write or read many registers, all at one instant.
  */
 
 import { type PlacedUpdate, placedUpdates } from './forced-places.js';
@@ -47,7 +47,7 @@ export interface SumRead {
 export interface Meaning {
   readonly registers: readonly Register[];
   /** What each operation wrote, and what it read; by the index of the operation. */
-  readonly writeOf: readonly (Write | undefined)[];
+  readonly writesOf: readonly (readonly Write[] | undefined)[];
   readonly readsOf: readonly (readonly Read[] | undefined)[];
   readonly sums: readonly Sum[];
   /** Forced updates with their places, by place. */
@@ -70,7 +70,7 @@ export class MeaningBuilder {
   readonly sums: Sum[] = [];
   readonly #registers: OpenRegister[] = [];
   readonly #byName = new Map<string, number>();
-  readonly #writeOf: (Write | undefined)[];
+  readonly #writesOf: (Write[] | undefined)[];
   readonly #readsOf: (Read[] | undefined)[];
   readonly #notes = new Set<string>();
 
@@ -79,7 +79,7 @@ export class MeaningBuilder {
   /** @param forced names of the service's forced updates, if it has any. */
   constructor({ operations }: History, forced: ReadonlySet<string> = new Set()) {
     this.#placed = placedUpdates(operations, forced);
-    this.#writeOf = operations.map(() => undefined);
+    this.#writesOf = operations.map(() => undefined);
     this.#readsOf = operations.map(() => undefined);
   }
 
@@ -93,7 +93,7 @@ export class MeaningBuilder {
 
   write(operation: number, register: number, value: string): void {
     const write = { operation, register, value };
-    this.#writeOf[operation] = write;
+    (this.#writesOf[operation] ??= []).push(write);
     this.#registers[register]?.writes.push(write);
   }
 
@@ -117,7 +117,7 @@ export class MeaningBuilder {
   finish(): Meaning {
     return {
       registers: this.#registers,
-      writeOf: this.#writeOf,
+      writesOf: this.#writesOf,
       readsOf: this.#readsOf,
       sums: this.sums,
       placed: this.#placed,

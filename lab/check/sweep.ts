@@ -143,8 +143,8 @@ class Walk {
       return;
     } else if (operation.outcome.kind === 'updated' || isRead.has(index)) {
       this.#chains.place(index, past);
-      const write = this.#meaning.writeOf[index];
-      if (write !== undefined) this.#registers.add(write.register, index);
+      for (const { register } of this.#meaning.writesOf[index] ?? [])
+        this.#registers.add(register, index);
       this.#sums.add(index);
     }
   }

@@ -10,9 +10,9 @@ const TEXT_LENGTH = 120;
 export function describe(operations: readonly HistoryOperation[], index: number): string {
   const operation = operations[index];
   if (operation === undefined) return `#${index}`;
-  const { session, user, calledMs } = operation;
+  const { session, user, calledMs, isWatched } = operation;
   const who = user === '' ? `session ${session}` : `session ${session} of user ${user}`;
-  return `#${index} ${requestOf(operation)} (${who}, ${frontEndOf(operation)}, sent at ${milliseconds(calledMs)}, ${endOf(operation)})`;
+  return `#${index} ${isWatched === true ? 'watch of ' : ''}${requestOf(operation)} (${who}, ${frontEndOf(operation)}, sent at ${milliseconds(calledMs)}, ${endOf(operation)})`;
 }
 
 /** An answer of a form that the operation never gives. */

@@ -51,6 +51,8 @@ export interface ClusterInit {
   readonly meet?: 'members' | 'join' | { readonly place: string };
   /** Uses a cluster key, tokens, and TLS on every connection. @default false */
   readonly isSecure?: boolean;
+  /** Runs `rm-N` as `hearsay serve`, with its front end at the address of `fe-N`. @default false */
+  readonly isServe?: boolean;
   /** More words for each replica's, and each front end's, command line. */
   readonly replicaWords?: readonly string[];
   readonly frontendWords?: readonly string[];
@@ -174,13 +176,23 @@ export class ProcessCluster {
     const { replicaWords = [], frontendWords = [], gossipLog = 'off', watch } = this.#init;
     const logs = join(this.#folder, 'log');
     const state = this.#init.states?.get(key);
+    const frontend = this.#init.isServe === true ? key.replace('rm-', 'fe-') : null;
     const words = [
-      ...[role, '--name', name, '--listen', address],
+      ...[frontend === null ? role : 'serve', '--name', name, '--listen', address],
       ...['--service', service ?? this.#init.service ?? 'kv'],
       ...['--log-dir', logs, '--gossip-log', gossipLog, ...this.#whereabouts(key, name)],
       ...(role === 'replica'
         ? ['--data', data, ...replicaWords]
         : ['--advertise', this.#toldBy(key), ...frontendWords]),
+      ...(frontend === null
+        ? []
+        : [
+            '--client-listen',
+            this.addressOf(frontend),
+            '--client-advertise',
+            this.#toldBy(frontend),
+            ...frontendWords,
+          ]),
       ...(state === undefined ? [] : ['--state', state]),
       ...(this.#credentials?.words ?? []),
     ];
@@ -237,6 +249,7 @@ export class ProcessCluster {
   }
 
   urlsOf(frontends: readonly string[]): string[] {
+    if (this.#init.isServe === true) return this.#addresses.frontend.map((at) => this.urlOf(at));
     const named = frontends.map((name) => this.part(name));
     const all = this.parts.filter(({ role }) => role === 'frontend');
     return (named.length === 0 ? all : named).map(({ address }) => this.urlOf(address));

@@ -8,17 +8,19 @@ import { movies } from '../../src/service/movies/movies.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import { withMarks } from './marks.js';
 import type { PlayComponents, SimulatedService } from './play.js';
+import { service as boards } from './workloads/boards-service.js';
 import { hungryOutside, hungrySource } from './workloads/hungry.js';
 import { movieSource } from './workloads/movies.js';
 
 export async function makeComponents(): Promise<PlayComponents> {
   return {
-    openDatabase: () => openSqlDatabase(),
+    openDatabase: (_machine, _member, edition = 1) => openSqlDatabase({ edition }),
     settled: () => new Promise((resolve) => setImmediate(resolve)),
     services: {
       kv: await simulated(kv, NO_SOURCE),
       movies: await simulated(movies, movieSource),
       hungry: { ...(await simulated(hungry, hungrySource)), outside: hungryOutside },
+      boards: await simulated(boards, NO_SOURCE),
     },
   };
 }
@@ -28,7 +30,7 @@ const NO_SOURCE: Source = { label: 'nothing', rows: () => [] };
 
 async function simulated(plain: Service, source: Source): Promise<SimulatedService> {
   const service = withMarks(plain);
-  const database = await openSqlDatabase();
+  const database = await openSqlDatabase({ edition: service.edition });
   service.createTables(database);
   service.seed(database, source, () => {});
   const initialState = database.export();

@@ -82,7 +82,7 @@ export function judge(init: JudgeInit): PlayReport {
   ];
   // What a run failed to prove matters only when it found nothing.
   if (problems.length === 0) problems.push(...emptiness(init));
-  const figures = figuresOf(init, history.operations);
+  const figures = figuresOf(init, recorder.operations);
   return {
     plan,
     problems,

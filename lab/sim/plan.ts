@@ -42,6 +42,8 @@ export interface Plan {
   readonly logLimit: number | null;
   /** Hot keys and cells get large values, and the logs a small byte limit. */
   readonly hasLargeValues: boolean;
+  /** Clients also watch some of their queries. */
+  readonly hasWatches: boolean;
   readonly network: MemoryNetworkInit;
   /** Null for one site without zones. */
   readonly sites: Sites | null;
@@ -66,7 +68,9 @@ export function drawPlan(seed: number): Plan {
   const forming = random.child('forming');
   const members = random.chance(2, 3) ? 'founded' : 'listed';
   const replicas = random.pick(members === 'founded' ? FOUNDED : REPLICAS);
-  const service = random.pick(SERVICES);
+  const builtIn = random.pick(SERVICES);
+  // No seed that a test names draws boards or watches from these streams.
+  const service = random.child('boards-419').chance(1, 5) ? 'boards' : builtIn;
   const fitting = WORKLOADS.filter((workload) => workload.service === service);
   const clients = 1 + smaller(random, CLIENTS_MOST);
   const minDelayMs = 1 + random.below(3);
@@ -102,6 +106,7 @@ export function drawPlan(seed: number): Plan {
     snapshotEvery: random.pick([5, 30, 50_000]),
     logLimit: members === 'founded' ? random.pick([null, 40, 200]) : null,
     hasLargeValues,
+    hasWatches: random.child('watches-206577').chance(1, 3),
     // Small bounds on counts would hide a missing bound on bytes.
     ...(hasLargeValues ? { snapshotEvery: 50_000, logLimit: null } : {}),
     network: { minDelayMs, maxDelayMs: minDelayMs + random.pick([0, 2, 15]) },
@@ -140,7 +145,7 @@ export function describePlan(plan: Plan): string {
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}`;
   return (
     `${replicas} replicas (${members})${sites}, ${frontends} front ends, ${clients} clients of ${service}${values}: ` +
-    `${workloads.map(({ name }) => name).join(', ')}; faults: ` +
+    `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms${hosts}`
   );

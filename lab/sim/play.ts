@@ -19,6 +19,8 @@ import type { ReplicaHost } from './replica-host.js';
 import { SimulatedScene } from './scene.js';
 import { loseSite } from './site-loss.js';
 import { distanceMs, zoneOf } from './sites.js';
+import { LAST_STEPS, Watches, watchUser } from './watches.js';
+import { userOf } from './workloads/movies.js';
 import type { Play, Step } from './workloads/workload.js';
 import type { Outside } from '../../src/service/contract.js';
 import type { Service } from '../../src/service/define.js';
@@ -42,6 +44,8 @@ export interface PlayOptions {
   readonly trace: boolean;
   /** Replicas and front ends have a cluster key. @default false */
   readonly hasKey?: boolean;
+  /** Replaces parts of the seed's plan, to force a setup. */
+  readonly plan?: Partial<Plan>;
 }
 
 /** A run goes on until so much has succeeded and every fault has struck, but at most so much longer. */
@@ -68,7 +72,7 @@ export function playSeed(
   components: PlayComponents,
   options: PlayOptions,
 ): Promise<PlayReport> {
-  return new Run(drawPlan(seed), components, options).play();
+  return new Run({ ...drawPlan(seed), ...options.plan }, components, options).play();
 }
 
 class Run {
@@ -109,6 +113,7 @@ class Run {
     );
     if (sites !== null) this.#world.network.distanceMs = (from, to) => distanceMs(sites, from, to);
     if (sites !== null) this.#world.features.add('sites');
+    if (plan.service === 'boards') this.#world.features.add('merged tables');
     this.#random = new SeededRandom(seed).child('play');
     this.#recorder = new HistoryRecorder(
       plan.service,
@@ -126,8 +131,10 @@ class Run {
       this.#takePlayers();
       // What there is at the beginning: the checkers know no initial state.
       await this.#readEverything();
+      const watches = this.#startWatches();
       await this.#sufferFaults(await world.client());
       await world.until(this.#heal());
+      await this.#finishWatches(watches);
       this.#recorder.markFinal();
       if (!this.#mayBeStuck()) await this.#serveEverybody();
       this.#players[0]?.beginAnew();
@@ -166,6 +173,7 @@ class Run {
         ...{ world, recorder, random, number, steps, timeoutMs },
         // What is left to be shown is mostly a fault that has not struck yet: clients need not hurry.
         thinkMs: () => (this.#isOvertime() ? thinkMs * OVERTIME_THINKING : thinkMs),
+        user: this.#plan.hasWatches ? watchUser(this.#plan.service, number) : userOf(number),
         paddingMax: this.#plan.hasLargeValues ? VALUE_BYTES_MAX : 0,
         // Both choices give up some availability, which the first player and a dead replica's test rely on.
         choosesCopies: this.#plan.sites !== null && number > 1 && !this.#plan.healsInTwoSteps,
@@ -177,6 +185,29 @@ class Run {
   /** A session waits for ever for what only a disk held that was lost in epoch 1 (known gaps). */
   #mayBeStuck(): boolean {
     return this.#plan.members === 'listed' && this.#scene?.hasLostUnrecorded === true;
+  }
+
+  #startWatches(): Watches | null {
+    if (!this.#plan.hasWatches) return null;
+    const pause = (ms: number): Promise<void> => this.#world.pause(ms);
+    const random = this.#random.child('watches');
+    return new Watches({ recorder: this.#recorder, random, pause, readerMs: this.#plan.thinkMs });
+  }
+
+  async #finishWatches(watches: Watches | null): Promise<void> {
+    if (watches === null || this.#problems.length > 0) return;
+    const players = this.#mayBeStuck() ? [] : this.#players.filter(({ host }) => host.isUp);
+    const play = async (player: SimulatedPlayer): Promise<void> => {
+      for (let left = LAST_STEPS; left > 0; left--)
+        await player.takeStep(this.#random.pick(this.#steps), FINAL_TIMEOUT_MS);
+    };
+    const clients = players.map(({ host }) => host.client);
+    const finishing = watches.finish(clients, async () => {
+      await Promise.all(players.map(play));
+      if (this.#scene !== null) await this.#healAll(this.#scene);
+    });
+    this.#problems.push(...(await this.#world.until(finishing)));
+    if (watches.changes > 0) this.#world.features.add('watches');
   }
 
   /** Clients play and faults strike. */
@@ -331,8 +362,8 @@ class Run {
   /** Comes last, because the recorded sessions may lose updates with the site. */
   async #loseSite(): Promise<void> {
     const { sites, service } = this.#plan;
-    if (sites === null || service !== 'kv' || this.#problems.length > 0) return;
-    const losing = loseSite(this.#world, this.#random.child('site loss'));
+    if (sites === null || this.#problems.length > 0) return;
+    const losing = loseSite(this.#world, service, this.#random.child('site loss'));
     this.#problems.push(...(await this.#world.until(losing)));
   }
 

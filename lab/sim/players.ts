@@ -11,7 +11,6 @@ import type { ClientHost } from './client-host.js';
 import type { Movable } from './scene.js';
 import type { HistoryRecorder } from './recorder.js';
 import type { Player, Step } from './workloads/workload.js';
-import { userOf } from './workloads/movies.js';
 import type { World } from './world.js';
 
 export interface PlayerInit {
@@ -23,6 +22,7 @@ export interface PlayerInit {
   readonly timeoutMs: number;
   readonly thinkMs: () => number;
   readonly paddingMax: number;
+  readonly user: string;
   /** Most of its updates ask for two copies: others may be taken back. */
   readonly isCareful: boolean;
   /** Its sessions ask for the first copy only, for two zones, or for neither. */
@@ -97,9 +97,9 @@ export class SimulatedPlayer implements Movable {
 
   #newHost(): ClientHost {
     this.#lives++;
-    const { world, random, number, choosesCopies } = this.#init;
+    const { world, random, user, choosesCopies } = this.#init;
     const choice = choosesCopies ? random.pick(COPY_CHOICES) : {};
-    const host = world.newClient([], { user: userOf(number), ...choice }, this.#label());
+    const host = world.newClient([], { user, ...choice }, this.#label());
     host.stepClock(drawClockErrorMs(random));
     return host;
   }

@@ -5,7 +5,7 @@
 
 import { ERROR_CODES, type ErrorCode, HearsayError } from '../../src/base/errors.js';
 import type { History, HistoryOperation, HistoryOutcome } from '../check/history.js';
-import type { Client, ClientOptions } from '../../src/client/api.js';
+import type { Client, ClientOptions, QueryResult } from '../../src/client/api.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
 
 const UNANSWERED: HistoryOutcome = {
@@ -47,7 +47,16 @@ export interface RecordingClient {
   ): Promise<HistoryOutcome>;
 }
 
+export interface RecordedQuery extends Pick<HistoryOperation, 'session' | 'operation' | 'args'> {
+  readonly client: Client;
+  readonly options: Pick<ClientOptions, 'consistency' | 'timeoutMs'> | undefined;
+}
+
 export class HistoryRecorder {
+  /** Called before each query. */
+  onQuery: ((query: RecordedQuery) => void) | null = null;
+  /** Kept apart from the requests, because a watch may wait for ever. */
+  readonly #watched: HistoryOperation[] = [];
   readonly #service: string;
   readonly #nowMs: () => number;
   readonly #operations: Writable<HistoryOperation>[] = [];
@@ -96,8 +105,8 @@ export class HistoryRecorder {
       },
       query: (operation, args, options) =>
         this.#record(client, { session, kind: 'query', operation, args }, options, async () => {
-          const { value, guarantee, timestamp } = await client.query(operation, args, options);
-          return { kind: 'answered', value, guarantee, ...placeIn(timestamp) };
+          this.onQuery?.({ client, session, operation, args, options });
+          return answered(await client.query(operation, args, options));
         }),
       update: (operation, args, options) =>
         this.#record(client, { session, kind: 'update', operation, args }, options, async () => {
@@ -110,10 +119,32 @@ export class HistoryRecorder {
     };
   }
 
+  /** Records a watch's next answer as a query that began with the wait. Returns null if the watch has ended. */
+  async recordWatched(
+    { client, session, operation, args }: RecordedQuery,
+    answers: AsyncIterator<QueryResult>,
+  ): Promise<QueryResult | null> {
+    const start = { sentTo: client.frontend, called: this.#place++, calledMs: this.#nowMs() };
+    const next = await answers.next();
+    if (next.done === true) return null;
+    const outcome = answered(next.value);
+    this.#watched.push({
+      ...{ session, user: client.user, kind: 'query', operation, args, ...start, outcome },
+      ...{ answeredBy: client.frontend, returned: this.#place++, returnedMs: this.#nowMs() },
+      ...{ isWatched: true, final: false },
+    });
+    this.#note?.(
+      `watch ${describeRequest({ operation, args })} is ${describeOutcome(outcome)}`,
+      session,
+    );
+    return next.value;
+  }
+
   history(
     circumstances: Pick<History, 'leastCopies' | 'takesBack' | 'clocksHold' | 'finalHashes'>,
   ): History {
-    return { service: this.#service, operations: this.#operations, ...circumstances };
+    const operations = [...this.#operations, ...this.#watched].sort((a, b) => a.called - b.called);
+    return { service: this.#service, operations, ...circumstances };
   }
 
   async #record(
@@ -177,6 +208,10 @@ export class HistoryRecorder {
     if (before !== answeredBy && before !== TRAVELLED) progress.travelled++;
     this.#frontends.set(session, before === answeredBy ? answeredBy : TRAVELLED);
   }
+}
+
+function answered({ value, guarantee, timestamp }: QueryResult): HistoryOutcome {
+  return { kind: 'answered', value, guarantee, ...placeIn(timestamp) };
 }
 
 function outcomeOf(error: unknown): HistoryOutcome {

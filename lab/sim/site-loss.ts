@@ -1,5 +1,5 @@
 /**
- * Destroys a site of a `kv` cluster under load, with all its disks. After the operator's repair, the other sites must
+ * Destroys a site under load, with all its disks. After the operator's repair, the other sites must
  * have every update that was acknowledged with copies in two zones.
  */
 
@@ -10,21 +10,72 @@ import { between } from '../faults/partitions.js';
 import { drawMs } from '../faults/scene.js';
 import type { FrontendHost } from './frontend-host.js';
 import { converge } from './liveness.js';
+import type { ServiceName } from './workloads/workload.js';
 import type { World } from './world.js';
 
 /** The survivors notice the loss and elect a primary within this time. */
 const NOTICE_MS = 15_000;
+const POLL_MS = 250;
 
-/** Returns the broken promises. A cluster within one zone is left alone. */
-export async function loseSite(world: World, random: Random): Promise<string[]> {
+/** The workload's boards have lower numbers. */
+const BOARDS_FROM = 1_000_000;
+
+/** Counters that no workload uses, by number. */
+interface Counters {
+  addOne(client: Client, counter: number): Promise<unknown>;
+  read(client: Client, counter: number): Promise<unknown>;
+}
+
+const FRESH = { consistency: 'fresh' } as const;
+
+const COUNTERS: Partial<Record<ServiceName, Counters>> = {
+  kv: {
+    addOne: (client, n) => client.update('add', { key: `zones/${n}`, amount: 1 }),
+    read: async (client, n) => (await client.query('count', { key: `zones/${n}` }, FRESH)).value,
+  },
+  boards: {
+    addOne(client, n) {
+      const card = { table: 'cards', id: 'a' };
+      const writes = [
+        { ...card, method: 'ensure', values: {} },
+        { ...card, method: 'add', values: { likes: 1 } },
+      ];
+      return client.update('edit', { board: BOARDS_FROM + n, tag: 'zones', writes });
+    },
+    async read(client, n) {
+      const { value } = await client.query('rows', { board: BOARDS_FROM + n }, FRESH);
+      return (value as { rows: Record<string, { likes: number }> }).rows['cards/a']?.likes ?? 0;
+    },
+  },
+};
+
+/** Returns the broken promises. A cluster within one zone, or a service without counters, is left alone. */
+export async function loseSite(
+  world: World,
+  service: ServiceName,
+  random: Random,
+): Promise<string[]> {
+  const counters = COUNTERS[service];
   const names = world.replicas.map(({ name }) => name);
   const zone = world.zoneOf(random.pick(names));
   const lost = names.filter((name) => world.zoneOf(name) === zone);
   const survivors = names.filter((name) => !lost.includes(name));
-  if (survivors.length === 0) return [];
+  if (counters === undefined || survivors.length === 0) return [];
+  // A forming cluster retires no member (rule C7).
+  for (let waitedMs = 0; isForming(world); waitedMs += POLL_MS) {
+    if (waitedMs >= NOTICE_MS) return [`the cluster is still forming after ${waitedMs} ms at rest`];
+    await world.pause(POLL_MS);
+  }
 
   let isDestroyed = false;
-  const writing = Promise.all(world.frontends.map((host) => write(world, host, () => isDestroyed)));
+  let sent = 0;
+  const acknowledged: number[] = [];
+  const addOne = async (client: Client): Promise<void> => {
+    const counter = sent++;
+    await counters.addOne(client, counter);
+    acknowledged.push(counter);
+  };
+  const writing = world.frontends.map((host) => write(world, host, addOne, () => isDestroyed));
   await world.pause(drawMs(random, 1000, 1500));
   // Otherwise gossip would rescue nearly all updates with too few copies.
   for (const [from, to] of between(lost, survivors))
@@ -38,47 +89,53 @@ export async function loseSite(world: World, random: Random): Promise<string[]> 
   for (const host of hosts) world.forget(host);
   world.acceptLoss();
   isDestroyed = true;
-  const keys = (await writing).flat();
-  if (keys.length === 0) return ['this run proves nothing: no update got copies in two zones'];
+  await Promise.all(writing);
+  if (acknowledged.length === 0)
+    return ['this run proves nothing: no update got copies in two zones'];
+  world.features.add('minZones');
 
   for (const host of frontends) await host.start();
   await world.pause(NOTICE_MS);
-  const { client } = world.newClient();
+  const { client } = world.newClient([], { user: 'operator' });
   await client.ready();
   await repair(client, survivors, lost);
   const { trouble } = await converge(world, world.replicas, { hasLostDisks: false, isWhole: true });
   if (trouble !== null) return [`after the loss of ${zone}: ${trouble}`];
-  for (const key of keys) {
-    const { value } = await client.query('count', { key }, { consistency: 'fresh' });
+  for (const counter of acknowledged) {
+    const value = await counters.read(client, counter);
     if (value === 1) continue;
     return [
-      `${key} had copies in two zones, but counts ${JSON.stringify(value)} after the loss of ${zone}`,
+      `counter ${counter} had copies in two zones, but counts ${JSON.stringify(value)} after the loss of ${zone}`,
     ];
   }
   return [];
 }
 
-/** Adds 1 to one new counter after another. Returns the keys of the acknowledged updates. */
+const isForming = ({ replicas }: World): boolean =>
+  replicas.some(({ driver }) => driver?.report(false)['epoch'] === 1);
+
+/** Sends one update after another through a front end, each with `minZones: 2`. */
 async function write(
   world: World,
   { name }: FrontendHost,
+  update: (client: Client) => Promise<void>,
   isOver: () => boolean,
-): Promise<string[]> {
-  const host = world.newClient([name], { minZones: 2, timeoutMs: 2000 }, `writer-at-${name}`);
+): Promise<void> {
+  const host = world.newClient(
+    [name],
+    { user: 'writer', minZones: 2, timeoutMs: 2000 },
+    `writer-at-${name}`,
+  );
   await host.client.ready();
-  const keys: string[] = [];
-  for (let n = 1; !isOver(); n++) {
-    const key = `update-${n}-at-${name}`;
+  while (!isOver()) {
     try {
-      await host.client.update('add', { key, amount: 1 });
-      keys.push(key);
+      await update(host.client);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
     }
     await world.pause(50);
   }
   host.vanish();
-  return keys;
 }
 
 async function repair(

@@ -9,6 +9,7 @@ import { MEMBERSHIP_MUTANTS } from './membership-mutants.js';
 import type { Mutant } from './mutant.js';
 import { REPLICA_MUTANTS } from './replica-mutants.js';
 import { REQUEST_MUTANTS } from './request-mutants.js';
+import { TABLE_MUTANTS } from './table-mutants.js';
 
 export const MUTANTS: readonly Mutant[] = [
   ...REPLICA_MUTANTS,
@@ -19,6 +20,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...FORCED_REQUEST_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...IDENTITY_MUTANTS,
+  ...TABLE_MUTANTS,
 ];
 
 /** Throws a RangeError where there is none of that name. */

@@ -1,5 +1,6 @@
 /** All workloads there are. */
 
+import { mergedRows } from './boards.js';
 import { foodOrders } from './hungry.js';
 import { counters, freshKeys, hotKeys, litmusChains } from './kv.js';
 import { forcedCells, mixedChains, stocks } from './kv-forced.js';
@@ -16,4 +17,5 @@ export const WORKLOADS: readonly Workload[] = [
   mixedChains,
   movieRatings,
   foodOrders,
+  mergedRows,
 ];

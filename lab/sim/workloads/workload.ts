@@ -8,7 +8,7 @@ import type { Random } from '../../../src/base/random.js';
 import type { RecordingClient } from '../recorder.js';
 
 /** The services that can be simulated. */
-export type ServiceName = 'kv' | 'movies' | 'hungry';
+export type ServiceName = 'kv' | 'movies' | 'hungry' | 'boards';
 
 /** One client at play. */
 export interface Player {

@@ -1,7 +1,4 @@
-/**
- * Watches replicas come back: which of them count for fresh queries, and how long each took for that
- * after its start.
- */
+/** Tracks restarted replicas until they are in sync again, and measures how long that takes. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MemberStatus } from '../../src/client/api.js';
@@ -9,13 +6,13 @@ import { Observer } from './observer.js';
 import type { Entrance } from '../processes/cluster.js';
 import type { PartProcess } from '../processes/part-process.js';
 
-const LOOK_EVERY_MS = 250;
+const POLL_MS = 250;
 
-export class Watcher {
-  /** From a restart of a replica until it counted again, ms. */
-  readonly recoveriesMs: number[] = [];
+export class Recoveries {
+  /** The times from a restart until the replica was in sync. */
+  readonly timesMs: number[] = [];
   readonly #observer: Observer;
-  /** Replicas that do not count yet: the process in which they will, null before its start. */
+  /** The replicas that are not in sync, each with the pid of its next process once that has started. */
   readonly #recovering = new Map<
     string,
     { readonly pid: number | null; readonly sinceMs: number }
@@ -23,14 +20,12 @@ export class Watcher {
   #work: Promise<void> = Promise.resolve();
   #isOver = false;
 
-  /** All replicas count now. */
   constructor(entrance: Entrance) {
     this.#observer = new Observer(entrance);
   }
 
-  /** Begins to look. */
   start(): void {
-    this.#work = this.#watch();
+    this.#work = this.#poll();
   }
 
   async stop(): Promise<void> {
@@ -39,27 +34,26 @@ export class Watcher {
     await this.#observer.close();
   }
 
-  /** A replica was started again just now. */
   expectRecovery({ name, pid }: PartProcess): void {
     this.#recovering.set(name, { pid, sinceMs: performance.now() });
   }
 
-  /** A replica will lose what it has: however it looks, it counts only after its next start. */
+  /** Ignores the replica's status until its next start, because its disk is about to be deleted. */
   expectLoss({ name }: PartProcess): void {
     this.#recovering.set(name, { pid: null, sinceMs: performance.now() });
   }
 
-  /** Whether a replica has counted since its last start or loss. */
-  isCounted({ name }: PartProcess): boolean {
+  /** Whether the replica has been in sync since its last start or loss. */
+  hasRecovered({ name }: PartProcess): boolean {
     return !this.#recovering.has(name);
   }
 
-  async #watch(): Promise<void> {
+  async #poll(): Promise<void> {
     while (!this.#isOver) {
       const members =
         this.#recovering.size > 0 ? await this.#observer.members({ hash: false }) : [];
       for (const member of members ?? []) this.#note(member);
-      await sleep(LOOK_EVERY_MS);
+      await sleep(POLL_MS);
     }
   }
 
@@ -67,6 +61,6 @@ export class Watcher {
     const recovering = this.#recovering.get(name);
     if (recovering === undefined || recovering.pid !== pid || counted !== true) return;
     this.#recovering.delete(name);
-    this.recoveriesMs.push(performance.now() - recovering.sinceMs);
+    this.timesMs.push(performance.now() - recovering.sinceMs);
   }
 }

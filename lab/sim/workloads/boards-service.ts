@@ -1,0 +1,101 @@
+/**
+ * A service with merged tables, for the simulator and for chaos. Each edit also enters a hand-written table, so an
+ * answer can list the edits that it includes.
+ */
+
+import { z } from 'zod';
+import type { Database } from '../../../src/ports/database.js';
+import type { Json } from '../../../src/service/contract.js';
+import { defineService } from '../../../src/service/define.js';
+import type { MergedDatabase } from '../../../src/service/merged/definition.js';
+import { INITIAL_WRITES, SEEDED_BOARDS, type TableWrite } from '../../check/boards-model.js';
+
+const BOARD = z.object({ board: z.int() });
+
+const WRITE = z.object({
+  method: z.enum(['put', 'ensure', 'patch', 'add', 'remove']),
+  table: z.enum(['cards', 'notes']),
+  id: z.string(),
+  values: z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
+});
+
+const notes = {
+  key: { board: z.int(), id: z.string() },
+  columns: {
+    title: z.string(),
+    done: z.boolean().default(false),
+    owner: z.string().nullable().default('nobody'),
+    // oxlint-disable-next-line no-restricted-globals -- service code sees the write time
+    at: z.int().default(() => Date.now()),
+  },
+};
+
+const tables = { notes, cards: { ...notes, counters: ['likes', 'views'], indexes: [['done']] } };
+
+function run(
+  db: MergedDatabase<typeof tables>,
+  board: number,
+  writes: readonly TableWrite[],
+): void {
+  for (const { method, table, id, values } of writes) {
+    if (method === 'remove') db.remove(table, { board, id });
+    else if (method === 'patch') db.patch(table, { board, id }, values);
+    else if (method === 'add') db.add('cards', { board, id }, values as Record<string, number>);
+    else db[method](table, { board, id, title: '', ...values });
+  }
+}
+
+const rowsOf = (db: Database, board: number): Record<string, Json> =>
+  Object.fromEntries(
+    Object.keys(tables).flatMap((table) =>
+      db
+        .all<Record<string, Json>>(`SELECT * FROM ${table} WHERE board = ? ORDER BY id`, [board])
+        .map((row) => [`${table}/${row['id'] as string}`, row]),
+    ),
+  );
+
+export const service = defineService({
+  name: 'boards',
+  version: 1,
+  edition: 2,
+  tables,
+  schema: {
+    causal: `CREATE TABLE edits (
+      board INTEGER, tag TEXT, stamp TEXT, timeMs INTEGER, runs INTEGER, PRIMARY KEY (board, tag)
+    ) WITHOUT ROWID`,
+  },
+  seed(db) {
+    for (let board = 0; board < SEEDED_BOARDS; board++) run(db, board, INITIAL_WRITES);
+  },
+  queries: {
+    board: {
+      about: 'The rows of a board, and the edits that made them',
+      args: BOARD,
+      run: (db, { board }) => ({
+        rows: rowsOf(db, board),
+        edits: db.all('SELECT tag, stamp, timeMs, runs FROM edits WHERE board = ? ORDER BY tag', [
+          board,
+        ]),
+      }),
+    },
+    rows: {
+      about: 'The rows of a board; only merged tables can wake a watch of this query',
+      args: BOARD,
+      run: (db, { board }) => ({ rows: rowsOf(db, board) }),
+    },
+  },
+  updates: {
+    edit: {
+      about: 'Writes rows of a board',
+      ordering: 'causal',
+      args: BOARD.extend({ tag: z.string(), writes: z.array(WRITE) }),
+      apply(db, { board, tag, writes }, { stamp, timeMs }) {
+        db.run(
+          'INSERT INTO edits VALUES (?, ?, ?, ?, 1) ON CONFLICT DO UPDATE SET runs = runs + 1',
+          [board, tag, stamp, timeMs],
+        );
+        run(db, board, writes);
+      },
+    },
+  },
+});

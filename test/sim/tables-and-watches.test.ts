@@ -1,0 +1,36 @@
+/** Simulator runs with a forced setup. The mutants of merged tables and watches name these tests. */
+
+import { expect } from 'chai';
+import { isolatedReplica } from '../../lab/faults/partitions.js';
+import { makeComponents } from '../../lab/sim/components.js';
+import type { Plan } from '../../lab/sim/plan.js';
+import { playSeed } from '../../lab/sim/play.js';
+import { mergedRows } from '../../lab/sim/workloads/boards.js';
+import { hotKeys } from '../../lab/sim/workloads/kv.js';
+
+/** Many clients on slow links write concurrently. */
+const BUSY: Partial<Plan> = {
+  ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false },
+  ...{ clients: 20, thinkMs: 20, loadMs: 1500, network: { minDelayMs: 1, maxDelayMs: 30 } },
+  ...{ faults: [isolatedReplica], healsInTwoSteps: false, hasLargeValues: false },
+};
+
+async function expectRun(plan: Partial<Plan>, feature: string): Promise<void> {
+  const options = { trace: false, plan: { ...BUSY, ...plan } };
+  const { problems, features } = await playSeed(2, await makeComponents(), options);
+  expect(problems).to.deep.equal([]);
+  expect(features).to.include(feature);
+}
+
+describe('a simulated cluster', function () {
+  this.timeout(60_000);
+
+  it('follows the model of merged tables, and keeps updates with minZones if a site is lost', () =>
+    expectRun(
+      { service: 'boards', workloads: [mergedRows], hasWatches: false, sites: [5, 5] },
+      'minZones',
+    ));
+
+  it('gives watches valid answers, up to the final value', () =>
+    expectRun({ service: 'kv', workloads: [hotKeys], hasWatches: true, sites: null }, 'watches'));
+});
