@@ -50,8 +50,12 @@ export function hasRoom(state: SessionState, kind: SessionCall['kind']): boolean
 }
 
 /** Whether an update would get its number before an earlier update, whose values are still being generated. */
-export const wouldOvertake = ({ generating }: SessionState, call: SessionCall): boolean =>
-  generating.size > 0 && call.kind === 'update' && !onlyGenerates(call);
+export function wouldOvertake({ generating, open }: SessionState, call: SessionCall): boolean {
+  if (generating.size === 0 || call.kind !== 'update') return false;
+  // A lookup that overtakes a retried lookup is retried too. Under steady calls that would never end.
+  const [oldest = 0] = generating;
+  return !onlyGenerates(call) || open.get(oldest)?.pauseMs !== RETRY_FIRST_MS;
+}
 
 /** Many open requests count as overload once the oldest has used this fraction of its timeout. */
 const MANY_REQUESTS = 32;

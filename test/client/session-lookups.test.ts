@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import type { Origin } from '../../src/base/ids.js';
+import type { SessionEffect } from '../../src/client/session-events.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import {
   failures,
@@ -229,5 +230,27 @@ describe('pipelined updates with generated values', () => {
     expect(sentUpdate(session.lookedUp(1, { call: 1 }))).to.include({ n: 1 });
     expect(sentLookup(session.wait(100))).to.include({ requestId: 2 });
     expect(sentUpdate(session.lookedUp(2, { call: 2 }))).to.include({ n: 2 });
+  });
+
+  it('need one lookup each again soon after a retry, while calls keep coming', () => {
+    const session = new TestSession({ pipeline: true });
+    session.update(1, GENERATES);
+    session.failed(1, 'UNAVAILABLE', true);
+    let lookups = 0;
+    const answer = (effects: readonly SessionEffect[]): void => {
+      const queue = [...effects];
+      for (const effect of queue) {
+        if (effect.kind !== 'send') continue;
+        const { kind, requestId } = effect.message;
+        const isLookup = kind === 'client-lookup';
+        if (isLookup) lookups++;
+        queue.push(...(isLookup ? session.lookedUp(requestId, {}) : session.updated(requestId)));
+      }
+    };
+    for (let call = 2; call <= 100; call++) {
+      answer(session.update(call, GENERATES));
+      answer(session.wait(10));
+    }
+    expect([lookups, session.state.n]).to.deep.equal([100, 100]);
   });
 });
