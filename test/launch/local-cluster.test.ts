@@ -234,6 +234,8 @@ describe('starting a local cluster', () => {
     expect(begun.map(({ isDone }) => isDone)).to.deep.equal([true, true]);
     const founders = parts.started.filter(({ part }) => part.name === 'rm-1');
     expect(founders).to.have.length(2);
+    const announced = said.map((line) => line.replace(/ pid .*:/, ' '));
+    expect(announced).to.deep.equal(['rm-1 9004', 'rm-2 9005', 'fe-1 9003']);
   });
 
   for (const kind of ['address-in-use', 'directory-in-use'] as const) {

@@ -147,7 +147,7 @@ export class LocalCluster<R extends Runner = Runner> {
     this.#founding = this.#plan.founding();
     // No other process may start before the founding is on disk (rule C1).
     const founder = this.#replicas.find(({ name }) => this.#mustFound(name));
-    if (founder !== undefined) await this.#runner.start([founder]);
+    if (founder !== undefined) await this.#runner.start([founder], true);
     if (this.#founding?.isDone === false) await this.#founding.finish();
     await this.#runner.start(this.processes.filter((each) => each !== founder));
   }

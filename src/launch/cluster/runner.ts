@@ -24,8 +24,11 @@ export interface ProcessSpec {
 
 /** Runs replicas and front ends: `Supervisor` as child processes, `InProcessRunner` inside this process. */
 export interface Runner {
-  /** Starts more processes, and resolves once they are ready. Call `stop` even after a rejection. */
-  start(specs: readonly ProcessSpec[]): Promise<void>;
+  /**
+   * Starts more processes, and resolves once they are ready. Call `stop` even after a rejection. `hasMore` means
+   * that further processes of the same attempt follow.
+   */
+  start(specs: readonly ProcessSpec[], hasMore?: boolean): Promise<void>;
   /** Resolves once a retired replica has exited. */
   removed(name: string): Promise<void>;
   /** Stops all processes, and resolves once they have exited. */

@@ -67,6 +67,8 @@ export interface SupervisorComponents {
 }
 
 export class SupervisedProcess {
+  /** Whether any start of the process has got its port and its data. */
+  hasListened = false;
   readonly #init: SupervisedInit;
   readonly #components: SupervisorComponents;
   #process: Child | null = null;
@@ -191,6 +193,7 @@ export class SupervisedProcess {
   #onMessage(message: ChildMessage): void {
     switch (message.kind) {
       case 'listening':
+        this.hasListened = true;
         this.#checkReadiness();
         break;
       case 'cannot-start':

@@ -48,6 +48,10 @@ export class Supervisor implements Runner {
   readonly #graceMs: number;
   #processes: readonly SupervisedProcess[] = [];
   #isStopped = false;
+  #hasMore = false;
+  #arePortsFinal = false;
+  /** The lines of ready processes that are not printed yet. */
+  readonly #unannounced: string[] = [];
   #starting: Starting | null = null;
   /** Resolves the pending calls of `removed`, by replica name. */
   readonly #awaited = new Map<string, () => void>();
@@ -66,10 +70,11 @@ export class Supervisor implements Runner {
    * Prints a line for each process that becomes ready. Rejects with StartError if a process gives up
    * or progress stops.
    */
-  async start(specs: readonly ProcessSpec[]): Promise<void> {
+  async start(specs: readonly ProcessSpec[], hasMore = false): Promise<void> {
     const { scheduler } = this.#components;
     if (this.#isStopped) throw stopped();
-    if (specs.length === 0) return;
+    this.#hasMore = hasMore;
+    if (specs.length === 0) return this.#announce();
     const started = new Promise<void>((resolve, reject) => {
       this.#starting = { notReady: new Set(specs.map(({ name }) => name)), resolve, reject };
     });
@@ -89,6 +94,7 @@ export class Supervisor implements Runner {
     let limit = scheduler.after(this.#startLimitMs, look);
     try {
       await started;
+      this.#announce();
     } finally {
       this.#starting = null;
       limit.cancel();
@@ -138,9 +144,17 @@ export class Supervisor implements Runner {
     for (const child of this.#processes) child.kill();
   }
 
+  /** Prints addresses only once all processes have their ports. Until then, a new attempt may move every process. */
+  #announce(): void {
+    this.#arePortsFinal ||= !this.#hasMore && this.#processes.every((child) => child.hasListened);
+    if (!this.#arePortsFinal) return;
+    for (const line of this.#unannounced.splice(0)) this.#components.say(line);
+  }
+
   #supervise(spec: ProcessSpec): SupervisedProcess {
     const onReady = ({ name, address }: ProcessSpec, pid: number): void => {
-      this.#components.say(`${name} pid ${pid} ws://${address}`);
+      this.#unannounced.push(`${name} pid ${pid} ws://${address}`);
+      this.#announce();
       this.#starting?.notReady.delete(name);
       if (this.#starting?.notReady.size === 0) this.#starting.resolve();
     };
