@@ -45,6 +45,8 @@ export const LIMITS = {
    * less than 2 GiB uses an eighth of its heap instead.
    */
   logBytes: 256 * 1024 * 1024,
+  /** Compacted logs that a member keeps in a temporary file for a joiner. A larger state allows its own size. */
+  archiveBytes: 1024 * 1024 * 1024,
   /** How long the cluster awaits the updates of a member that was retired at a log's limit (rule D10). */
   absenceMs: 7 * 24 * 3_600_000,
   /** The default quota of a state in memory; beyond, updates that add data are TOO_LARGE. */
@@ -126,6 +128,8 @@ export const LIMITS = {
   dialMs: 5000,
   /** How long a closing connection waits for the peer's close frame. */
   closeMs: 2000,
+  /** How long a stopping front end waits for its open HTTP requests. */
+  httpDrainMs: 3000,
   /** The shortest and the longest pause before a lost connection is dialled again. */
   reconnectMinMs: 100,
   reconnectMaxMs: 2000,

@@ -11,6 +11,8 @@ interface NamedAddress {
 }
 
 export interface Stoppable {
+  /** Answers the open HTTP requests of a front end, and accepts no further connections. */
+  drain?(): Promise<void>;
   close(): Promise<void>;
   kill(): Promise<void>;
 }
@@ -44,9 +46,10 @@ export async function startBoth<Server extends Stoppable>(
     await frontend.close();
     throw error;
   }
-  // The front end passes on the replica's last answers.
-  const end = (how: keyof Stoppable) => async (): Promise<void> => {
+  // HTTP clients do not retry, so their requests end first. The front end then passes on the replica's last answers.
+  const end = (how: 'close' | 'kill') => async (): Promise<void> => {
     try {
+      if (how === 'close') await frontend.drain?.();
       await replica[how]();
     } finally {
       await frontend[how]();

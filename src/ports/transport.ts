@@ -109,6 +109,8 @@ export interface ListenInit {
 export interface Listener {
   /** `HOST:PORT` as bound. */
   readonly address: string;
+  /** Stops accepting, and resolves once the open HTTP requests are answered, or overdue. WebSockets stay open. */
+  drain?(): Promise<void>;
   close(): Promise<void>;
 }
 

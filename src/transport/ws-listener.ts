@@ -5,7 +5,7 @@
  */
 
 import { createServer, type IncomingMessage, type Server } from 'node:http';
-import type { AddressInfo, Server as Door, Socket } from 'node:net';
+import { type AddressInfo, Server as Door, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { WebSocketServer } from 'ws';
 import { FatalError } from '../base/errors.js';
@@ -35,6 +35,10 @@ const BACKLOG = 4096;
 
 /** For the DNS to know the name to listen on. */
 const NAME_PATIENCE = { pauseMs: 500, attempts: 20 };
+
+/** A drain ends once no request has arrived for this long. A busy client would hit a connection as it closes. */
+const QUIET_MS = 100;
+const DRAIN_POLL_MS = 10;
 
 /** One TCP connection or lane. */
 interface Guest {
@@ -66,6 +70,9 @@ export class WebSocketListener implements Listener {
   /** Null while there are no newcomers, no idle connections and no incidents to count. */
   #sweepTimer: NodeJS.Timeout | null = null;
   #address: string;
+  #isDraining = false;
+  /** When the latest connection or HTTP request arrived. */
+  #usedAtMs = Number.NEGATIVE_INFINITY;
   #closed: Promise<void> | null = null;
   /** Set by `close`; runs when the last guest has left. */
   #onEmpty: () => void = () => {};
@@ -152,6 +159,7 @@ export class WebSocketListener implements Listener {
       const guest = this.#guests.get(socket);
       if (guest === undefined) return;
       guest.http ??= new HttpConnection(socket, this.#httpSide, this.#deadlinesOf(guest));
+      if (this.#isDraining) guest.http.closeAfterAnswer();
       guest.http.onRequest(response);
     });
     this.#server.on('upgrade', (request, socket, head) => this.#onUpgrade(request, socket, head));
@@ -160,6 +168,20 @@ export class WebSocketListener implements Listener {
 
   get address(): string {
     return this.#address;
+  }
+
+  /** Each connection ends with an answer that says so, and its client then moves on without an error. */
+  async drain(): Promise<void> {
+    this.#isDraining = true;
+    // The HTTP server's own `close` would also cut the idle connections, on which requests may be under way.
+    Door.prototype.close.call(this.#door);
+    for (const { http } of this.#guests.values()) http?.closeAfterAnswer();
+    const endsAtMs = performance.now() + LIMITS.httpDrainMs;
+    const isInUse = ({ http, connection }: Guest): boolean =>
+      connection === null &&
+      (http?.isBusy === true || performance.now() - this.#usedAtMs < QUIET_MS);
+    while (performance.now() < endsAtMs && [...this.#guests.values()].some(isInUse))
+      await new Promise((resolve) => setTimeout(resolve, DRAIN_POLL_MS));
   }
 
   close(): Promise<void> {
@@ -216,6 +238,7 @@ export class WebSocketListener implements Listener {
     socket.once('close', () => {
       if (guest.connection === null) this.#onGone(guest);
     });
+    this.#usedAtMs = performance.now();
     this.#guests.set(socket, guest);
     this.#arrive(guest);
   }
@@ -224,7 +247,8 @@ export class WebSocketListener implements Listener {
     const admission = this.#admission;
     return {
       begin: () => {
-        admission.renew(guest, performance.now());
+        this.#usedAtMs = performance.now();
+        admission.renew(guest, this.#usedAtMs);
         this.#sweepSoon();
       },
       accept: (request) => admission.accept(guest, this.#web.clientOf(request, guest.host)),

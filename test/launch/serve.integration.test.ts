@@ -1,9 +1,12 @@
 import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { type IncomingMessage, request } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { type Client, connect } from '../../src/index.js';
+import { troubleAt } from '../../src/launch/ports.js';
 import { HearsayProcess, hearsay, until } from './hearsay-process.js';
 
 describe('hearsay serve', () => {
@@ -92,9 +95,16 @@ describe('hearsay serve', () => {
     expect((await process.ended).status).to.equal(0);
   });
 
-  it('exits with status 0 at SIGTERM', async () => {
-    const { process } = machine(1);
+  it('answers an accepted HTTP request after SIGTERM, and exits with status 0', async () => {
+    const { process, clients } = machine(1);
+    const url = `http://${clients}/v1/update/add?minCopies=2`;
+    const update = request(url, { method: 'POST', headers: { Expect: '100-continue' } });
+    await once(update, 'continue');
     process.kill('SIGTERM');
+    await until('a closed port', () => troubleAt(`ws://${clients}`));
+    update.end('{"key":"n","amount":1}');
+    const [response] = (await once(update, 'response')) as [IncomingMessage];
+    expect([response.statusCode, response.headers.connection]).to.deep.equal([200, 'close']);
     expect((await process.ended).status).to.equal(0);
   });
 });

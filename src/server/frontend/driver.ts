@@ -264,6 +264,11 @@ export class FrontendDriver {
     this.#cluster.start();
   }
 
+  /** Stops accepting connections, and answers the open HTTP requests. */
+  async drain(): Promise<void> {
+    await this.#listener?.drain?.();
+  }
+
   async close(): Promise<void> {
     if (this.#loop.isStopped) return;
     this.#links.flush();

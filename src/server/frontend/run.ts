@@ -123,11 +123,18 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
   const url = `${options.tls ? 'wss' : 'ws'}://${address}`;
   discovery?.register({ kind: 'frontend', name, address: options.tls ? url : address });
   const stopAnnouncing = announceReadiness({ url, isReady, waitsFor }, { scheduler, ...sinks });
-  const close = async (): Promise<void> => {
+  let drained: Promise<void> | null = null;
+  const drain = (): Promise<void> => {
+    stopAnnouncing();
+    // A watch would never end by itself.
+    api.close();
+    return (drained ??= driver.drain());
+  };
+  const kill = async (): Promise<void> => {
     stopAnnouncing();
     api.close();
     await driver.close();
     await release();
   };
-  return { address: driver.address, isReady, close, kill: close };
+  return { address: driver.address, isReady, drain, close: () => drain().then(kill), kill };
 }

@@ -51,11 +51,14 @@ interface Read {
 /** Each request has a client to itself. */
 const requestId = 1;
 
+const STOPPING = 'this front end is stopping';
+
 export class Calls {
   readonly #init: CallInit;
   readonly #numbers: UpdateNumbers;
   readonly #watched = new Set<ChangingAnswers<Read['body']>>();
   #nextWatchId = 1;
+  #isClosed = false;
 
   constructor(init: CallInit) {
     this.#init = init;
@@ -82,6 +85,7 @@ export class Calls {
   async watch(call: Call): Promise<HttpAnswer> {
     const { request } = call;
     const seen = this.#seenBy(request, call.options.lastEventId);
+    if (this.#isClosed) throw new HearsayError('UNAVAILABLE', STOPPING);
     const id = this.#nextWatchId++;
     const answers = new ChangingAnswers({
       isAnnounced: () => true,
@@ -101,7 +105,7 @@ export class Calls {
     };
     request.signal.addEventListener('abort', forget);
     const first = await answers.next();
-    if (first.done === true) throw new HearsayError('UNAVAILABLE', 'this front end is stopping');
+    if (first.done === true) throw new HearsayError('UNAVAILABLE', STOPPING);
     // A browser that has lost the connection comes back with the last id, to whatever front end.
     return eventStream(request, first.value, answers, (body) =>
       dataEvent(seenText(this.#init.frontend.clusterId, seen), body),
@@ -109,6 +113,7 @@ export class Calls {
   }
 
   close(): void {
+    this.#isClosed = true;
     for (const answers of this.#watched) void answers.return();
   }
 

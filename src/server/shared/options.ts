@@ -33,6 +33,8 @@ export interface Running {
   readonly address: string;
   /** Nothing is missing for the best service, or it is content with what there is. */
   isReady(): boolean;
+  /** The first step of a front end's `close`: stops accepting connections, and answers the open HTTP requests. */
+  drain?(): Promise<void>;
   /** Stops serving, brings everything to disk, and lets go of it. */
   close(): Promise<void>;
   /** Ends at once, as a crash would. */
