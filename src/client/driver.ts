@@ -520,6 +520,7 @@ export class SessionClient implements PageClient, BackupClient {
         return code === 'OVERLOADED' ? void onceAwaited(reject) : reject();
       }
       case 'leave':
+        if (effect.why === undefined) return this.#connection.leaveIfPossible();
         return this.#connection.leave(effect.why);
       case 'wake':
         return this.#loop.wakeAt(effect.atMs);

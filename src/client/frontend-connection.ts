@@ -23,6 +23,7 @@ import {
   type Message,
   type Rejected,
 } from '../wire/messages.js';
+import { findAnswering } from './answering-frontend.js';
 import { NearestFrontend } from './nearest-frontend.js';
 
 const FOR_CLIENTS = kindsSent('frontend > client');
@@ -81,7 +82,9 @@ export class FrontendConnection {
   readonly #links: Links;
   readonly #login: Login;
   readonly #nearest: NearestFrontend;
-  /** The nearer front end that the client dials next. */
+  /** The search for a front end that answers, while the current one does not. */
+  #search: TimerHandle | null = null;
+  /** The front end that the client dials next. */
   #move: { readonly to: string; readonly overdueAtMs: number } | null = null;
   readonly #giveUpMs: number;
   #giveUpTimer: TimerHandle | null = null;
@@ -193,13 +196,29 @@ export class FrontendConnection {
     if (this.#link !== null && this.#address !== null) this.#links.send(this.#link, message);
   }
 
+  /** Moves to the next front end that answers a hello. Keeps the connection if none does. */
+  leaveIfPossible(): void {
+    if (this.#search !== null || this.#address === null) return;
+    const all = this.#book.addresses();
+    const at = all.indexOf(this.#dialled);
+    const others = [...all.slice(at + 1), ...all.slice(0, Math.max(at, 0))];
+    const init = { ...this.#components, hello: () => helloWith(this.#login.token) };
+    this.#search = findAnswering(init, others, (to) => {
+      this.#search = null;
+      if (to === null) return;
+      this.#move = { to, overdueAtMs: 0 };
+      this.leave('requests got no answer');
+    });
+  }
+
   /** Moves on to the next front end. */
-  leave(why = 'requests got no answer'): void {
+  leave(why: string): void {
     if (this.#link !== null) this.#links.abandon(this.#link, why);
   }
 
   close(): Promise<void> {
     this.#nearest.stop();
+    this.#search?.cancel();
     this.#move = null;
     this.#timer?.cancel();
     this.#giveUpTimer?.cancel();
@@ -319,6 +338,8 @@ export class FrontendConnection {
   #onEnd(why: string): void {
     this.#timer?.cancel();
     this.#link = null;
+    this.#search?.cancel();
+    this.#search = null;
     if (this.#onClosed !== null) return this.#onClosed();
     const wasUp = this.#address !== null;
     this.#address = null;

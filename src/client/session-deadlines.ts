@@ -36,7 +36,7 @@ export function onTick(turn: Turn): void {
   leaveWhenSilent(turn);
 }
 
-/** Leaves a front end that owes an answer and stays silent. */
+/** Asks to leave a front end that owes an answer and stays silent. The driver stays if no other front end answers. */
 function leaveWhenSilent(turn: Turn): void {
   const { state, nowMs } = turn;
   if (!state.connected || !state.hasOthers || state.open.size === 0) return;
@@ -48,8 +48,9 @@ function leaveWhenSilent(turn: Turn): void {
     const silentSinceMs = Math.max(open.sentAtMs, state.lastHeardMs);
     leaveAtMs = Math.min(leaveAtMs, silentSinceMs + patienceMs(open));
   }
-  if (nowMs >= leaveAtMs) turn.effects.push({ kind: 'leave' });
-  else wakeBy(turn, leaveAtMs);
+  if (nowMs < leaveAtMs) return wakeBy(turn, leaveAtMs);
+  turn.effects.push({ kind: 'leave' });
+  wakeBy(turn, nowMs + FRONTEND_PATIENCE_MS);
 }
 
 const BACKLOG_FULL: SessionError = {

@@ -92,6 +92,6 @@ export type SessionEffect =
   | { readonly kind: 'updated'; readonly call: number; readonly message: Updated }
   | { readonly kind: 'answered'; readonly call: number; readonly message: Answered }
   | { readonly kind: 'failed'; readonly call: number; readonly error: SessionError }
-  /** Ends the connection and connects again, to another front end if there is one. */
+  /** Ends the connection and connects again. Without `why` the front end is only silent, and is kept unless another answers. */
   | { readonly kind: 'leave'; readonly why?: string }
   | { readonly kind: 'wake'; readonly atMs: number };
