@@ -13,6 +13,7 @@ import { insertSorted } from '../base/insert-sorted.js';
 import { laterStamp } from '../timestamp/stamp.js';
 import type { Acknowledged, ClientUpdate, Declined } from '../wire/messages.js';
 import type { Name } from '../base/ids.js';
+import { noteWait } from './lag.js';
 import {
   ASK_AGAIN_MS,
   awaited,
@@ -36,6 +37,7 @@ import {
   type Turn,
   describeReach,
   fail,
+  lastLatencyMs,
   nextRequestId,
   noteAnswer,
   noteDeclined,
@@ -60,6 +62,7 @@ export function startUpdate(
     kind: 'update',
     request,
     acknowledged: new Map(),
+    fastestMs: Number.POSITIVE_INFINITY,
     recountAtMs: 0,
     recountUntilMs: turn.nowMs + RECOUNT_PATIENCE_MS,
     wasSent: false,
@@ -211,7 +214,9 @@ export function onAcknowledged(
   replica: Replica,
   message: Acknowledged,
 ): void {
+  noteWait(turn, pending, replica.name);
   noteAnswer(turn, pending, replica.name);
+  pending.fastestMs = Math.min(pending.fastestMs, lastLatencyMs(turn.state));
   pending.acknowledged.set(replica.name, message);
   advanceUpdate(turn, pending);
 }
@@ -239,6 +244,8 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
   const [, { timestamp, latest }] = first;
   const second = copies.find(([, other]) => !other.timestamp.equals(timestamp));
   if (second !== undefined && !addToForms(turn, pending, first, second)) return;
+  if (pending.outstanding.size > 0)
+    for (const name of pending.outstanding.keys()) noteWait(turn, pending, name);
   conclude(turn, pending);
   const alternative = second?.[1].timestamp;
   traceRequest(turn, pending.request, () => ({

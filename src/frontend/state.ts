@@ -72,6 +72,12 @@ export interface Replica {
   roundTripMs: number | null;
   /** The round trip by which the replica is ranked. It ignores small changes. */
   rankedMs: number;
+  /** How long updates have waited for the replica beyond the round trip, and when. 0 unless it lags (rules H). */
+  lagMs: number;
+  laggedAtMs: number;
+  /** What any replica had reported by this replica's last heartbeat, and whether it lacked the previous such set. */
+  shouldHold: VectorTimestamp;
+  isBehind: boolean;
   /** 0 for the nearest replicas, 1 for the next nearest, and so on (rule A20). */
   tier: number;
   status: ReplicaStatus;
@@ -133,6 +139,8 @@ export interface PendingUpdate extends PendingUpdateBase {
   readonly kind: 'update';
   /** Replicas that hold the update durably. An acknowledgement counts as a copy if it has the current epoch. */
   readonly acknowledged: Map<Name, Acknowledged>;
+  /** The shortest time that a replica took to acknowledge. */
+  fastestMs: number;
   /** Replicas whose acknowledgement does not count are asked again at this time. */
   recountAtMs: number;
   /** Until then the answer to the client waits for them. */
@@ -331,6 +339,10 @@ export function unknownReplica(name: Name): Replica {
     zone: null,
     roundTripMs: null,
     rankedMs: Number.POSITIVE_INFINITY,
+    lagMs: 0,
+    laggedAtMs: 0,
+    shouldHold: VectorTimestamp.zero,
+    isBehind: false,
     tier: 0,
     status: { value: 'ACTIVE', source: 'auto' },
     lastHeardMs: Number.NEGATIVE_INFINITY,

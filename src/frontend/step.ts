@@ -12,6 +12,7 @@ import { TimestampBuilder } from '../timestamp/vector-timestamp.js';
 import type { ForcedAnswered } from '../wire/forced-messages.js';
 import { putOff, takeDue } from './agenda.js';
 import type { FrontendEffect, FrontendEvent } from './events.js';
+import { reviewLag } from './lag.js';
 import {
   advanceForced,
   onForcedAnswered,
@@ -237,6 +238,7 @@ function onReplicaMessage(
   if (message.kind === 'heartbeat') {
     hearClock(turn, replica, plausibleTime(message, event.wallMs));
     replica.holds = message.replicaTimestamp;
+    reviewLag(turn, replica);
     onStatus(turn, replica, message.status);
     return onPrimary(turn, replica, message.standing.primary);
   }

@@ -1,7 +1,7 @@
 /** Groups the connected replicas into tiers of about equal round trips (rule A20). */
 
 import { NEAR_MS } from '../base/distance.js';
-import type { FrontendState, LinkId } from './state.js';
+import type { FrontendState, LinkId, Replica } from './state.js';
 
 /** A replica keeps its rank after a smaller change. Otherwise a replica at the edge of a tier would flap. */
 const IGNORED_CHANGE_MS = NEAR_MS / 3;
@@ -15,15 +15,17 @@ export function onRoundTrip(state: FrontendState, link: LinkId, roundTripMs: num
   assignTiers(state);
 }
 
+const delayOf = ({ rankedMs, lagMs }: Replica): number => rankedMs + lagMs;
+
 /** Each tier reaches `NEAR_MS` beyond its nearest replica. Unmeasured replicas form the last tier. */
 export function assignTiers({ replicaByLink }: FrontendState): void {
-  const replicas = [...replicaByLink.values()].sort((one, other) => one.rankedMs - other.rankedMs);
+  const replicas = [...replicaByLink.values()].sort((one, other) => delayOf(one) - delayOf(other));
   let tier = -1;
   let reachMs = Number.NEGATIVE_INFINITY;
   for (const replica of replicas) {
-    if (replica.rankedMs > reachMs) {
+    if (delayOf(replica) > reachMs) {
       tier++;
-      reachMs = replica.rankedMs + NEAR_MS;
+      reachMs = delayOf(replica) + NEAR_MS;
     }
     replica.tier = tier;
   }
