@@ -153,6 +153,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly mayVote: boolean | null;
   /** The member's current epoch; 0 while it is a learner. */
   readonly epoch: number | null;
+  /** False for a replica that has a member's name but a new disk, until it replaces that member. */
+  readonly isMember?: boolean;
   /** Describes what a membership change waits for here; null if nothing. */
   readonly waitsFor: string | null;
   /**

@@ -3,6 +3,7 @@
  * diverged states (rule A17).
  */
 
+import { recoveryCommand } from '../base/recovery-command.js';
 import type { MemberStatus } from './api.js';
 
 /** A clock that is further than this from the others' is wrong. */
@@ -17,6 +18,23 @@ export const absenceNotes = (members: readonly MemberStatus[]): string[] =>
     (name) =>
       `${name} was retired at the log's limit, and its updates merge when it returns; if it is gone for good, run: hearsay retire ${name}`,
   );
+
+/** Names the remedies while too few members answer. If all missing members have new disks, `waitsFor` does that. */
+export function majorityNotes(members: readonly MemberStatus[]): string[] {
+  const silent = members.filter(({ status }) => status.value === 'UNREACHABLE');
+  const lost = members.filter((member) => silent.includes(member) || member.isMember === false);
+  const survivors = members.filter((member) => !lost.includes(member));
+  if (silent.length === 0 || survivors.length === 0 || survivors.length > lost.length) return [];
+  const namesOf = (some: readonly MemberStatus[]): string[] => some.map(({ name }) => name);
+  return [
+    `no majority answers: start or reconnect ${namesOf(silent).join(', ')}`,
+    `only if the missing disks are gone for good, run: ${recoveryCommand(namesOf(survivors), namesOf(lost))}`,
+  ];
+}
+
+/** A replica with a new disk serves nothing until it is a member, whatever its load. */
+export const statusOf = ({ status, isMember }: MemberStatus): string =>
+  isMember === false && status.value === 'ACTIVE' ? 'JOINING' : status.value;
 
 export function clockWarnings(members: readonly MemberStatus[]): string[] {
   return [...members.flatMap(wrongClock), ...floorsAhead(members), ...stampsAhead(members)];

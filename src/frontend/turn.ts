@@ -15,6 +15,7 @@ import {
   HEDGE_MAX_MS,
   HEDGE_MIN_MS,
   isListed,
+  isMember,
   type LinkId,
   type Pending,
   type PendingBase,
@@ -220,12 +221,17 @@ export function describeReach({ state, nowMs }: Turn): string {
   const away = all.flatMap((replica) => {
     const { name, link, status } = replica;
     if (link === null) return [name];
+    if (!isMember(state, replica)) return [`${name} (new disk)`];
     if (status.value === 'OFFLINE') return [`${name} (OFFLINE)`];
     return isSilent(replica, nowMs) ? [`${name} (silent)`] : [];
   });
-  return away.length === 0
-    ? `all ${all.length} replicas can be reached`
-    : `${all.length - away.length} of ${all.length} replicas can be reached, not ${away.join(', ')}`;
+  if (away.length === 0) return `all ${all.length} replicas can be reached`;
+  const replaced = all.filter((replica) => replica.link !== null && !isMember(state, replica));
+  const remedy =
+    2 * replaced.length >= all.length
+      ? '; "hearsay status" shows how to continue with "hearsay recover"'
+      : '';
+  return `${all.length - away.length} of ${all.length} replicas can be reached, not ${away.join(', ')}${remedy}`;
 }
 
 /** Lists each open request once. Returns a copy, because requests may end while the caller iterates. */

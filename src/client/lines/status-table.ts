@@ -8,7 +8,9 @@ import {
   clockWarnings,
   DIVERGENCE_REMEDY,
   divergences,
+  majorityNotes,
   roleOf,
+  statusOf,
 } from '../member-notes.js';
 import { printable } from '../../base/printable.js';
 
@@ -32,6 +34,7 @@ export function statusTable(service: string, status: ClusterStatus): string {
     ...siteLines(status),
     ...versionLines(status),
     ...waits(members),
+    ...majorityNotes(members),
     ...failures(members),
     ...absenceNotes(members),
     ...clockWarnings(members),
@@ -96,7 +99,7 @@ function memberRow(member: MemberStatus): string[] {
   return [
     name,
     roleOf(member),
-    status.source === 'auto' ? status.value : `${status.value} (${status.source})`,
+    status.source === 'auto' ? statusOf(member) : `${status.value} (${status.source})`,
     orDash(pid),
     address,
     orDash(logRecords),

@@ -4,7 +4,7 @@
  */
 
 import type { ClusterStatus, MemberStatus } from '../api.js';
-import { clockWarnings, roleOf } from '../member-notes.js';
+import { clockWarnings, roleOf, statusOf } from '../member-notes.js';
 import { clip, type Line, pad, type Role, span, wrap } from './line.js';
 import { only, type Step } from './request.js';
 import { around, clamp, type Move, scrolled } from './scroll.js';
@@ -141,7 +141,7 @@ function headLines({ clusterId, epoch, view, members }: ClusterStatus, columns: 
 function memberLine(member: MemberStatus, chosen: string | null): Line {
   const { name, status, lagRecords, counted, address } = member;
   const isChosen = name === chosen;
-  const shown = status.source === 'auto' ? status.value : `${status.value} (${status.source})`;
+  const shown = status.source === 'auto' ? statusOf(member) : `${status.value} (${status.source})`;
   return [
     span(isChosen ? ' ▸ ' : '   ', 'strong'),
     span(pad(name, WIDTHS.name), isChosen ? 'selected' : 'plain'),

@@ -10,6 +10,7 @@ import type { ChangeMembers } from '../../wire/membership-messages.js';
 import type { LinkId } from '../events.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { describeForming } from './forming.js';
+import { lostMajority } from './lost-majority.js';
 import { silentIn, without } from './propose.js';
 import type { MembersTurn, Operator } from './state.js';
 
@@ -106,6 +107,8 @@ export function waitsFor({ state }: Pick<MembersTurn, 'state'>): string | null {
   if (halted !== '') {
     return `the recovery ${halted}, unless it is ended with: hearsay recover --abort ${halted}`;
   }
+  const lost = lostMajority(state);
+  if (lost !== null) return lost;
   if (!label.isClaimed) return 'a majority of the members to grant its start';
   const { previous, configuration } = membership;
   if (previous === null) return null;
