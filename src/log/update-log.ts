@@ -108,6 +108,12 @@ export class UpdateLog {
     return this.#records.length;
   }
 
+  /** The compacted records of the origins that timestamps still name. */
+  get collected(): VectorTimestamp {
+    const named = [...this.#origins].filter(([, { isForgotten }]) => !isForgotten);
+    return VectorTimestamp.of(named.map(([origin, { collected }]) => [origin, collected] as const));
+  }
+
   /** Bytes of the arguments appended below a position, `base` to `length`. Compaction does not lower it. */
   bytesBefore(position: number): number {
     const offset = this.#offsets[position - this.#base];

@@ -6,7 +6,7 @@
 import type { Heartbeat } from '../wire/messages.js';
 import type { LinkId } from './events.js';
 import { trustedTime, wallAt } from './gossip/clocks.js';
-import { isLogOverflowing } from './gossip/collect.js';
+import { absentLaggard, isLogOverflowing } from './gossip/collect.js';
 import { promisedFloor, stampToExceed } from './gossip/horizon.js';
 import { isCountedNow, isMember, isMemberIn, toldEpoch } from './gossip/label.js';
 import { hear } from './gossip/timestamp-table.js';
@@ -21,6 +21,7 @@ export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {
   const { state, nowMs } = turn;
   // Peers compare independent clocks. A front end may hear only this replica, so it gets the outcome.
   const wallMs = state.frontends.has(link) ? trustedTime(state, nowMs) : wallAt(state, nowMs);
+  const laggard = absentLaggard(state);
   send(turn, link, {
     kind: 'heartbeat',
     status: state.status,
@@ -32,6 +33,7 @@ export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {
     floorMs: promisedFloor(state),
     promises: state.forced.durable.promises,
     isLogOverflowing: isLogOverflowing(state),
+    ...(laggard === undefined ? {} : { absentLaggard: laggard }),
   });
   const latest = stampToExceed(state);
   if (state.stampHearers.has(link)) send(turn, link, { kind: 'applied', latest });
@@ -115,6 +117,7 @@ export function onHeartbeat(turn: ReplicaTurn, peer: MemberPeer, message: Heartb
   const forming = peer.link === null ? undefined : turn.state.forming.peers.get(peer.link);
   if (forming !== undefined) forming.isInSync = message.counted;
   peer.isLogOverflowing = message.isLogOverflowing === true;
+  peer.absentLaggard = message.absentLaggard;
   peer.promises = Math.max(peer.promises, message.promises);
   hear(turn, peer, message.replicaTimestamp);
   if (peer.joins !== null) turn.state.proposals.isDue = true;

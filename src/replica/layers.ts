@@ -7,6 +7,7 @@
 import { unreachable } from '../base/assert.js';
 import { NOW } from '../base/operation-description.js';
 import type { ForcedMessage } from '../wire/forced-messages.js';
+import type { Fetched } from '../wire/messages.js';
 import type { ReplicaEvent } from './events.js';
 import { collectRecords } from './gossip/collect.js';
 import { updateCounted } from './gossip/counted.js';
@@ -213,6 +214,17 @@ function onDurable(turn: ReplicaTurn, length: number, transitions: number): void
   gossipToAll(turn);
 }
 
+/** Entries and records may depend on each other in turn. Without this loop, each alternation would cost a fetch. */
+function storeFetchedEntries(turn: ReplicaTurn, entries: Fetched['entries']): void {
+  const { log } = turn.state;
+  for (let length = -1; entries.length > 0 && log.length > length; ) {
+    length = log.length;
+    storeCommitted(turn, entries);
+    followLog(turn);
+    storeReady(turn);
+  }
+}
+
 function collect(turn: ReplicaTurn): void {
   collectRecords(turn);
   collectEntries(turn);
@@ -269,7 +281,7 @@ function onPeerMessage(turn: ReplicaTurn, peer: MemberPeer, message: PeerMessage
       return onFetch(turn, peer, message, committedIn(turn, message.ranges));
     case 'fetched': {
       const before = onFetched(turn, peer, message);
-      storeCommitted(turn, message.entries);
+      storeFetchedEntries(turn, message.entries);
       afterFetched(turn, peer, message, before);
       noteFetched(turn.state, peer, message.serial);
       // Fetch the dependencies of these records at once, because an on-demand fetch must not pause.

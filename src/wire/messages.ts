@@ -321,6 +321,8 @@ export const MESSAGES = {
     promises: whole(),
     /** Asks peers to accept no new updates (rule A13). */
     isLogOverflowing: since(4, flag, false),
+    /** An unreachable member that keeps the sender's log above its limit. The primary retires it (rule A13). */
+    absentLaggard: since(5, optional(name)),
   }),
 
   // ---- Gossip ----
@@ -357,6 +359,8 @@ export const MESSAGES = {
     records,
     /** Committed entries of the forced log, if any were requested (rule B10). */
     entries,
+    /** From an archive: the sender had compacted `records` when it held `after` (rule A13). */
+    compacted: since(5, optional(fields({ records: timestamp, after: timestamp }))),
   }),
 
   /** Replicas at equal positions compare their hashes (rule A17). */

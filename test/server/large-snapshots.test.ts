@@ -14,7 +14,11 @@ describe('a cluster with a large state', function () {
   let visits: number;
 
   async function visit(times: number): Promise<void> {
-    for (let n = 0; n < times; n++) await world.add(members[0], 'visits', `visitor-${++visits}`);
+    for (let n = 0; n < times; n++) {
+      await world.add(members[n % 2 ? 1 : 0], 'visits', `visitor-${++visits}`);
+      if (n % 10 === 9)
+        await world.update(members[0], `putter-${visits}`, 'put', { key: 'k', value: n });
+    }
     await world.passMs(3000);
   }
 
@@ -36,8 +40,12 @@ describe('a cluster with a large state', function () {
   }
 
   /** Joins a replica whose first snapshot takes `updates` updates to store. */
-  async function joinDuring(updates: number): Promise<Machine> {
+  async function joinDuring(
+    updates: number,
+    observe?: (joiner: Machine) => void,
+  ): Promise<Machine> {
     const joiner = world.machine('rm-4');
+    joiner.logLimit = LOG_LIMIT;
     const begin = joiner.place.begin.bind(joiner.place);
     const stalled: (() => void)[] = [];
     joiner.place.begin = async (beginning) => {
@@ -48,7 +56,10 @@ describe('a cluster with a large state', function () {
     await world.until('the download', () => stalled.length > 0);
     await visit(updates);
     stalled[0]?.();
-    await world.until('the join', () => joiner.isMember && joiner.count('visits') === visits);
+    await world.until('the join', () => {
+      observe?.(joiner);
+      return joiner.isMember && joiner.count('visits') === visits;
+    });
     return joiner;
   }
 
@@ -102,8 +113,13 @@ describe('a cluster with a large state', function () {
     for (const { life } of members) expect(life?.driver?.figures.logRecords).to.be.below(30);
   });
 
-  it('lets a joiner start over rather than decline updates', async () => {
-    const joiner = await joinDuring(2 * LOG_LIMIT + 10);
-    expect(joiner.place.retired).to.have.length(1);
+  it('admits a joiner that is ten log limits behind, and keeps all logs bounded', async () => {
+    let longest = 0;
+    const joiner = await joinDuring(10 * LOG_LIMIT, (each) => {
+      for (const { life } of [...members, each])
+        longest = Math.max(longest, life?.driver?.figures.logRecords ?? 0);
+    });
+    expect(joiner.place.retired).to.have.length(0);
+    expect(longest).to.be.below(4 * LOG_LIMIT);
   });
 });

@@ -65,6 +65,19 @@ describe('the life of a replica', function () {
 
   const nonceOf = ({ place }: Machine): string => place.present?.identity.nonce ?? '';
 
+  it('retires an absent member that fills only the log of a backup (rule A13)', async () => {
+    const machines = await world.cluster(['rm-1', 'rm-2', 'rm-3']);
+    const [primary, backup, absent] = machines as [Machine, Machine, Machine];
+    await world.kill(backup);
+    backup.logLimit = 10;
+    await world.start(backup);
+    await world.kill(absent);
+    for (let n = 0; n < 35; n++) await world.add(primary, 'n', `session-${n}`).catch(() => {});
+    await world.passMs(15_000);
+    for (const machine of [primary, backup]) await world.add(machine, 'n', `last-${machine.name}`);
+    expect(primary.life?.driver?.report(false)).to.deep.include({ role: 'primary' });
+  });
+
   it('founds a cluster, which another one joins', async () => {
     const [first, second] = await cluster('rm-1', 'rm-2');
     const identities = [first, second].map((machine) => machine?.place.present?.identity);

@@ -258,6 +258,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     floorMs: whole,
     promises: whole,
     isLogOverflowing: fc.boolean(),
+    absentLaggard: name,
   }),
   gossip: of('gossip', { serial: whole, replicaTimestamp: aTimestamp, epoch: whole, records }),
   'gossip-acknowledged': of('gossip-acknowledged', { serial: whole, replicaTimestamp: aTimestamp }),
@@ -268,6 +269,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     epoch: whole,
     records,
     entries,
+    compacted: fc.record({ records: aTimestamp, after: aTimestamp }),
   }),
 
   forward: of('forward', {

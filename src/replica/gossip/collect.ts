@@ -8,9 +8,11 @@
  */
 
 import { describeBytes } from '../../base/bytes.js';
-import type { MemberId } from '../../base/ids.js';
+import type { MemberId, Name } from '../../base/ids.js';
 import { orderedIn } from '../../log/forced-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { Fetched } from '../../wire/messages.js';
+import { isMember } from './label.js';
 import type { GossipState, Peer } from './state.js';
 import { noteCovered } from './timestamp-table.js';
 import type { Turn } from './turn.js';
@@ -23,6 +25,10 @@ export function collectRecords(turn: Turn): void {
   const { state } = turn;
   const { log, peers, collection, durableLength } = state;
   for (const peer of peers.values()) noteCovered(state, peer);
+  if (collection.compacted?.after.leq(state.value) === true) {
+    collection.heldByMembers = collection.compacted.records;
+    collection.compacted = null;
+  }
   watchLaggards(turn);
   for (const { covered } of holdersOf(state)) log.heldByAll(covered);
   log.collect(Math.min(collectableUpdates(state), collection.savedLength, durableLength));
@@ -32,14 +38,24 @@ export function collectRecords(turn: Turn): void {
   }
 }
 
+/**
+ * Notes a member's earlier compaction. A learner that is far behind covers no current report, and could compact
+ * nothing. But `after` includes every second record of the compacted updates, as the reports of that time did.
+ */
+export function onCompacted(turn: Turn, compacted: NonNullable<Fetched['compacted']>): void {
+  collectRecords(turn);
+  // A waiting report stays, or the state might never cover one.
+  turn.state.collection.compacted ??= compacted;
+}
+
 /** Returns the position below which all peers hold every record and the local state reflects it. */
 export function collectableUpdates(state: GossipState): number {
   if (keepsAll(state)) return state.log.base;
-  let upTo = state.log.firstUncovered(state.value);
-  for (const { covered } of holdersOf(state)) {
-    upTo = Math.min(upTo, state.log.firstUncovered(covered));
-  }
-  return Math.max(upTo, state.log.base);
+  const { log, value, collection } = state;
+  let upTo = log.length;
+  for (const { covered } of holdersOf(state)) upTo = Math.min(upTo, log.firstUncovered(covered));
+  upTo = Math.max(upTo, log.firstUncovered(collection.heldByMembers));
+  return Math.max(Math.min(upTo, log.firstUncovered(value)), log.base);
 }
 
 /** The members whose lack of old records has kept the log longer than its limit for a while. */
@@ -48,6 +64,10 @@ export const laggards = ({ collection, peers }: GossipState): readonly Peer[] =>
     const peer = peers.get(name);
     return peer === undefined || collection.lookedAtMs - sinceMs < PATIENCE_MS ? [] : [peer];
   });
+
+/** A laggard that this replica cannot reach. */
+export const absentLaggard = (state: GossipState): Name | undefined =>
+  laggards(state).find(({ link }) => link === null)?.name;
 
 /** Tracks the members that lack too much. A member not heard since this start counts as lacking everything. */
 function watchLaggards({ state, nowMs }: Turn): void {
@@ -98,10 +118,19 @@ export function whyLogIsFull(state: GossipState, count: number): string | null {
  * Whether updates that peers accepted have filled the logs far beyond their limit. The peers may well have room: they
  * may hear a member that this replica does not, or have a faster disk or a larger heap.
  */
-export function isLogOverflowing(state: GossipState): boolean {
+export const isLogOverflowing = (state: GossipState): boolean => fullness(state) >= 3;
+
+/** Whether compaction must not wait any longer. The logs decline updates at twice their limit. */
+export const isLogNearlyFull = (state: GossipState): boolean => fullness(state) >= 1.5;
+
+/** Whether a learner must fetch nothing until its next snapshot has made room. An archive could fill its memory. */
+export const awaitsRoom = (state: GossipState): boolean =>
+  !isMember(state) && fullness(state) >= 2 && collectableUpdates(state) > state.log.base;
+
+function fullness(state: GossipState): number {
   const { log, forced, tuning } = state;
   const count = Math.max(log.size, forced.log.lastUpdate - forced.log.base);
-  return count >= 3 * tuning.logLimit || logBytes(state) >= 3 * tuning.logBytesLimit;
+  return Math.max(count / tuning.logLimit, logBytes(state) / tuning.logBytesLimit);
 }
 
 function whyPeerIsFull({ peerByLink }: GossipState): string | null {
@@ -123,7 +152,12 @@ interface Holder {
 
 const UNHEARD: Holder = { covered: VectorTimestamp.zero, timestamp: VectorTimestamp.zero };
 
-/** Returns what each other member and each connected learner holds. */
+/** Whether a peer lacks records or entries that are compacted here. */
+export const isBehindLog = ({ log, forced }: GossipState, { timestamp }: Peer): boolean =>
+  !log.collected.leq(timestamp) ||
+  orderedIn(timestamp) < Math.min(forced.log.base, forced.log.lastUpdate);
+
+/** Returns what each other member holds, and each connected learner that the logs can still serve. */
 export function holdersOf(state: GossipState): Holder[] {
   const members = membersOf(state);
   const rows: Holder[] = members.map(({ id, peer }) =>
@@ -131,7 +165,7 @@ export function holdersOf(state: GossipState): Holder[] {
   );
   const known = new Set(members.map(({ peer }) => peer));
   for (const peer of state.peers.values()) {
-    if (peer.link !== null && !known.has(peer)) rows.push(peer);
+    if (peer.link !== null && !known.has(peer) && !isBehindLog(state, peer)) rows.push(peer);
   }
   return rows;
 }

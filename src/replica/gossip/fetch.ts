@@ -9,6 +9,7 @@ import { isReservedOrigin, memberOf, type Name, type Origin } from '../../base/i
 import { LIMITS } from '../../base/limits.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { withoutVoid } from './closed-origins.js';
+import { awaitsRoom } from './collect.js';
 import { isDistant, type OutstandingFetch, type Peer } from './state.js';
 import { describeRanges, messageId, send, type Turn, wakeBy } from './turn.js';
 
@@ -112,7 +113,7 @@ function askNearPeers(turn: Turn, fetches: readonly OutstandingFetch[]): void {
 
 function sendFetch(turn: Turn, peer: Peer, fetches: readonly OutstandingFetch[]): void {
   const { state } = turn;
-  if (peer.link === null) return;
+  if (peer.link === null || awaitsRoom(state)) return;
   const ranges = fetches.map(({ origin, to }) => ({ origin, from: heldOf(turn, origin) + 1, to }));
   const serial = state.nextFetchSerial++;
   trace(turn, () => ({

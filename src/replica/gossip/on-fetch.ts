@@ -7,6 +7,7 @@ import type { LogRecord } from '../../log/record.js';
 import { weightOfPast } from '../../log/update-log.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Fetch, Fetched } from '../../wire/messages.js';
+import { onCompacted } from './collect.js';
 import { goOnFetching } from './fetch.js';
 import { toldEpoch } from './label.js';
 import type { Peer } from './state.js';
@@ -71,6 +72,7 @@ export function onFetched(turn: Turn, peer: Peer, message: Fetched): Before {
   peer.epoch = message.epoch;
   hear(turn, peer, message.replicaTimestamp);
   storeArrived(turn, peer, message.records);
+  if (message.compacted !== undefined) onCompacted(turn, message.compacted);
   return before;
 }
 

@@ -77,6 +77,8 @@ export interface Peer {
   acknowledgeAtMs: number;
   /** Its last heartbeat asked for no new updates (rule A13). */
   isLogOverflowing: boolean;
+  /** The absent member that keeps the peer's log above its limit, by its last heartbeat. */
+  absentLaggard: Name | undefined;
 }
 
 /** Whether a peer is at another site (rule A20). */
@@ -168,6 +170,9 @@ export interface Label {
 export interface CollectionState {
   /** The newest durable snapshot reflects the log below this position. */
   savedLength: number;
+  /** Records that a member has compacted. They count as held by all members once the state covers `after`. */
+  compacted: { readonly records: VectorTimestamp; readonly after: VectorTimestamp } | null;
+  heldByMembers: VectorTimestamp;
   /** Members that kept the log above its limit at the last check, and since when. */
   readonly laggards: Map<Name, number>;
   lookedAtMs: number;
@@ -300,6 +305,8 @@ export function emptyGossipState(
     mustRecover: null,
     collection: {
       savedLength: 0,
+      compacted: null,
+      heldByMembers: VectorTimestamp.zero,
       laggards: new Map(),
       lookedAtMs: Number.NEGATIVE_INFINITY,
       horizonMs: 0,
@@ -342,4 +349,5 @@ export const unknownPeer = (name: Name, address: string): Peer => ({
   owedSerial: null,
   acknowledgeAtMs: 0,
   isLogOverflowing: false,
+  absentLaggard: undefined,
 });

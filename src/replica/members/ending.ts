@@ -7,6 +7,7 @@ import { type MemberId, memberOf as memberOfOrigin, type Origin } from '../../ba
 import { copiesIn, type Final } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Retired } from '../../wire/membership-messages.js';
+import { awaitsRoom } from '../gossip/collect.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { primaryHeard, stepBack } from '../order/follow.js';
 import { isElector } from '../order/quorum.js';
@@ -134,7 +135,7 @@ export function beginAnewWhenBehind(turn: MembersTurn): void {
   });
   const lacks = ahead.length > 0;
   const progress = lacks ? `${JSON.stringify(received.value())} ${forced.log.commit}` : '';
-  if (!lacks || progress !== ending.progress) {
+  if (!lacks || awaitsRoom(state) || progress !== ending.progress) {
     ending.progress = progress;
     ending.progressAtMs = nowMs;
     ending.lastResort = null;

@@ -11,7 +11,7 @@ import {
   type Origin,
 } from '../../base/ids.js';
 import { type Configuration, copiesIn, majorityIn, type Member } from '../../log/membership.js';
-import { laggards } from '../gossip/collect.js';
+import { absentLaggard } from '../gossip/collect.js';
 import { wakeBy } from '../gossip/turn.js';
 import { handOver } from '../order/handover.js';
 import { mayOrderChange, orderChange } from '../order/order.js';
@@ -173,16 +173,19 @@ function isHeldByMembers(state: MembersState, { firstHeard }: MemberPeer): boole
 }
 
 /**
- * Returns the configuration without an unreachable member that blocks compaction at the log's limit (rule A13). All
- * other members must be connected. They have to report, and no member can be replaced until they do.
+ * Returns the configuration without an unreachable member that blocks compaction at the limit of any member's log
+ * (rule A13). All other members must be connected. They have to report, and no member can be replaced until they do.
  */
 function withoutLaggard(turn: MembersTurn): Configuration | null {
   const { state } = turn;
   const { members } = state.membership.configuration;
-  const gone = laggards(state).find(({ link }) => link === null)?.name;
-  const id = members.find(({ name }) => name === gone)?.id ?? null;
+  const named = [...state.peerByLink.values()]
+    .filter(({ epoch }) => epoch > 0)
+    .map((peer) => peer.absentLaggard);
+  named.push(absentLaggard(state));
   const isAway = (member: Member): boolean =>
     member.id !== state.self.memberId && (state.peers.get(member.name)?.link ?? null) === null;
+  const id = members.find((member) => isAway(member) && named.includes(member.name))?.id ?? null;
   const othersAreThere = members.every((member) => member.id === id || !isAway(member));
   if (id === null || !othersAreThere) return null;
   return successor(state, { ...without(state, id), absent: absencesWith(turn, id) });

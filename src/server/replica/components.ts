@@ -1,5 +1,6 @@
 /** Components and settings of a replica's driver. */
 
+import type { Spool } from '../../base/byte-source.js';
 import type { FatalError } from '../../base/errors.js';
 import type { MemberId, Name, Origin } from '../../base/ids.js';
 import type { Random } from '../../base/random.js';
@@ -38,6 +39,8 @@ export interface ReplicaComponents {
   readonly journal: Journal;
   readonly database: StateDatabase;
   readonly loading?: StateLoading;
+  /** Temporary storage for logs that a joiner needs. @default in memory */
+  readonly newSpool?: () => Spool;
   readonly service: Service;
   readonly sink: EventSink;
   /** 99th percentile of the event loop's delay since the last call, ms. */

@@ -16,6 +16,7 @@ import type { ReplicaEvent } from '../../replica/events.js';
 import { clockAheadMs } from '../../replica/gossip/clocks.js';
 import { isMember } from '../../replica/gossip/label.js';
 import { isBusy, queueLength } from '../../replica/load.js';
+import { lostMajority } from '../../replica/members/lost-majority.js';
 import { waitsFor } from '../../replica/members/operators.js';
 import type { ReplicaState } from '../../replica/state.js';
 import { startReplica, step } from '../../replica/step.js';
@@ -283,6 +284,11 @@ export class ReplicaDriver {
     );
   }
 
+  /** Names the remedy if the majority is known to be gone for good. */
+  get lostMajority(): string | null {
+    return lostMajority(this.#state);
+  }
+
   /** Whether rejected records cut this replica off from the majority. */
   get isRejected(): boolean {
     return this.#rejections.waitsFor !== null;
@@ -391,6 +397,7 @@ export class ReplicaDriver {
       return links.reject(link, refusal);
     }
     if (!isForCore(message)) return this.#partByKind.get(message.kind)?.onMessage?.(link, message);
+    if (message.kind === 'fetch') this.#disk.hold.onFetch(link, message);
     const nowMs = loop.nowMs();
     meter?.countMessage(link, message, state, nowMs);
     loop.handle({ kind: 'message', link, message, nowMs });

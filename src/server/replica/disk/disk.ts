@@ -3,7 +3,7 @@
 import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import type { LinkId } from '../../../replica/events.js';
-import { logBytes } from '../../../replica/gossip/collect.js';
+import { isLogNearlyFull } from '../../../replica/gossip/collect.js';
 import { isWriteAwaited } from '../../../replica/gossip/stability.js';
 import {
   snapshotForBackup,
@@ -12,7 +12,6 @@ import {
   reflectedBytes,
   snapshotOf,
 } from '../../../replica/snapshots.js';
-import type { ReplicaState } from '../../../replica/state.js';
 import type { GetBackup, GetSnapshot } from '../../../wire/membership-messages.js';
 import { isMember } from '../../../replica/gossip/label.js';
 import { describeForming } from '../../../replica/members/forming.js';
@@ -38,9 +37,6 @@ const TURNS_PROTOCOL = 4;
 /** After its last request, a joiner has this long to load the snapshot: a fixed time plus that of a slow disk. */
 const LOADING_MS = 30_000;
 const LOADED_BYTES_A_MS = 2000;
-
-/** The logs decline updates at twice their limit. */
-const NEARLY_FULL = 1.5;
 
 const KINDS = ['snapshot-turn', 'hold-log', 'get-snapshot', 'get-backup'] as const;
 
@@ -76,13 +72,7 @@ export class ReplicaDisk implements DriverPart {
         [...state.peerByLink.keys()].filter((link) => links.versionOf(link) >= TURNS_PROTOCOL),
       onTurn: () => loop.flushSoon(),
     });
-    this.hold = new LogHold({
-      scheduler,
-      isConnected: (name) => state.peers.get(name)?.link != null,
-      isLogNearlyFull: () => isLogNearlyFull(state),
-      allowCompaction: (reflected) =>
-        loop.handle({ kind: 'snapshot-saved', ...reflected, nowMs: loop.nowMs() }),
-    });
+    this.hold = new LogHold(context);
     this.writer = new JournalWriter({
       journal,
       scheduler,
@@ -122,7 +112,7 @@ export class ReplicaDisk implements DriverPart {
     this.donor = new SnapshotDonor({
       scheduler,
       origin: state.self.origin,
-      take: (isBackup) => takeForOthers(context, writer, isBackup),
+      take: (isBackup) => takeForOthers(context, this, isBackup),
       onFailure: (error) => loop.fail(error),
       durable: () => writer.durable,
       links,
@@ -201,6 +191,7 @@ export class ReplicaDisk implements DriverPart {
 
   stop(): void {
     this.turns.release();
+    this.hold.stop();
     this.donor.stop();
     this.writer.stop();
   }
@@ -228,18 +219,12 @@ function takeOwn({ state, service }: ReplicaContext, writer: JournalWriter): Tak
 /** The state as it is now, for a joining replica or a backup. */
 function takeForOthers(
   { state, service }: ReplicaContext,
-  writer: JournalWriter,
+  { writer, hold }: ReplicaDisk,
   isBackup: boolean,
 ): Donation {
   const view = service.view();
   const bytes = packSnapshot(isBackup ? snapshotForBackup(state) : snapshotForJoiner(state), view);
-  const { length, forced } = reflectedBy(state);
-  const isOutdated = (): boolean => state.log.base > length || state.forced.log.base > forced;
+  const reflected = reflectedBy(state);
+  const isOutdated = (): boolean => !hold.reaches(reflected);
   return { bytes, isOutdated, items: writer.appended, close: () => view.close() };
-}
-
-function isLogNearlyFull(state: ReplicaState): boolean {
-  const { log, forced, tuning } = state;
-  const count = Math.max(log.size, forced.log.lastUpdate - forced.log.base);
-  return Math.max(count / tuning.logLimit, logBytes(state) / tuning.logBytesLimit) >= NEARLY_FULL;
 }

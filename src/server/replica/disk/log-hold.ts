@@ -1,33 +1,42 @@
 /**
- * Delays the compaction of the logs while a replica downloads and loads a large snapshot (rule A13). The joiner needs
- * every later record, but it counts as a holder only once it connects as a learner. The core compacts only what a
- * saved snapshot reflects, so the hold simply reports snapshots late.
+ * Keeps the logs for a replica that downloads and loads a large snapshot (rule A13). The joiner needs every later
+ * record, but it counts as a holder only once it connects as a learner. The core compacts only what a saved snapshot
+ * reflects, so the hold simply reports snapshots late. When the logs get too long, it archives them before it reports.
  */
 
+import { MemorySpool } from '../../../base/byte-source.js';
+import { thrownText } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
-import type { Scheduler } from '../../../ports/scheduler.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { LinkId } from '../../../replica/events.js';
+import { isBehindLog, isLogNearlyFull } from '../../../replica/gossip/collect.js';
+import { toldEpoch } from '../../../replica/gossip/label.js';
 import type { Reflected } from '../../../replica/snapshots.js';
-
-export interface LogHoldInit {
-  readonly scheduler: Scheduler;
-  readonly isConnected: (name: Name) => boolean;
-  /** Clients come first: the hold yields before the logs would decline updates. */
-  readonly isLogNearlyFull: () => boolean;
-  readonly allowCompaction: (reflected: Reflected) => void;
-}
+import type { Fetch } from '../../../wire/messages.js';
+import type { ReplicaContext } from '../components.js';
+import { LogArchive } from './log-archive.js';
 
 export class LogHold {
-  readonly #init: LogHoldInit;
+  readonly #context: ReplicaContext;
   /** When the hold for each joiner expires. */
   readonly #untilMs = new Map<Name, number>();
   #unreported: Reflected | null = null;
+  #archive: LogArchive | null = null;
+  #willGrow = false;
 
-  constructor(init: LogHoldInit) {
-    this.#init = init;
+  constructor(context: ReplicaContext) {
+    this.#context = context;
   }
 
   extend(joiner: Name, forMs: number): void {
-    this.#untilMs.set(joiner, this.#init.scheduler.monotonicMs() + forMs);
+    this.#untilMs.set(joiner, this.#context.scheduler.monotonicMs() + forMs);
+  }
+
+  /** Whether the logs or the archive have all that follows a snapshot. */
+  reaches({ length, forced }: Reflected): boolean {
+    const { log, forced: order } = this.#context.state;
+    const start = this.#archive?.start ?? { length: log.base, forced: order.log.base };
+    return start.length <= length && start.forced <= forced;
   }
 
   onSaved(reflected: Reflected): void {
@@ -36,13 +45,73 @@ export class LogHold {
   }
 
   releaseIfDue(): void {
-    const { scheduler, isConnected, isLogNearlyFull, allowCompaction } = this.#init;
+    const { scheduler, state, loop } = this.#context;
     for (const [joiner, untilMs] of this.#untilMs) {
-      if (isConnected(joiner) || scheduler.monotonicMs() >= untilMs) this.#untilMs.delete(joiner);
+      const peer = state.peers.get(joiner);
+      const isOver =
+        peer?.link == null ? scheduler.monotonicMs() >= untilMs : !isBehindLog(state, peer);
+      if (isOver) this.#untilMs.delete(joiner);
     }
+    if (this.#untilMs.size === 0) this.stop();
     const reflected = this.#unreported;
-    if (reflected === null || (this.#untilMs.size > 0 && !isLogNearlyFull())) return;
+    if (reflected === null || this.#willGrow) return;
+    if (this.#untilMs.size > 0) {
+      if (this.#archive === null && !isLogNearlyFull(state)) return;
+      if (this.#grow(reflected)) return this.#goOnSoon();
+    }
     this.#unreported = null;
-    allowCompaction(reflected);
+    loop.handle({ kind: 'snapshot-saved', ...reflected, nowMs: loop.nowMs() });
+  }
+
+  /** Answers the compacted part of a learner's fetch. The core answers the rest. */
+  onFetch(link: LinkId, { serial, ranges }: Fetch): void {
+    const { state, links } = this.#context;
+    const peer = state.peerByLink.get(link);
+    if (this.#archive === null || peer === undefined || !isBehindLog(state, peer)) return;
+    const contents = this.#guarded(() => this.#archive?.read(ranges));
+    if (contents == null) return;
+    const own = { serial, replicaTimestamp: state.durable.value(), epoch: toldEpoch(state) };
+    links.send(link, { kind: 'fetched', ...contents, ...own });
+  }
+
+  /** Ends the hold for all joiners. */
+  stop(): void {
+    this.#untilMs.clear();
+    this.#archive?.close();
+    this.#archive = null;
+  }
+
+  /** Archives one more piece. Returns false if compaction need not wait for further pieces. */
+  #grow(reflected: Reflected): boolean {
+    const { state, service, newSpool } = this.#context;
+    const hasGrown = this.#guarded(() => {
+      this.#archive ??= new LogArchive(state, newSpool?.() ?? new MemorySpool());
+      if (this.#archive.bytes > Math.max(LIMITS.archiveBytes, service.usedBytes))
+        throw new Error('the updates since its snapshot are too many; reduce their rate');
+      return this.#archive.grow(reflected);
+    });
+    return hasGrown === true;
+  }
+
+  /** Lets requests run between two pieces. */
+  #goOnSoon(): void {
+    const { scheduler, loop } = this.#context;
+    this.#willGrow = true;
+    scheduler.soon(() => {
+      this.#willGrow = false;
+      if (!loop.isStopped) this.releaseIfDue();
+    });
+  }
+
+  /** Gives the joiners up if the archive fails, because clients come first. */
+  #guarded<Result>(use: () => Result): Result | null {
+    try {
+      return use();
+    } catch (error) {
+      const joiners = [...this.#untilMs.keys()].join(', ');
+      this.#context.sink.say('warn', `cannot keep the log for ${joiners}: ${thrownText(error)}`);
+      this.stop();
+      return null;
+    }
   }
 }

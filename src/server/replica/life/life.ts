@@ -127,7 +127,7 @@ export class ReplicaLife {
     if (this.#driver === null)
       return this.#joiner?.waitsFor ?? this.#lookout?.waitsFor ?? this.#copying ?? 'its data';
     if (!this.#driver.isMember && !this.#driver.isRejected)
-      return 'the primary to make it a member, once it has caught up';
+      return this.#driver.lostMajority ?? 'the primary to make it a member, once it has caught up';
     return (
       this.#driver.waitsFor ?? (this.#driver.isCounted ? null : 'the updates of the other members')
     );
@@ -301,7 +301,14 @@ export class ReplicaLife {
       former = (await openFormerState?.(memberId)) ?? null;
       const loading = { former, onProgress: this.#progressOf('loading the state') };
       this.#driver = await ReplicaDriver.start(
-        { ...this.#components, transport: this.#door.transport(), journal, database, loading },
+        {
+          ...this.#components,
+          transport: this.#door.transport(),
+          journal,
+          database,
+          loading,
+          newSpool: () => place.newSpool(),
+        },
         {
           ...{ ...rest, name, memberId, boot },
           origin: originOf(memberId, boot.nonce),
