@@ -86,7 +86,7 @@ export function drawPlan(seed: number): Plan {
     sites: hasSites ? drawSites(geography, replicas) : null,
     service,
     members,
-    formingMs: forming.pick([false, true]) ? forming.below(2000) : null,
+    formingMs: forming.pick([false, true]) ? 1000 + forming.below(5000) : null,
     replicas,
     // Clients keep their list of addresses, so one front end must outlast all retirements.
     frontends: serves ? 1 : frontends,

@@ -196,6 +196,11 @@ export class ForcedLog {
     return this.#halted;
   }
 
+  /** Every identity that has a note. */
+  get noted(): Iterable<MemberId> {
+    return this.#notes.keys();
+  }
+
   noteOf(member: MemberId): MemberNote | undefined {
     return this.#notes.get(member);
   }

@@ -61,7 +61,10 @@ export function startReplica(
   const turn: ReplicaTurn = { state, nowMs, effects: [] };
   restoreForced(turn, recovered.snapshot.forced, recovered.transitions);
   const { configuration, isForming } = state.membership;
-  state.label = { epoch: configuration.epoch, isClaimed: isForming };
+  // A damaged journal may have lost epoch 2, so its member must not count in epoch 1 before it has met all members.
+  const isDamaged = recovered.hasForgotten || recovered.mustRecover !== null;
+  const isClaimed = isForming && !isDamaged;
+  state.label = { epoch: configuration.epoch, isClaimed };
   assert(
     recovered.snapshot.valueTimestamp.leq(state.durable),
     'the snapshot holds more than the log',

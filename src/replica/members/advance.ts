@@ -25,8 +25,11 @@ export const membersAwaitRecords = ({ membership, forced, self }: MembersState):
  */
 export function raiseLabel(turn: MembersTurn): void {
   const { state } = turn;
-  // A peer that is in epoch 2 already may need this grant before it can tell of that epoch.
-  if (state.membership.isForming) return grantClaims(turn);
+  if (state.membership.isForming) {
+    if (state.counted && !state.label.isClaimed) state.label = { ...state.label, isClaimed: true };
+    // A peer that is in epoch 2 already may need this grant before it can tell of that epoch.
+    return grantClaims(turn);
+  }
   updateClaim(turn);
   updateLabel(state);
   updateCounted(turn);

@@ -97,16 +97,16 @@ function forgottenBy(
 const knowsClosed = ({ membership }: MembersState, { epoch }: ReplicaCounterpart): boolean =>
   membership.isActivated && epoch <= membership.configuration.epoch;
 
-/** Stores a peer's start. The grant follows once the note is durable. */
+/** Stores a peer's start. The grant follows once the note is durable. Epoch 1 only remembers the identity. */
 export function noteStart(turn: MembersTurn, peer: MemberPeer): void {
   const { state } = turn;
-  if (areBothForming(state, peer) || peer.memberId === null || peer.boot === null) return;
+  if (peer.memberId === null || peer.boot === null) return;
   const note = state.forced.log.noteOf(peer.memberId);
   const { memberId: member, boot, promises } = peer;
   if (note === undefined || !isSameBoot(note.boot, boot)) {
     writeLog(turn, { note: { member, boot, promises } });
   }
-  state.claims.owedGrants.add(peer.name);
+  if (!areBothForming(state, peer)) state.claims.owedGrants.add(peer.name);
 }
 
 /** Grants the starts whose notes are durable. */

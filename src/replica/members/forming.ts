@@ -44,12 +44,10 @@ export const describeForming = (state: MembersState): string =>
 export function formWhenReady(turn: MembersTurn): void {
   const { state, nowMs } = turn;
   const { forming } = state;
-  if (!mayOrderChange(turn) || formingObstacle(state) !== null) {
-    forming.readySinceMs = null;
-    return;
-  }
-  forming.readySinceMs ??= nowMs;
-  const dueMs = forming.readySinceMs + patienceMs(state);
+  if (forming.outdatedFrontends.size > 0) forming.undisturbedSinceMs = null;
+  else forming.undisturbedSinceMs ??= nowMs;
+  if (!mayOrderChange(turn) || formingObstacle(state) !== null) return;
+  const dueMs = (forming.undisturbedSinceMs ?? nowMs) + patienceMs(state);
   if (nowMs < dueMs) return wakeBy(turn, dueMs);
   orderChange(turn, { kind: 'configure', configuration: withIdentities(state) });
 }
@@ -63,13 +61,21 @@ function patienceMs({ tuning, self, peers, log }: MembersState): number {
   return tuning.formingMs ?? (isNew ? 0 : REDIAL_MS);
 }
 
-function withIdentities({ membership, self, peers }: MembersState): Configuration {
+/** Records the present identities. Their predecessors leave, so that no request waits for a lost disk's records. */
+function withIdentities(state: MembersState): Configuration {
+  const { membership, self, peers, forced, durable } = state;
   const { configuration } = membership;
   const members = configuration.members.map(({ name }) => {
     const { memberId, address } = peers.get(name) ?? self;
     return { name, id: memberId, address };
   });
-  return { ...configuration, epoch: configuration.epoch + 1, members, version: FORMED_VERSION };
+  const creators = [...durable.value()].flatMap(([origin]) => memberOfOrigin(origin) ?? []);
+  const known = new Set([...creators, ...forced.log.noted]);
+  const leaving = [...known]
+    .filter((id) => !members.some((member) => member.id === id))
+    .slice(0, LATECOMERS_MAX);
+  const epoch = configuration.epoch + 1;
+  return { ...configuration, epoch, members, leaving, version: FORMED_VERSION };
 }
 
 /** Parts with the identities that took a member's name between the ordering of epoch 2 and its commit. */

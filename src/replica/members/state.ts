@@ -99,8 +99,8 @@ export interface Forming {
   readonly peers: Map<LinkId, { isInSync: boolean }>;
   /** Connected front ends that cannot follow the cluster into epoch 2. */
   readonly outdatedFrontends: Map<LinkId, Name>;
-  /** Since when the primary has seen no obstacle. */
-  readySinceMs: number | null;
+  /** Since when this start has had no such front end. */
+  undisturbedSinceMs: number | null;
   /** Identities that epoch 2 does not name, and that may have created records. */
   readonly latecomers: Set<MemberId>;
 }
@@ -201,7 +201,7 @@ export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
   forming: {
     peers: new Map(),
     outdatedFrontends: new Map(),
-    readySinceMs: null,
+    undisturbedSinceMs: null,
     latecomers: new Set(),
   },
   ending: {
