@@ -120,6 +120,7 @@ export class Campaign {
       recoveries: this.#recoveries,
       note: (what) => story.note(what),
     });
+    this.#recorder.clockSkewMs = () => this.#scene.clockSkewMs;
     this.#nemesis = new Nemesis(this.#scene, {
       faults: FAULT_KINDS.filter(({ name }) => faults.includes(name)),
       faultsAtOnce: FAULTS_AT_ONCE,
@@ -169,13 +170,9 @@ export class Campaign {
 
   result(problems: readonly string[]): ChaosResult {
     const { options } = this.#init;
-    const leastCopies = this.#scene.hasLostDisks ? 2 : 1;
+    const recorded = this.#recorder.history({ finalHashes: this.#hashes });
     const history = namedFrontends(
-      this.#recorder.history({
-        leastCopies,
-        takesBack: this.#scene.hasLostDisks,
-        finalHashes: this.#hashes,
-      }),
+      this.#scene.diskLosses.mark(recorded, this.#recorder),
       this.#cluster.frontendNames(),
     );
     const hasForced = CHAOS_SERVICES[options.service].forcedUpdate !== null;

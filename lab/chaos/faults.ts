@@ -62,6 +62,7 @@ const clock: ChaosFault = {
       const offsetMs = random.pick([1, -1]) * random.pick(CLOCK_OFFSETS_MS);
       scene.note(`${name} gets a clock that is off by ${offsetMs} ms`);
       await scene.shutDown(name);
+      if (scene.replicaNames.includes(name)) scene.clockSkewMs += Math.abs(offsetMs);
       await scene.start(name, `--clock-offset=${offsetMs}`);
       await scene.pause(drawMs(random, 3000, 12_000));
       scene.note(`${name} gets a clock that is right`);

@@ -1,6 +1,7 @@
 /** Judges a run: what clients saw, how processes fared, and whether the run proved anything. */
 
 import { checkHistory } from '../check/check-history.js';
+import { countPartialChecks, waiverLines } from '../check/exemptions.js';
 import type { History } from '../check/history.js';
 import type { ChaosFigures } from './figures.js';
 
@@ -26,6 +27,8 @@ export interface Verdict {
   readonly problems: readonly string[];
   /** What could not be checked, and why. */
   readonly notes: readonly string[];
+  /** Lines that count the exemptions and the partial checks. */
+  readonly waivers: readonly string[];
 }
 
 /** A request that has not ended so long after its deadline is forgotten, ms: this machine is busy. */
@@ -35,7 +38,7 @@ const LATE_MS = 5000;
 const SUCCESSES_LEAST = 1 / 15;
 
 export function judge(init: JudgeInit): Verdict {
-  const { violations, notes } = checkHistory(init.history);
+  const { violations, notes, exemptions } = checkHistory(init.history);
   const problems = [
     ...init.problems,
     ...violations.map(({ promise, words }) => `${promise}: ${words}`),
@@ -43,7 +46,7 @@ export function judge(init: JudgeInit): Verdict {
   ];
   // What a run failed to prove matters only when it found nothing.
   if (problems.length === 0) problems.push(...emptiness(init));
-  return { problems, notes };
+  return { problems, notes, waivers: waiverLines(exemptions, countPartialChecks(notes)) };
 }
 
 function lateness({ figures, timeoutMs }: JudgeInit): string[] {

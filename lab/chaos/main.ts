@@ -38,7 +38,7 @@ async function run(options: ChaosOptions): Promise<number> {
   let keeps = options.keep;
   try {
     const progress = new ProgressLine(process.stdout, () => performance.now());
-    const { problems, notes, figures, memoryLines, history } = await runChaos({
+    const { problems, notes, waivers, figures, memoryLines, history } = await runChaos({
       ...{ options, folder, progress, signal },
     });
     for (const line of [
@@ -47,6 +47,7 @@ async function run(options: ChaosOptions): Promise<number> {
         ? [`watches: ${history.operations.filter(({ isWatched }) => isWatched).length} answers`]
         : []),
       ...memoryLines,
+      ...waivers,
       ...notes.map((note) => `note: ${note}`),
     ])
       say(line);

@@ -6,6 +6,7 @@ import type { Link, Scene } from '../faults/scene.js';
 import type { PartProcess } from '../processes/part-process.js';
 import type { ChaosCluster } from './cluster.js';
 import type { Conditions } from './conditions.js';
+import { DiskLosses } from './losses.js';
 import { isCaughtUp, nameOfPrimary } from './observer.js';
 import type { ChaosPlayer } from './player.js';
 import { RestartBudget } from './restart-budget.js';
@@ -34,6 +35,9 @@ export class ChaosScene implements Scene {
   readonly frontendNames: readonly string[];
   readonly pause: (ms: number) => Promise<void>;
   readonly note: (what: string) => void;
+  readonly diskLosses = new DiskLosses();
+  /** The sum of the offsets that the replicas' clocks have had. */
+  clockSkewMs = 0;
   readonly #init: ChaosSceneInit;
   readonly #budget = new RestartBudget(RESTARTS_PER_MINUTE, () => performance.now());
   /** A process has one fault at a time, so that each exit has one expected cause. */
@@ -51,11 +55,6 @@ export class ChaosScene implements Scene {
     this.frontendNames = init.cluster.frontends.map(({ name }) => name);
     this.pause = init.pause;
     this.note = init.note;
-  }
-
-  /** Whether updates with one copy may be gone. */
-  get hasLostDisks(): boolean {
-    return this.#lastToLoseDisk !== null;
   }
 
   /** Lets every process live to the end of the run, so that a leak can show. */
@@ -135,6 +134,7 @@ export class ChaosScene implements Scene {
     this.#lastToLoseDisk = replica;
     recoveries.expectLoss(replica);
     await replica.kill();
+    await this.diskLosses.note(name, this.cluster.entrance);
     this.cluster.loseDisk(replica);
     return true;
   }

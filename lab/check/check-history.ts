@@ -6,6 +6,7 @@
 import { HearsayError } from '../../src/base/errors.js';
 import { boardsMeaning } from './boards-meaning.js';
 import { findCircle } from './conflicts.js';
+import { countExemptions, type ExemptionCounts } from './exemptions.js';
 import { Explainer } from './explain.js';
 import { type CheckFigures, figuresOf } from './figures.js';
 import type { Finding } from './finding.js';
@@ -46,6 +47,8 @@ export interface CheckResult {
   readonly violations: readonly Violation[];
   /** What could not be checked, and why. */
   readonly notes: readonly string[];
+  /** The number of updates that each exemption covered. */
+  readonly exemptions: ExemptionCounts;
   readonly figures: CheckFigures;
 }
 
@@ -63,10 +66,12 @@ export function checkHistory(history: History): CheckResult {
   const meaning = service.meaning(history);
   const reads = readsFrom(history, meaning);
   const forced = checkForced(history, service.forced, reads);
+  const overwritten = overwriting(history, meaning, reads);
+  const losses = history.operations.flatMap(({ mayBeLost }) => mayBeLost ?? []);
   const findings = [
     ...[...meaning.violations, ...reads.violations, ...convergence(history)].map(told),
     ...comparisons(history, meaning, reads),
-    ...overwriting(history, meaning, reads),
+    ...overwritten.findings,
     ...forced.findings,
   ];
   const counts: Record<string, number> = {};
@@ -74,6 +79,7 @@ export function checkHistory(history: History): CheckResult {
   return {
     violations: chosen(findings).map(({ tell }) => tell()),
     notes: [...meaning.notes, ...forced.notes],
+    exemptions: countExemptions([...losses, ...overwritten.exemptions]),
     figures: figuresOf(history, meaning, reads, service.forced, counts),
   };
 }

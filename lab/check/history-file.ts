@@ -5,6 +5,7 @@
 
 import { z } from 'zod';
 import { HearsayError, thrownText } from '../../src/base/errors.js';
+import { LOSSES } from './exemptions.js';
 import type { History, HistoryOperation } from './history.js';
 import { operationChecker } from './history-form.js';
 
@@ -56,6 +57,8 @@ const OPERATION = z.strictObject({
   calledMs: z.number(),
   returnedMs: z.number().nullable(),
   outcome: OUTCOME,
+  mayBeLost: z.exactOptional(z.enum(LOSSES)),
+  clockSkewMs: z.exactOptional(z.number()),
   wasInterrupted: z.exactOptional(z.boolean()),
   isWatched: z.exactOptional(z.boolean()),
   final: z.boolean(),

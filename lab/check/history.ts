@@ -3,6 +3,8 @@
  * is all that the checkers look at; simulator and chaos record it, and anybody else may write one.
  */
 
+import type { Loss } from './exemptions.js';
+
 /** How a request ended, as its client was told. */
 export type HistoryOutcome =
   /** The update was acknowledged, by so many durable copies. */
@@ -56,6 +58,10 @@ export interface HistoryOperation {
   readonly wasInterrupted?: boolean;
   /** An answer of a watch. `called` is when its reader began to wait. @default false */
   readonly isWatched?: boolean;
+  /** Why this update may vanish, even from sessions that have seen it. */
+  readonly mayBeLost?: Loss;
+  /** The greatest difference among the members' clocks and real time until this update ended, ms. @default 0 */
+  readonly clockSkewMs?: number;
   /** Asked after all faults had ended and everything was quiet: reflects all that was acknowledged. */
   readonly final: boolean;
 }
@@ -70,7 +76,7 @@ export interface History {
    * them were retired (rule D5). @default false
    */
   readonly takesBack?: boolean;
-  /** The members' clocks were right: what is done wins over what was done before. @default false */
+  /** The members' clocks were right up to `clockSkewMs`, so later updates must win. @default false */
   readonly clocksHold?: boolean;
   /** In the order of `called`. */
   readonly operations: readonly HistoryOperation[];

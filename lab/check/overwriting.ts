@@ -1,64 +1,67 @@
 /**
- * A write that is done shows: its own session reads it, or a write that was not done yet when this one was
- * sent, never one that it was told had been overwritten. Who knew of whom does not say that: the two writes
- * may be of sessions that never heard of each other, so only their stamps decide (docs/rules.md, A8).
+ * Checks that a write wins over the writes that were acknowledged before it was sent (rule A8). Causality does not
+ * imply this, because the two sessions may never have heard of each other.
  */
 
+import { type Exemption, excuseToLose } from './exemptions.js';
 import { type Finding, finding } from './finding.js';
 import type { History, HistoryOperation } from './history.js';
 import type { Meaning } from './meaning.js';
 import type { ReadsFrom } from './reads-from.js';
-import { mayBeTakenBack } from './relations.js';
+import { isCopied, isFresh, mayBeTakenBack } from './relations.js';
 
 export function overwriting(
   history: History,
-  meaning: Meaning,
+  { registers }: Meaning,
   { readsOf }: ReadsFrom,
-): readonly Finding[] {
-  if (history.clocksHold !== true) return [];
-  const { operations } = history;
+): { readonly findings: readonly Finding[]; readonly exemptions: readonly Exemption[] } {
+  const { operations, clocksHold } = history;
   const findings: Finding[] = [];
-  const ownWrites = ownWritesOf(history, meaning);
+  const excused = new Map<number, Exemption>();
   readsOf.forEach((reads, index) => {
     const reader = operations[index];
-    for (const { register, writer } of reads ?? []) {
+    for (const { register, writer } of clocksHold === true ? (reads ?? []) : []) {
       const shown = operations[writer];
       if (reader === undefined || shown?.outcome.kind !== 'updated') continue;
-      const overwriter = (ownWrites.get(`${reader.session} ${register}`) ?? []).findLast(
-        (own) => isBefore(shown, operations[own]) && isBefore(operations[own], reader),
-      );
-      if (overwriter === undefined || overwriter === writer) continue;
-      findings.push(
-        finding(
-          operations,
-          'overwriting',
-          [index, writer, overwriter],
-          (read, old, done) =>
-            `${read} showed what ${old} wrote, though that was done before ${done} was sent, which the ` +
-            'same session was told is done',
-        ),
-      );
+      const writes = registers[register]?.writes ?? [];
+      for (let at = firstAfter(writes, writer); at < writes.length; at++) {
+        const missed = writes[at]?.operation ?? index;
+        const later = operations[missed];
+        if (later === undefined || missed >= index) break;
+        if (!isBefore(shown, later) || !mustKnow(history, reader, later)) continue;
+        const excuse = excuseToLose(later, shown);
+        if (excuse !== null) {
+          excused.set(missed, excuse);
+          continue;
+        }
+        findings.push(finding(operations, 'overwriting', [index, writer, missed], wordsOf));
+        break;
+      }
     }
   });
-  return findings;
+  return { findings, exemptions: [...excused.values()] };
 }
 
-/** Writes that were done and are to stay, by session and register, in the order of sending. */
-function ownWritesOf(history: History, { registers }: Meaning): ReadonlyMap<string, number[]> {
-  const own = new Map<string, number[]>();
-  registers.forEach(({ writes }, register) => {
-    for (const { operation: index } of writes) {
-      const operation = history.operations[index];
-      if (operation?.outcome.kind !== 'updated' || operation.wasInterrupted === true) continue;
-      if (mayBeTakenBack(history, operation)) continue;
-      const key = `${operation.session} ${register}`;
-      const writesOfSession = own.get(key);
-      if (writesOfSession === undefined) own.set(key, [index]);
-      else writesOfSession.push(index);
-    }
-  });
-  return own;
+const wordsOf = (read?: string, old?: string, later?: string): string =>
+  `${read} showed what ${old} wrote, though that was done before ${later} was sent, which is done too`;
+
+/** Whether a session guarantee or `fresh` obliges the reader to reflect a write. */
+function mustKnow(history: History, reader: HistoryOperation, write: HistoryOperation): boolean {
+  if (write.outcome.kind !== 'updated' || !isBefore(write, reader)) return false;
+  if (mayBeTakenBack(history, write)) return false;
+  return write.session === reader.session || (isFresh(reader) && isCopied(write.outcome));
 }
 
-const isBefore = (one: HistoryOperation | undefined, other: HistoryOperation | undefined) =>
-  one !== undefined && one.returned !== null && other !== undefined && one.returned < other.called;
+/** Finds the first of a register's writes that was sent after `operation`, by binary search. */
+function firstAfter(writes: readonly { readonly operation: number }[], operation: number): number {
+  let [low, high] = [0, writes.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if ((writes[middle]?.operation ?? 0) > operation) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+const isBefore = (one: HistoryOperation, other: HistoryOperation): boolean =>
+  one.returned !== null && one.returned < other.called;

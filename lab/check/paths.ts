@@ -131,7 +131,12 @@ function groupsOf({ operations, leastCopies }: History): Groups {
     if (ended === undefined) sessions.set(session, { indexes: [index], met: 0 });
     else ended.indexes.push(index);
     if (isCopied(outcome)) copied.push(index);
-    if (outcome.kind === 'updated' && outcome.copies >= leastCopies) lasting.push(index);
+    if (
+      outcome.kind === 'updated' &&
+      outcome.copies >= leastCopies &&
+      operation.mayBeLost === undefined
+    )
+      lasting.push(index);
   }
   return { sessions, copied: { indexes: copied, met: 0 }, lasting: { indexes: lasting, met: 0 } };
 }

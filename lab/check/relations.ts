@@ -14,8 +14,9 @@ export const isCopied = (outcome: HistoryOutcome): boolean =>
 /** A causal update that even its own session may find gone later, or back again. */
 export function mayBeTakenBack(
   { takesBack, leastCopies }: History,
-  { kind, outcome }: HistoryOperation,
+  { kind, outcome, mayBeLost }: HistoryOperation,
 ): boolean {
+  if (mayBeLost !== undefined) return true;
   if (takesBack !== true || kind !== 'update') return false;
   if (outcome.kind !== 'updated') return true;
   return outcome.order === undefined && outcome.copies < leastCopies;

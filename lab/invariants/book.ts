@@ -4,7 +4,7 @@
  */
 
 import { InvariantError } from '../../src/base/assert.js';
-import { type MemberId, nameOf, type Origin } from '../../src/base/ids.js';
+import { type MemberId, memberOf, nameOf, type Origin } from '../../src/base/ids.js';
 import type { ForcedEntry } from '../../src/log/forced-log.js';
 import {
   type Configuration,
@@ -60,6 +60,8 @@ export class InvariantBook {
   readonly durable = new Map<string, number>();
   /** An operator has accepted the loss of acknowledged updates (rules F). */
   mayLose = false;
+  /** Whether a cut may lack this acknowledged update. */
+  isWaived = (_update: string): boolean => this.mayLose;
   #membership: Membership | null = null;
   readonly #recordsByUpdate = new Map<string, RecordName[]>();
   readonly #holders = new MemberSets();
@@ -94,6 +96,25 @@ export class InvariantBook {
 
   recordsOf(update: string): readonly RecordName[] {
     return this.#recordsByUpdate.get(update) ?? [];
+  }
+
+  /** Lists the records that are void, or whose creator is neither a member nor settled. */
+  discardedRecords(): { readonly update: string; readonly creator: MemberId }[] {
+    const members = this.#membership?.configuration.members ?? [];
+    return [...this.#recordsByUpdate].flatMap(([update, records]) =>
+      records.flatMap(({ origin, seq }) => {
+        const creator = memberOf(origin);
+        if (creator === null) return [];
+        const isMember = members.some((member) => hasIdentity(member, creator));
+        const final = this.#membership?.finalOf(origin) ?? (isMember ? seq : 0);
+        return seq > final ? [{ update, creator }] : [];
+      }),
+    );
+  }
+
+  /** Counts the `members` that acknowledged `update` in the epoch in which it became durable. */
+  countAcknowledgers(update: string, members: readonly Member[]): number {
+    return this.#acknowledgements.countAmong(`${update} in ${this.durable.get(update)}`, members);
   }
 
   /** Whether `timestamp` covers a record of `update`. */
@@ -136,9 +157,10 @@ export class InvariantBook {
     epoch: number,
     [cutEpoch, cut]: readonly [number, VectorTimestamp],
   ): Violation {
-    if (this.mayLose || cutEpoch <= epoch) return null;
+    if (cutEpoch <= epoch) return null;
     const records = this.recordsOf(update);
     if (records.some((record) => this.#covers(cut, record) && !this.#isVoid(record))) return null;
+    if (this.isWaived(update)) return null;
     const names = records.map(({ origin, seq }) => `${origin}:${seq}`).join(', ');
     return `I22: ${update} was acknowledged in epoch ${epoch}, and is not in the cut of ${cutEpoch}: ${describeTimestamp(cut)} lacks ${names}`;
   }
@@ -254,20 +276,23 @@ export class InvariantBook {
       case 'activate':
         this.counts.activations++;
         this.counts.settled += change.finals.length;
-        this.cuts.set(change.epoch, change.cut);
         for (const { origin, final } of change.finals) this.#finals.set(origin, { final, seq });
-        return firstViolation(this.durable, ([update, epoch]) =>
-          this.#checkCut(update, epoch, [change.epoch, change.cut]),
-        );
+        return this.#activate(change.epoch, change.cut);
       case 'drop':
         this.counts.dropped += change.origins.length;
         return null;
       case 'recover':
         this.mayLose = true;
         this.configurations.set(change.configuration.epoch, change.configuration);
-        this.cuts.set(change.configuration.epoch, change.cut);
-        return null;
+        return this.#activate(change.configuration.epoch, change.cut);
     }
+  }
+
+  #activate(epoch: number, cut: VectorTimestamp): Violation {
+    this.cuts.set(epoch, cut);
+    return firstViolation(this.durable, ([update, since]) =>
+      this.#checkCut(update, since, [epoch, cut]),
+    );
   }
 
   /** I24: one change at a time. `Membership` asserts some of this too, but it is code under test. */

@@ -157,7 +157,7 @@ class Run {
     const nemesis = new Nemesis(scene, { faults, faultsAtOnce: 1, calmMs: CALM_MS });
     await Promise.all([nemesis.strikeUntil(isOver), ...people.map((person) => person.play())]);
     await scene.mendAll(null);
-    const whole = { hasLostDisks: false, isWhole: true };
+    const whole = { isWhole: true };
     const { trouble } = await converge(world, world.replicas, whole);
     const [wrong] = [
       ...world.halted,

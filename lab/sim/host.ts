@@ -54,7 +54,7 @@ export abstract class Host {
   #isFrozen = false;
   #frozenAtMs = 0;
   #frozenMs = 0;
-  #wasClockSet = false;
+  #worstClockErrorMs = 0;
 
   constructor(surroundings: Surroundings, name: Name) {
     this.surroundings = surroundings;
@@ -123,21 +123,21 @@ export abstract class Host {
 
   /** The wall clock of this machine jumps, forward or back. */
   stepClock(byMs: number): void {
-    this.#wasClockSet = true;
+    this.#worstClockErrorMs = this.worstClockErrorMs;
     this.#wallOffsetMs += byMs;
     this.#scheduler?.stepWallClock(byMs);
   }
 
   /** The wall clock of this machine runs faster (or slower, below 0) by so many millionths. */
   setDrift(ppm: number): void {
-    this.#wasClockSet = true;
+    this.#worstClockErrorMs = this.worstClockErrorMs;
     this.#driftPpm = ppm;
     if (this.#scheduler !== null) this.#scheduler.driftPpm = ppm;
   }
 
-  /** The wall clock was right all the time. */
-  get clockHolds(): boolean {
-    return !this.#wasClockSet;
+  /** The furthest that the wall clock has been off so far, ms. */
+  get worstClockErrorMs(): number {
+    return Math.max(this.#worstClockErrorMs, Math.abs(this.clockErrorMs));
   }
 
   /** How far the wall clock is off now, ms. */

@@ -1,11 +1,14 @@
 /** Judges a run: what clients saw, what became of the replicas, and whether the run proved anything. */
 
 import { digestOf } from '../../src/base/digest.js';
+import type { MemberId } from '../../src/base/ids.js';
 import { checkHistory } from '../check/check-history.js';
+import { countPartialChecks } from '../check/exemptions.js';
 import type { History, HistoryOperation } from '../check/history.js';
 import { DIVERGED } from '../../src/server/replica/state/comparison-results.js';
 import { pack } from '../../src/wire/msgpack.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
+import { withLosses } from './losses.js';
 import { describePlan, type Plan } from './plan.js';
 import type { HistoryRecorder } from './recorder.js';
 import type { World } from './world.js';
@@ -32,6 +35,8 @@ export interface PlayFigures {
   /** How often each kind of fault struck, and what the network did to frames. */
   readonly faults: Readonly<Record<string, number>>;
   readonly frames: Readonly<Record<string, number>>;
+  readonly exemptions: Readonly<Record<string, number>>;
+  readonly partialChecks: Readonly<Record<string, number>>;
 }
 
 export interface PlayReport {
@@ -52,24 +57,17 @@ export interface JudgeInit {
   readonly world: World;
   readonly recorder: HistoryRecorder;
   readonly strikes: ReadonlyMap<string, number>;
-  /** Updates with one copy may be gone. */
-  readonly hasLostDisks: boolean;
-  /** Replicas were given up that alone may have had what somebody was shown. */
-  readonly hasRetired: boolean;
+  readonly lostDisks: ReadonlySet<MemberId>;
   readonly convergenceMs: number;
   /** What was wrong while it was played. */
   readonly problems: readonly string[];
 }
 
 export function judge(init: JudgeInit): PlayReport {
-  const { plan, world, recorder, hasLostDisks, hasRetired } = init;
-  const history = recorder.history({
-    leastCopies: hasLostDisks || hasRetired ? 2 : 1,
-    takesBack: hasLostDisks || hasRetired,
-    clocksHold: [...world.machines.values()].every(({ clockHolds }) => clockHolds),
-    finalHashes: world.stateHashes(),
-  });
-  const { violations } = checkHistory(history);
+  const { plan, world, recorder, lostDisks } = init;
+  const recorded = recorder.history({ finalHashes: world.stateHashes() });
+  const history = withLosses(recorded, world, lostDisks);
+  const { violations, exemptions, notes } = checkHistory(history);
   const problems = [
     ...init.problems,
     ...recorder.overdue,
@@ -82,7 +80,11 @@ export function judge(init: JudgeInit): PlayReport {
   ];
   // What a run failed to prove matters only when it found nothing.
   if (problems.length === 0) problems.push(...emptiness(init));
-  const figures = figuresOf(init, recorder.operations);
+  const figures = {
+    ...figuresOf(init, recorder.operations),
+    exemptions: { ...exemptions, 'declared lost': world.updatesDeclaredLost },
+    partialChecks: countPartialChecks(notes),
+  };
   return {
     plan,
     problems,
@@ -132,7 +134,7 @@ function emptiness({ plan, world, recorder, strikes }: JudgeInit): string[] {
 function figuresOf(
   { world, recorder, strikes, convergenceMs }: JudgeInit,
   operations: readonly HistoryOperation[],
-): PlayFigures {
+): Omit<PlayFigures, 'exemptions' | 'partialChecks'> {
   const { acknowledged, ordered, answered, fresh } = recorder.progress;
   const views = world.replicas.map(({ driver }) => driver?.figures.viewNumber ?? 0);
   const count = (kind: string): number =>

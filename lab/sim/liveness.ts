@@ -14,8 +14,6 @@ export const CONVERGENCE_MS = 30_000;
 const SHRINK_MS = 40_000;
 
 export interface Circumstances {
-  /** What only a lost disk held is waited for by those who know of it (known gaps). */
-  readonly hasLostDisks: boolean;
   /** No link is cut: every front end must reach every replica. */
   readonly isWhole: boolean;
 }
@@ -46,7 +44,7 @@ export async function converge(
 function unrest(
   world: World,
   hosts: readonly ReplicaHost[],
-  { hasLostDisks, isWhole }: Circumstances,
+  { isWhole }: Circumstances,
 ): string | null {
   const allRun = world.replicas.every(({ driver }) => driver !== null);
   const seen = new Map<string, string>();
@@ -55,7 +53,7 @@ function unrest(
   if (strangers !== null) return strangers;
   for (const { name, driver } of hosts) {
     if (driver === null) return `${name} does not run`;
-    const queues = queuesOf(driver.figures, hasLostDisks);
+    const queues = queuesOf(driver.figures);
     if (queues !== null) return `${name} has ${queues}`;
     if (allRun && !driver.isCounted) return `${name} does not count for fresh queries`;
     const { replicaTS, valueTS, view } = driver.report(false);
@@ -134,7 +132,7 @@ function remains({ replicas }: World): string | null {
 }
 
 /** Whoever has forgotten what it promised may vote again only once all members are there. */
-export function canElect({ replicas }: World, hosts: readonly ReplicaHost[]): boolean {
+function canElect({ replicas }: World, hosts: readonly ReplicaHost[]): boolean {
   const voters = hosts.filter(({ driver }) => driver?.report(false)['mayVote'] === true);
   return voters.length > replicas.length / 2;
 }
@@ -142,15 +140,17 @@ export function canElect({ replicas }: World, hosts: readonly ReplicaHost[]): bo
 const hasUndecided = (figures: ReplicaFigures | undefined): boolean =>
   figures !== undefined && figures.forcedEntries > figures.forcedCommitted;
 
-const REQUESTS = ['waitingRequests', 'unacknowledgedUpdates', 'forcedPending'] as const;
+const QUEUES = [
+  'waitingRequests',
+  'unacknowledgedUpdates',
+  'forcedPending',
+  'earlyRecords',
+  'outstandingFetches',
+] as const;
 
-/** Records whose predecessors were on a lost disk only are waited for until settling comes (known gaps). */
-const RECORDS = ['earlyRecords', 'outstandingFetches'] as const;
-
-/** What waits at a replica, in words, or null. */
-function queuesOf(figures: ReplicaFigures, hasLostDisks: boolean): string | null {
-  const queues = hasLostDisks ? REQUESTS : [...REQUESTS, ...RECORDS];
-  const queue = queues.find((name) => figures[name] > 0);
+/** Describes the first queue of a replica that is not empty, or returns null. */
+function queuesOf(figures: ReplicaFigures): string | null {
+  const queue = QUEUES.find((name) => figures[name] > 0);
   return queue === undefined ? null : `${figures[queue]} ${queue}`;
 }
 

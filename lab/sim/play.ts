@@ -4,11 +4,10 @@
  */
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
-import type { HistoryOperation } from '../check/history.js';
 import type { Client } from '../../src/client/api.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { killUnderLoad } from './dead-replica.js';
-import { canElect, converge, shrinks } from './liveness.js';
+import { CONVERGENCE_MS, converge, shrinks } from './liveness.js';
 import { leastReplicas } from './faults/fault.js';
 import { judge, type PlayReport } from './judge.js';
 import { awaitSmallLogs, LOG_BYTES_LIMIT, VALUE_BYTES_MAX, watchLogBytes } from './log-bytes.js';
@@ -120,6 +119,7 @@ class Run {
       () => this.#world.scheduler.monotonicMs(),
       trace ? (what, session) => this.#world.note(what, session) : null,
     );
+    this.#recorder.clockSkewMs = () => this.#world.clockSkewMs;
     this.#plays = plan.workloads.map((workload) => workload.begin(this.#random));
     this.#steps = this.#plays.flatMap((play) => play.steps);
   }
@@ -136,7 +136,7 @@ class Run {
       await world.until(this.#heal());
       await this.#finishWatches(watches);
       this.#recorder.markFinal();
-      if (!this.#mayBeStuck()) await this.#serveEverybody();
+      await this.#serveEverybody();
       this.#players[0]?.beginAnew();
       await this.#readEverything();
       await this.#readOwn();
@@ -149,8 +149,7 @@ class Run {
       world,
       recorder: this.#recorder,
       strikes: this.#strikes,
-      hasLostDisks: this.#scene?.hasLostDisks ?? false,
-      hasRetired: this.#scene?.hasRetired ?? false,
+      lostDisks: this.#scene?.lostDisks ?? new Set(),
       convergenceMs: this.#convergenceMs,
       problems: this.#problems,
     });
@@ -163,7 +162,6 @@ class Run {
     const recorder = this.#recorder;
     const { clients, replicas, timeoutMs, thinkMs } = this.#plan;
     const isOver = (): boolean => this.#isOver();
-    const mayBeStuck = (): boolean => this.#mayBeStuck();
     const isCareful = replicas > 1;
     const steps = this.#steps;
     this.#players = Array.from({ length: clients }, (_, index) => {
@@ -177,14 +175,9 @@ class Run {
         paddingMax: this.#plan.hasLargeValues ? VALUE_BYTES_MAX : 0,
         // Both choices give up some availability, which the first player and a dead replica's test rely on.
         choosesCopies: this.#plan.sites !== null && number > 1 && !this.#plan.healsInTwoSteps,
-        ...{ isCareful, isOver, mayBeStuck },
+        ...{ isCareful, isOver },
       });
     });
-  }
-
-  /** A session waits for ever for what only a disk held that was lost in epoch 1 (known gaps). */
-  #mayBeStuck(): boolean {
-    return this.#plan.members === 'listed' && this.#scene?.hasLostUnrecorded === true;
   }
 
   #startWatches(): Watches | null {
@@ -196,7 +189,7 @@ class Run {
 
   async #finishWatches(watches: Watches | null): Promise<void> {
     if (watches === null || this.#problems.length > 0) return;
-    const players = this.#mayBeStuck() ? [] : this.#players.filter(({ host }) => host.isUp);
+    const players = this.#players.filter(({ host }) => host.isUp);
     const play = async (player: SimulatedPlayer): Promise<void> => {
       for (let left = LAST_STEPS; left > 0; left--)
         await player.takeStep(this.#random.pick(this.#steps), FINAL_TIMEOUT_MS);
@@ -290,8 +283,7 @@ class Run {
     await scene.mendAll(last);
     if (last.isUp) await last.crash();
     const rest = world.replicas.filter((host) => host !== last);
-    const circumstances = { hasLostDisks: this.#mayBeStuck(), isWhole: true };
-    const { trouble } = await converge(world, rest, circumstances);
+    const { trouble } = await converge(world, rest, { isWhole: true });
     if (trouble !== null) this.#problems.push(`without ${last.name}: ${trouble}`);
     await this.#workWithoutOne(last.name);
   }
@@ -300,31 +292,26 @@ class Run {
     const world = this.#world;
     world.note('all is mended');
     await scene.mendAll(null);
-    const circumstances = { hasLostDisks: this.#mayBeStuck(), isWhole: true };
-    const { trouble, tookMs } = await converge(world, world.replicas, circumstances);
+    if (!(await scene.waitFor(() => !world.isForming, CONVERGENCE_MS)))
+      this.#problems.push('the cluster does not finish forming');
+    const { trouble, tookMs } = await converge(world, world.replicas, { isWhole: true });
     this.#convergenceMs = Math.max(this.#convergenceMs, tookMs);
     if (trouble !== null) this.#problems.push(`no rest after ${tookMs} ms: ${trouble}`);
     else for (const check of scene.checksAtRest) this.#problems.push(...check(world));
   }
 
-  /** Updates get through while one replica is away; fresh queries may have to wait for it. */
+  /** Every request must be served while one replica is away. */
   async #workWithoutOne(away: string): Promise<void> {
     const [player] = this.#players;
-    const hasPrimary = canElect(
-      this.#world,
-      this.#world.replicas.filter(({ name }) => name !== away),
-    );
-    const mayFail = ({ kind, outcome }: HistoryOperation): boolean =>
-      kind === 'query' || !hasPrimary || ('code' in outcome && outcome.code === 'REFUSED');
     if (player === undefined) return;
     player.beginAnew();
     for (let left = STEPS_WITHOUT_ONE; left > 0; left--) {
       const step = this.#random.pick(this.#steps);
-      if (!(await this.#mustSucceed(player, step, `without ${away}`, mayFail))) return;
+      if (!(await this.#mustSucceed(player, step, `without ${away}`))) return;
     }
   }
 
-  /** Where no disk was lost, all that any session was shown is still there: each is served. */
+  /** Requires an answer for every session that is still open. */
   async #serveEverybody(): Promise<void> {
     const [play] = this.#plays;
     for (const player of this.#players) {
@@ -367,18 +354,15 @@ class Run {
     this.#problems.push(...(await this.#world.until(losing)));
   }
 
-  /** Takes a step; a request of it that fails, and may not, is a problem. False when there was one. */
-  async #mustSucceed(
-    player: SimulatedPlayer,
-    step: Step,
-    when: string,
-    mayFail: (operation: HistoryOperation) => boolean = () => false,
-  ): Promise<boolean> {
+  /** Takes a step; a request that fails is a problem. Returns false if there was one. */
+  async #mustSucceed(player: SimulatedPlayer, step: Step, when: string): Promise<boolean> {
     const before = this.#recorder.operations.length;
     await player.takeStep(step, FINAL_TIMEOUT_MS);
     for (const operation of this.#recorder.operations.slice(before)) {
       const { session, outcome } = operation;
-      if (outcome.kind === 'answered' || outcome.kind === 'updated' || mayFail(operation)) continue;
+      if (outcome.kind === 'answered' || outcome.kind === 'updated') continue;
+      // A service's refusal of an update is an answer.
+      if (operation.kind === 'update' && outcome.code === 'REFUSED') continue;
       const what = `${operation.operation} of ${session} failed: ${outcome.message}`;
       this.#problems.push(`${when}: ${what}`);
       return false;

@@ -3,7 +3,7 @@
  * sent and never answered stays in the history as unknown: it may have had its effect.
  */
 
-import { ERROR_CODES, type ErrorCode, HearsayError } from '../../src/base/errors.js';
+import { HearsayError } from '../../src/base/errors.js';
 import type { History, HistoryOperation, HistoryOutcome } from '../check/history.js';
 import type { Client, ClientOptions, QueryResult } from '../../src/client/api.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
@@ -33,8 +33,6 @@ type Writable<Record> = { -readonly [Key in keyof Record]: Record[Key] };
 export interface RecordingClient {
   readonly session: string;
   readonly client: Client;
-  /** Requests that have ended without an answer since the last one that had one. */
-  readonly unanswered: number;
   query(
     operation: string,
     args: Readonly<Record<string, unknown>>,
@@ -64,8 +62,13 @@ export class HistoryRecorder {
   #isFinal = false;
   readonly #frontends = new Map<string, string>();
   readonly #frozenMs = new Map<string, () => number>();
-  readonly #unanswered = new Map<string, number>();
   readonly #note: ((what: string, session: string) => void) | null;
+
+  /** Returns the greatest difference so far among the members' clocks and real time. */
+  clockSkewMs = (): number => 0;
+
+  /** The timestamps of the updates with one copy, by `called`. */
+  readonly timestamps = new Map<number, Readonly<Record<string, number>>>();
 
   /** Requests that ended later than they had to, in words. */
   readonly overdue: string[] = [];
@@ -96,26 +99,28 @@ export class HistoryRecorder {
   /** `frozenMs` is the total time for which the client's process could not run. */
   recording(client: Client, session: string, frozenMs = (): number => 0): RecordingClient {
     this.#frozenMs.set(session, frozenMs);
-    const unanswered = (): number => this.#unanswered.get(session) ?? 0;
     return {
       session,
       client,
-      get unanswered() {
-        return unanswered();
-      },
       query: (operation, args, options) =>
         this.#record(client, { session, kind: 'query', operation, args }, options, async () => {
           this.onQuery?.({ client, session, operation, args, options });
           return answered(await client.query(operation, args, options));
         }),
       update: (operation, args, options) =>
-        this.#record(client, { session, kind: 'update', operation, args }, options, async () => {
-          const done = await client.update(operation, args, options);
-          const { copies, result, timestamp } = done;
-          if (done.repeated === true) return REPEATED;
-          if (!isForced(client, operation)) return { kind: 'updated', copies };
-          return { kind: 'updated', copies, result, ...placeIn(timestamp) };
-        }),
+        this.#record(
+          client,
+          { session, kind: 'update', operation, args },
+          options,
+          async (called) => {
+            const done = await client.update(operation, args, options);
+            const { copies, result, timestamp } = done;
+            if (copies < 2) this.timestamps.set(called, timestamp);
+            if (done.repeated === true) return REPEATED;
+            if (!isForced(client, operation)) return { kind: 'updated', copies };
+            return { kind: 'updated', copies, result, ...placeIn(timestamp) };
+          },
+        ),
     };
   }
 
@@ -140,18 +145,22 @@ export class HistoryRecorder {
     return next.value;
   }
 
-  history(
-    circumstances: Pick<History, 'leastCopies' | 'takesBack' | 'clocksHold' | 'finalHashes'>,
-  ): History {
+  history(circumstances: Partial<History> & Pick<History, 'finalHashes'>): History {
     const operations = [...this.#operations, ...this.#watched].sort((a, b) => a.called - b.called);
-    return { service: this.#service, operations, ...circumstances };
+    return {
+      service: this.#service,
+      leastCopies: 1,
+      clocksHold: true,
+      operations,
+      ...circumstances,
+    };
   }
 
   async #record(
     client: Client,
     request: Pick<HistoryOperation, 'session' | 'kind' | 'operation' | 'args'>,
     options: { readonly timeoutMs?: number } | undefined,
-    send: () => Promise<HistoryOutcome>,
+    send: (called: number) => Promise<HistoryOutcome>,
   ): Promise<HistoryOutcome> {
     const operation: Writable<HistoryOperation> = {
       ...request,
@@ -172,12 +181,14 @@ export class HistoryRecorder {
     });
     const frozenMs = (): number => this.#frozenMs.get(request.session)?.() ?? 0;
     const frozenBeforeMs = frozenMs();
-    const outcome = await send().catch(outcomeOf);
+    const outcome = await send(operation.called).catch(outcomeOf);
     endWatch();
     operation.answeredBy = client.frontend;
     operation.returned = this.#place++;
     operation.returnedMs = this.#nowMs();
     operation.outcome = outcome;
+    const skewMs = request.kind === 'update' ? this.clockSkewMs() : 0;
+    if (skewMs > 0) operation.clockSkewMs = skewMs;
     this.#count(operation);
     const tookMs = operation.returnedMs - operation.calledMs - (frozenMs() - frozenBeforeMs);
     if (options?.timeoutMs !== undefined && tookMs > options.timeoutMs + GRACE_MS) {
@@ -192,8 +203,6 @@ export class HistoryRecorder {
 
   #count({ session, answeredBy, outcome }: HistoryOperation): void {
     const { progress } = this;
-    const isAnswered = !('code' in outcome) || !ERROR_CODES[outcome.code as ErrorCode].retriable;
-    this.#unanswered.set(session, isAnswered ? 0 : (this.#unanswered.get(session) ?? 0) + 1);
     if (outcome.kind === 'updated') {
       progress.acknowledged++;
       if (outcome.order !== undefined) progress.ordered++;

@@ -1,6 +1,7 @@
 /** Carries out faults in a simulated world, and acts as its operator: restarts, replaces and retires replicas. */
 
 import { FatalError, HearsayError } from '../../src/base/errors.js';
+import type { MemberId } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
 import { drawMs, type Link, type Scene } from '../faults/scene.js';
@@ -52,8 +53,8 @@ export class SimulatedScene implements Scene {
   #recovering: ReplicaHost | null = null;
   /** Replicas whose disk was ever lost or damaged. */
   readonly #damaged = new Set<ReplicaHost>();
-  #hasRetired = false;
-  #hasLostUnrecorded = false;
+  /** The identities on those disks. */
+  readonly lostDisks = new Set<MemberId>();
   #retiring = 0;
 
   constructor(init: SimulatedSceneInit) {
@@ -200,16 +201,6 @@ export class SimulatedScene implements Scene {
     return true;
   }
 
-  /** Whether updates with one copy may be gone. */
-  get hasLostDisks(): boolean {
-    return this.#damaged.size > 0;
-  }
-
-  /** Whether such updates may be gone with a retired replica, even if a client has seen them. */
-  get hasRetired(): boolean {
-    return this.#hasRetired;
-  }
-
   /** Starts all replicas, and waits until they are members. */
   async rest(): Promise<void> {
     const { replicas } = this.world;
@@ -267,13 +258,8 @@ export class SimulatedScene implements Scene {
   }
 
   #noteLoss({ memberId }: ReplicaHost): true {
-    this.#hasLostUnrecorded ||= memberId === null || !this.world.isMember(memberId);
+    if (memberId !== null) this.lostDisks.add(memberId);
     return true;
-  }
-
-  /** Whether a disk was lost whose identity the configuration did not name (rule C7). */
-  get hasLostUnrecorded(): boolean {
-    return this.#hasLostUnrecorded;
   }
 
   /** Starts a replica on its current disk, unless it runs or has left. */
@@ -308,7 +294,6 @@ export class SimulatedScene implements Scene {
   async retire(host: ReplicaHost, force: boolean): Promise<boolean> {
     this.#forgetLoss();
     if (this.#recovering !== null) return false;
-    this.#hasRetired = true;
     this.#retiring++;
     const { memberId } = host;
     try {

@@ -87,7 +87,7 @@ export async function loseSite(
   const hosts = lost.map((name) => world.replica(name));
   await Promise.all(hosts.map((host) => host.crash()));
   for (const host of hosts) world.forget(host);
-  world.acceptLoss();
+  world.acceptLoss(hosts);
   isDestroyed = true;
   await Promise.all(writing);
   if (acknowledged.length === 0)
@@ -99,7 +99,7 @@ export async function loseSite(
   const { client } = world.newClient([], { user: 'operator' });
   await client.ready();
   await repair(client, survivors, lost);
-  const { trouble } = await converge(world, world.replicas, { hasLostDisks: false, isWhole: true });
+  const { trouble } = await converge(world, world.replicas, { isWhole: true });
   if (trouble !== null) return [`after the loss of ${zone}: ${trouble}`];
   for (const counter of acknowledged) {
     const value = await counters.read(client, counter);

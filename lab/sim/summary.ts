@@ -1,5 +1,6 @@
 /** Adds up the results of many seeds, and formats them. */
 
+import { waiverLines } from '../check/exemptions.js';
 import type { PlayFigures, PlayReport } from './judge.js';
 
 /** A seed that broke a promise, or proved nothing. */
@@ -25,16 +26,14 @@ const SUMMED = [
   ...(['virtualMs', 'acknowledged', 'ordered', 'answered', 'fresh'] as const),
   ...(['failed', 'unknown', 'views', 'cuts'] as const),
 ] as const;
+const COUNTED = ['membership', 'faults', 'frames', 'exemptions', 'partialChecks'] as const;
 const GREATEST = ['longestMs', 'convergenceMs'] as const;
 
 type Writable<Value> = { -readonly [Key in keyof Value]: Value[Key] };
 
 export class Summary {
-  readonly figures: Writable<PlayFigures> & {
-    membership: Record<string, number>;
-    faults: Record<string, number>;
-    frames: Record<string, number>;
-  } = {
+  readonly figures: Writable<PlayFigures> &
+    Record<(typeof COUNTED)[number], Record<string, number>> = {
     virtualMs: 0,
     acknowledged: 0,
     ordered: 0,
@@ -49,6 +48,8 @@ export class Summary {
     membership: {},
     faults: {},
     frames: {},
+    exemptions: {},
+    partialChecks: {},
   };
   readonly failed: FailedSeed[] = [];
   /** The number of seeds that ran each feature. */
@@ -61,9 +62,7 @@ export class Summary {
     for (const key of SUMMED) this.figures[key] += figures[key];
     for (const key of GREATEST) this.figures[key] = Math.max(this.figures[key], figures[key]);
     for (const name of features) addAll(this.features, { [name]: 1 });
-    addAll(this.figures.membership, figures.membership);
-    addAll(this.figures.faults, figures.faults);
-    addAll(this.figures.frames, figures.frames);
+    for (const key of COUNTED) addAll(this.figures[key], figures[key]);
   }
 
   /** For people, without an end of line. */
@@ -80,6 +79,7 @@ export class Summary {
       `faults: ${counts(this.figures.faults)}`,
       `frames: ${counts(this.figures.frames)}`,
       `features: ${counts(this.features, (seeds) => `${Math.round((100 * seeds) / this.seeds)}%`)}`,
+      ...waiverLines(this.figures.exemptions, this.figures.partialChecks),
     ].join('\n');
   }
 }

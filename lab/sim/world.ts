@@ -27,7 +27,7 @@ import {
 import { MemoryDisk } from '../../src/storage/memory-journal.js';
 import type { MemoryResidence } from '../../src/storage/memory-place.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
-import type { MembershipCounts } from '../invariants/book.js';
+import type { InvariantBook, MembershipCounts } from '../invariants/book.js';
 import { LogAudit } from './audit/log-audit.js';
 import { WireAudit } from './audit/wire-audit.js';
 import { openPages } from './disk-pages.js';
@@ -228,9 +228,35 @@ export class World {
     }
   }
 
-  /** The operator is about to use `--force`, which waives I22. */
-  acceptLoss(): void {
-    this.#audit.book.mayLose = true;
+  /** The operator is about to declare these replicas lost with `--force`. */
+  acceptLoss(lost: readonly ReplicaHost[]): void {
+    this.#audit.acceptLoss(this.#disksBesides(lost));
+  }
+
+  get updatesDeclaredLost(): number {
+    return this.#audit.declaredLost.size;
+  }
+
+  discardedRecords(): ReturnType<InvariantBook['discardedRecords']> {
+    return this.#audit.book.discardedRecords();
+  }
+
+  /** Whether this identity was retired while it did not answer. */
+  leftUnheard(id: MemberId): boolean {
+    return this.#wire.leftUnheard.has(id);
+  }
+
+  get isForming(): boolean {
+    return this.#audit.book.membership?.isForming === true;
+  }
+
+  /** Bounds the difference so far among the replicas' clocks and real time. */
+  get clockSkewMs(): number {
+    return [...this.machines.values()].reduce((sum, host) => sum + host.worstClockErrorMs, 0);
+  }
+
+  #disksBesides(hosts: readonly ReplicaHost[]): MemoryDisk[] {
+    return this.replicas.flatMap((host) => (hosts.includes(host) ? [] : (host.disk ?? [])));
   }
 
   /** One that has left is to run again; its directory is empty. */
@@ -245,8 +271,7 @@ export class World {
 
   /** Nothing that was acknowledged is only there, among the members as they are known to be. */
   mayLose(host: ReplicaHost): boolean {
-    const others = this.replicas.filter((other) => other !== host);
-    return this.#audit.holdsAll(others.flatMap(({ disk }) => (disk === null ? [] : [disk])));
+    return this.#audit.heldBy(this.#disksBesides([host])).size === this.#audit.book.durable.size;
   }
 
   /** A committed configuration names this identity, and no later one does not. */

@@ -1,7 +1,8 @@
 /** A write that is done shows: its own session never reads what it has overwritten (docs/rules.md, A8). */
 
 import { encodeHistory, parseHistory } from '../../lab/check/history-file.js';
-import type { History } from '../../lab/check/history.js';
+import { checkHistory } from '../../lab/check/check-history.js';
+import type { History, HistoryOperation } from '../../lab/check/history.js';
 import { expect } from 'chai';
 import { expectBroken, expectKept, Script } from './support.js';
 
@@ -33,14 +34,46 @@ describe('check: what is done shows', () => {
     expectKept(history(overwritten(1, BEFORE), {}));
   });
 
-  it('expects nothing of a write whose connection broke, nor of one that may be taken back', () => {
-    const script = overwritten(1, BEFORE);
-    const interrupted = script.operations.map((operation) =>
-      operation.session === 'b' && operation.kind === 'update'
-        ? { ...operation, wasInterrupted: true }
-        : operation,
+  /** Sends the second write `gapMs` after the first was acknowledged, and returns the exemptions that apply. */
+  function excuses(gapMs: number, fields: Partial<HistoryOperation>): string[] {
+    const base = history(overwritten(1, BEFORE));
+    const calledMs = (base.operations[0]?.returnedMs ?? 0) + gapMs;
+    const operations = base.operations.map((each, index) =>
+      index === 1 ? { ...each, calledMs, ...fields } : each,
     );
-    expectKept({ ...history(script), operations: interrupted });
-    expectKept(history(script, { clocksHold: true, takesBack: true, leastCopies: 3 }));
+    const { violations, exemptions } = checkHistory({ ...base, operations });
+    const applied = Object.keys(exemptions).filter((name) => exemptions[name] === 1);
+    return [...applied, ...violations.map(({ promise }) => promise)];
+  }
+
+  it('excuses an interrupted write for one second only', () => {
+    expect(excuses(1000, { wasInterrupted: true })).to.deep.equal(['broken connection']);
+    expect(excuses(1001, { wasInterrupted: true })).to.deep.equal(['overwriting']);
+  });
+
+  it('excuses skewed clocks only across front ends, and only by the skew', () => {
+    const elsewhere = { clockSkewMs: 50, answeredBy: 'another' };
+    expect(excuses(40, elsewhere)).to.deep.equal(['skewed clocks']);
+    expect(excuses(60, elsewhere)).to.deep.equal(['overwriting']);
+    expect(excuses(40, { clockSkewMs: 50 })).to.deep.equal(['overwriting']);
+  });
+
+  it('excuses a write that may be lost', () => {
+    expect(excuses(40, { mayBeLost: 'lost disk' })).to.deep.equal(['lost disk']);
+    expectKept(
+      history(overwritten(1, BEFORE), { clocksHold: true, takesBack: true, leastCopies: 3 }),
+    );
+  });
+
+  it("rejects the older write in another session's fresh read", () => {
+    expectBroken(
+      history(
+        new Script()
+          .updated('a', 'set', set(1), 2)
+          .updated('b', 'set', set(2), 2)
+          .fresh('c', 'get', x, 1),
+      ),
+      'overwriting',
+    );
   });
 });

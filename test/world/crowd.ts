@@ -39,7 +39,7 @@ export function mend(world: World, links: readonly Link[]): void {
 /** All replicas come to rest in equal states within so much virtual time. */
 export async function expectRest(world: World, withinMs: number, what: string): Promise<void> {
   const { trouble, tookMs } = await world.until(
-    converge(world, world.replicas, { hasLostDisks: false, isWhole: false }),
+    converge(world, world.replicas, { isWhole: false }),
   );
   expect(trouble, what).to.equal(null);
   expect(tookMs, `${what}: virtual ms until all was quiet`).to.be.at.most(withinMs);
@@ -84,6 +84,7 @@ export class Crowd {
     this.isCareful = isCareful;
     this.#random = new SeededRandom(seed).child('crowd');
     this.recorder = new HistoryRecorder('kv', () => world.scheduler.monotonicMs());
+    this.recorder.clockSkewMs = () => world.clockSkewMs;
     // Scenes of the causal part: a primary that stands still would hold others up. Forced updates have
     // scenes of their own.
     const causal = WORKLOADS.filter(({ service, isForced }) => service === 'kv' && !isForced);

@@ -237,7 +237,7 @@ describe('a site that is cut off', function () {
       world.network.mend('fe-1', 'rm-5');
       await world.until(update);
       acknowledged++;
-      world.acceptLoss();
+      world.acceptLoss([world.replica('rm-1'), world.replica('rm-5')]);
       for (const name of ['rm-1', 'rm-5']) await world.until(remote.retire(name, { force: true }));
       await add(remote, 2 * LOG_LIMIT);
       await world.until(world.crash('rm-1'));

@@ -84,7 +84,7 @@ describe('a degraded cluster', function () {
     expect(await put(client))
       .to.include('rm-3 (new disk)')
       .and.include('hearsay recover');
-    world.acceptLoss();
+    world.acceptLoss(lost);
     const plan = { plan: 'p', survivors: ['rm-1'], lost: ['rm-2', 'rm-3'], abort: false };
     await world.until(client.recover(plan));
     await world.run(20_000);

@@ -156,7 +156,7 @@ export class ForcedScene {
       host.setNormalSpeed();
     }
     await this.bringUp(...world.replicas);
-    const resting = converge(world, world.replicas, { hasLostDisks: false, isWhole: false });
+    const resting = converge(world, world.replicas, { isWhole: false });
     const { trouble } = await world.until(resting);
     expect(trouble, what).to.equal(null);
     expect(world.brokenRules(), what).to.deep.equal([]);

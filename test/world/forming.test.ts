@@ -10,6 +10,7 @@ import type { Client } from '../../src/client/api.js';
 import { Conversation } from '../../src/server/shared/ask.js';
 import { clusterOf } from '../../src/server/shared/handshake.js';
 import { kv } from '../../src/service/kv/kv.js';
+import { between, cut } from './crowd.js';
 import { World } from './world.js';
 
 const LOG_LIMIT = 20;
@@ -173,6 +174,64 @@ describe('a cluster from --members', function () {
     for (const each of world.replicas) await world.until(each.start());
     await formed();
     expect(host.memberId).not.to.equal(memberId);
+  });
+
+  /** Loses rm-3's disk in epoch 1, with the only records of its origin. The session's second form names them. */
+  async function loseDiskWhileForming(): Promise<Client> {
+    create();
+    const [lost, peers] = [world.replica('rm-3'), ['rm-1', 'rm-2']];
+    // An earlier start makes the cluster wait for outdated front ends.
+    for (const host of world.replicas) {
+      await world.until(host.start());
+      await world.until(host.crash());
+    }
+    await world.start();
+    const client = await world.client();
+    cut(world, between(['rm-3'], peers), 0);
+    cut(world, between(['fe-1'], ['rm-1']), 0);
+    await world.run(100);
+    await add(client, 1);
+    await wipe(lost);
+    await world.run(5000);
+    expect(world.isForming).to.equal(true);
+    world.network.mendAll();
+    await world.until(lost.start());
+    await until('in sync', () => lost.driver?.isCounted === true);
+    return client;
+  }
+
+  it('forms as soon as a member that lost its disk is in sync', async () => {
+    await loseDiskWhileForming();
+    await world.run(1000);
+    expect(world.isForming).to.equal(false);
+  });
+
+  it('settles a disk that was lost while it formed, so that a second death blocks no session', async () => {
+    const client = await loseDiskWhileForming();
+    await formed();
+    await world.run(1000);
+    cut(world, between(['rm-2'], ['rm-1', 'rm-3']), null);
+    cut(world, between(['fe-1'], ['rm-1']), 0);
+    const { copies } = await world.until(client.update('add', { key: 'n', amount: 1 }));
+    await world.until(world.crash('rm-2'));
+    world.network.mendAll();
+    const read = client.query('count', { key: 'n' }, { consistency: 'causal' });
+    expect([copies, (await world.until(read)).value]).to.deep.equal([2, 2]);
+  });
+
+  it('does not count a member in epoch 1 again after its journal has lost epoch 2', async () => {
+    await add(await start(), 3);
+    const [damaged, frontend] = [world.replica('rm-3'), world.frontend('fe-1')];
+    for (const host of world.replicas) await world.until(host.crash());
+    frontend.crash();
+    damaged.damageGroup(1);
+    for (const host of [damaged, frontend]) await world.until(host.start());
+    await world.run(1000);
+    expect(damaged.driver?.report(false)).to.include({ epoch: 0 });
+    for (const host of world.replicas.slice(0, 2)) await world.until(host.start());
+    await formed();
+    expect(await count(await world.client())).to.equal(3);
+    expect(world.brokenRules()).to.deep.equal([]);
   });
 
   it('grows and shrinks', async () => {

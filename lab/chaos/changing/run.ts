@@ -4,10 +4,12 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../../src/base/random.js';
 import { checkHistory } from '../../check/check-history.js';
+import { countPartialChecks, waiverLines } from '../../check/exemptions.js';
 import type { History } from '../../check/history.js';
 import { HistoryRecorder } from '../../sim/recorder.js';
 import { WORKLOADS } from '../../sim/workloads/all.js';
 import { requestFigures } from '../figures.js';
+import { DiskLosses } from '../losses.js';
 import { untilAtRest, untilMembers } from '../observer.js';
 import { ChaosPlayer } from '../player.js';
 import { QuietRequests } from '../quiet-requests.js';
@@ -69,6 +71,7 @@ export async function runChanging(
   const plays = WORKLOADS.filter((workload) => workload.service === service).map((workload) =>
     workload.begin(random.child(workload.name)),
   );
+  const losses = new DiskLosses();
   let isOver = false;
   const players = Array.from({ length: CLIENTS }, (_, index) => {
     const number = index + 1;
@@ -105,7 +108,7 @@ export async function runChanging(
     before = recorder.operations.length;
     const load = players.map((player) => player.play());
     await scenario.play({
-      ...{ cluster, random: random.child('scenario'), minutes, settled },
+      ...{ cluster, random: random.child('scenario'), minutes, settled, losses },
       note: (what) => story.note(what),
       took: (what, ms) => {
         changes.push({ what, ms });
@@ -127,12 +130,10 @@ export async function runChanging(
     await cluster.processes.close();
     process.removeListener('exit', killNow);
   }
-  const history = recorder.history({
-    leastCopies: scenario.losesDisks ? 2 : 1,
-    finalHashes: hashes,
-  });
+  const history = losses.mark(recorder.history({ finalHashes: hashes }), recorder);
   const figures = requestFigures(history.operations.slice(before));
-  const { violations } = checkHistory(history);
+  const { violations, exemptions, notes } = checkHistory(history);
+  for (const line of waiverLines(exemptions, countPartialChecks(notes))) say(line);
   problems.push(...violations.map(({ promise, words }) => `${promise}: ${words}`));
   if (scenario.isSmooth) problems.push(...roughness(history, before));
   if (figures.updated === 0 || figures.fresh === 0) problems.push('this run proves nothing');

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../src/base/random.js';
 import type { ProcessCluster } from '../../processes/cluster.js';
+import type { DiskLosses } from '../losses.js';
 import { nameOfPrimary } from '../observer.js';
 import type { ChangingCluster } from './cluster.js';
 
@@ -10,6 +11,7 @@ export interface Scene {
   readonly cluster: ChangingCluster;
   readonly random: Random;
   readonly minutes: number;
+  readonly losses: DiskLosses;
   readonly note: (what: string) => void;
   /** Waits until just those replicas are members that should be, and all count; rejects when they do not. */
   readonly settled: (when: string) => Promise<void>;
@@ -23,8 +25,6 @@ export interface Scenario {
   readonly replicas: number;
   /** No request may fail, or have an end that is not known. */
   readonly isSmooth: boolean;
-  /** Updates with one copy may be lost. */
-  readonly losesDisks: boolean;
   play(scene: Scene): Promise<void>;
 }
 
@@ -41,7 +41,6 @@ const grow: Scenario = {
   about: 'grows from 1 to 7 replicas, shrinks to 2, the primary among those that leave',
   replicas: 1,
   isSmooth: true,
-  losesDisks: false,
   async play(scene) {
     const { cluster, random, settled } = scene;
     for (let number = 2; number <= 7; number++) {
@@ -67,12 +66,12 @@ const disks: Scenario = {
   about: 'three replicas lose their disks, one after the other, with time to catch up in between',
   replicas: 3,
   isSmooth: false,
-  losesDisks: true,
   async play(scene) {
     const { cluster, settled } = scene;
     for (const [name, part] of cluster.replicas) {
       await sleep(PAUSE_MS);
       await part.kill();
+      await scene.losses.note(name, cluster.entrance);
       cluster.processes.loseDisk(name);
       await timed(scene, `${name} comes back without its disk`, async () => {
         part.start();
@@ -89,13 +88,18 @@ const someReplica = ({ cluster, random }: Scene): string =>
 
 /** A replica is killed, something is done to its disk, and it is started again. */
 const whileDown =
-  (what: string, act: (processes: ProcessCluster, name: string) => unknown): Blow =>
+  (
+    what: string,
+    act: (processes: ProcessCluster, name: string) => unknown,
+    losesData = false,
+  ): Blow =>
   async (scene) => {
     const { cluster, random, note } = scene;
     const name = someReplica(scene);
     const part = cluster.replicas.get(name);
     note(`${name} is killed; ${what}`);
     await part?.kill();
+    if (losesData) await scene.losses.note(name, cluster.entrance);
     act(cluster.processes, name);
     await sleep(random.below(1500));
     part?.start();
@@ -104,8 +108,12 @@ const whileDown =
 const BLOWS: readonly Blow[] = [
   whileDown('its disk stays', () => {}),
   whileDown('its disk is copied', (processes, name) => processes.copyDisk(name)),
-  whileDown('its disk is put back as it was once', (processes, name) => processes.putBack(name)),
-  whileDown('its disk is lost', (processes, name) => processes.loseDisk(name)),
+  whileDown(
+    'its disk is put back as it was once',
+    (processes, name) => processes.putBack(name),
+    true,
+  ),
+  whileDown('its disk is lost', (processes, name) => processes.loseDisk(name), true),
   async (scene) => {
     const name = someReplica(scene);
     const part = scene.cluster.replicas.get(name);
@@ -132,7 +140,6 @@ const storm: Scenario = {
   about: 'replicas die, stand still, join, leave, lose their disks and are put back on old copies',
   replicas: 3,
   isSmooth: false,
-  losesDisks: true,
   async play(scene) {
     const endMs = performance.now() + scene.minutes * 60_000;
     while (performance.now() < endMs) {

@@ -8,7 +8,7 @@ import { decodeSnapshot } from '../../../src/server/replica/disk/snapshot.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../src/replica/state.js';
 import type { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 import type { MemoryDisk } from '../../../src/storage/memory-journal.js';
-import { hasIdentity, InvariantBook } from '../../invariants/book.js';
+import { hasIdentity, InvariantBook, type RecordName } from '../../invariants/book.js';
 import type { Violation } from '../../invariants/names.js';
 import { DiskAudit } from './disk-audit.js';
 
@@ -27,6 +27,13 @@ export class LogAudit {
   readonly #watched = new WeakMap<MemoryDisk, Watched>();
   /** Every disk that an identity has had, including copies. */
   readonly #disks = new Map<MemberId, Watched[]>();
+
+  /** The acknowledged updates that a cut lacks because of `acceptLoss`. */
+  readonly declaredLost = new Set<string>();
+
+  constructor() {
+    this.book.isWaived = () => false;
+  }
 
   /** Starts to audit a new disk. */
   watch(disk: MemoryDisk, member: MemberId): void {
@@ -53,19 +60,32 @@ export class LogAudit {
     for (const bytes of known.groups) known.audit.take(bytes);
   }
 
-  /** Whether the members' disks among `disks` hold every durable update. */
-  holdsAll(disks: readonly MemoryDisk[]): boolean {
+  /** Returns the durable updates that the members' disks among `disks` hold. */
+  heldBy(disks: readonly MemoryDisk[]): Set<string> {
     const members = this.book.membership?.configuration.members ?? [];
     const audits = disks.flatMap((disk) => {
       const watched = this.#watched.get(disk);
       if (watched === undefined) return [];
       return members.some((each) => hasIdentity(each, watched.member)) ? [watched.audit] : [];
     });
-    return [...this.book.durable.keys()].every((update) =>
-      this.book
-        .recordsOf(update)
-        .some(({ origin, seq }) => audits.some((audit) => audit.holds(origin, seq))),
+    const isHeld = ({ origin, seq }: RecordName): boolean =>
+      audits.some((audit) => audit.holds(origin, seq));
+    return new Set(
+      [...this.book.durable.keys()].filter((update) => this.book.recordsOf(update).some(isHeld)),
     );
+  }
+
+  /** Waives I22 for the updates that the surviving disks neither hold now nor acknowledge later. */
+  acceptLoss(disks: readonly MemoryDisk[]): void {
+    const held = this.heldBy(disks);
+    const ids = disks.map((disk) => this.#watched.get(disk)?.member);
+    const members = this.book.membership?.configuration.members ?? [];
+    const survivors = members.filter(({ id }) => id !== null && ids.includes(id));
+    this.book.isWaived = (update) => {
+      if (!held.has(update) && this.book.countAcknowledgers(update, survivors) === 0)
+        this.declaredLost.add(update);
+      return this.declaredLost.has(update);
+    };
   }
 
   /** Checks an answer against the commits that every copy of the member's disk has stored. */

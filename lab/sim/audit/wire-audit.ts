@@ -6,6 +6,7 @@
  */
 
 import type { MemberId } from '../../../src/base/ids.js';
+import type { ForcedEntry } from '../../../src/log/forced-log.js';
 import type { Transport } from '../../../src/ports/transport.js';
 import type { Boot } from '../../../src/wire/membership-messages.js';
 import type { Message } from '../../../src/wire/messages.js';
@@ -26,6 +27,8 @@ export class WireAudit {
   /** What was wrong, in words, each once. */
   readonly troubles = new Set<string>();
   readonly cuts = new CutCounter();
+  /** Identities whose retirement a primary activated without their report (rule C5). */
+  readonly leftUnheard = new Set<MemberId>();
   readonly #disks: LogAudit;
   /** By identity. */
   readonly #told = new Map<MemberId, Told>();
@@ -36,10 +39,13 @@ export class WireAudit {
 
   /** The transport of a replica's process, listened to. */
   listenTo(transport: Transport): Transport {
-    return new TappedTransport(transport, () => this.#tap());
+    const reports = new Set<string>();
+    return new TappedTransport(transport, () => this.#tap(reports));
   }
 
-  #tap(): Tap {
+  /** `reports` holds `MEMBER EPOCH` for each report that this process has received. */
+  #tap(reports: Set<string>): Tap {
+    let peer: MemberId | null = null;
     let self: { readonly member: MemberId; readonly boot: Boot } | null = null;
     const updates = new Map<number, string>();
     const countCuts = this.cuts.listener();
@@ -47,6 +53,8 @@ export class WireAudit {
       onReceive: (messages) => {
         for (const message of messages) {
           countCuts(message, false);
+          if (message.kind === 'hello' && message.role === 'replica') peer = message.memberId;
+          if (message.kind === 'frozen') reports.add(`${peer} ${message.epoch}`);
           if (message.kind !== 'update') continue;
           updates.set(message.requestId, `${message.session}:${message.n}`);
         }
@@ -58,6 +66,7 @@ export class WireAudit {
           if (message.kind === 'hello' && message.role === 'replica') {
             self = { member: message.memberId, boot: message.boot };
           }
+          if (message.kind === 'prepare') this.#noteUnheard(message.entries, self?.member, reports);
           const epoch = labelOf(message);
           if (self === null || epoch === 0) continue;
           const update =
@@ -73,6 +82,22 @@ export class WireAudit {
         return true;
       },
     };
+  }
+
+  #noteUnheard(
+    entries: readonly ForcedEntry[],
+    sender: MemberId | undefined,
+    reports: Set<string>,
+  ): void {
+    const { configurations, cuts } = this.#disks.book;
+    for (const entry of entries) {
+      if (entry.kind !== 'change' || entry.change.kind !== 'activate') continue;
+      const { epoch } = entry.change;
+      if (cuts.has(epoch)) continue;
+      for (const id of configurations.get(epoch)?.leaving ?? []) {
+        if (id !== sender && !reports.has(`${id} ${epoch}`)) this.leftUnheard.add(id);
+      }
+    }
   }
 
   #voidTrouble(member: MemberId, message: Message): string | null {
@@ -92,9 +117,7 @@ export class WireAudit {
     this.#told.set(member, told);
     const isOther = boot.nonce !== told.boot.nonce;
     if (isOther) told.before = Math.max(told.before, told.epoch);
-    // A damaged journal can return a member to the forming epoch, which fences no start (known gaps).
-    const isFenced = configuration.members.every(({ id }) => id !== null);
-    if (isFenced && epoch < told.before) {
+    if (epoch < told.before) {
       return `I25: ${member} tells epoch ${epoch} after an earlier start told ${told.before}`;
     }
     if (boot.number < told.boot.number || (isOther && boot.number === told.boot.number)) {
