@@ -229,6 +229,6 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
         }),
       }),
     ],
-    seed: 5,
+    test: { file: 'test/replica/collect.test.ts', title: 'has the timestamp of its state' },
   },
 ];

@@ -63,7 +63,6 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
     id: 'ordered-at-each-look',
     rule: 'B2',
     about: 'an update that is in the log already is ordered again, and executed again',
-    seed: 2,
     wrappers: [
       wrap<typeof order>('src/replica/order/order.ts', {
         order: (order) => (turn, pending) => {
@@ -73,6 +72,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
       }),
       executingAgain,
     ],
+    test: { file: 'test/replica/forced-rules.test.ts', title: 'arrives before the commit' },
   },
   // 7
   {

@@ -75,7 +75,10 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
       }),
       wrap<typeof horizon>('src/replica/gossip/horizon.ts', { repairedFloor: () => () => null }),
     ],
-    seed: 69,
+    test: {
+      file: 'test/replica/floor-repair.test.ts',
+      title: 'once the clock has held for an hour',
+    },
   },
   // †
   {
@@ -330,7 +333,6 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     id: 'founder-does-not-listen',
     rule: 'C1',
     about: 'a founder founds at once where it was told no address, though members miss it',
-    seed: 39,
     wrappers: [
       wrap<typeof whichCluster>('src/server/shared/which-cluster.ts', {
         Lookout: (Lookout) =>
@@ -341,6 +343,10 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
+    test: {
+      file: 'test/server/second-cluster.test.ts',
+      title: 'founds nothing where members miss it',
+    },
   },
   {
     id: 'failed-lookup-is-a-look',

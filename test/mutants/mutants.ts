@@ -1,4 +1,4 @@
-/** All mutants. The simulator must find each of them (`npm run sim:mutants`). */
+/** All mutants. A test or a seed must find each of them (`npm run sim:mutants`). */
 
 import { DISTANCE_MUTANTS } from './distance-mutants.js';
 import { EXCHANGE_MUTANTS } from './exchange-mutants.js';

@@ -21,7 +21,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof ids>('src/base/ids.ts', { originOf: (originOf) => (id) => originOf(id, '1') }),
     ],
-    seed: 7,
+    test: { file: 'test/server/replica-life.test.ts', title: 'has a new origin after a restart' },
   },
   {
     id: 'acknowledge-before-sync',
@@ -67,7 +67,6 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     id: 'durable-at-begin-of-write',
     rule: 'A2',
     about: 'records count as durable when their write begins',
-    seed: 1,
     wrappers: [
       wrap<typeof journalWriter>('src/server/replica/disk/journal-writer.ts', {
         JournalWriter: (JournalWriter) =>
@@ -84,6 +83,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
+    test: { file: 'test/server/journal-writer.test.ts', title: 'writes what waits as one group' },
   },
   {
     id: 'one-record-too-many',
@@ -161,19 +161,21 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     id: 'order-of-arrival',
     rule: 'A3',
     about: 'records are stored and executed in the order in which they arrive, whatever their prev',
-    seed: 3,
     wrappers: [
       arrivingAs(({ state }, record) => {
         const isNext = record.seq === state.received.get(record.origin) + 1;
         return isNext ? { ...record, prev: VectorTimestamp.zero } : record;
       }),
     ],
+    test: {
+      file: 'test/replica/store.test.ts',
+      title: 'stores a record only after its dependencies',
+    },
   },
   {
     id: 'early-stored',
     rule: 'A3',
     about: 'a record that came early is stored without what its prev names, and executed later',
-    seed: 3,
     wrappers: [
       wrap<typeof store>('src/replica/gossip/store.ts', {
         storeArrived: (storeArrived) => (turn, from, records) => {
@@ -185,6 +187,10 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
+    test: {
+      file: 'test/replica/store.test.ts',
+      title: 'stores a record only after its dependencies',
+    },
   },
   {
     id: 'alias-without-body',
@@ -255,7 +261,6 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     id: 'mark-moved-by-client',
     rule: 'A5',
     about: 'updates that the client has answered or given up count as executed',
-    seed: 244,
     wrappers: [
       aroundReplica((step) => {
         const answered = new WeakMap<object, Map<string, number>>();
@@ -270,6 +275,7 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
         };
       }),
     ],
+    test: { file: 'test/replica/on-update.test.ts', title: 'that its client has given up' },
   },
 ];
 

@@ -167,7 +167,6 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     id: 'stamp-by-own-clock',
     rule: 'A8',
     about: 'sessions give stamps by their own clocks, and front ends take every stamp as it is',
-    seed: 54,
     wrappers: [
       aroundSession((step) => (state, event) => {
         state.clock = null;
@@ -175,6 +174,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
       }),
       wrap<typeof stamps>('src/frontend/stamps.ts', { wasSentBack: () => () => false }),
     ],
+    test: { file: 'test/frontend/stamps.test.ts', title: 'sends back what is far from it' },
   },
   {
     id: 'replica-refuses-on-state',
@@ -206,19 +206,21 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     id: 'retry-unchecked',
     rule: 'A9',
     about: 'a retry skips the check',
-    seed: 1,
     wrappers: [
       aroundFrontend((step) => (state, event) => {
         const isRetry = event.kind === 'client-update' && event.request.attempt > 1;
         return step(state, isRetry ? { ...event, hasPrecondition: false } : event);
       }),
     ],
+    test: {
+      file: 'test/frontend/precondition.test.ts',
+      title: 'is checked on a later attempt too',
+    },
   },
   {
     id: 'unshared-answer-released',
     rule: 'A16',
     about: 'a front end returns an answer whose records only one replica holds',
-    seed: 6,
     wrappers: [
       aroundFrontend((step) => (state, event) => {
         if (event.kind !== 'replica-message' || event.message.kind !== 'answer')
@@ -229,6 +231,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
         });
       }),
     ],
+    test: { file: 'test/frontend/sharing.test.ts', title: 'is dropped when its replica dies' },
   },
   {
     id: 'retry-checked-again',

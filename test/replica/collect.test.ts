@@ -220,6 +220,13 @@ describe('collecting the update log (A13)', () => {
 });
 
 describe('a snapshot of a log that was collected (A14)', () => {
+  it('has the timestamp of its state, even if the disk is behind', () => {
+    const replica = replicaWith(1);
+    expect(applied(replica.gossip(2, [record('rm-2', 1)]))).to.have.length(1);
+    const { valueTimestamp } = snapshotOf(replica.state);
+    expect(valueTimestamp.toJSON()).to.deep.equal(ts({ 'rm-1': 1, 'rm-2': 1 }).toJSON());
+  });
+
   it('begins where it may be collected once it is durable', () => {
     const replica = replicaWith(3);
     bothHear(replica, { 'rm-1': 2 });

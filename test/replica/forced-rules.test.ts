@@ -56,6 +56,16 @@ describe('the normal case of forced updates (B)', () => {
     expect(cluster.node(primary).service.done).to.have.length(2);
   });
 
+  it('orders an update once if its retry arrives before the commit', () => {
+    const cluster = new FormedCluster({ networkMs: () => 20 });
+    const primary = cluster.elect();
+    const first = cluster.ask(primary);
+    cluster.run(10);
+    for (const request of [cluster.ask(primary), first]) cluster.answer(request, 'forced-answered');
+    cluster.run(500);
+    expect(cluster.audit.order.filter((entry) => entry.includes('session-1:1:'))).to.have.length(1);
+  });
+
   it('says only that it was done once the client has freed the result', () => {
     const cluster = new FormedCluster();
     const primary = cluster.elect();

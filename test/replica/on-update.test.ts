@@ -198,6 +198,13 @@ describe('update ids (A5, A6)', () => {
     expect(applied(again.gossip(2, [record('rm-2', 1, body(1))]))).to.deep.equal([]);
   });
 
+  it('executes a late update that its client has given up', () => {
+    const replica = connectedReplica();
+    replica.update(body(2), { answered: 1 });
+    replica.durable();
+    expect(applied(replica.gossip(2, [record('rm-2', 1, body(1))]))).to.deep.equal([1]);
+  });
+
   it('rejects a second body for an id from a client', () => {
     const replica = connectedReplica();
     replica.update(body(1));

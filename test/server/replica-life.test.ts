@@ -219,6 +219,16 @@ describe('the life of a replica', function () {
     }
   });
 
+  it('has a new origin after a restart (A1)', async () => {
+    const [machine] = (await cluster('rm-1')) as [Machine];
+    const origin = (): unknown => machine.life?.driver?.report(false)['origin'];
+    const first = origin();
+    await world.kill(machine);
+    await world.start(machine);
+    await world.until('it is back', () => machine.life?.waitsFor === null);
+    expect(origin()).to.be.a('string').and.not.equal(first);
+  });
+
   it('starts again without a warning to anybody', async () => {
     const machines = (await cluster('rm-1', 'rm-2', 'rm-3')) as [Machine, Machine, Machine];
     await world.passMs(5000);
