@@ -1,8 +1,6 @@
 /**
- * Replica cores in virtual time, with a network and disks that take as long as one likes: processes that start,
- * crash and stand still, and what front ends ask of them. `ClusterAudit` looks after each step whether an invariant is
- * broken; then the call that let time go by throws. Members are given here once for all
- * (`FormedCluster`), or come and go (`FoundedCluster`).
+ * Runs replica cores in virtual time, with a network and disks of any speed. `ClusterAudit` checks every step, and a
+ * violation throws from the call that advanced the time.
  */
 
 import { assert } from '../../src/base/assert.js';
@@ -52,7 +50,7 @@ export abstract class Cluster {
   readonly slow = new Map<string, number>();
   /** The errors of the wall clocks, by place. */
   readonly clocksAheadMs = new Map<string, number>();
-  /** Told of every message that leaves a core, and of every step when it is done. */
+  /** Hooks for every message that a core sends, and for every completed step. */
   onSend: (node: Node, message: Travelling) => void = () => {};
   onStep: (node: Node, effects: readonly ReplicaEffect[]) => void = () => {};
   protected readonly diskMs: (random: Random) => number;
@@ -75,10 +73,10 @@ export abstract class Cluster {
     this.#keepSendingClocks();
   }
 
-  /** A process, or its identity, is over. */
+  /** Handles a core that ends its process or its identity. */
   protected abstract onEnd(node: Node, end: Ending): void;
 
-  // ---- Who is there ----
+  // ---- Nodes ----
 
   node(place: string): Node {
     const node = this.nodes.find((each) => each.place === place);
@@ -86,7 +84,7 @@ export abstract class Cluster {
     return node;
   }
 
-  /** The core of a process that runs. */
+  /** Returns the state of a running core. */
   core(place: string): ReplicaState {
     const { state } = this.node(place);
     assert(state !== null, `${place} is down`);
@@ -97,7 +95,7 @@ export abstract class Cluster {
     return this.nodes.filter(({ state }) => state !== null);
   }
 
-  /** Whoever leads the latest view. */
+  /** The primary of the latest view. */
   protected get leader(): Node | null {
     const viewOf = ({ state }: Node): number => state?.forced.log.view.n ?? 0;
     const leaders = this.running.filter(({ state }) => state?.forced.role === 'primary');
@@ -121,7 +119,7 @@ export abstract class Cluster {
     this.time.runTo(this.time.nowMs + ms);
   }
 
-  /** Lets time go by until something holds; fails when it does not hold in time. */
+  /** Advances the time until a condition holds, or fails after `withinMs`. */
   until(what: string, holds: () => boolean, withinMs = 30_000): void {
     const endMs = this.time.nowMs + withinMs;
     while (!holds()) {
@@ -180,7 +178,7 @@ export abstract class Cluster {
     this.#sendClock(node);
   }
 
-  /** The process is gone. Of what was not written, the disk keeps the first `keeps` items. */
+  /** Kills a process. `keeps` chooses how many unsynced items and parcels in flight survive. */
   crash(place: string, keeps: (unwritten: number) => number = () => 0): void {
     const node = this.node(place);
     const { directory, core } = node;
@@ -203,7 +201,7 @@ export abstract class Cluster {
     });
   }
 
-  /** Saves the state of now, unless one is being saved; what nobody needs any more may be collected then. */
+  /** Saves a snapshot unless one is being saved. The core may then compact its logs. */
   save(place: string): void {
     const node = this.node(place);
     const { state, directory, life } = node;
@@ -214,7 +212,7 @@ export abstract class Cluster {
     const saved: Saved = {
       items: disk.written,
       transitions: disk.transitionsWritten,
-      // Entries are the log's own list: a file would have a copy.
+      // The snapshot shares the log's list of entries, so copy that list.
       snapshot: { ...snapshot, forced: forced && { ...forced, entries: [...forced.entries] } },
       service: node.service.copy(),
     };
@@ -231,7 +229,7 @@ export abstract class Cluster {
 
   // ---- Requests of front ends ----
 
-  /** Asks one replica; answers the request's number. `set` is causal, the others are forced. */
+  /** Sends an update to one replica, and returns the request's id. */
   ask(place: string, init: RequestInit = {}): number {
     const requestId = this.#nextRequest++;
     const { wallMs } = this;
@@ -244,7 +242,7 @@ export abstract class Cluster {
     return this.say(place, queryOf(fields));
   }
 
-  /** A front end, or an operator by way of it, sends a message; answers the request's number. */
+  /** Sends a front end's message to one replica, and returns the request's id. */
   say(place: string, asked: Extract<ReplicaEvent, { kind: 'message' }>['message']): number {
     const requestId = this.#nextRequest++;
     const message = { ...asked, requestId } as typeof asked;
@@ -256,7 +254,7 @@ export abstract class Cluster {
     this.step(this.node(place), { kind: 'status', value, source: 'hand' });
   }
 
-  /** The answer to a request so far, or null; what was only collected is none. */
+  /** Returns the final answer to a request, or null. */
   answerTo(requestId: number): Answer | null {
     const told = (this.answers.get(requestId) ?? []).map(({ answer }) => answer);
     const answers = told.filter(({ kind }) => kind !== 'collected');
@@ -283,7 +281,7 @@ export abstract class Cluster {
     this.#let(node, (core) => core.step({ ...event, nowMs: this.time.nowMs }));
   }
 
-  /** Something happens to a core, at once or when it stands still no more. */
+  /** Runs `happen` at once, or after the pause of the process. */
   #let(node: Node, happen: (core: Core) => void): void {
     if (node.core === null) return;
     const isLate = node.pausedUntilMs > this.time.nowMs || node.deferred.length > 0;
@@ -291,7 +289,7 @@ export abstract class Cluster {
     else happen(node.core);
   }
 
-  /** Something has arrived at a process. */
+  /** Turns a parcel into an event. */
   protected receive(node: Node, link: LinkId, parcel: Parcel): void {
     if (parcel === null) return this.step(node, { kind: 'link-down', link });
     if (parcel.kind === 'greeting') {
@@ -351,7 +349,7 @@ export abstract class Cluster {
     });
   }
 
-  /** Nobody listens where the process is down. */
+  /** Reports a refused connection if the peer's process is down. */
   #probe(node: Node, peer: Name): void {
     const { life } = node;
     this.time.after(1, () => {
@@ -361,7 +359,7 @@ export abstract class Cluster {
     });
   }
 
-  /** The disk writes one group after the other; each step sees to the next one. */
+  /** Syncs the unsynced items as one group. The resulting step starts the next group. */
   #write(node: Node): void {
     const { directory, life } = node;
     if (directory === null || node.isWriting) return;

@@ -1,7 +1,6 @@
 /**
- * A replica core that runs without its driver: what a step wants done is done here, in its order, on a disk
- * and a service of plain values. Whoever runs it carries messages, says when the disk has written, and does
- * whatever else a driver does.
+ * Runs a replica core without its driver, and performs its effects in order on an in-memory disk and service. The
+ * caller carries the messages and decides when the disk syncs.
  */
 
 import type { Random } from '../../src/base/random.js';
@@ -17,17 +16,17 @@ import type { Travelling } from './greeting.js';
 import type { EpochAudit } from './epoch-audit.js';
 import { faultsOfMessage } from './message-checks.js';
 
-/** An event to which whoever hands it on adds the time. */
+/** An event before the rig adds the time. */
 export type WithoutTime<Event> = Event extends unknown ? Omit<Event, 'nowMs'> : never;
 
-/** What updates are executed on. Each says what is wrong with an update, or null. */
+/** Executes updates, and returns any violation that an update reveals. */
 export interface CoreService {
   apply(body: UpdateBody): string | null;
   execute(body: UpdateBody): { readonly result: ForcedResult; readonly fault: string | null };
   read(query: Query): Outcome;
 }
 
-/** What neither the disk nor the service does. */
+/** The effects that concern neither the disk nor the service. */
 export type OutsideEffect = Exclude<
   ReplicaEffect,
   { readonly kind: 'send' | 'append' | 'persist' | 'apply' | 'execute' | 'read' }
@@ -36,11 +35,11 @@ export type OutsideEffect = Exclude<
 export interface Surroundings {
   send(link: LinkId, message: Travelling): void;
   outside(effect: OutsideEffect): void;
-  /** All that a step wanted is done, but for the forced update that it wants executed. */
+  /** Called after the effects of a step, before its forced update executes. */
   done(effects: readonly ReplicaEffect[]): void;
-  /** The service has executed a forced update; the core is told next. */
+  /** Called before the core receives the result of a forced update. */
   executed(result: ForcedResult): void;
-  /** An invariant is broken. */
+  /** Reports a violated invariant. */
   broken(fault: string): void;
 }
 
@@ -63,7 +62,7 @@ export class Core {
   readonly #atStart: readonly ReplicaEffect[];
   #isOver = false;
 
-  /** The core is there, and has done nothing yet: `begin` lets it. */
+  /** Restores the core. `begin` performs the effects of its start. */
   constructor(init: CoreInit) {
     const { identity, tuning, recovered, nowMs, random } = init;
     const { state, effects } = startReplica(identity, tuning, recovered, nowMs, random);
@@ -77,7 +76,7 @@ export class Core {
     this.#perform(this.#atStart, this.#init.nowMs);
   }
 
-  /** The process is gone: nothing more is done, in the middle of a step too. */
+  /** Stops the core, even in the middle of a step. */
   end(): void {
     this.#isOver = true;
   }
@@ -90,14 +89,14 @@ export class Core {
     this.#perform(stepReplica(this.state, event), event.nowMs);
   }
 
-  /** The next `count` items of the disk are synced, and the core is told. */
+  /** Syncs the next `count` items, and notifies the core. */
   sync(count: number, nowMs: number): void {
     const { disk } = this.#init;
     const transitions = disk.sync(count);
     this.step({ kind: 'durable', length: disk.length, transitions, nowMs });
   }
 
-  /** Nothing that is not on disk may be told (PROTOCOL A2). */
+  /** Sends a message, and checks that it reports only durable state (rule A2). */
   send(link: LinkId, message: Travelling): void {
     const { disk, epochs, surroundings } = this.#init;
     surroundings.send(link, message);
@@ -117,7 +116,7 @@ export class Core {
     this.step({ kind: 'executed', result, nowMs });
   }
 
-  /** Answers the forced update to execute once all of these are done, or null. */
+  /** Performs the effects, and returns the forced update to execute next, or null. */
   #carryOut(effects: readonly ReplicaEffect[]): UpdateBody | null {
     const { disk, service, surroundings } = this.#init;
     let toExecute: UpdateBody | null = null;

@@ -1,7 +1,6 @@
 /**
- * The disk of a replica core: records and transitions of the forced log, in the order in which they were
- * written. What is synced outlives any crash; of the rest a crash keeps a prefix, so what must hold of a
- * disk holds after each item: it is causally closed, entries of the forced log included (I3, I15).
+ * The disk of a replica core: records and transitions of the forced log, in the order of writing. A crash keeps any
+ * prefix of the unsynced items, so the disk must be causally closed after each item (I3, I15).
  */
 
 import { isReservedOrigin, type Origin } from '../../src/base/ids.js';
@@ -23,7 +22,7 @@ export type DiskItem =
 export class Disk {
   readonly #name: string;
   readonly #beginning: SnapshotState;
-  /** All that was written; the first `#synced` items are on the disk. */
+  /** Every written item. The first `#synced` items are durable. */
   #items: DiskItem[] = [];
   #synced = 0;
   readonly #records: TravellingRecord[] = [];
@@ -32,11 +31,11 @@ export class Disk {
   readonly #forced: ForcedLog;
   #forcedWritten: ForcedLog;
   readonly #configurations = new Map<number, Configuration>();
-  /** What the records that are synced, and those that are written, name. */
+  /** The timestamps of the synced and of the written items. */
   readonly #held: TimestampBuilder;
   #heldWritten: TimestampBuilder;
 
-  /** `name`: of the replica, for what is found wrong. `beginning`: what is there before all else. */
+  /** `name` appears in violations. `beginning` is the snapshot before the first item. */
   constructor(name: string, beginning: SnapshotState = EMPTY_SNAPSHOT) {
     const { log, forced, membership } = beginning;
     this.#name = name;
@@ -76,7 +75,7 @@ export class Disk {
     return this.#items.length;
   }
 
-  /** The position of the next record that is synced: those below the beginning are not here. */
+  /** The position of the next record to sync, counted from the start of the log. */
   get length(): number {
     return this.#beginning.log.base + this.#records.length;
   }
@@ -85,7 +84,7 @@ export class Disk {
     return this.#items.filter(({ kind }) => kind === 'transition').length;
   }
 
-  /** The forced log that a start would find here now, were nothing else synced. */
+  /** The synced forced log. */
   get forced(): ForcedLog {
     return this.#forced;
   }
@@ -100,7 +99,7 @@ export class Disk {
     return this.#held.value();
   }
 
-  /** Writes an item; answers what is wrong with having it behind those before it. */
+  /** Writes an item, and returns the violations that it causes. */
   write(item: DiskItem): string[] {
     const faults =
       item.kind === 'record'
@@ -111,7 +110,7 @@ export class Disk {
     return faults;
   }
 
-  /** Syncs the next `count` items; answers how many of them are transitions. */
+  /** Syncs the next `count` items, and returns the number of transitions among them. */
   sync(count: number): number {
     const items = this.#items.slice(this.#synced, this.#synced + count);
     const { commit } = this.#forced;
@@ -125,7 +124,7 @@ export class Disk {
     return items.filter(({ kind }) => kind === 'transition').length;
   }
 
-  /** A crash: the next `kept` items have reached the disk, and no others. */
+  /** Keeps the next `kept` unsynced items, and drops the rest. */
   crash(kept: number): void {
     this.sync(kept);
     this.#items.length = this.#synced;
@@ -133,7 +132,7 @@ export class Disk {
     this.#heldWritten = new TimestampBuilder(this.held);
   }
 
-  /** Another disk with the first `count` items that are synced here: a copy, or what damage has left. */
+  /** Copies the first `count` synced items to a new disk. */
   copy(count = this.#synced): Disk {
     const copy = new Disk(this.#name, this.#beginning);
     for (const item of this.#items.slice(0, Math.min(count, this.#synced))) copy.write(item);
@@ -174,7 +173,7 @@ type Missing = { readonly origin: Origin };
 
 const isOfOrder = ({ origin }: Missing): boolean => isReservedOrigin(origin);
 
-/** The order of a generation after the first one: its entries are not counted here. */
+/** This disk does not count the entries of generations after a recovery. */
 const isOfLaterOrder = (missing: Missing): boolean =>
   isOfOrder(missing) && missing.origin !== FORCED_ORIGIN;
 
@@ -184,7 +183,7 @@ function enter(item: DiskItem, held: TimestampBuilder, log: ForcedLog): void {
   enterCommitted(log, held);
 }
 
-/** The entry of timestamps that stands for what is committed is that of the last update. */
+/** Advances `!0` to the last committed update. */
 function enterCommitted(log: ForcedLog, held: TimestampBuilder): void {
   const last = log.lastUpdateUpTo(log.commit);
   if (last > 0) held.advance(FORCED_ORIGIN, last);

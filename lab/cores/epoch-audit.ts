@@ -1,7 +1,6 @@
 /**
- * What a replica says of its own part in the cluster (docs/rules.md): a label is told only by a member
- * whose start is claimed, once the disk knows that the configuration is committed, and it never goes
- * back, whatever crashes (I25, I26). Written without a look at how the core decides it.
+ * Checks the epoch in each message of one identity (I25, I26). The sender must be a member with a granted start, and
+ * its disk must hold the commit of that configuration. The epoch never decreases, even after a crash.
  */
 
 import type { MemberId, Name } from '../../src/base/ids.js';
@@ -12,9 +11,9 @@ import type { Travelling } from './greeting.js';
 export class EpochAudit {
   readonly #name: Name;
   readonly #id: MemberId;
-  /** The greatest label that this identity has told, in whatever life. */
-  #told = 0;
-  /** Who has granted this start. */
+  /** The greatest epoch that any start of this identity has sent. */
+  #greatest = 0;
+  /** The members that have granted this start. */
   #granted = new Set<Name>();
 
   constructor(name: Name, id: MemberId) {
@@ -22,25 +21,25 @@ export class EpochAudit {
     this.#id = id;
   }
 
-  /** Another start: nobody has granted that one yet. */
+  /** Forgets the grants of the previous start. */
   begin(): void {
     this.#granted = new Set([this.#name]);
   }
 
-  /** `by`: who it came from; null where the connection is over. */
+  /** `by` is null if the grant arrived on a closed link. */
   granted(by: Name | null): void {
     if (by !== null) this.#granted.add(by);
   }
 
-  /** What is wrong with saying this, with such a disk. */
+  /** Returns the violations in a message. */
   faultsOf({ configurations }: Disk, message: Travelling): string[] {
-    const label = labelOf(message);
-    if (label === 0) return [];
-    const told = this.#told;
-    this.#told = Math.max(told, label);
-    const what = `${this.#name} sends ${message.kind} under label ${label}`;
-    if (label < told) return [`I25: ${what}, and has told ${told} before`];
-    const configuration = configurations.get(label);
+    const epoch = epochOf(message);
+    if (epoch === 0) return [];
+    const greatest = this.#greatest;
+    this.#greatest = Math.max(greatest, epoch);
+    const what = `${this.#name} sends ${message.kind} in epoch ${epoch}`;
+    if (epoch < greatest) return [`I25: ${what}, and has sent ${greatest} before`];
+    const configuration = configurations.get(epoch);
     if (configuration === undefined) {
       return [`I25: ${what}, which its disk does not know to be committed`];
     }
@@ -53,7 +52,7 @@ export class EpochAudit {
   }
 }
 
-function labelOf(message: Travelling): number {
+function epochOf(message: Travelling): number {
   switch (message.kind) {
     case 'acknowledged':
     case 'answer':

@@ -1,6 +1,6 @@
 /**
- * Cores that found a cluster, join it, leave it and come back, as processes do (src/server/replica/life/life.ts) in
- * the simplest form: directories, donations, and what is said to identities that are over.
+ * Cores that found, join, leave and rejoin a cluster. This is the simplest model of a replica's life: directories,
+ * snapshots for joiners, and the answer to retired identities.
  */
 
 import { assert } from '../../src/base/assert.js';
@@ -22,7 +22,7 @@ export interface FoundedClusterInit extends ClusterInit {
 }
 
 export class FoundedCluster extends Cluster {
-  /** What ended, in words. */
+  /** Every end of a process or identity that a core has asked for. */
   readonly ends: { readonly place: string; readonly reason: string; readonly message: string }[] =
     [];
   readonly #donationMs: (random: Random) => number;
@@ -32,14 +32,14 @@ export class FoundedCluster extends Cluster {
     this.#donationMs = donationMs;
   }
 
-  // ---- Who is there ----
+  // ---- Nodes ----
 
-  /** Whoever leads the latest view and can order. */
+  /** The primary of the latest view, if it can order. */
   get primary(): Node | null {
     return this.readyLeader;
   }
 
-  /** Names of the members as the one knows them whose log is the furthest. */
+  /** The members' names, according to the core with the most commits. */
   get members(): readonly string[] {
     return this.#newest.membership.configuration.members.map(({ name }) => name).toSorted();
   }
@@ -61,7 +61,7 @@ export class FoundedCluster extends Cluster {
     return members.some(({ id }) => id === state.self.memberId);
   }
 
-  /** All that run are members of one activated configuration with these names. */
+  /** Waits until exactly these replicas are the claimed members of an activated configuration. */
   settleAt(...names: readonly string[]): void {
     const wanted = names.toSorted().join(' ');
     this.until(`members ${wanted}`, () => {
@@ -92,7 +92,7 @@ export class FoundedCluster extends Cluster {
     return node;
   }
 
-  /** A process without data: it takes a snapshot of somebody, and wants to become a member. */
+  /** Starts a process without data. It copies a member's snapshot and asks to join. */
   join(place: string, joins: 'add' | 'replace' = 'add'): Node {
     const node = this.nodes.find((each) => each.place === place) ?? this.#add(place);
     assert(node.state === null, `${place} runs`);
@@ -107,7 +107,7 @@ export class FoundedCluster extends Cluster {
     this.time.after(50, () => {
       if (node.life !== life || node.wants === null) return;
       if (this.running.some((each) => each.name === name)) {
-        // Whoever is asked says that a replica of this name is there: the process ends.
+        // A donor rejects a joiner whose name is in use.
         node.wants = null;
         node.ended = 'duplicate name';
         return;
@@ -129,7 +129,7 @@ export class FoundedCluster extends Cluster {
     });
   }
 
-  /** The data of a process that is down is gone: it comes back as another member. */
+  /** Deletes the directory of a stopped process. */
   loseDisk(place: string): void {
     const node = this.node(place);
     assert(node.state === null, `${place} runs`);
@@ -138,7 +138,7 @@ export class FoundedCluster extends Cluster {
     this.audit.lostDisks++;
   }
 
-  /** What its directory is now, to be put back later. */
+  /** Copies a directory for `putBack` or `clone`. */
   backUp(place: string): Directory {
     const { directory, name } = this.node(place);
     assert(directory !== null, `${place} has no data`);
@@ -161,7 +161,7 @@ export class FoundedCluster extends Cluster {
     return node;
   }
 
-  /** An operator asks the primary; answers the request's number. */
+  /** Asks the primary to retire a member, and returns the request's id. */
   retire(name: string, force = false): number {
     const { primary } = this;
     assert(primary !== null, 'there is no primary');
@@ -177,7 +177,7 @@ export class FoundedCluster extends Cluster {
 
   // ---- Identities ----
 
-  /** Whoever is a member no more is told so, and nothing else. */
+  /** Answers the greeting of a retired replica, and hangs up. */
   protected override receive(node: Node, link: LinkId, parcel: Parcel): void {
     const { state, place } = node;
     const isMet = parcel?.kind === 'greeting' && state !== null;
@@ -192,12 +192,12 @@ export class FoundedCluster extends Cluster {
     const records = node.takenOver;
     const isBusy = effects.some(({ kind }) => kind === 'execute');
     if (records.length === 0 || isBusy || !this.isMember(node)) return;
-    // What only its earlier identity had is made again.
+    // Resubmit the updates that only the previous identity held.
     node.takenOver = [];
     this.step(node, { kind: 'resubmit', records, wallMs: this.wallMs });
   }
 
-  /** The process is over, or its identity: then it begins anew. */
+  /** Stops the process. If only its identity has ended, the process joins again. */
   protected onEnd(node: Node, end: Ending): void {
     const { state, directory, place, name } = node;
     const reason = end.kind === 'halt' ? 'halt' : end.reason;
@@ -214,7 +214,7 @@ export class FoundedCluster extends Cluster {
   }
 }
 
-/** Its own updates above what counts of its origins for others. */
+/** Lists the replica's own records above the finals of its origins. */
 function ownAbove(
   { log }: ReplicaState,
   { member, disk }: Directory,
@@ -229,7 +229,7 @@ function ownAbove(
   });
 }
 
-/** `rm-1` has founded, and the others have joined, one after the other. */
+/** Founds a cluster at `rm-1`, and lets the other replicas join one by one. */
 export function clusterOf(count: number, init: FoundedClusterInit = {}): FoundedCluster {
   const cluster = new FoundedCluster(init);
   cluster.found('rm-1');

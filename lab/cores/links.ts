@@ -1,11 +1,11 @@
-/** Which cores are connected: severed pairs stay apart until they are mended. */
+/** Keeps cores connected, except for the pairs that a test has severed. */
 
 import { greetingOf } from './greeting.js';
 import type { Network } from './network.js';
 import type { Node } from './node.js';
 import type { VirtualTime } from './virtual-time.js';
 
-/** A core that lost a connection tries again after so long. */
+/** The interval between attempts to reconnect. */
 const RECONNECT_MS = 50;
 
 export class Links {
@@ -21,7 +21,7 @@ export class Links {
     this.#keepConnected();
   }
 
-  /** Breaks the connection of two cores and lets none be made until `mend`. */
+  /** Disconnects two cores until `mend`. */
   sever(a: string, b: string): void {
     this.#severed.add(pairOf(a, b));
     this.#network.sever(a, b);
@@ -46,14 +46,14 @@ export class Links {
     this.connect();
   }
 
-  /** Cuts these off from all others, but not from each other. */
+  /** Cuts these places off from all others, but not from each other. */
   isolate(...places: readonly string[]): void {
     this.#eachPair(({ place: a }, { place: b }) => {
       if (places.includes(a) !== places.includes(b)) this.sever(a, b);
     });
   }
 
-  /** All pairs may be connected, and no direction stands still. */
+  /** Mends every pair, and unblocks every direction. */
   heal(): void {
     this.#severed.clear();
     this.#eachPair(({ place: a }, { place: b }) => {
@@ -63,7 +63,7 @@ export class Links {
     this.connect();
   }
 
-  /** Connects whoever runs, may be connected, and is not. */
+  /** Connects all running cores that are not severed. */
   connect(): void {
     this.#eachPair((a, b) => {
       if (a.state === null || b.state === null || a.name === b.name) return;

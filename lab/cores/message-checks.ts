@@ -1,6 +1,6 @@
 /**
- * What a message tells of its sender is on the sender's disk (docs/rules.md, A2, I12). A record, a promise,
- * an acknowledgement, an entry or a tip that is told and can be forgotten by a crash is what others rest on.
+ * Checks that a message reports only what its sender's disk holds (rule A2, I12). Receivers rely on these reports, so
+ * a crash must not undo them.
  */
 
 import { isReservedOrigin } from '../../src/base/ids.js';
@@ -15,11 +15,11 @@ import type { Disk } from './disk.js';
 import type { Travelling } from './greeting.js';
 import type { ReplicaState } from '../../src/replica/state.js';
 
-/** What is wrong with a replica that has this disk saying this. */
+/** Returns the violations in a message. */
 export function faultsOfMessage({ self }: ReplicaState, disk: Disk, message: Travelling): string[] {
   const faults: string[] = [];
   if (!shownBy(message, self.origin).every((timestamp) => isHeld(disk, message, timestamp))) {
-    faults.push(`${self.name} sends ${message.kind}, which tells of what is not on its disk`);
+    faults.push(`${self.name} sends ${message.kind}, which reports records that its disk lacks`);
   }
   if (!tellsLog(disk.forced, message)) {
     faults.push(`${self.name} sends ${message.kind}, and its disk has another forced log`);
@@ -27,7 +27,7 @@ export function faultsOfMessage({ self }: ReplicaState, disk: Disk, message: Tra
   return faults;
 }
 
-/** Timestamps by which a message says what its sender holds. */
+/** Lists the timestamps that a message reports as held by its sender. */
 function shownBy(message: Travelling, own: ReplicaState['self']['origin']): VectorTimestamp[] {
   switch (message.kind) {
     case 'greeting': {
@@ -62,7 +62,7 @@ function isHeld({ held, records }: Disk, message: Travelling, timestamp: VectorT
   if (missing.every(({ origin }) => origin !== FORCED_ORIGIN && isReservedOrigin(origin))) {
     return true;
   }
-  // What an acknowledgement names besides its own record may be durable elsewhere only.
+  // The dependencies of an acknowledged record may be durable only at other replicas.
   return (
     message.kind === 'acknowledged' &&
     records.some(
@@ -117,7 +117,7 @@ const hasAll = (disk: ForcedLog, entries: readonly ForcedEntry[]): boolean =>
 const isTipOf = ({ lnv, lastUpdate }: ForcedLog, { view, seq }: Tip): boolean =>
   isSameBallot(view, lnv) && seq === lastUpdate;
 
-/** What a message says came of a forced update. */
+/** The result of a forced update, as a message reports it. */
 export interface ToldResult {
   /** `session:n`. */
   readonly update: string;
@@ -125,7 +125,7 @@ export interface ToldResult {
   readonly result: string;
 }
 
-/** What a message says came of a forced update, or null: all who say it must say the same (I16, I20). */
+/** Extracts a forced result, or returns null. All replicas must report the same result (I16, I20). */
 export function resultToldBy(
   message: Travelling,
   updateOf: (requestId: number) => string,
@@ -138,7 +138,7 @@ export function resultToldBy(
   return told(`${session}:${n}`, outcome.timestamp, outcome.of);
 }
 
-/** A result that was freed is none that could differ: its client has it. */
+/** A freed result cannot differ, because the message omits it. */
 function told(
   update: string,
   timestamp: VectorTimestamp,

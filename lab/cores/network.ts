@@ -1,17 +1,15 @@
 /**
- * Connections between cores in virtual time: each direction delivers in order, after a delay of its own;
- * a direction may stand still for a while, and a connection that breaks loses what was on its way. Ends
- * learn of the break when the news gets there.
+ * Connections between cores in virtual time. Each direction delivers in order, with its own delay, and can be blocked.
+ * A broken connection loses its parcels in flight, and each end learns of the break after the delay.
  */
 
 import type { LinkId } from '../../src/replica/events.js';
 import type { Greeting, Travelling } from './greeting.js';
 import type { VirtualTime } from './virtual-time.js';
 
-/** What arrives; null: the connection is over. */
+/** Null marks the end of the connection. */
 export type Parcel = Travelling | null;
 
-/** One end of a new connection, and what it says first. */
 interface End {
   readonly place: string;
   readonly greeting: Greeting;
@@ -75,7 +73,7 @@ export class Network {
     for (const connection of this.#between(a, b)) this.#break(connection, () => 0);
   }
 
-  /** A process ends: nothing reaches it any more, and its peers see the end of their connections. */
+  /** Breaks the connections of a process that has ended. */
   leave(place: string, keeps: (parcels: number) => number): void {
     for (const connection of this.#connections) {
       const own = connection.channels.find(({ to }) => to === place);
@@ -85,7 +83,7 @@ export class Network {
     }
   }
 
-  /** One direction stands still until it is let go. */
+  /** Holds the parcels of one direction until `unblock`. */
   block(from: string, to: string): void {
     this.#blocked.add(`${from}>${to}`);
   }
@@ -106,7 +104,7 @@ export class Network {
     }
   }
 
-  /** An end closes one of its connections: what it had sent arrives before the news. */
+  /** Closes a connection after its parcels in flight have arrived. */
   hangUp(from: string, link: LinkId): void {
     for (const connection of this.#connections) {
       const own = connection.channels.find((each) => each.to === from && each.link === link);

@@ -9,7 +9,7 @@ import { Disk } from './disk.js';
 import { EpochAudit } from './epoch-audit.js';
 import { Stock } from './stock.js';
 
-/** A state to start from, with how much of the journal it stands for. */
+/** A snapshot, and how much of the journal it covers. */
 export interface Saved {
   readonly items: number;
   readonly transitions: number;
@@ -17,16 +17,16 @@ export interface Saved {
   readonly service: Stock;
 }
 
-/** A data directory: a beginning, what the journal was given since, and perhaps a snapshot in between. */
+/** A data directory: the first snapshot, the journal since then, and perhaps a later snapshot. */
 export interface Directory {
   readonly member: MemberId;
   readonly joins: 'add' | 'replace' | null;
   readonly beginning: Saved;
   readonly disk: Disk;
   saved: Saved | null;
-  /** Starts of a process on it. */
+  /** The number of starts on this directory. */
   boots: number;
-  /** A part of what was on it is gone. */
+  /** Damage has removed a part of the journal. */
   readonly hasForgotten: boolean;
   readonly epochs: EpochAudit;
 }
@@ -46,7 +46,7 @@ export function newDirectory(
   };
 }
 
-/** A copy as `cp -r` makes one, of what was written by then; or what damage leaves: the first `items`. */
+/** Copies the synced part of a directory. With `items`, simulates damage after that many items. */
 export function copyOf(name: Name, directory: Directory, items?: number): Directory {
   const { saved, member } = directory;
   const disk = directory.disk.copy(items);
@@ -59,24 +59,24 @@ export function copyOf(name: Name, directory: Directory, items?: number): Direct
 }
 
 export class Node {
-  /** Where its process runs: a copy of a directory has another place than the original, and the same name. */
+  /** The machine of the process. A clone has its own place, but the name of its original. */
   readonly place: string;
   readonly name: Name;
   directory: Directory | null = null;
   /** Null while the process is down. */
   core: Core | null = null;
   service = new Stock();
-  /** Counts starts and ends: what an earlier life had under way is over. */
+  /** Counts starts and ends, so that the timers of an earlier life do nothing. */
   life = 0;
   isWriting = false;
   isSaving = false;
   wakeAtMs = Number.POSITIVE_INFINITY;
-  /** It stands still until then: what happens meanwhile is processed afterwards, in order. */
+  /** Events during a pause are processed afterwards, in order. */
   pausedUntilMs = 0;
   deferred: ((core: Core) => void)[] = [];
-  /** Updates of its earlier identity, to be given back once it is a member. */
+  /** Updates of the previous identity, to resubmit after the join. */
   takenOver: readonly LogRecord[] = [];
-  /** Set when it begins anew: how it wants to join. */
+  /** How the process wants to join, while it waits for a snapshot. */
   wants: 'add' | 'replace' | null = null;
   /** Why its last process ended by itself. */
   ended: string | null = null;
@@ -91,7 +91,7 @@ export class Node {
     return this.core?.state ?? null;
   }
 
-  /** Another life begins, with nothing under way. */
+  /** Resets the state of the process for a new start. */
   renew(): void {
     this.life++;
     this.ended = null;

@@ -1,4 +1,4 @@
-/** What front ends ask cores for, and a wall clock that starts somewhere. */
+/** Builds the requests that front ends send to cores. */
 
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
@@ -20,7 +20,7 @@ export interface RequestInit {
   readonly stampMs?: number;
   readonly digest?: string;
   readonly timeoutMs?: number;
-  /** Who else is asked for it. */
+  /** All replicas that receive this update. */
   readonly holders?: readonly Name[];
 }
 
@@ -57,13 +57,13 @@ export function requestOf(init: RequestInit, requestId: number, wallMs: number):
   return { request, body: { ...body, digest: init.digest ?? body.digest }, ordering };
 }
 
-/** Its digest says what it does and with how much. */
+/** The digest shows the operation and the amount. */
 export function bodyOf({ session, n, stamp, operation, args, user }: Update | Forward): UpdateBody {
   const digest = `${operation}-${String(args['amount'])}`;
   return { session, n, digest, stamp, operation, args, user };
 }
 
-/** A causal query that depends on nothing, but for `fields`. */
+/** Builds a causal query, by default without dependencies. */
 export const queryOf = (fields: Partial<Query> = {}): Query => ({
   kind: 'query',
   requestId: 0,

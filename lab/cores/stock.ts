@@ -1,6 +1,6 @@
 /**
- * The service of clusters of cores: so many pieces of one thing. Forced updates `put` and `take` some, and each
- * is told what is left; causal ones are remembered. Nothing is executed twice, or it says so.
+ * The service of clusters of cores: the stock of one item. The forced updates `put` and `take` return the new stock, and
+ * causal updates are only recorded. A second execution of an update is a violation.
  */
 
 import { keyOf, numberOf, type UpdateBody } from '../../src/log/record.js';
@@ -9,10 +9,10 @@ import type { Outcome } from '../../src/wire/messages.js';
 import type { CoreService } from './core.js';
 
 export class Stock implements CoreService {
-  /** Forced updates in their order, and causal ones; by `session:n`. */
+  /** The ids (`session:n`) of the forced updates in order, and of the causal updates. */
   readonly done: string[] = [];
   readonly applied = new Set<string>();
-  /** The same with their digests: of a client that lied both bodies are executed. */
+  /** The ids with their digests, because two bodies under one id both execute. */
   readonly #keys = new Set<string>();
   stock = 10;
 

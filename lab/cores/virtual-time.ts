@@ -1,4 +1,4 @@
-/** Time that goes by when it is told to: what is due at the same millisecond runs in the order it was set. */
+/** Virtual time. Timers that are due in the same millisecond run in the order of their creation. */
 
 interface Due {
   readonly atMs: number;
@@ -11,7 +11,7 @@ export class VirtualTime {
 
   at(atMs: number, run: () => void): void {
     const due = { atMs: Math.max(atMs, this.nowMs), run };
-    // Almost everything is due soon: the place is near the end of the list, which is sorted backwards.
+    // The list is sorted backwards, so that the next timer is cheap to remove.
     let low = 0;
     let high = this.#due.length;
     while (low < high) {
@@ -26,7 +26,7 @@ export class VirtualTime {
     this.at(this.nowMs + ms, run);
   }
 
-  /** Runs what is due by then. */
+  /** Runs the timers that are due by `endMs`. */
   runTo(endMs: number): void {
     for (;;) {
       const next = this.#due.at(-1);

@@ -1,7 +1,7 @@
 /**
- * A front end core under test: one call an event, the effects of each call. Replica 2 is `rm-2`, on
- * link 12 while it is up; clients have links 1 to 9. Replicas that are up send heartbeats while time
- * goes by, unless they are hushed, and the core is woken only when it asked for it, as by its driver.
+ * One front end core under test, by default in a formed cluster. Each call sends an event and returns the effects.
+ * Replica 2 is `rm-2`, first on link 12, and clients have links 1 to 9. During `wait`, connected replicas send
+ * heartbeats, and the core gets only the ticks that it has asked for.
  */
 
 import { expect } from 'chai';
@@ -90,7 +90,7 @@ export const clientQuery = (fields: Partial<ClientQuery> = {}): ClientQuery => (
   ...fields,
 });
 
-/** What went to replicas of one kind of message: their numbers and the messages, in order. */
+/** Lists the messages of one kind, with the numbers of their replicas. */
 export function sends<Kind extends FrontendToReplica['kind']>(
   effects: readonly FrontendEffect[],
   kind: Kind,
@@ -108,7 +108,7 @@ export const asked = (
   kind: FrontendToReplica['kind'],
 ): number[] => sends(effects, kind).map(({ to }) => to);
 
-/** Request ids told as cancelled, as `replica:id`. */
+/** Lists the cancelled requests as `replica:id`. */
 export const cancelled = (effects: readonly FrontendEffect[]): string[] =>
   sends(effects, 'cancel').flatMap(({ to, message }: { to: number; message: Cancel }) =>
     message.requestIds.map((id) => `${to}:${id}`),
@@ -129,16 +129,16 @@ export function reply<Kind extends Reply['kind']>(
 export class TestFrontend {
   readonly state: FrontendState;
   nowMs = 1000;
-  /** The label of all that replicas say, unless it is given. */
+  /** The default epoch of the replicas' messages. */
   epoch = 1;
   /** Replicas that are connected but send nothing. */
   readonly hushed = new Set<number>();
-  /** What is added to the time here to get the clocks that replicas tell; the others do not know theirs. */
+  /** The offsets of the replicas' wall clocks. Other replicas report no clock. */
   readonly clocks = new Map<number, number>();
   readonly #links = new Map<number, number>();
   readonly #lastRequest = new Map<number, number>();
   readonly #status = new Map<number, StatusValue>();
-  /** The primary that each replica says it hears. */
+  /** The primary that each replica reports. */
   readonly #primaryAsHeard = new Map<number, NonNullable<ForcedStanding['primary']>>();
   #wakeAtMs = Number.POSITIVE_INFINITY;
 
@@ -184,7 +184,7 @@ export class TestFrontend {
     });
   }
 
-  /** A replica tells that these are the members, all on the disk `d1` unless `disks` says otherwise. */
+  /** Delivers a configuration. Members are on disk `d1` unless `disks` names another. */
   configured(
     epoch: number,
     numbers: readonly number[],
@@ -219,7 +219,7 @@ export class TestFrontend {
     return this.#heartbeat(number);
   }
 
-  /** Replica `number` says that it hears `primary`, of view `n`. */
+  /** Replica `number` reports `primary` as the primary of view `n`. */
   hears(number: number, primary: number | null, n = 1): FrontendEffect[] {
     if (primary === null) this.#primaryAsHeard.delete(number);
     else {
@@ -253,7 +253,7 @@ export class TestFrontend {
     });
   }
 
-  /** It has executed the forced update that it was last sent. */
+  /** A replica returns the result of the last forced update that it received. */
   executed(number: number, fields: Partial<ForcedAnswered> = {}): FrontendEffect[] {
     return this.message(number, {
       kind: 'forced-answered',
@@ -266,7 +266,7 @@ export class TestFrontend {
     });
   }
 
-  /** It says that it holds all it has executed, and is counted. */
+  /** A replica answers a query, by default in sync and with all its records durable. */
   answers(number: number, fields: Partial<Answer> = {}): FrontendEffect[] {
     const valueTimestamp = fields.valueTimestamp ?? VectorTimestamp.zero;
     return this.message(number, {
@@ -305,7 +305,7 @@ export class TestFrontend {
     return this.step({ kind: 'flush' });
   }
 
-  /** Time goes by in steps of 10 ms; each connected replica sends a heartbeat each 100 ms. */
+  /** Advances the time in steps of 10 ms, with heartbeats every 100 ms. */
   wait(ms: number): FrontendEffect[] {
     const effects: FrontendEffect[] = [];
     const endMs = this.nowMs + ms;

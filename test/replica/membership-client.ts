@@ -1,6 +1,6 @@
 /**
- * A session in a cluster whose members change: one update after the other, each at two replicas, with
- * retries elsewhere; and fresh reads as a front end makes them, checked against all that was acknowledged.
+ * A session in a cluster whose members change. It sends each update to two replicas, and retries elsewhere. `readFresh`
+ * checks that every quorum read covers all acknowledged updates.
  */
 
 import { assert } from '../../src/base/assert.js';
@@ -10,7 +10,7 @@ import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { FoundedCluster } from '../../lab/cores/founded-cluster.js';
 
 const RETRY_MS = 400;
-/** Given up: it may execute or not. */
+/** After this time the session gives an update up, and its outcome is unknown. */
 const PATIENCE_MS = 4000;
 
 interface Current {
@@ -31,14 +31,11 @@ export class MembershipClient {
   answered = 0;
   isStopped = false;
   #current: Current | null = null;
-  /** Share of forced updates, of ten. */
-  readonly #forced: number;
 
-  constructor(cluster: FoundedCluster, session: string, forced = 3) {
+  constructor(cluster: FoundedCluster, session: string) {
     this.session = session;
     this.#cluster = cluster;
     this.#random = cluster.random.child(session);
-    this.#forced = forced;
     this.#act();
   }
 
@@ -67,7 +64,7 @@ export class MembershipClient {
 
   #next(): Current {
     const random = this.#random;
-    const isForced = random.below(10) < this.#forced;
+    const isForced = random.below(10) < 3;
     const { nowMs } = this.#cluster.time;
     this.#current = {
       n: ++this.n,
@@ -93,7 +90,7 @@ export class MembershipClient {
   }
 }
 
-/** Asks all that run what they hold; answers whether a fresh read could be made of it. */
+/** Queries all running replicas. `onDone` receives whether their answers allowed a fresh read. */
 export function readFresh(cluster: FoundedCluster, onDone: (done: boolean) => void): void {
   const { audit, time } = cluster;
   const acknowledged = [...audit.book.durable.keys()];
@@ -109,7 +106,7 @@ export function readFresh(cluster: FoundedCluster, onDone: (done: boolean) => vo
       }
       const cut = epoch === 1 ? VectorTimestamp.zero : (audit.book.cuts.get(epoch) ?? null);
       if (cut === null || held.size < collectionIn(configuration)) continue;
-      // Any R of them must do; these are the ones that hold least.
+      // Any R members must suffice.
       for (const left of subsets([...held.keys()], collectionIn(configuration))) {
         const target = left.reduce((sum, id) => sum.merge(held.get(id) ?? sum), cut);
         for (const id of acknowledged) {

@@ -1,7 +1,6 @@
 /**
- * A replica core under test: one call an event, and the effects of each call. The disk is written when the test
- * says so; what must hold at all times is looked at after every call (lab/cores). Links 1 to 9 are front
- * ends, 12 is rm-2, 13 rm-3 and so on.
+ * One replica core under test, by default a member of a formed cluster. Each call sends an event, checks the invariants,
+ * and returns the effects. The disk syncs only in `durable`. Links 1 to 9 are front ends, 12 is rm-2, and so on.
  */
 
 import { expect } from 'chai';
@@ -48,7 +47,7 @@ export const WALL_MS = 1_700_000_000_000;
 
 const SESSION = 'session-1' as SessionId;
 
-/** The member id and the origin that a name has here until it loses its disk or starts again. */
+/** The member id and origin of a name, by default on its first disk and at its first start. */
 export const memberOf = (name: string, disk = 'd1'): MemberId => `${name}.${disk}` as MemberId;
 export const origin = (name: string, start = 's1', disk = 'd1'): Origin =>
   (name.startsWith('!') ? name : `${name}.${disk}~${start}`) as Origin;
@@ -136,7 +135,7 @@ export const NOTHING_RECOVERED: Recovered = {
   hasForgotten: false,
 };
 
-/** What a peer says of its forced log where nobody speaks of that. */
+/** The standing of a peer with an empty forced log. */
 const NO_STANDING: ForcedStanding = {
   view: ZERO_BALLOT,
   lnv: ZERO_BALLOT,
@@ -155,7 +154,7 @@ interface TestReplicaInit {
   /** The cluster version, for tests of upgrades. @default the newest */
   readonly version?: number;
   readonly name?: string;
-  /** Which start of the process this is. */
+  /** The number of this start. @default 1 */
   readonly start?: number;
   readonly tuning?: Partial<ReplicaTuning>;
   readonly recovered?: Partial<Omit<Recovered, 'snapshot'> & { snapshot: Partial<SnapshotState> }>;
@@ -173,9 +172,8 @@ interface PeerInit {
 export class TestReplica {
   readonly #core: Core;
   readonly #disk: Disk;
-  /** What the steps since the last call wanted done. */
+  /** The effects since the last call. */
   #effects: ReplicaEffect[] = [];
-  /** What the start wanted done. */
   readonly startEffects: readonly ReplicaEffect[];
   nowMs = 1000;
 
@@ -251,7 +249,7 @@ export class TestReplica {
     ];
   }
 
-  /** Connections to all other members, which hold nothing yet. */
+  /** Connects all other members, which hold nothing yet, and syncs the notes of their starts. */
   peers(): this {
     for (const name of this.state.peers.keys()) this.peer(Number(name.slice(3)));
     this.durable();
@@ -278,7 +276,7 @@ export class TestReplica {
     return this.message(link, queryOf(fields));
   }
 
-  /** Gossip from a peer; it says that it holds what it sends, unless told otherwise. */
+  /** Delivers gossip. By default the peer reports exactly these records as held. */
   gossip(
     number: number,
     records: readonly TravellingRecord[],
@@ -309,7 +307,7 @@ export class TestReplica {
     });
   }
 
-  /** A word of life that says what a peer holds. */
+  /** Delivers a heartbeat. */
   hears(
     number: number,
     replicaTimestamp: VectorTimestamp,
@@ -328,7 +326,7 @@ export class TestReplica {
     });
   }
 
-  /** The disk has written the log up to a length; all that there is unless told otherwise. */
+  /** Syncs the log up to `length`, by default all of it. */
   durable(length?: number): ReplicaEffect[] {
     const { unsynced, length: before } = this.#disk;
     const records = [...unsynced.keys()].filter((index) => unsynced[index]?.kind === 'record');
@@ -341,7 +339,7 @@ export class TestReplica {
     return this.step({ kind: 'status', value, source: 'hand' });
   }
 
-  /** Time goes by in steps of at most 10 ms, with a tick at each. */
+  /** Advances the time, with a tick every 10 ms. */
   wait(ms: number): ReplicaEffect[] {
     const effects: ReplicaEffect[] = [];
     const endMs = this.nowMs + ms;
@@ -352,7 +350,7 @@ export class TestReplica {
     return effects;
   }
 
-  /** Whole records in the log, as a disk would give them back. */
+  /** The records of the log, with their bodies. */
   get records(): TravellingRecord[] {
     return Array.from({ length: this.state.log.length }, (_, position) =>
       this.state.log.at(position),
