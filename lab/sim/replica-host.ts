@@ -10,6 +10,7 @@ import { type MemberId, memberIdOf, type Name } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import { startBoth, type Stoppable, type WrapTransport } from '../../src/launch/both-servers.js';
 import type { FrontendDriver } from '../../src/server/frontend/driver.js';
+import { CLUSTER_VERSIONS } from '../../src/log/membership.js';
 import type { ReplicaDriver } from '../../src/server/replica/driver.js';
 import {
   type LifeComponents,
@@ -62,9 +63,6 @@ export interface DiskSpeed {
 
 const NORMAL_SPEED: DiskSpeed = { leastMs: 1, spreadMs: 4 };
 
-/** Cluster versions that it can run. */
-const VERSIONS = [1, 3] as const;
-
 interface Process {
   readonly scheduler: Scheduler;
   /** Null until the start has ended. */
@@ -86,7 +84,7 @@ export class ReplicaHost extends Host {
   /** While set, every write fails with it. */
   writeFault: string | null = null;
   /** Cluster versions that its program can run: those of the next start. */
-  versions: readonly [number, number] = VERSIONS;
+  versions: readonly [number, number] = CLUSTER_VERSIONS;
   /** Its next start is by the command of a founder, which names other addresses or does not. */
   foundsNext: 'told' | 'untold' | null = null;
   readonly #init: ReplicaHostInit;

@@ -67,7 +67,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
     rule: 'B8',
     about: 'a vote is told before the promise is durable',
     wrappers: [wrap<typeof election>('src/replica/order/election.ts', { keepPromise: beforeSync })],
-    test: { file: 'test/world/forced-elections.test.ts', title: 'after a vote was told' },
+    test: { file: 'test/world/forced-elections.test.ts', title: 'right after its vote' },
   },
   // 3
   {
@@ -242,7 +242,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/world/forced-elections.test.ts',
-      title: 'its log is longer, and worth less',
+      title: 'a longer log of an older view',
     },
   },
   {
@@ -288,7 +288,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/forced-elections.test.ts', title: 'one of which loses its disk' },
+    test: { file: 'test/world/forced-elections.test.ts', title: 'has a damaged journal' },
   },
   // 15
   {
@@ -320,7 +320,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/forced-partitions.test.ts', title: 'a primary that hears nobody' },
+    test: { file: 'test/world/forced-partitions.test.ts', title: 'a primary that cannot receive' },
   },
   // 20
   {
@@ -350,6 +350,6 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         return step(state, { ...event, message: { ...event.message, isBehind: false } });
       }),
     ],
-    test: { file: 'test/world/forced-partitions.test.ts', title: 'a star whose centre was away' },
+    test: { file: 'test/world/forced-partitions.test.ts', title: 'a star whose centre has missed' },
   },
 ];

@@ -102,7 +102,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/forced-answers.test.ts', title: 'a refusal is the one result' },
+    test: { file: 'test/world/forced-answers.test.ts', title: 'stays refused' },
   },
   // 8
   {

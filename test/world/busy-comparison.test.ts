@@ -76,19 +76,10 @@ describe('members under steady load', function () {
   }
 
   async function start(open: () => Promise<StateDatabase>, distanceMs = 0): Promise<void> {
-    const network = { minDelayMs: 2, maxDelayMs: 12 };
-    world = new World(
-      {
-        seed: 1,
-        service: TILL,
-        members: 'founded',
-        replicas: 3,
-        frontends: 3,
-        network,
-        trace: false,
-      },
-      open,
-    );
+    // On a slow network, few updates suffice to keep one in flight at all times.
+    const network = { minDelayMs: 10, maxDelayMs: 40 };
+    const size = { replicas: 3, frontends: 3 };
+    world = new World({ seed: 1, service: TILL, ...size, network, trace: false }, open);
     world.network.distanceMs = (from, to) =>
       (from === 'rm-3') === (to === 'rm-3') ? 0 : distanceMs;
     await world.start();
@@ -100,10 +91,12 @@ describe('members under steady load', function () {
   }
 
   async function expectCompared(seconds: number): Promise<void> {
+    const { cuts } = world;
     for (let second = 0; second < seconds; second++) {
       await world.run(1000);
       for (const { uncomparedMs } of comparisons()) expect(uncomparedMs).to.be.below(3000);
     }
+    expect(world.cuts, 'comparisons at a cut').to.be.above(cuts);
     expect(said('DIVERGED')).to.deep.equal([]);
   }
 

@@ -6,7 +6,7 @@ import { defineService, refuse } from '../../src/index.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
 import type { ClientUpdate, Message } from '../../src/wire/messages.js';
 import { clientUpdate } from '../frontend/support.js';
-import { World } from './world.js';
+import { startWorld, type World } from './world.js';
 
 const LIST = 'SELECT title FROM tasks ORDER BY title';
 
@@ -44,15 +44,7 @@ describe('the check of an update', () => {
 
   beforeEach(async () => {
     // Without gossip one replica does not know the numbers that the other two have executed.
-    world = new World({
-      members: 'fixed',
-      seed: 1,
-      service: board,
-      replicas: 3,
-      frontends: 1,
-      tuning: { gossip: 'off' },
-    });
-    await world.start();
+    world = await startWorld({ service: board, frontends: 1, tuning: { gossip: 'off' } });
     const address = world.frontends[0]?.address ?? '';
     const connection = await world.until(world.network.transport('raw').dial(address));
     const exchange = (message: Message, ...kinds: string[]) =>

@@ -1,8 +1,4 @@
-/**
- * What directed scenes share: clients at work whose requests are all written down, links that are cut
- * between machines, and what must hold at the end: everything comes to rest within a stated time, and
- * the checkers find that every promise was kept.
- */
+/** Shared by directed tests: clients that make load and record a history, cut links, and the final checks. */
 
 import { expect } from 'chai';
 import { type Random, SeededRandom } from '../../src/base/random.js';
@@ -15,7 +11,7 @@ import { WORKLOADS } from '../../lab/sim/workloads/all.js';
 import type { Play, Player } from '../../lab/sim/workloads/workload.js';
 import type { World } from './world.js';
 
-/** Nothing gets from the first machine to the second. */
+/** One direction between two machines. */
 export type Link = readonly [from: string, to: string];
 
 /** The links between two groups of machines, both ways. */
@@ -27,7 +23,7 @@ export const between = (ones: readonly string[], others: readonly string[]): Lin
     ]),
   );
 
-/** Cuts links; connections over them break after so long, or (null) never. */
+/** Cuts links. Their connections break after `breakAfterMs`, or never if it is null. */
 export function cut(world: World, links: readonly Link[], breakAfterMs: number | null): void {
   for (const [from, to] of links) world.network.cut(from, to, { breakAfterMs });
 }
@@ -36,29 +32,29 @@ export function mend(world: World, links: readonly Link[]): void {
   for (const [from, to] of links) world.network.mend(from, to);
 }
 
-/** All replicas come to rest in equal states within so much virtual time. */
-export async function expectRest(world: World, withinMs: number, what: string): Promise<void> {
+/** Expects all replicas to become idle, with equal states. */
+export async function expectRest(world: World, withinMs: number): Promise<void> {
   const { trouble, tookMs } = await world.until(
     converge(world, world.replicas, { isWhole: false }),
   );
-  expect(trouble, what).to.equal(null);
-  expect(tookMs, `${what}: virtual ms until all was quiet`).to.be.at.most(withinMs);
-  expect(new Set(Object.values(world.stateHashes())), what).to.have.property('size', 1);
+  expect(trouble).to.equal(null);
+  expect(tookMs, 'virtual ms until all replicas were idle').to.be.at.most(withinMs);
+  expect(new Set(Object.values(world.stateHashes()))).to.have.property('size', 1);
 }
 
-/** A request that must have ended well: its outcome, or the test fails with what was said. */
+/** Expects an outcome of this kind, and returns it. */
 export function ended<Kind extends HistoryOutcome['kind']>(
   outcome: HistoryOutcome,
   kind: Kind,
 ): Extract<HistoryOutcome, { kind: Kind }> {
-  expect(outcome).to.have.property('kind', kind);
+  expect(outcome, JSON.stringify(outcome)).to.have.property('kind', kind);
   return outcome as Extract<HistoryOutcome, { kind: Kind }>;
 }
 
-/** Between two requests a client of the crowd thinks for less than this, ms. */
+/** The longest pause between a worker's requests. */
 const THINK_MS = 60;
 
-/** Requests of the crowd give up after half of this to all of it, ms. */
+/** The longest timeout of a worker's request. */
 const TIMEOUT_MS = 2000;
 
 export interface Caller extends RecordingClient {
@@ -78,40 +74,40 @@ export class Crowd {
   readonly #plays: readonly Play[];
   readonly #workers: Worker[] = [];
 
-  /** A careful one asks for two copies of most updates: others may be taken back where disks are lost. */
-  constructor(world: World, seed: number, { isCareful = false } = {}) {
+  /** A careful crowd requires two copies of most updates, so that a lost disk loses none of those. */
+  constructor(world: World, seed: number, { isCareful = false, workers = 0 } = {}) {
     this.#world = world;
     this.isCareful = isCareful;
     this.#random = new SeededRandom(seed).child('crowd');
     this.recorder = new HistoryRecorder('kv', () => world.scheduler.monotonicMs());
     this.recorder.clockSkewMs = () => world.clockSkewMs;
-    // Scenes of the causal part: a primary that stands still would hold others up. Forced updates have
-    // scenes of their own.
+    // A paused primary would delay forced updates, so `ForcedScene` tests those.
     const causal = WORKLOADS.filter(({ service, isForced }) => service === 'kv' && !isForced);
     this.#plays = causal.map((workload) => workload.begin(this.#random));
+    for (let number = 1; number <= workers; number++) this.add();
   }
 
-  /** A client of the test's own, of these front ends, whose requests are written down as well. */
+  /** Creates a client for the test's own requests, which the history records too. */
   newCaller(frontends: readonly string[] = []): Caller {
     const host = this.#world.newClient(frontends);
     return { ...this.recorder.recording(host.client, host.name), host };
   }
 
-  /** The same, once it has found a front end. */
+  /** Like `newCaller`, but waits until the client is connected. */
   async caller(frontends: readonly string[] = []): Promise<Caller> {
     const caller = this.newCaller(frontends);
     await this.#world.until(caller.host.client.ready());
     return caller;
   }
 
-  /** One more client of these front ends (all when none is named) that will work. */
+  /** Adds a worker that starts at these front ends, or at any. */
   add(frontends: readonly string[] = []): ClientHost {
     const worker = this.#newWorker(frontends);
     this.#workers.push(worker);
     return worker.host;
   }
 
-  /** All work for so long, changing front ends now and then; whoever waits lets time pass. */
+  /** Runs all workers, which sometimes change front ends. The caller lets virtual time pass. */
   async work(forMs: number): Promise<void> {
     const world = this.#world;
     const endMs = world.scheduler.monotonicMs() + forMs;
@@ -126,37 +122,30 @@ export class Crowd {
     await Promise.all(this.#workers.map(work));
   }
 
-  /** Requests that were sent from one instant on. */
+  /** Returns the requests sent since `fromMs`. */
   operations(fromMs: number): readonly HistoryOperation[] {
     return this.recorder.operations.filter(({ calledMs }) => calledMs >= fromMs);
   }
 
-  /**
-   * Reads all that was written, once everything is quiet, and has the history checked. A crowd that had
-   * fewer updates acknowledged than `leastAcknowledged` proves nothing.
-   */
-  async expectPromisesKept(
-    what: string,
-    leastAcknowledged: number,
-    { leastCopies = 1 } = {},
-  ): Promise<void> {
+  /** Reads all keys and checks the history. With fewer updates than `leastAcknowledged`, the run proves nothing. */
+  async expectPromisesKept(leastAcknowledged: number, { leastCopies = 1 } = {}): Promise<void> {
     this.recorder.markFinal();
     const before = this.recorder.operations.length;
     const { host, player } = this.#newWorker([]);
     await this.#world.until(host.client.ready());
     for (const { readAll } of this.#plays) await this.#world.until(readAll(player));
     for (const { outcome } of this.recorder.operations.slice(before)) {
-      expect(ended(outcome, 'answered').guarantee, what).to.equal('fresh');
+      expect(ended(outcome, 'answered').guarantee).to.equal('fresh');
     }
     const history = this.recorder.history({
       leastCopies,
       takesBack: leastCopies > 1,
       finalHashes: this.#world.stateHashes(),
     });
-    expect(checkHistory(history).violations, what).to.deep.equal([]);
-    expect(this.#world.brokenRules(), what).to.deep.equal([]);
-    expect(this.#world.halted, what).to.deep.equal([]);
-    expect(this.recorder.progress.acknowledged, what).to.be.at.least(leastAcknowledged);
+    expect(checkHistory(history).violations).to.deep.equal([]);
+    expect(this.#world.brokenRules()).to.deep.equal([]);
+    expect(this.#world.halted).to.deep.equal([]);
+    expect(this.recorder.progress.acknowledged).to.be.at.least(leastAcknowledged);
   }
 
   #newWorker(frontends: readonly string[]): Worker {

@@ -22,7 +22,7 @@ let acknowledged: number;
 
 async function cutOff(site: readonly string[], replicas: number): Promise<void> {
   world = new World({
-    ...{ seed: 1, service: kv, members: 'founded', replicas, frontends: 2, trace: false },
+    ...{ seed: 1, service: kv, replicas, frontends: 2, trace: false },
     ...{ tuning: { logLimit: LOG_LIMIT, recoversPair: true }, snapshotEvery: 10 },
   });
   await world.start();
@@ -85,7 +85,7 @@ async function restart(...names: readonly string[]): Promise<void> {
 async function expectMerged(): Promise<void> {
   world.network.mendAll();
   await world.run(15_000);
-  await expectRest(world, 20_000, 'after the cut');
+  await expectRest(world, 20_000);
   expect(await read(remote, 'count', 'visits')).to.equal(acknowledged);
   expect(await read(local, 'count', 'visits')).to.equal(acknowledged);
   expect([...world.brokenRules(), ...world.halted]).to.deep.equal([]);

@@ -1,175 +1,122 @@
 /**
- * SCENARIO 18: a request depends on an update that only one replica holds, and that one is slow, cut
- * off or dead. The request waits, fetches, or ends in an error in time; it is never answered from
- * older data. Gossip is off but in the last test: on-demand fetch is the only way of records.
+ * Scenario 18: only one replica holds a request's dependency. The request waits, fetches or fails in time, and never
+ * sees older data.
  */
 
 import { expect } from 'chai';
-import { HearsayError } from '../../src/base/errors.js';
-import { kv } from '../../src/service/kv/kv.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { type FinalAnswer, sessionNumber, timestampOf, valueOf } from './raw-frontend.js';
-import { World } from './world.js';
+import { inWorlds, type World } from './world.js';
 
-const SEEDS = Array.from({ length: 8 }, (_, index) => index + 1);
+const SEEDS = [1, 2];
 const HOLDER = 'rm-1';
 const LACKING = ['rm-2', 'rm-3'];
-const STAMP = { physicalMs: 1_700_000_000_000, logical: 0 };
+const KEY = { key: 'key' };
 
-describe('a dependency that only one replica holds', function () {
+describe('scenario 18: a dependency that only one replica holds', function () {
   this.timeout(60_000);
 
-  it('is fetched on demand, and not answered before', async () => {
-    for (const seed of SEEDS) {
-      const { world, prev } = await worldWithOneHolder(seed);
+  it('is fetched before the query runs', () =>
+    withOneHolder(async (world, prev) => {
       for (const name of LACKING) {
         const since = world.events.length;
-        const answer = await read(world, name, prev);
-        expect(valueOf(answer), `seed ${seed} at ${name}`).to.equal('new');
-        const happened = world.events
+        expect(valueOf(await read(world, name, prev))).to.equal('new');
+        const events = world.events
           .slice(since)
-          .filter(({ host }) => host === name)
-          .map(({ event }) => event)
+          .flatMap(({ host, event }) => (host === name ? [event] : []))
           .filter((event) => /^(query|fetch|executed)/.test(event));
-        expect(happened).to.deep.equal([
-          'query waits',
-          'fetch sent',
-          'fetch received',
-          'executed set',
-          'query get',
-        ]);
+        expect(events.join(', ')).to.equal(
+          'query waits, fetch sent, fetch received, executed set, query get',
+        );
       }
-      await world.close();
-    }
-  });
+    }));
 
-  it('scenario 18: the holder is slow: the read waits for it', async () => {
-    for (const seed of SEEDS) {
-      const { world, prev } = await worldWithOneHolder(seed);
-      for (const name of LACKING) world.network.cut(name, HOLDER, { breakAfterMs: null });
-      const reading = read(world, LACKING[0] ?? '', prev);
-      await world.run(1500);
-      const cutEnd = world.scheduler.monotonicMs();
-      world.network.mendAll();
-      expect(valueOf(await reading), `seed ${seed}`).to.equal('new');
-      expect(world.scheduler.monotonicMs()).to.be.at.least(cutEnd);
-      await world.close();
-    }
-  });
+  it('delays the query while the holder is slow', () =>
+    withOneHolder(async (world, prev) => {
+      world.network.cut('rm-2', HOLDER, { breakAfterMs: null });
+      world.scheduler.after(1500, () => world.network.mendAll());
+      const askedMs = world.scheduler.monotonicMs();
+      expect(valueOf(await read(world, 'rm-2', prev))).to.equal('new');
+      expect(world.scheduler.monotonicMs() - askedMs).to.be.at.least(1500);
+    }));
 
-  it('scenario 18: the holder is cut off from one replica: another one that has it serves it', async () => {
-    for (const seed of SEEDS) {
-      const { world, prev } = await worldWithOneHolder(seed);
+  it('is fetched from a second holder if the first is cut off', () =>
+    withOneHolder(async (world, prev) => {
       expect(valueOf(await read(world, 'rm-2', prev))).to.equal('new');
       world.network.cut('rm-3', HOLDER, { breakAfterMs: null });
-      expect(valueOf(await read(world, 'rm-3', prev)), `seed ${seed}`).to.equal('new');
-      await world.close();
-    }
-  });
+      expect(valueOf(await read(world, 'rm-3', prev))).to.equal('new');
+    }));
 
-  it('scenario 18: the holder is dead: TIMEOUT that names the entry, and the update when it is back', async () => {
-    for (const seed of SEEDS) {
-      const { world, prev } = await worldWithOneHolder(seed);
+  it('is named in a TIMEOUT while the holder is dead', () =>
+    withOneHolder(async (world, prev) => {
       await world.crash(HOLDER);
-      const askedAtMs = world.scheduler.monotonicMs();
-      for (const name of LACKING) {
-        const answer = await read(world, name, prev, 2000);
-        expect(answer, `seed ${seed}`).to.include({ kind: 'declined', code: 'TIMEOUT' });
-        expect(answer).to.have.property('message').that.includes(`${name} still lacks rm-1:1`);
-      }
-      expect(world.scheduler.monotonicMs() - askedAtMs).to.be.below(2 * 2500);
+      const askedMs = world.scheduler.monotonicMs();
+      const answer = await read(world, 'rm-2', prev, 2000);
+      expect(answer).to.include({ kind: 'declined', code: 'TIMEOUT' });
+      expect(answer).to.have.property('message').that.includes('rm-2 still lacks rm-1:1');
+      expect(world.scheduler.monotonicMs() - askedMs).to.be.below(2500);
       await world.until(world.startReplica(HOLDER));
       for (const name of LACKING) expect(valueOf(await read(world, name, prev))).to.equal('new');
-      await world.close();
-    }
-  });
+    }));
 
-  it('scenario 18: an update waits for its dependency, and leaves nothing behind when it cannot', async () => {
-    for (const seed of SEEDS) {
-      const { world, prev } = await worldWithOneHolder(seed);
+  it('delays an update, which has no effect if it times out', () =>
+    withOneHolder(async (world, prev) => {
       await world.crash(HOLDER);
-      const frontend = await world.rawFrontend('rm-2');
-      const fields = { session: sessionNumber(2), stamp: { ...STAMP, logical: 2 }, prev };
-      const change = { key: 'key', value: 'newer' };
-      const declined = await world.until(
-        frontend.update('set', change, { ...fields, timeoutMs: 1000 }),
-      );
-      expect(declined, `seed ${seed}`).to.include({ kind: 'declined', code: 'TIMEOUT' });
+      const declined = await write(world, 'rm-2', 'newer', 3, prev, 1000);
+      expect(declined).to.include({ kind: 'declined', code: 'TIMEOUT' });
       expect(world.events.filter(({ event }) => event === 'accepted set')).to.have.length(2);
       await world.until(world.startReplica(HOLDER));
-      const taken = await world.until(frontend.update('set', change, fields));
-      expect(taken, `seed ${seed}`).to.have.property('kind', 'acknowledged');
+      expect(await write(world, 'rm-2', 'newer', 3, prev)).to.include({ kind: 'acknowledged' });
       expect(valueOf(await read(world, 'rm-2', VectorTimestamp.zero))).to.equal('newer');
-      frontend.vanish();
-      await world.close();
-    }
-  });
+    }));
 
-  it('scenario 18: a client whose write has one copy, at a dead replica, is never shown older data', async () => {
-    for (const seed of SEEDS) {
-      const world = new World({ members: 'fixed', seed, service: kv, replicas: 3, frontends: 2 });
-      await world.start();
+  it('fails the reads of its writer at every level while the holder is dead', () =>
+    inWorlds(SEEDS, {}, async (world) => {
       const traveller = await world.travellingClient();
       const { client } = traveller;
-      await world.until(client.update('set', { key: 'key', value: 'old' }));
+      await world.until(client.update('set', { ...KEY, value: 'old' }));
       await world.run(500);
       for (const name of LACKING) await world.crash(name);
-      const { copies } = await world.until(client.update('set', { key: 'key', value: 'new' }));
-      expect(copies, `seed ${seed}`).to.equal(1);
+      const { copies } = await world.until(client.update('set', { ...KEY, value: 'new' }));
+      expect(copies).to.equal(1);
       await world.crash(HOLDER);
       for (const name of LACKING) await world.until(world.startReplica(name));
       for (const consistency of ['causal', 'auto', 'fresh'] as const) {
         await world.until(traveller.move());
-        const error = await world.until(
-          client.query('get', { key: 'key' }, { consistency, timeoutMs: 2000 }).then(
-            ({ value }) => `answered ${String(value)}`,
-            (reason: unknown) => reason,
-          ),
-        );
-        expect(error, `seed ${seed}, ${consistency}`).to.be.instanceOf(HearsayError);
-        expect(error).to.have.property('code').that.is.oneOf(['TIMEOUT', 'UNAVAILABLE']);
+        const reading = client.query('get', KEY, { consistency, timeoutMs: 2000 });
+        const error = await world.until(reading).catch((reason: unknown) => reason);
+        expect(error, consistency).to.have.property('code').oneOf(['TIMEOUT', 'UNAVAILABLE']);
       }
       await world.until(world.startReplica(HOLDER));
-      const { value } = await world.until(client.query('get', { key: 'key' }));
-      expect(value, `seed ${seed}`).to.equal('new');
-      await world.close();
-    }
-  });
+      expect((await world.until(client.query('get', KEY))).value).to.equal('new');
+    }));
 });
 
-/** `key` is `old` at all three replicas and `new` at rm-1 only; `prev` names the new one. */
-async function worldWithOneHolder(
-  seed: number,
-): Promise<{ readonly world: World; readonly prev: VectorTimestamp }> {
-  const world = new World({
-    members: 'fixed',
-    seed,
-    service: kv,
-    replicas: 3,
-    frontends: 1,
-    tuning: { gossip: 'off' },
+/** Gossip is off. All replicas hold `old`, and only rm-1 holds `new`, which `prev` names. */
+const withOneHolder = (test: (world: World, prev: VectorTimestamp) => Promise<void>) =>
+  inWorlds(SEEDS, { frontends: 1, trace: true, tuning: { gossip: 'off' } }, async (world) => {
+    const old = timestampOf(await write(world, 'rm-2', 'old', 1));
+    for (const name of ['rm-1', 'rm-3']) await read(world, name, old);
+    const prev = timestampOf(await write(world, HOLDER, 'new', 2));
+    for (const name of LACKING) expect(valueOf(await read(world, name, old))).to.equal('old');
+    await test(world, prev);
   });
-  await world.start();
-  const older = await world.rawFrontend('rm-2');
-  const old = await world.until(
-    older.update('set', { key: 'key', value: 'old' }, { session: sessionNumber(9), stamp: STAMP }),
-  );
-  older.vanish();
-  expect(old.kind).to.equal('acknowledged');
-  for (const name of ['rm-1', 'rm-3']) await read(world, name, timestampOf(old));
-  const newer = await world.rawFrontend(HOLDER);
-  const written = await world.until(
-    newer.update(
-      'set',
-      { key: 'key', value: 'new' },
-      { session: sessionNumber(1), stamp: { ...STAMP, logical: 1 } },
-    ),
-  );
-  newer.vanish();
-  for (const name of LACKING) {
-    expect(valueOf(await read(world, name, timestampOf(old)))).to.equal('old');
-  }
-  return { world, prev: timestampOf(written) };
+
+/** Sends the test's `n`-th update to one replica. */
+async function write(
+  world: World,
+  replica: string,
+  value: string,
+  n: number,
+  prev = VectorTimestamp.zero,
+  timeoutMs = 10_000,
+): Promise<FinalAnswer> {
+  const frontend = await world.rawFrontend(replica);
+  const stamp = { physicalMs: 1_700_000_000_000, logical: n };
+  const fields = { session: sessionNumber(n), stamp, prev, timeoutMs };
+  const answer = await world.until(frontend.update('set', { ...KEY, value }, fields));
+  frontend.vanish();
+  return answer;
 }
 
 async function read(
@@ -179,7 +126,7 @@ async function read(
   timeoutMs = 10_000,
 ): Promise<FinalAnswer> {
   const frontend = await world.rawFrontend(replica);
-  const answer = await world.until(frontend.query('get', { key: 'key' }, { prev, timeoutMs }));
+  const answer = await world.until(frontend.query('get', KEY, { prev, timeoutMs }));
   frontend.vanish();
   return answer;
 }

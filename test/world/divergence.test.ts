@@ -68,7 +68,7 @@ describe('replicas with different states', () => {
 
   async function start(init: Partial<WorldInit> = {}): Promise<void> {
     hashesBegun = 0;
-    world = new World({ seed: 1, service, members: 'founded', replicas: 3, frontends: 1, ...init });
+    world = new World({ seed: 1, service, replicas: 3, frontends: 1, ...init });
     await world.start();
     client = await world.client(['fe-1'], { user: 'writer' });
     await world.run(5000);

@@ -86,7 +86,7 @@ describe('a service that fails', () => {
 
   beforeEach(async () => {
     Object.assign(faults, { query: true, apply: true });
-    world = new World({ seed: 1, service: NOTES, members: 'founded', replicas: 3, frontends: 1 });
+    world = new World({ seed: 1, service: NOTES, replicas: 3, frontends: 1 });
     await world.start();
     client = (await world.client([], { user: 'ann' })) as BackupClient;
   });
@@ -177,7 +177,7 @@ describe('a service that fails', () => {
 
   it('by a transform that peers would reject works until a second replica joins', async () => {
     await world.close();
-    world = new World({ seed: 1, service: NOTES, members: 'founded', replicas: 1, frontends: 1 });
+    world = new World({ seed: 1, service: NOTES, replicas: 1, frontends: 1 });
     await world.start();
     client = (await world.client([], { user: 'ann' })) as BackupClient;
     await world.until(client.update('addFirst', { text: 'a,b' }));

@@ -22,15 +22,15 @@ describe('a clock that is far off', function () {
   let world: World;
   afterEach(() => world.close());
 
-  async function start(replicas: number, members: 'fixed' | 'founded' = 'founded'): Promise<void> {
-    world = new World({ seed: 1, service: kv, replicas, frontends: 1, members, trace: false });
+  async function start(replicas: number): Promise<void> {
+    world = new World({ seed: 1, service: kv, replicas, frontends: 1, trace: false });
     await world.start();
     await world.run(HEARD_MS);
   }
 
   /** Starts a cluster whose first floors are a year ahead, by the clocks of these replicas. */
   async function startAhead(replicas: number, names: readonly string[]): Promise<void> {
-    world = new World({ seed: 1, service: kv, replicas, frontends: 1, members: 'founded' });
+    world = new World({ seed: 1, service: kv, replicas, frontends: 1 });
     for (const name of names) world.replica(name).stepClock(YEAR_MS);
     await world.start();
     await world.run(HEARD_MS);
@@ -58,7 +58,7 @@ describe('a clock that is far off', function () {
   }
 
   async function expectUnharmed(): Promise<void> {
-    await expectRest(world, 10_000, 'after the clocks are right');
+    await expectRest(world, 10_000);
     expect(await write('set')).to.equal(Math.min(2, world.replicas.length));
     await write('put');
     expect(await status()).not.to.match(/clock/);
@@ -101,7 +101,7 @@ describe('a clock that is far off', function () {
   }
 
   it('ahead everywhere for minutes: an update of before is still accepted afterwards', async () => {
-    await start(3, 'fixed');
+    await start(3);
     const all = [...world.replicas, ...world.frontends];
     await write('set');
     await step(all, YEAR_MS);

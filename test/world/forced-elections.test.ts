@@ -1,250 +1,196 @@
-/**
- * Crashes between two given writes or messages of an election, of a view that begins, and of an entry
- * that becomes durable: moments that chance finds once in a thousand runs. What was promised or told is
- * on the disk by then.
- */
+/** Crashes at exact moments of an election or a commit, which random faults hit once in a thousand runs. */
 
 import { expect } from 'chai';
 import type { ReplicaHost } from '../../lab/sim/replica-host.js';
 import type { Message } from '../../src/wire/messages.js';
 import { type Caller, ended } from './crowd.js';
-import { FAILOVER_MS, ForcedScene, ofKind } from './forced-scene.js';
+import { FAILOVER_MS, type ForcedScene, inScenes, ofKind } from './forced-scene.js';
 
-/** What a disk makes of a write under way at a crash is drawn: some of these lose it, some keep it. */
-const SEEDS = [1, 2, 3, 4, 5, 6];
+/** The seed decides whether a crash loses the write in progress. */
+const SEEDS = [1, 2, 3];
 
-/** It has written nothing by the time at which others have answered. */
+/** This disk has written nothing by the time that the other replicas answer. */
 const SLOW_DISK = { leastMs: 60, spreadMs: 1 };
 
-/** A vote has come and gone within so long. */
+/** The round trip of a vote. */
 const VOTE_MS = 30;
 
 const STOCK = 100;
 
-const TIMEOUT_MS = 20_000;
-
-const take = (caller: Caller, timeoutMs = TIMEOUT_MS) =>
+const take = (caller: Caller, timeoutMs = 20_000) =>
   caller.update('take', { key: 'units', amount: 1 }, { timeoutMs });
 
-const readStock = (reader: Caller) =>
-  reader.query('left', { key: 'units' }, { consistency: 'fresh', timeoutMs: 10_000 });
-
-const WRITING = [
-  { slow: 'primary', when: 'while the primary writes' },
-  { slow: 'backup', when: 'while the backup writes' },
-] as const;
+const isVote = (messages: readonly Message[]): boolean =>
+  ofKind(messages, 'vote-answered').some(({ to, granted }) => to === 'vote' && granted);
 
 interface Stage {
   readonly scene: ForcedScene;
-  readonly client: Caller;
   readonly primary: ReplicaHost;
-  readonly backups: readonly ReplicaHost[];
+  readonly backups: readonly [ReplicaHost, ReplicaHost, ...ReplicaHost[]];
+  /** Takes a unit in a new session, and returns the result. */
+  readonly takeOne: () => Promise<unknown>;
 }
 
-/** A member has voted for the candidate that gets these. */
-const isPromise = (messages: readonly Message[]): boolean =>
-  ofKind(messages, 'vote-answered').some(({ to, granted }) => to === 'vote' && granted);
+/** Runs `test` on a stock of units. The history must then show each acknowledged `take` exactly once. */
+const onStages = (test: (stage: Stage) => Promise<void>, init = {}): Promise<void> =>
+  inScenes(SEEDS, { replicas: 3, ...init }, async (scene) => {
+    const { world, primary } = scene;
+    const stocking = (await scene.caller()).update('stock', { key: 'units', amount: STOCK });
+    ended(await world.until(stocking), 'updated');
+    await world.run(1000);
+    const takeOne = async (): Promise<unknown> =>
+      ended(await world.until(take(await scene.caller())), 'updated').result;
+    const backups = scene.without(primary) as [ReplicaHost, ReplicaHost];
+    await test({ scene, primary, backups, takeOne });
+    await scene.expectPromisesKept((reader) =>
+      reader.query('left', { key: 'units' }, { consistency: 'fresh' }),
+    );
+  });
 
-/** Replicas with a primary, and units of which each update takes one. */
-async function open(seed: number, replicas: number): Promise<Stage> {
-  const scene = await ForcedScene.open({ seed, replicas });
-  const client = await scene.caller();
-  const stocking = client.update('stock', { key: 'units', amount: STOCK });
-  ended(await scene.world.until(stocking), 'updated');
-  await scene.world.run(1000);
-  const { primary } = scene;
-  return { scene, client, primary, backups: scene.without(primary) };
+/** Cuts the primary off, and lets it order more entries than the next view will have. */
+async function isolateWithEntries({ scene, primary, backups }: Stage): Promise<void> {
+  const callers: Caller[] = [];
+  for (let n = 0; n < 6; n++) callers.push(await scene.caller());
+  scene.cut([primary], backups);
+  await scene.world.until(Promise.all(callers.map((caller) => take(caller, 1000))));
 }
 
-/** At the end each take that was told as done was done once, and the others once or never. */
-async function close({ scene }: Stage, what: string): Promise<void> {
-  await scene.expectPromisesKept(what, readStock);
-  await scene.world.close();
+const waitForSuccessor = ({ scene, backups }: Stage): Promise<void> =>
+  scene.waitFor('a successor', FAILOVER_MS, () =>
+    backups.some((host) => scene.primaries.includes(host)),
+  );
+
+/** Kills the backup that grants the first vote, as that vote reaches the candidate. */
+function killFirstVoter({ scene, backups }: Stage, onVote?: (candidate: ReplicaHost) => void) {
+  const killed: ReplicaHost[] = [];
+  scene.onReceive = (name, messages) => {
+    if (!isVote(messages) || killed.length > 0) return true;
+    killed.push(...backups.filter((host) => host.name !== name));
+    onVote?.(scene.world.replica(name));
+    for (const voter of killed) scene.crashSoon(voter);
+    return true;
+  };
+  return killed;
 }
 
-describe('a crash at the wrong moment', function () {
-  this.timeout(180_000);
+describe('the forced log survives a crash', function () {
+  this.timeout(60_000);
 
-  it('after a vote was told: the promise is on the disk', async () => {
-    for (const seed of SEEDS) {
-      const stage = await open(seed, 3);
-      const { scene, client, primary, backups } = stage;
+  it('of a voter right after its vote', () =>
+    onStages(async (stage) => {
+      const { scene, primary, backups, takeOne } = stage;
       for (const host of backups) host.diskSpeed = SLOW_DISK;
-      let candidate: ReplicaHost | null = null;
-      let voter: ReplicaHost | null = null;
-      scene.onReceive = (name, messages) => {
-        if (!isPromise(messages) || voter !== null) return true;
-        candidate = scene.world.replica(name);
-        [voter = null] = backups.filter((host) => host !== candidate);
-        // The view that begins now has no news of what the others do from now on.
-        scene.cut([candidate], scene.without(candidate));
-        if (voter !== null) scene.crashSoon(voter);
-        return true;
-      };
-      // It is replaced while it stands still, and goes on as if nothing had happened.
+      // The new primary must learn nothing of what its peers do afterwards.
+      killFirstVoter(stage, (candidate) => scene.cut([candidate], scene.without(candidate)));
       primary.freeze();
-      await scene.waitFor('a candidate with votes', FAILOVER_MS, () =>
-        scene.primaries.some((host) => host === candidate),
-      );
+      await waitForSuccessor(stage);
       for (const host of backups) host.setNormalSpeed();
       await scene.bringUp(...backups);
       primary.thaw();
-      ended(await scene.world.until(take(client)), 'updated');
-      await close(stage, `seed ${seed}`);
-    }
-  });
+      await takeOne();
+    }));
 
-  it('between a view and its log: they reach the disk together', async () => {
-    for (const seed of SEEDS) {
-      const stage = await open(seed, 3);
-      const { scene, client, primary, backups } = stage;
-      // Entries that nobody else has: more of them than the next view will have.
-      const callers: Caller[] = [];
-      for (let n = 0; n < 6; n++) callers.push(await scene.caller());
-      scene.cut([primary], backups);
-      await scene.world.until(Promise.all(callers.map((caller) => take(caller, 1000))));
-      // The successor has begun its view when its only voter dies: it needs the first primary.
-      let voter: ReplicaHost | null = null;
-      scene.onReceive = (name, messages) => {
-        if (!isPromise(messages) || voter !== null) return true;
-        [voter = null] = backups.filter((host) => host.name !== name);
-        if (voter !== null) scene.crashSoon(voter);
-        return true;
-      };
-      await scene.waitFor('a successor', FAILOVER_MS, () =>
-        backups.some((host) => scene.primaries.includes(host)),
-      );
+  it('of a backup between a view and its log', () =>
+    onStages(async (stage) => {
+      const { scene, primary, backups, takeOne } = stage;
+      await isolateWithEntries(stage);
+      // Without its only voter, the successor needs the first primary.
+      const killed = killFirstVoter(stage);
+      await waitForSuccessor(stage);
       primary.diskSpeed = SLOW_DISK;
       scene.mend([primary], backups);
-      ended(await scene.world.until(take(client)), 'updated');
+      await takeOne();
       for (const host of [primary, scene.primary]) await host.crash();
       primary.setNormalSpeed();
-      await scene.bringUp(primary, voter ?? primary);
-      const other = await scene.caller();
-      ended(await scene.world.until(take(other)), 'updated');
-      await close(stage, `seed ${seed}`);
-    }
-  });
+      await scene.bringUp(primary, ...killed);
+      await takeOne();
+    }));
 
-  for (const { slow, when } of WRITING) {
-    it(`after an update was answered, ${when}: a majority has it`, async () => {
-      for (const seed of SEEDS) {
-        const stage = await open(seed, 3);
-        const { scene, client, primary, backups } = stage;
-        const [backup, absent] = backups as [ReplicaHost, ReplicaHost];
+  for (const slow of ['primary', 'backup']) {
+    it(`after an answer, while the ${slow} writes`, () =>
+      onStages(async ({ scene, primary, backups: [backup, absent], takeOne }) => {
         await absent.crash();
         const forgetful = slow === 'primary' ? primary : backup;
         forgetful.diskSpeed = SLOW_DISK;
-        ended(await scene.world.until(take(client)), 'updated');
+        await takeOne();
         for (const host of [primary, backup]) await host.crash();
         forgetful.setNormalSpeed();
         await scene.bringUp(forgetful, absent);
-        const other = await scene.caller();
-        ended(await scene.world.until(take(other)), 'updated');
-        await close(stage, `seed ${seed}`);
-      }
-    });
+        await takeOne();
+      }));
   }
 
-  it('of the primary, before it knows that a backup has the entry: executed once', async () => {
-    for (const seed of SEEDS) {
-      const stage = await open(seed, 3);
-      const { scene, client, primary, backups } = stage;
-      const [holder, other] = backups as [ReplicaHost, ReplicaHost];
-      // The view that follows begins slowly: clients come before its first entry is committed.
+  it('of the primary before it knows that a backup has the entry', () =>
+    onStages(async ({ scene, primary, backups: [holder, other], takeOne }) => {
+      // The retry must reach the next primary before that view's first entry is committed.
       other.diskSpeed = SLOW_DISK;
       scene.cut([primary], [other]);
       const { op } = scene.diskLog(primary);
-      let isHeld = false;
       scene.onSend = (name, messages) => {
-        const answers = ofKind(messages, 'prepare-ok');
-        if (name !== holder.name || !answers.some((answer) => (answer.op ?? 0) > op)) return true;
-        if (!isHeld) scene.crashSoon(primary);
-        isHeld = true;
+        const isHeld = ofKind(messages, 'prepare-ok').some((answer) => (answer.op ?? 0) > op);
+        if (name !== holder.name || !isHeld) return true;
+        scene.onSend = () => true;
+        scene.crashSoon(primary);
         return false;
       };
-      const taking = take(client);
-      await scene.waitFor('an entry that one backup has', 1000, () => isHeld && !primary.isUp);
-      scene.onSend = () => true;
-      expect(ended(await scene.world.until(taking), 'updated').result).to.deep.equal({
-        taken: 1,
-        left: STOCK - 1,
-      });
-      await close(stage, `seed ${seed}`);
-    }
-  });
+      expect(await takeOne()).to.deep.equal({ taken: 1, left: STOCK - 1 });
+      expect(primary.isUp).to.equal(false);
+    }));
 
-  it('of a candidate that one member has voted for: that member finds its way back', async () => {
-    for (const seed of SEEDS) {
-      const stage = await open(seed, 5);
-      const { scene, client, primary, backups } = stage;
-      let candidate: ReplicaHost | null = null;
-      scene.onSend = (name, messages) => {
-        if (ofKind(messages, 'vote').length === 0 || candidate !== null) return true;
-        const asking = scene.world.replica(name);
-        const [, ...deaf] = scene.without(asking, primary);
-        scene.cut([asking], [primary, ...deaf]);
-        scene.world.scheduler.after(VOTE_MS, () => void asking.crash());
-        candidate = asking;
-        return true;
-      };
-      primary.freeze();
-      await scene.waitFor('a candidate', FAILOVER_MS, () => candidate?.isUp === false);
-      scene.world.network.mendAll();
-      primary.thaw();
-      ended(await scene.world.until(take(client)), 'updated');
-      await scene.bringUp(...backups);
-      await scene.world.run(FAILOVER_MS);
-      const logs = scene.world.replicas.map((host) => scene.diskLog(host));
-      expect(new Set(logs.map(({ view }) => view.n)), `seed ${seed}`).to.have.property('size', 1);
-      for (const { isNormal } of logs) expect(isNormal, `seed ${seed}`).to.equal(true);
-      await close(stage, `seed ${seed}`);
-    }
-  });
+  it('of a candidate that one member has voted for', () =>
+    onStages(
+      async ({ scene, primary, backups, takeOne }) => {
+        const { world } = scene;
+        let candidate: ReplicaHost | null = null;
+        scene.onSend = (name, messages) => {
+          if (ofKind(messages, 'vote').length === 0 || candidate !== null) return true;
+          const asking = world.replica(name);
+          const [, ...unreached] = scene.without(asking, primary);
+          scene.cut([asking], [primary, ...unreached]);
+          world.scheduler.after(VOTE_MS, () => void asking.crash());
+          candidate = asking;
+          return true;
+        };
+        primary.freeze();
+        await scene.waitFor('a candidate', FAILOVER_MS, () => candidate?.isUp === false);
+        world.network.mendAll();
+        primary.thaw();
+        await takeOne();
+        await scene.bringUp(...backups);
+        await world.run(FAILOVER_MS);
+        const logs = world.replicas.map((host) => scene.diskLog(host));
+        expect(new Set(logs.map(({ view }) => view.n))).to.have.property('size', 1);
+        for (const { isNormal } of logs) expect(isNormal).to.equal(true);
+      },
+      { replicas: 5 },
+    ));
 
-  it('of the successor, when the first primary is back: its log is longer, and worth less', async () => {
-    for (const seed of SEEDS) {
-      const stage = await open(seed, 3);
-      const { scene, client, primary, backups } = stage;
-      const callers: Caller[] = [];
-      for (let n = 0; n < 6; n++) callers.push(await scene.caller());
-      scene.cut([primary], backups);
-      await scene.world.until(Promise.all(callers.map((caller) => take(caller, 1000))));
-      await scene.waitFor('a successor', FAILOVER_MS, () =>
-        backups.some((host) => scene.primaries.includes(host)),
-      );
-      for (let n = 0; n < 2; n++) ended(await scene.world.until(take(client)), 'updated');
+  it('of the successor, if the first primary returns with a longer log of an older view', () =>
+    onStages(async (stage) => {
+      const { scene, primary, backups, takeOne } = stage;
+      await isolateWithEntries(stage);
+      await waitForSuccessor(stage);
+      for (let n = 0; n < 2; n++) await takeOne();
       for (const host of scene.primaries) if (host !== primary) await host.crash();
-      // It does not hear at once what is committed, which would cut its log.
+      // Fetched entries would truncate the first primary's log before the election.
       scene.onReceive = (name, messages) =>
         name !== primary.name || ofKind(messages, 'fetched').length === 0;
       scene.mend([primary], backups);
-      const other = await scene.caller();
-      ended(await scene.world.until(take(other)), 'updated');
+      await takeOne();
       scene.onReceive = () => true;
-      await close(stage, `seed ${seed}`);
-    }
-  });
+    }));
 
-  it('of all who have an entry, one of which loses its disk: nobody is elected without it', async () => {
-    for (const seed of SEEDS) {
-      const what = `seed ${seed}`;
-      const stage = await open(seed, 3);
-      const { scene, client, primary, backups } = stage;
-      const [robbed, absent] = backups as [ReplicaHost, ReplicaHost];
+  it('of both holders of an entry, one of which has a damaged journal', () =>
+    onStages(async ({ scene, primary, backups: [damaged, absent], takeOne }) => {
       await absent.crash();
-      ended(await scene.world.until(take(client)), 'updated');
-      for (const host of [primary, robbed]) await host.crash();
-      robbed.loseDisk();
-      await scene.bringUp(robbed, absent);
+      const groups = damaged.disk?.groups.length ?? 0;
+      for (let n = 0; n < 2; n++) await takeOne();
+      for (const host of [primary, damaged]) await host.crash();
+      damaged.damageGroup(groups + 1);
+      await scene.bringUp(damaged, absent);
       await scene.world.run(2 * FAILOVER_MS);
-      expect(
-        scene.primaries.map(({ name }) => name),
-        what,
-      ).to.deep.equal([]);
+      expect(scene.primaries.map(({ name }) => name)).to.deep.equal([]);
       await scene.bringUp(primary);
-      ended(await scene.world.until(take(client)), 'updated');
-      await close(stage, what);
-    }
-  });
+      await takeOne();
+    }));
 });

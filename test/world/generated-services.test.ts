@@ -239,7 +239,7 @@ function commonRows(world: World, service: Service, acknowledged: readonly numbe
 /** Returns the number of acknowledged calls. */
 async function exercise(service: Service, plan: Plan, calls: readonly Call[], seed: number) {
   const world = new World(
-    { seed, service, members: 'founded', replicas: REPLICAS.length, frontends: 2 },
+    { seed, service, replicas: REPLICAS.length, frontends: 2 },
     { openDatabase: () => openSqlDatabase({ edition: plan.edition }), settled },
   );
   // Lookups and checks read the machine's clock, which must agree with the simulated one.

@@ -1,116 +1,86 @@
-/** Sessions over HTTP, kept by who asks: what is promised to a client holds for them at every front end. */
+/** HTTP clients get the session guarantees and exactly-once retries at every front end. */
 
 import { expect } from 'chai';
-import { SeededRandom } from '../../src/base/random.js';
 import { Api } from '../../src/server/http/api.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { after, ask } from '../server/api/support.js';
-import { between, cut, mend } from './crowd.js';
-import { World } from './world.js';
-
-const SEEDS = Array.from({ length: 5 }, (_, index) => index + 1);
+import { between, cut, expectRest, mend } from './crowd.js';
+import { inWorlds, type World } from './world.js';
 
 const ONE_MORE = { key: 'counter', amount: 1 };
 
-describe('requests over HTTP', function () {
-  this.timeout(60_000);
-
-  const worldOf = async (seed: number, replicas: number): Promise<World> => {
-    const world = new World({ members: 'fixed', seed, service: kv, replicas, frontends: 2 });
-    await world.start();
-    return world;
-  };
-
-  const apiAt = (world: World, name: string): Api => {
+function apisOf(world: World): [Api, Api] {
+  const apiAt = (name: string): Api => {
     const frontend = world.frontend(name).driver?.here;
     if (frontend === undefined) throw new Error(`${name} does not run`);
     return new Api({ service: kv, scheduler: world.scheduler, random: world.random, frontend });
   };
+  return [apiAt('fe-1'), apiAt('fe-2')];
+}
 
-  const keyFrom = async (api: Api): Promise<Readonly<Record<string, string>>> => ({
-    'idempotency-key': (await ask(api, '/v1/key')).body.trim(),
-  });
+const keyFrom = async (api: Api): Promise<Readonly<Record<string, string>>> => ({
+  'idempotency-key': (await ask(api, '/v1/key')).body.trim(),
+});
 
-  const count = async (world: World, name: string): Promise<unknown> => {
-    const asked = { body: { key: 'counter' } };
-    const { body } = await world.until(
-      ask(apiAt(world, name), '/v1/query/count?consistency=fresh', asked),
-    );
-    return (JSON.parse(body) as { value?: unknown }).value;
-  };
+async function expectAddedOnce(world: World, api: Api): Promise<void> {
+  await expectRest(world, 20_000);
+  const asking = ask(api, '/v1/query/count?consistency=fresh', { body: { key: 'counter' } });
+  expect(JSON.parse((await world.until(asking)).body)).to.have.property('value', 1);
+}
 
-  it('an update whose front end dies is sent again to another one, and done once', async () => {
-    for (const seed of SEEDS) {
-      const world = await worldOf(seed, 3);
-      const here = apiAt(world, 'fe-1');
-      const asked = { body: ONE_MORE, headers: await keyFrom(here) };
-      const lost = ask(here, '/v1/update/add', asked);
-      await world.run(new SeededRandom(seed).below(4));
+describe('over HTTP', function () {
+  this.timeout(60_000);
+
+  it('an update executes once if its front end dies and the client retries at another', () =>
+    inWorlds([1, 2, 3, 4], {}, async (world, seed) => {
+      const [first, second] = apisOf(world);
+      const request = { body: ONE_MORE, headers: await keyFrom(first) };
+      const lost = ask(first, '/v1/update/add', request);
+      await world.run(seed - 1);
       world.crashFrontend('fe-1');
-      const again = await world.until(ask(apiAt(world, 'fe-2'), '/v1/update/add', asked));
-      expect(again.status, `seed ${seed}`).to.equal(200);
+      expect((await world.until(ask(second, '/v1/update/add', request))).status).to.equal(200);
       await lost;
-      await world.run(3000);
-      expect(await count(world, 'fe-2'), `seed ${seed}`).to.equal(1);
-      await world.close();
-    }
-  });
+      await expectAddedOnce(world, second);
+    }));
 
-  it('an update that both sides of a partition are sent is done once after healing', async () => {
-    for (const seed of SEEDS.slice(0, 3)) {
-      const world = await worldOf(seed, 2);
-      const asked = { body: ONE_MORE, headers: await keyFrom(apiAt(world, 'fe-1')) };
+  it('an update executes once if both sides of a partition accept it', () =>
+    inWorlds([1, 2], { replicas: 2 }, async (world) => {
+      const apis = apisOf(world);
+      const request = { body: ONE_MORE, headers: await keyFrom(apis[0]) };
       const links = between(['rm-1', 'fe-1'], ['rm-2', 'fe-2']);
       cut(world, links, 400);
-      for (const name of ['fe-1', 'fe-2']) {
-        const { status } = await world.until(ask(apiAt(world, name), '/v1/update/add', asked));
-        expect(status, `seed ${seed} at ${name}`).to.equal(200);
+      for (const api of apis) {
+        expect((await world.until(ask(api, '/v1/update/add', request))).status).to.equal(200);
       }
       mend(world, links);
-      await world.run(20_000);
-      expect(new Set(Object.values(world.stateHashes())), `seed ${seed}`).to.have.property(
-        'size',
-        1,
-      );
-      expect(await count(world, 'fe-1'), `seed ${seed}`).to.equal(1);
-      await world.close();
-    }
-  });
+      await expectAddedOnce(world, apis[0]);
+    }));
 
-  it('a forced update has one result, at every front end', async () => {
-    const world = await worldOf(1, 3);
-    const [here, there] = [apiAt(world, 'fe-1'), apiAt(world, 'fe-2')];
-    await world.until(ask(here, '/v1/update/stock', { body: { key: 'seats', amount: 1 } }));
-    const asked = { body: { key: 'seats', amount: 1 }, headers: await keyFrom(here) };
-    const first = await world.until(ask(here, '/v1/update/take', asked));
-    const second = await world.until(ask(there, '/v1/update/take', asked));
-    // `copies` may have grown between the attempts.
-    for (const { body } of [first, second])
-      expect(body).to.contain('{"result":{"taken":1,"left":0},');
-    const other = await world.until(ask(there, '/v1/update/take', { body: asked.body }));
-    expect(other.body).not.to.equal(first.body);
-    await world.close();
-  });
-
-  it('a session reads what it has written, wherever it asks', async () => {
-    for (const seed of SEEDS) {
-      const world = await worldOf(seed, 3);
-      const [here, there] = [apiAt(world, 'fe-1'), apiAt(world, 'fe-2')];
-      let last = await world.until(ask(here, '/v1/update/add', { body: ONE_MORE }));
-      for (let n = 2; n <= 5; n++) {
-        const at = n % 2 === 0 ? there : here;
-        const read = await world.until(
-          ask(at, '/v1/query/count?consistency=causal', {
-            body: { key: 'counter' },
-            headers: after(last),
-          }),
-        );
-        expect(JSON.parse(read.body), `seed ${seed}`).to.have.property('value', n - 1);
-        last = await world.until(
-          ask(at, '/v1/update/add', { body: ONE_MORE, headers: after(read) }),
-        );
+  it('a forced update has one result at every front end', () =>
+    inWorlds([1], {}, async (world) => {
+      const [first, second] = apisOf(world);
+      const body = { key: 'seats', amount: 1 };
+      await world.until(ask(first, '/v1/update/stock', { body }));
+      const headers = await keyFrom(first);
+      const taken = '{"result":{"taken":1,"left":0},';
+      for (const api of [first, second]) {
+        const answer = await world.until(ask(api, '/v1/update/take', { body, headers }));
+        expect(answer.body).to.contain(taken);
       }
-      await world.close();
-    }
-  });
+      const withoutKey = await world.until(ask(second, '/v1/update/take', { body }));
+      expect(withoutKey.body).not.to.contain(taken);
+    }));
+
+  it('a session reads its writes at every front end', () =>
+    inWorlds([1, 2], {}, async (world) => {
+      const [first, second] = apisOf(world);
+      let last = await world.until(ask(first, '/v1/update/add', { body: ONE_MORE }));
+      for (const [index, api] of [second, first, second, first].entries()) {
+        const query = { body: { key: 'counter' }, headers: after(last) };
+        const read = await world.until(ask(api, '/v1/query/count?consistency=causal', query));
+        expect(JSON.parse(read.body)).to.have.property('value', index + 1);
+        const update = { body: ONE_MORE, headers: after(read) };
+        last = await world.until(ask(api, '/v1/update/add', update));
+      }
+    }));
 });

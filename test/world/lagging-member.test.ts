@@ -3,20 +3,20 @@
 import { expect } from 'chai';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
-import { kv } from '../../src/service/kv/kv.js';
 import type { Message } from '../../src/wire/messages.js';
-import { World } from './world.js';
+import { startWorld, type World } from './world.js';
 
 /** Longer than a member waits for missing records. */
 const LAG_MS = 12_000;
 
-describe('a member that lacks records keeps its identity', () => {
+describe('a member that lacks records keeps its identity', function () {
+  this.timeout(60_000);
+
   let world: World;
 
   /** Writes an update that rm-3 lacks. */
   async function start(init: Partial<WorldInit>): Promise<void> {
-    world = new World({ seed: 1, service: kv, replicas: 3, frontends: 1, ...init });
-    await world.start();
+    world = await startWorld({ frontends: 1, ...init });
     world.network.cut('fe-1', 'rm-3', { breakAfterMs: null });
     const client = await world.client();
     await world.until(client.update('set', { key: 'k', value: 1 }));

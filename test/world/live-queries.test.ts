@@ -11,7 +11,7 @@ import { withPings } from '../../src/client/pinged-connection.js';
 import type { Database } from '../../src/ports/database.js';
 import { refuse } from '../../src/service/contract.js';
 import { defineService } from '../../src/service/define.js';
-import { World } from './world.js';
+import { startWorld, type World } from './world.js';
 
 let runs = 0;
 
@@ -84,13 +84,13 @@ const tapping = (prefix: string, tap: Tap): Pick<WorldInit, 'wrapTransport'> => 
     host.startsWith(prefix) ? new TappedTransport(transport, tap) : transport,
 });
 
-/** Collects a watch's values, and its error if it fails. */
+/** Records a watch's values, and its error if it fails. */
 function watch(client: Client, query: string, args = {}, options: QueryOptions = {}): unknown[] {
   const seen: unknown[] = [];
-  const collect = async (): Promise<void> => {
+  const follow = async (): Promise<void> => {
     for await (const { value } of client.watchQuery(query, args, options)) seen.push(value);
   };
-  collect().catch((error: Error) => seen.push(error.message));
+  follow().catch((error: Error) => seen.push(error.message));
   return seen;
 }
 
@@ -101,16 +101,7 @@ describe('live queries', function () {
   let writer: Client;
 
   async function start(init: Partial<WorldInit> = {}): Promise<void> {
-    world = new World({
-      members: 'fixed',
-      seed: 1,
-      service,
-      replicas: 3,
-      frontends: 2,
-      trace: false,
-      ...init,
-    });
-    await world.start();
+    world = await startWorld({ service, ...init });
     reader = await world.client(['fe-1'], { user: 'ann' });
     writer = await world.client([`fe-${world.frontends.length}`], { user: 'bob' });
   }
@@ -147,7 +138,7 @@ describe('live queries', function () {
   });
 
   it('show what forget deletes', async () => {
-    await start({ replicas: 1, frontends: 1, members: 'founded' });
+    await start({ replicas: 1, frontends: 1 });
     await write(B, await world.client([], { user: 'passing' }));
     const seen = watch(reader, 'count', B);
     for (let minute = 0; minute < 90 && seen.length < 2; minute++) await world.run(60_000);
@@ -173,7 +164,7 @@ describe('live queries', function () {
         },
       });
     const installed = { ...versionWith(1, 'a', {}) };
-    await start({ service: installed, replicas: 1, frontends: 1, members: 'founded' });
+    await start({ service: installed, replicas: 1, frontends: 1 });
     const seen = watch(reader, 'count');
     await world.run(300);
     await world.crash('rm-1');
@@ -335,7 +326,7 @@ describe('live queries', function () {
 
   for (let seed = 1; seed <= 8; seed++) {
     it(`miss no last change and never go back, under faults with seed ${seed}`, async () => {
-      await start({ seed, members: 'founded' });
+      await start({ seed });
       const random = new SeededRandom(seed);
       const seen: unknown[][] = [];
       let written = 0;

@@ -1,52 +1,42 @@
-/**
- * Updates that are completed from outside the cluster, with the drivers as they ship: the front end
- * asks once, and what it found is what every replica executes.
- */
+/** Updates with a lookup: the front end asks an outside service, and all replicas execute what it found. */
 
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Client, ClientOptions } from '../../src/client/api.js';
 import type { Outside } from '../../src/service/contract.js';
 import { PLACES } from './places.js';
-import { World } from './world.js';
+import { startWorld, type World } from './world.js';
 
-/** What is outside: an atlas that takes its time, and may be away. */
+let world: World;
+
+/** The outside service, which is slow and may be down. */
 class Atlas implements Outside {
   readonly settings = { atlas: 'http://atlas' };
   readonly asked: string[] = [];
   delayMs = 100;
   isAway = false;
-  #world: World | null = null;
-
-  liveIn(world: World): void {
-    this.#world = world;
-  }
 
   readonly get: Outside['get'] = async (url) => {
     this.asked.push(url);
-    await this.#world?.pause(this.delayMs);
+    await world.pause(this.delayMs);
     if (this.isAway) throw new Error('the atlas is away');
     const code = url.slice('http://atlas/'.length);
     return code === 'x' ? { status: 404, body: '' } : { status: 200, body: `Town ${code}` };
   };
 }
 
-async function errorOf(world: World, asking: Promise<unknown>): Promise<HearsayError> {
+async function errorOf(asking: Promise<unknown>): Promise<HearsayError> {
   const error = await world.until(asking).catch((error: unknown) => error);
   expect(error).to.be.instanceOf(HearsayError);
   return error as HearsayError;
 }
 
-describe('an update that is completed from outside', () => {
+describe('an update with a lookup', () => {
   let atlas: Atlas;
-  let world: World;
 
   beforeEach(async () => {
     atlas = new Atlas();
-    const size = { replicas: 3, frontends: 2 };
-    world = new World({ members: 'fixed', seed: 1, service: PLACES, outside: atlas, ...size });
-    atlas.liveIn(world);
-    await world.start();
+    world = await startWorld({ service: PLACES, outside: atlas });
   });
 
   afterEach(() => world.close());
@@ -65,7 +55,7 @@ describe('an update that is completed from outside', () => {
     expect(atlas.asked).to.deep.equal(['http://atlas/a']);
   });
 
-  it('keeps its place among the updates of its session', async () => {
+  it('keeps its order among the updates of its session', async () => {
     const ann = await clientOf('admin');
     atlas.delayMs = 800;
     await world.until(
@@ -78,7 +68,7 @@ describe('an update that is completed from outside', () => {
     expect(await townOf(ann)).to.equal('Town b');
   });
 
-  it('is looked up by the next front end when its own dies meanwhile', async () => {
+  it('is looked up again by the next front end if the first one dies', async () => {
     const ann = await clientOf('ann');
     atlas.delayMs = 500;
     const moving = ann.update('move', { code: 'a' });
@@ -91,29 +81,29 @@ describe('an update that is completed from outside', () => {
     expect(await townOf(ann)).to.equal('Town a');
   });
 
-  it('is told as INVALID for certain when there is no such thing', async () => {
+  it('fails with a definite INVALID if the lookup finds nothing', async () => {
     const ann = await clientOf('ann');
-    const error = await errorOf(world, ann.update('move', { code: 'x' }));
+    const error = await errorOf(ann.update('move', { code: 'x' }));
     expect(error).to.include({ code: 'INVALID', definite: true, message: 'there is no town x' });
     expect(await townOf(ann)).to.equal(null);
   });
 
-  it('is told as INVALID before anybody is asked when the client gave something wrong', async () => {
+  it('fails with INVALID before the lookup if its arguments are wrong', async () => {
     const ann = await clientOf('ann');
-    expect(await errorOf(world, ann.update('move', { town: 'a' }))).to.include({ code: 'INVALID' });
+    expect(await errorOf(ann.update('move', { town: 'a' }))).to.include({ code: 'INVALID' });
     expect(atlas.asked).to.deep.equal([]);
   });
 
-  it('fails for certain, saying why, when nobody can be asked in its time', async () => {
+  it('fails definitely, with the cause, if the outside service stays down', async () => {
     atlas.isAway = true;
     const ann = await clientOf('ann', { timeoutMs: 2000 });
-    const error = await errorOf(world, ann.update('move', { code: 'a' }));
+    const error = await errorOf(ann.update('move', { code: 'a' }));
     expect(error).to.include({ code: 'UNAVAILABLE', definite: true });
     expect(error.message).to.contain('the atlas is away');
     expect(atlas.asked.length).to.be.within(3, 12);
   });
 
-  it('goes through once somebody can be asked again', async () => {
+  it('succeeds once the outside service is back', async () => {
     atlas.isAway = true;
     const ann = await clientOf('ann');
     const moving = ann.update('move', { code: 'a' });
@@ -123,20 +113,20 @@ describe('an update that is completed from outside', () => {
     expect(await townOf(ann)).to.equal('Town a');
   });
 
-  it('fails for certain at its deadline when the answer takes too long', async () => {
+  it('fails definitely at its deadline if the lookup takes too long', async () => {
     atlas.delayMs = 5000;
     const ann = await clientOf('ann', { timeoutMs: 1000 });
-    const error = await errorOf(world, ann.update('move', { code: 'a' }));
+    const error = await errorOf(ann.update('move', { code: 'a' }));
     expect(error).to.include({ code: 'TIMEOUT', definite: true });
     await world.run(10_000);
     expect(await townOf(ann)).to.equal(null);
   });
 
-  it('is left to the administrator where the service says so', async () => {
+  it('needs the administrator if the service requires that', async () => {
     const ann = await clientOf('ann');
     const requests = [ann.update('rename', { town: 'Here' }), ann.update('evict', { code: 'a' })];
     for (const request of requests) {
-      const error = await errorOf(world, request);
+      const error = await errorOf(request);
       expect(error).to.include({ code: 'UNAUTHORIZED', definite: true });
     }
     expect(atlas.asked).to.deep.equal([]);

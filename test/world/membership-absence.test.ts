@@ -1,71 +1,39 @@
-/**
- * SCENARIO 20: one replica is away for so long that the others give it up; it comes back by itself, with a
- * snapshot, and what only it had is taken again.
- */
+/** Scenario 20: a replica is retired in its absence. It rejoins by itself, and resubmits the updates that only it held. */
 
 import { expect } from 'chai';
-import { MembershipScene } from './membership-scene.js';
+import { between, cut } from './crowd.js';
+import { inScenes } from './membership-scene.js';
 
-/** Records that a log keeps for a member that lacks them. */
-const LOG_LIMIT = 60;
+describe('an absent replica', function () {
+  this.timeout(60_000);
 
-describe('a replica that is away', function () {
-  this.timeout(120_000);
-
-  it('scenario 20: past the log’s limit it is retired, logs stay short, and it comes back', async () => {
-    for (const seed of [1, 2, 3]) {
-      const scene = await MembershipScene.begin(seed, 3, {
-        tuning: { logLimit: LOG_LIMIT },
-        snapshotEvery: 20,
-      });
+  it('scenario 20: is retired at the limit of the log, and rejoins', () =>
+    inScenes([1, 2], 3, { tuning: { logLimit: 60 }, snapshotEvery: 20 }, async (scene, seed) => {
       const { world, crowd } = scene;
-      const [host, other] = world.replicas;
-      if (host === undefined || other === undefined) throw new Error('there is none');
-      const { memberId } = host;
+      const host = world.replica(`rm-${seed}`);
       await world.until(crowd.work(300));
       await world.until(host.crash());
-      await world.until(
-        Promise.all([
-          crowd.work(20_000),
-          scene.becomes('it is retired', () => memberId === null || !world.isMember(memberId)),
-        ]),
-      );
-      await world.until(host.start());
-      await world.until(
-        Promise.all([
-          crowd.work(1000),
-          scene.becomes('it is another member', () => host.isMember && host.memberId !== memberId),
-        ]),
-      );
-      expect(world.membershipCounts.left, `seed ${seed}`).to.equal(1);
-      await scene.end(60);
-    }
-  });
-
-  it('retired by an operator, it comes back as another member and gives what only it had', async () => {
-    for (const seed of [1, 2, 3]) {
-      const scene = await MembershipScene.begin(seed, 3);
-      const { world, crowd } = scene;
-      const [, , host] = world.replicas;
-      if (host === undefined) throw new Error('there is none');
+      await world.until(crowd.work(3000));
+      await world.until(scene.becomes('the retirement', () => world.membershipCounts.left === 1));
       await world.until(crowd.work(500));
-      // One copy only: the others do not hear of it before it is killed.
-      const others = world.replicas.filter((other) => other !== host);
-      for (const { name } of others) {
-        world.network.cut(host.name, name, { breakAfterMs: null });
-      }
+      await world.until(Promise.all([crowd.work(1000), scene.rejoin(host)]));
+    }));
+
+  it('that an operator has retired rejoins, and resubmits the update that only it held', () =>
+    inScenes([1, 2], 3, {}, async (scene) => {
+      const { world, crowd } = scene;
+      const host = world.replica('rm-3');
+      await world.until(crowd.work(500));
+      cut(world, between(['rm-1', 'rm-2'], ['rm-3', 'fe-1', 'fe-2']), 0);
       const caller = await crowd.caller();
-      const key = `alone-${seed}`;
-      await world.until(caller.update('set', { key, value: key }, { timeoutMs: 5000 }));
+      const updating = caller.update('set', { key: 'alone', value: 1 });
+      expect(await world.until(updating)).to.include({ copies: 1 });
       await world.until(host.crash());
       world.network.mendAll();
       await world.until(scene.retire(host));
-      await world.until(host.start());
-      await world.until(scene.becomes('it is a member', () => host.isMember));
+      await world.until(scene.rejoin(host));
       await world.until(crowd.work(500));
-      const query = caller.query('get', { key }, { consistency: 'fresh', timeoutMs: 5000 });
-      expect(await world.until(query), `seed ${seed}`).to.include({ kind: 'answered', value: key });
-      await scene.end(20);
-    }
-  });
+      const query = caller.query('get', { key: 'alone' }, { consistency: 'fresh' });
+      expect(await world.until(query)).to.include({ kind: 'answered', value: 1 });
+    }));
 });

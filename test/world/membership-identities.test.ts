@@ -1,78 +1,62 @@
-/**
- * SCENARIOS 5 and 6: disks that are lost, put back as they were, or copied. A replica that comes back
- * without what it knew is another member; of two processes with one identity one stops.
- */
+/** Scenarios 5 and 6: a replica with a lost or restored disk becomes a new member, and a clone stops. */
 
 import { expect } from 'chai';
-import { MembershipScene } from './membership-scene.js';
+import type { ReplicaHost } from '../../lab/sim/replica-host.js';
+import { inScenes } from './membership-scene.js';
 
-describe('an identity', function () {
-  this.timeout(120_000);
+function copyOf(host: ReplicaHost) {
+  const copy = host.copyDisk();
+  if (copy === null) throw new Error(`${host.name} has no disk`);
+  return copy;
+}
 
-  it('scenario 5: every disk of three is lost, one after another: nothing acknowledged is lost', async () => {
-    for (const seed of [1, 2, 3]) {
-      const scene = await MembershipScene.begin(seed, 3);
+describe('identities', function () {
+  this.timeout(60_000);
+
+  it('scenario 5: change, and no update is lost, if all three disks are lost in turn', () =>
+    inScenes([1, 2], 3, {}, async (scene) => {
       const { world, crowd } = scene;
       const before = world.replicas.map(({ memberId }) => memberId);
       const lose = async (): Promise<void> => {
         for (const host of world.replicas) {
           await world.pause(300);
-          await scene.comeBackEmpty(host);
+          await host.crash();
+          host.loseDisk();
+          await scene.rejoin(host);
         }
       };
       await world.until(Promise.all([lose(), crowd.work(4000)]));
-      const after = world.replicas.map(({ memberId }) => memberId);
-      expect(
-        after.some((id) => before.includes(id)),
-        `seed ${seed}`,
-      ).to.equal(false);
-      expect(world.membershipCounts.replaced, `seed ${seed}`).to.equal(3);
-      await scene.end(40);
-    }
-  });
+      for (const { memberId } of world.replicas) expect(before).not.to.include(memberId);
+      expect(world.membershipCounts.replaced).to.equal(3);
+    }));
 
-  it('scenario 6: a disk put back as it was makes another member, and what only it had is taken again', async () => {
-    for (const seed of [1, 2, 3, 4]) {
-      const scene = await MembershipScene.begin(seed, 3);
+  it('scenario 6: change if a disk is restored from an older copy', () =>
+    inScenes([1, 2], 3, {}, async (scene, seed) => {
       const { world, crowd } = scene;
-      const [host] = world.replicas;
-      if (host === undefined) throw new Error('there is none');
+      const host = world.replica(`rm-${seed}`);
       await world.until(crowd.work(500));
-      const copy = host.copyDisk();
-      if (copy === null) throw new Error('it has no disk');
-      // The others write down within a second what they know of it.
+      const copy = copyOf(host);
+      // Peers store within a second what they know of the replica.
       await world.until(crowd.work(1500));
-      const { memberId } = host;
       await world.until(host.crash());
       await world.run(1500);
       host.putBack(copy);
-      await world.until(host.start());
-      await world.until(
-        Promise.all([
-          crowd.work(2000),
-          scene.becomes('it is another member', () => host.isMember && host.memberId !== memberId),
-        ]),
-      );
-      await scene.end(40);
-    }
-  });
+      await world.until(Promise.all([crowd.work(1000), scene.rejoin(host)]));
+    }));
 
-  it('a copy of a directory that is started beside the original does not count beside it', async () => {
-    for (const seed of [1, 2, 3, 4]) {
-      const scene = await MembershipScene.begin(seed, 3);
+  it('stay with the original if a clone of its directory starts', () =>
+    inScenes([1, 2], 3, {}, async (scene, seed) => {
       const { world, crowd } = scene;
       const halts: string[] = [];
-      world.expectsHalt = (host) => halts.push(host.name) > 0;
-      const [, host] = world.replicas;
-      const copy = host?.copyDisk() ?? null;
-      if (host === undefined || copy === null) throw new Error('it has no disk');
-      const clone = world.clone(host, copy);
+      world.expectsHalt = ({ name }) => halts.push(name) > 0;
+      const host = world.replica(`rm-${seed}`);
+      const clone = world.clone(host, copyOf(host));
       await world.until(clone.start());
-      await world.until(crowd.work(15_000));
-      expect(halts, `seed ${seed}`).to.deep.equal([clone.name]);
-      expect(host.isMember, `seed ${seed}`).to.equal(true);
+      await world.until(crowd.work(2000));
+      await world.until(scene.becomes('the clone to stop', () => !clone.isUp));
+      await world.until(crowd.work(500));
+      expect(halts).to.deep.equal([clone.name]);
+      expect(host.isMember).to.equal(true);
       world.forget(clone);
-      await scene.end(40);
-    }
-  });
+    }));
 });

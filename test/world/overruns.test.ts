@@ -57,7 +57,7 @@ describe('service code that overruns', () => {
   let client: BackupClient;
 
   async function start(replicas = 3) {
-    world = new World({ seed: 1, service: JOBS, members: 'founded', replicas, frontends: 1 });
+    world = new World({ seed: 1, service: JOBS, replicas, frontends: 1 });
     await world.start();
     client = (await world.client([], { user: 'ann', timeoutMs: 60_000 })) as BackupClient;
   }

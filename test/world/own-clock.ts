@@ -1,10 +1,10 @@
-/** Clients that give stamps by their own clock, as those of earlier versions do. */
+/** Makes a client stamp updates by its own clock, as earlier releases do. */
 
 import type { Transport } from '../../src/ports/transport.js';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { Message } from '../../src/wire/messages.js';
 
-/** What such a client says and hears: nothing about stamps but the greatest applied. */
+/** Removes the cluster's clock from the hellos. */
 export const byOwnClock = (transport: Transport): Transport =>
   new TappedTransport(transport, { change: withoutClock });
 

@@ -1,4 +1,4 @@
-/** A small service whose updates are completed from outside the cluster: where somebody lives. */
+/** A small service with lookups, which stores each user's town. */
 
 import { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
@@ -9,7 +9,7 @@ import { defineService } from '../../src/service/define.js';
 const CODE = z.object({ code: z.string() });
 const TOWN = z.object({ town: z.string() });
 
-/** Asks `<setting atlas>/CODE`: the body of a 200 is the town, a 404 says that there is none. */
+/** Requests `<setting atlas>/CODE`. The body is the town, and an unknown code gets a 404. */
 const lookup = {
   found: TOWN,
   async look({ code }: z.output<typeof CODE>, outside: Outside) {
@@ -19,7 +19,7 @@ const lookup = {
   },
 };
 
-/** The greatest stamp stays. */
+/** The write with the greatest stamp wins. */
 function settle(db: Database, user: string, town: string, stamp: string): void {
   db.run(
     `INSERT INTO places (user, town, stamp) VALUES (?, ?, ?)

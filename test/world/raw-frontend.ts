@@ -1,11 +1,10 @@
 /**
- * A front end of the test's own making that speaks the protocol to one replica: it can name any `prev`,
- * send an update to one replica only, and vanish. It works over the network in memory and over the
- * real one.
+ * A scripted front end for one replica, on the simulated or the real network. It can name any `prev`, send an update
+ * to one replica only, and disconnect.
  */
 
 import type { Name, SessionId } from '../../src/base/ids.js';
-import { clusterOf } from '../../src/server/shared/handshake.js';
+import { foundedCluster, UNKNOWN_CLUSTER } from '../../src/server/shared/handshake.js';
 import type { Connection, Transport } from '../../src/ports/transport.js';
 import type { Service } from '../../src/service/define.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -24,21 +23,19 @@ import type {
 
 export interface RawFrontendInit {
   readonly transport: Transport;
-  /** Of the replica. */
+  /** The replica's address. */
   readonly address: string;
   readonly service: Service;
-  /** Names of all members. */
-  readonly members: readonly string[];
-  /** For the stamps of its updates: those of the real world must be new. @default virtual time */
+  /** The stamp of its updates, which real replicas need to be recent. @default the start of virtual time */
   readonly wallMs?: number;
 }
 
-/** What ends a request at a replica. */
+/** A replica's last message for a request. */
 export type FinalAnswer = Acknowledged | Answer | Declined;
 
 export class RawFrontend {
   readonly hello: ReplicaHello;
-  /** All that came, in its order. */
+  /** All messages from the replica, in order. */
   readonly received: Message[] = [];
   readonly #connection: Connection;
   readonly #asked = new Map<number, (answer: FinalAnswer) => void>();
@@ -47,7 +44,7 @@ export class RawFrontend {
 
   /** Connects and waits for the replica's hello. */
   static async connect(init: RawFrontendInit): Promise<RawFrontend> {
-    const { transport, address, service, members, wallMs = 1_700_000_000_000 } = init;
+    const { transport, address, service, wallMs = 1_700_000_000_000 } = init;
     const connection = await transport.dial(address);
     const replicaHello = new Promise<ReplicaHello>((resolve, reject) => {
       connection.onFrame = (frame) => {
@@ -63,7 +60,7 @@ export class RawFrontend {
         protocol: PROTOCOL_VERSIONS,
         name: 'fe-raw' as Name,
         address: '',
-        cluster: clusterOf(service, members),
+        cluster: foundedCluster(service, UNKNOWN_CLUSTER, 0),
         operations: [],
       },
     ]);
@@ -117,17 +114,16 @@ export class RawFrontend {
     }));
   }
 
-  /** Has the replica tell what happens there: `events` among what is received. */
+  /** Subscribes to the replica's event log. */
   watch(): void {
     this.#send({ kind: 'watch', on: true });
   }
 
-  /** What the replica told of what happened there, in order. */
   get events(): TraceEvent[] {
     return this.received.flatMap((message) => (message.kind === 'events' ? message.events : []));
   }
 
-  /** Gone, as if its process had died: the replica hears nothing more of it. */
+  /** Disconnects, as if the process had died. */
   vanish(): void {
     this.#connection.close({ kind: 'going-away', message: 'vanished' });
   }
@@ -161,7 +157,6 @@ export class RawFrontend {
   }
 }
 
-/** What an update's acknowledgement says it depends on and is. */
 export function timestampOf(answer: FinalAnswer): VectorTimestamp {
   if (answer.kind === 'acknowledged') return answer.timestamp;
   throw new Error(`no acknowledgement came but ${JSON.stringify(answer)}`);

@@ -20,7 +20,7 @@ export class Regions extends World {
       return host.startsWith('rm-') ? (layout[number - 1] ?? 0) : number;
     };
     super({
-      ...{ seed: 1, service: kv, members: 'founded', trace: false },
+      ...{ seed: 1, service: kv, trace: false },
       replicas: layout.length,
       frontends: numbers.length,
       network: { minDelayMs: 0, maxDelayMs: 1 },

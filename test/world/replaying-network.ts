@@ -1,8 +1,4 @@
-/**
- * Writes down every frame that replicas send each other, and delivers any of them again whenever the test
- * says so: on the connection that the two have then, as if it had just come. Hellos are left out, since
- * a connection begins with one of its own.
- */
+/** Records the frames between replicas, except hellos, and delivers them again on the pair's current connection. */
 
 import type { Connection, Listener, ListenInit, Transport } from '../../src/ports/transport.js';
 
@@ -14,10 +10,10 @@ export interface WrittenFrame {
 
 export class ReplayingNetwork {
   readonly frames: WrittenFrame[] = [];
-  /** The newest connection of each pair, by `from>to`, as `to` has it. */
+  /** The receiver's end of each pair's newest connection, by `from>to`. */
   readonly #connections = new Map<string, ListeningConnection>();
 
-  /** Listens to what this host hears from replicas. */
+  /** Records the frames that this host receives from replicas. */
   listening(host: string, transport: Transport): Transport {
     const wrap = (connection: Connection): Connection => {
       const [from = ''] = connection.remote.split(':');
@@ -38,7 +34,7 @@ export class ReplayingNetwork {
     };
   }
 
-  /** Delivers a frame once more; false when the two have no connection. */
+  /** Delivers a frame again. Returns false if the pair is not connected. */
   replay({ from, to, bytes }: WrittenFrame): boolean {
     return this.#connections.get(`${from}>${to}`)?.deliver(bytes.slice()) ?? false;
   }

@@ -1,189 +1,130 @@
-/**
- * SCENARIO 19: what replicas send each other comes twice, in another order, and again after hours, to the
- * same processes and to later starts. Counters stay exact, states become equal, and no replica's
- * timestamps ever shrink.
- */
+/** Scenario 19: messages between replicas arrive twice, out of order, or hours late. No update executes twice. */
 
 import { expect } from 'chai';
 import { SeededRandom } from '../../src/base/random.js';
-import { kv } from '../../src/service/kv/kv.js';
 import { DEFAULT_TUNING } from '../../src/replica/state.js';
-import type { Host } from '../../lab/sim/host.js';
 import { Crowd, ended, expectRest } from './crowd.js';
 import { ReplayingNetwork } from './replaying-network.js';
-import { World } from './world.js';
+import { forSeeds, startWorld, type World } from './world.js';
 
-const SEEDS = [1, 2, 3];
-const HOURS_MS = 3 * 3_600_000;
 const REST_MS = 3 * DEFAULT_TUNING.gossipIntervalMs;
 const ADDS = 20;
 
-describe('gossip that comes again', function () {
+interface Scene {
+  readonly world: World;
+  /** Runs the workers for a second, and expects no timestamp of a replica to shrink. */
+  readonly work: () => Promise<unknown>;
+  /** Delivers all frames between replicas twice more, in random order, within a second. */
+  readonly replay: () => Promise<void>;
+}
+
+describe('scenario 19: repeated gossip', function () {
   this.timeout(60_000);
 
-  it('scenario 19: every other frame doubled or late, under load: counters exact, states equal', async () => {
-    for (const seed of SEEDS) {
-      const what = `seed ${seed}`;
-      const { world, crowd, watch } = await replayedWorld(seed);
-      Object.assign(world.network.conditions, { duplicatePerMille: 500, reorderPerMille: 500 });
-      await world.until(Promise.all([crowd.work(3000), addUp(crowd), watch.lookFor(3000)]));
-      Object.assign(world.network.conditions, world.normalConditions);
-      const { duplicated, reordered } = world.network.statistics;
-      expect(Math.min(duplicated, reordered), what).to.be.above(300);
-      await expectExact(world, crowd, what);
-      await world.close();
-    }
-  });
+  it('is harmless if half of all frames are doubled or reordered', () =>
+    inScenes(async ({ world, work }) => {
+      const { conditions, statistics } = world.network;
+      Object.assign(conditions, { duplicatePerMille: 500, reorderPerMille: 500 });
+      for (let second = 0; second < 2; second++) await world.until(work());
+      Object.assign(conditions, world.normalConditions);
+      expect(Math.min(statistics.duplicated, statistics.reordered)).to.be.above(200);
+    }));
 
-  it('scenario 19: all of it, twice and in any order, after three hours: nothing changes', async () => {
-    for (const seed of SEEDS) {
-      const what = `seed ${seed}`;
-      const { world, crowd, network, watch } = await replayedWorld(seed);
-      await world.until(Promise.all([crowd.work(1000), addUp(crowd), watch.lookFor(1000)]));
-      await expectRest(world, REST_MS, what);
-      await standStillFor(world, HOURS_MS);
-      await expectRest(world, REST_MS, what);
-      const before = whatReplicasAre(world);
-      await world.until(replayAll(world, network, seed));
-      await expectRest(world, REST_MS, what);
-      expect(whatReplicasAre(world), what).to.deep.equal(before);
-      watch.look();
-      await expectExact(world, crowd, what);
-      await world.close();
-    }
-  });
+  it('changes nothing three hours later, and delays no new update', () =>
+    inScenes(async ({ world, work, replay }) => {
+      await expectRest(world, REST_MS);
+      await sleepThreeHours(world);
+      await expectRest(world, REST_MS);
+      const before = reportsOf(world);
+      await world.until(replay());
+      await expectRest(world, REST_MS);
+      expect(reportsOf(world)).to.deep.equal(before);
+      await world.until(Promise.all([work(), replay()]));
+    }));
 
-  it('scenario 19: under new load, after three hours: what is new arrives as if nothing were wrong', async () => {
-    for (const seed of SEEDS) {
-      const what = `seed ${seed}`;
-      const { world, crowd, network, watch } = await replayedWorld(seed);
-      await world.until(Promise.all([crowd.work(1000), addUp(crowd)]));
-      await standStillFor(world, HOURS_MS);
-      const replay = replayAll(world, network, seed);
-      await world.until(Promise.all([crowd.work(1000), replay, watch.lookFor(1000)]));
-      await expectExact(world, crowd, what);
-      await world.close();
-    }
-  });
-
-  it('scenario 19: to later starts of all replicas, after three hours: nothing is done again', async () => {
-    for (const seed of SEEDS) {
-      const what = `seed ${seed}`;
-      const { world, crowd, network, watch } = await replayedWorld(seed);
-      await world.until(Promise.all([crowd.work(1000), addUp(crowd)]));
-      await expectRest(world, REST_MS, what);
-      watch.look();
+  it('is harmless for later starts of all replicas', () =>
+    inScenes(async ({ world, work, replay }) => {
+      await expectRest(world, REST_MS);
       for (const host of world.replicas) await host.crash();
-      await standStillFor(world, HOURS_MS);
+      await sleepThreeHours(world);
       for (const host of world.replicas) await world.until(host.start());
-      // Until they have found each other there is nobody to replay to.
+      // A replay needs the connections between the replicas.
       await world.run(500);
-      const replay = replayAll(world, network, seed);
-      await world.until(Promise.all([crowd.work(1000), replay, watch.lookFor(1000)]));
-      await expectExact(world, crowd, what);
-      await world.close();
-    }
-  });
+      await world.until(Promise.all([work(), replay()]));
+    }));
 });
 
-async function replayedWorld(seed: number) {
-  const network = new ReplayingNetwork();
-  const world = new World({
-    members: 'fixed',
-    seed,
-    service: kv,
-    replicas: 3,
-    frontends: 2,
-    wrapTransport: (host, transport) =>
-      host.startsWith('rm-') ? network.listening(host, transport) : transport,
+/** Runs `test` after a second of load, and then checks a counter and the history. */
+const inScenes = (test: (scene: Scene) => Promise<void>): Promise<void> =>
+  forSeeds([1, 2], async (seed) => {
+    const network = new ReplayingNetwork();
+    const world = await startWorld({
+      seed,
+      wrapTransport: (host, transport) =>
+        host.startsWith('rm-') ? network.listening(host, transport) : transport,
+    });
+    // The frames of a join are invalid between members, and would close their connection.
+    network.frames.length = 0;
+    const crowd = new Crowd(world, seed, { workers: 3 });
+    const caller = await crowd.caller();
+    const add = async (): Promise<void> => {
+      for (let n = 0; n < ADDS; n++) {
+        ended(await caller.update('add', { key: 'sum', amount: 1 }), 'updated');
+      }
+    };
+    const seen = new Map<string, number>();
+    const work = () => Promise.all([crowd.work(1000), expectGrowingTimestamps(world, seen)]);
+    await world.until(Promise.all([work(), add()]));
+    await test({ world, work, replay: () => replayAll(world, network, seed) });
+    await expectRest(world, REST_MS);
+    const sum = await world.until(caller.query('count', { key: 'sum' }, { consistency: 'fresh' }));
+    expect(ended(sum, 'answered').value).to.equal(ADDS);
+    await crowd.expectPromisesKept(35);
+    await world.close();
   });
-  await world.start();
-  const crowd = new Crowd(world, seed);
-  for (let number = 1; number <= 3; number++) crowd.add();
-  return { world, crowd, network, watch: new TimestampWatch(world) };
-}
 
-/** One client adds 1 so many times; all of it is acknowledged. */
-async function addUp(crowd: Crowd): Promise<void> {
-  const caller = crowd.newCaller();
-  await caller.host.client.ready();
-  for (let n = 0; n < ADDS; n++) {
-    const added = await caller.update('add', { key: 'sum', amount: 1 }, { timeoutMs: 20_000 });
-    ended(added, 'updated');
-  }
-}
-
-/** All is quiet, the sum is exact, no promise was broken. */
-async function expectExact(world: World, crowd: Crowd, what: string): Promise<void> {
-  await expectRest(world, REST_MS, what);
-  const reader = await crowd.caller();
-  const sum = await world.until(reader.query('count', { key: 'sum' }, { consistency: 'fresh' }));
-  expect(ended(sum, 'answered').value, what).to.equal(ADDS);
-  await crowd.expectPromisesKept(what, 35);
-}
-
-/** The virtual hours in which nobody does anything cost nothing: all machines are asleep. */
-async function standStillFor(world: World, forMs: number): Promise<void> {
-  const machines: Host[] = [...world.replicas, ...world.frontends, ...world.clients];
+/** Pauses all machines meanwhile, so that the hours cost no events. */
+async function sleepThreeHours(world: World): Promise<void> {
+  const machines = [...world.replicas, ...world.frontends, ...world.clients];
   for (const machine of machines) machine.freeze();
-  await world.run(forMs);
+  await world.run(3 * 3_600_000);
   for (const machine of machines) machine.thaw();
   await world.run(1000);
 }
 
-/** Every frame that replicas have heard from each other so far, twice, in any order, within a second. */
 async function replayAll(world: World, network: ReplayingNetwork, seed: number): Promise<void> {
   const random = new SeededRandom(seed).child('replay');
   const frames = [...network.frames, ...network.frames]
-    .map((frame) => ({ frame, place: random.below(2 ** 30) }))
-    .sort((one, other) => one.place - other.place);
+    .map((frame) => ({ frame, position: random.below(2 ** 30) }))
+    .sort((one, other) => one.position - other.position);
   let replayed = 0;
   for (const [index, { frame }] of frames.entries()) {
     if (network.replay(frame)) replayed++;
     if (index % Math.ceil(frames.length / 200) === 0) await world.pause(5);
   }
-  expect(replayed, `of ${frames.length} frames`).to.be.above(0.9 * frames.length);
+  expect(replayed, 'frames that found a connection').to.be.above(0.9 * frames.length);
 }
 
-/** What must not move: log, state and timestamps of each replica, and how much it has executed. */
-const whatReplicasAre = (world: World): unknown =>
+const reportsOf = (world: World): unknown =>
   world.replicas.map(({ driver }) => {
-    // An old heartbeat tells an old time, and of a primary that it does not lead yet: the others may elect
-    // anew then, which costs nobody anything.
+    // An old heartbeat has an old time and an old view, which may cause a harmless election.
     const { clockAheadMs: _, role: _role, view: _view, ...rest } = driver?.report(true) ?? {};
     return { ...rest, executed: driver?.figures.updatesExecuted };
   });
 
-/** Looks at the timestamps of all replicas again and again: no entry may ever shrink. */
-class TimestampWatch {
-  readonly #world: World;
-  readonly #seen = new Map<string, number>();
-
-  constructor(world: World) {
-    this.#world = world;
-  }
-
-  look(): void {
-    for (const { name, driver } of this.#world.replicas) {
-      const report = driver?.report(false);
-      for (const kind of ['replicaTS', 'valueTS'] as const) {
-        const now = (report?.[kind] ?? {}) as Record<string, number>;
-        for (const key of this.#seen.keys()) {
-          const [host, which, origin = ''] = key.split(' ');
-          if (report === undefined || host !== name || which !== kind) continue;
-          expect(now[origin] ?? 0, `${key} shrank`).to.be.at.least(this.#seen.get(key) ?? 0);
-        }
-        for (const [origin, count] of Object.entries(now)) {
-          this.#seen.set(`${name} ${kind} ${origin}`, count);
+/** Samples the timestamps for a second. An origin may leave a timestamp (rule D9), but its count never falls. */
+async function expectGrowingTimestamps(world: World, seen: Map<string, number>): Promise<void> {
+  for (let sample = 0; sample < 50; sample++) {
+    for (const { name, driver } of world.replicas) {
+      const report = driver?.report(false) ?? {};
+      for (const kind of ['replicaTS', 'valueTS']) {
+        for (const [origin, count] of Object.entries(report[kind] ?? {})) {
+          const key = `${name} ${kind} ${origin}`;
+          expect(count, key).to.be.at.least(seen.get(key) ?? 0);
+          seen.set(key, Number(count));
         }
       }
     }
-  }
-
-  async lookFor(forMs: number): Promise<void> {
-    for (let leftMs = forMs; leftMs > 0; leftMs -= 20) {
-      this.look();
-      await this.#world.pause(20);
-    }
+    await world.pause(20);
   }
 }

@@ -26,7 +26,7 @@ describe('the roll-out of a service', function () {
 
   async function begin(seed = 1, more: Partial<WorldInit> = {}): Promise<void> {
     const init = { seed, service: firstTill, replicas: 3, frontends: 3, trace: false };
-    world = new World({ ...init, ...more, members: 'founded' });
+    world = new World({ ...init, ...more });
     await world.start();
   }
 
@@ -118,7 +118,7 @@ describe('the roll-out of a service', function () {
     expect(others).to.deep.equal([['rm-3'], ['rm-3'], ['rm-1', 'rm-2']]);
     await run(3, ofEdition(2));
     await update(await world.client(['fe-1'], { user: 'ann' }), 'date');
-    await expectRest(world, 20_000, 'editions');
+    await expectRest(world, 20_000);
   });
 
   for (const [how, next] of [
@@ -137,7 +137,7 @@ describe('the roll-out of a service', function () {
       }
       await run(3, next);
       await expectAccepted(await world.client(['fe-1'], { user: 'ann' }));
-      await expectRest(world, 20_000, how);
+      await expectRest(world, 20_000);
       expect(world.said.filter((line) => !/^(info|detail)/.test(line))).to.deep.equal([]);
     });
 
@@ -175,7 +175,7 @@ describe('the roll-out of a service', function () {
       await update(client, 'sell');
     }
     mend(world, links);
-    await expectRest(world, 30_000, 'after the cut');
+    await expectRest(world, 30_000);
   });
 
   it('lets the replicas refuse if the front end knows nothing of the older member', async () => {
@@ -293,7 +293,7 @@ describe('the roll-out of a service', function () {
       for (const [operation, args] of OLD_UPDATES) await update(client, operation, args);
       await world.until(client.query('count'));
     }
-    await expectRest(world, 20_000, 'with an earlier release');
+    await expectRest(world, 20_000);
   });
 
   describe('once a new update is in use', () => {
@@ -324,7 +324,7 @@ describe('the roll-out of a service', function () {
       );
       await run(3, extendedTill);
       expect(world.replica('rm-3').readiness).to.include({ isOfUse: true, waitsFor: null });
-      await expectRest(world, 20_000, 'after the upgrade');
+      await expectRest(world, 20_000);
     });
 
     it('does not replay its own log with older code', async () => {
@@ -397,7 +397,7 @@ describe('the roll-out of a service', function () {
       await world.run(10_000);
       const client = await world.client(['fe-1'], { user: 'ann' });
       await expectAccepted(client);
-      await expectRest(world, 30_000, `seed ${seed}`);
+      await expectRest(world, 30_000);
       const { value } = await world.until(client.query('ids', {}, { consistency: 'fresh' }));
       expect(faults).to.deep.equal([]);
       expect(value).to.include.members(accepted);

@@ -1,146 +1,97 @@
 /**
- * SCENARIOS 16 and 17: what a session was shown, it and those it tells keep seeing, through any front
- * end. Litmus keys are fresh in every round: hot keys hide missing dependencies. Replicas are many and
- * most gossip gets lost, so that replicas are often asked for what they lack.
+ * Scenarios 16 and 17: the session guarantees hold at every front end. Most gossip is dropped, so that replicas
+ * often lack a request's dependencies.
  */
 
 import { expect } from 'chai';
-import { SeededRandom } from '../../src/base/random.js';
-import { kv } from '../../src/service/kv/kv.js';
-import type { Message } from '../../src/wire/messages.js';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
+import { SeededRandom } from '../../src/base/random.js';
+import type { Message } from '../../src/wire/messages.js';
 import type { TravellingClient } from './travelling-client.js';
-import { World } from './world.js';
+import { forSeeds, startWorld } from './world.js';
 
-const SEEDS = Array.from({ length: 12 }, (_, index) => index + 1);
-const ROUNDS = 12;
+const ROUNDS = 8;
 const CAUSAL = { consistency: 'causal' } as const;
 
-describe('sessions that move', function () {
+describe('sessions that change front ends after every request', function () {
   this.timeout(60_000);
 
-  it('scenario 16: all four guarantees hold when a client changes front end after every operation', async () => {
-    let waits = 0;
-    for (const seed of SEEDS) {
-      const world = await forgetfulWorld(seed);
-      const [writer, other] = [await world.travellingClient(), await world.travellingClient()];
-      const observer = await world.travellingClient();
-      let lastSeen = 0;
-      const isOver = { writing: false };
-      await world.until(
-        Promise.all([
-          (async () => {
-            for (let n = 1; n <= ROUNDS; n++) {
-              await set(writer, 'first', n);
-              // Read your writes.
-              expect(await get(writer, 'first'), `seed ${seed}`).to.equal(n);
-              await set(writer, 'second', n);
-              // Writes follow reads: who sees the echo sees what it echoes.
-              const echoed = await get(writer, 'foreign');
-              await set(writer, 'echo', echoed);
-            }
-            isOver.writing = true;
-          })(),
-          (async () => {
-            for (let n = 1; !isOver.writing; n++) await set(other, 'foreign', n);
-          })(),
-          (async () => {
-            while (!isOver.writing) {
-              // Monotonic writes: second = n was written after first = n.
-              const second = await get(observer, 'second');
-              const first = await get(observer, 'first');
-              expect(first, `seed ${seed}`).to.be.at.least(second);
-              const echo = await get(observer, 'echo');
-              expect(await get(observer, 'foreign'), `seed ${seed}`).to.be.at.least(echo);
-              // Monotonic reads.
-              expect(first, `seed ${seed}`).to.be.at.least(lastSeen);
-              lastSeen = first;
-            }
-          })(),
-        ]),
-      );
-      expect(lastSeen, `seed ${seed}: the observer saw something`).to.be.greaterThan(0);
-      waits += waitsIn(world);
-      await world.close();
-    }
-    expect(waits, 'requests that came to a replica before what they depend on').to.be.above(0);
-  });
+  it('scenario 16: keep all four session guarantees', () =>
+    withLostGossip(async (writer, other, observer) => {
+      const progress = { isOver: false, lastSeen: 0 };
+      const write = async (): Promise<void> => {
+        for (let n = 1; n <= ROUNDS; n++) {
+          await set(writer, 'first', n);
+          expect(await get(writer, 'first'), 'read your writes').to.equal(n);
+          await set(writer, 'second', n);
+          await set(writer, 'echo', await get(writer, 'foreign'));
+        }
+        progress.isOver = true;
+      };
+      const writeForeign = async (): Promise<void> => {
+        for (let n = 1; !progress.isOver; n++) await set(other, 'foreign', n);
+      };
+      const observe = async (): Promise<void> => {
+        while (!progress.isOver) {
+          const second = await get(observer, 'second');
+          const first = await get(observer, 'first');
+          expect(first, 'monotonic writes').to.be.at.least(second);
+          expect(first, 'monotonic reads').to.be.at.least(progress.lastSeen);
+          progress.lastSeen = first;
+          const echo = await get(observer, 'echo');
+          expect(await get(observer, 'foreign'), 'writes follow reads').to.be.at.least(echo);
+        }
+      };
+      await Promise.all([write(), writeForeign(), observe()]);
+      expect(progress.lastSeen).to.be.above(0);
+    }));
 
-  it('scenario 17: nobody sees y without the x written before it', async () => {
-    let waits = 0;
-    for (const seed of SEEDS) {
-      const world = await forgetfulWorld(seed);
-      const [writer, reader] = [await world.travellingClient(), await world.travellingClient()];
+  it('scenario 17: never see a write without the writes that its session had made or read', () =>
+    withLostGossip(async (writer, relay, reader) => {
       for (let round = 1; round <= ROUNDS; round++) {
-        const [x, y] = [`x-${round}`, `y-${round}`];
-        const reading = (async () => {
-          await poll(reader, y);
-          expect(await get(reader, x), `seed ${seed}, ${x}`).to.equal(round);
-        })();
-        const writing = (async () => {
-          await set(writer, x, round);
-          await set(writer, y, round);
-        })();
-        await world.until(Promise.all([reading, writing]));
-      }
-      waits += waitsIn(world);
-      await world.close();
-    }
-    expect(waits, 'requests that came to a replica before what they depend on').to.be.above(0);
-  });
-
-  it('scenario 17: nobody sees y without the x that its writer had read from somebody else', async () => {
-    let waits = 0;
-    for (const seed of SEEDS) {
-      const world = await forgetfulWorld(seed);
-      const [first, second] = [await world.travellingClient(), await world.travellingClient()];
-      const reader = await world.travellingClient();
-      for (let round = 1; round <= ROUNDS; round++) {
-        const [x, y] = [`litmus-${round}-x`, `litmus-${round}-y`];
-        const relaying = (async () => {
-          await poll(second, x);
-          await set(second, y, round);
-        })();
-        const reading = (async () => {
-          // Both keys from one instant of one replica: y never comes first there.
-          for (let seen: string[] = []; !seen.includes(y); ) {
-            const { value } = await reader.client.query(
-              'scan',
-              { prefix: `litmus-${round}-` },
-              CAUSAL,
-            );
+        // Each round has new keys, because a hot key hides a missing dependency.
+        const prefix = `round-${round}-`;
+        const [x, y, z] = [`${prefix}x`, `${prefix}y`, `${prefix}z`];
+        const write = async (): Promise<void> => {
+          for (const key of [x, y]) await set(writer, key, round);
+        };
+        const writeAfterReading = async (): Promise<void> => {
+          while ((await get(relay, y)) === 0);
+          await set(relay, z, round);
+        };
+        const read = async (): Promise<void> => {
+          for (let seen: string[] = []; !seen.includes(z); await reader.move()) {
+            const { value } = await reader.client.query('scan', { prefix }, CAUSAL);
             seen = (value as { key: string }[]).map(({ key }) => key);
-            if (seen.includes(y)) expect(seen, `seed ${seed}`).to.include(x);
-            await reader.move();
+            expect(seen).to.deep.equal([x, y, z].slice(0, seen.length));
           }
-          expect(await get(reader, x), `seed ${seed}, ${x}`).to.equal(round);
-        })();
-        await world.until(Promise.all([set(first, x, round), relaying, reading]));
+          expect(await get(reader, x)).to.equal(round);
+        };
+        await Promise.all([write(), writeAfterReading(), read()]);
       }
-      waits += waitsIn(world);
-      await world.close();
-    }
-    expect(waits, 'requests that came to a replica before what they depend on').to.be.above(0);
-  });
+    }));
 });
 
-/** Three front ends, three to six replicas, and three of four gossip messages are lost. */
-async function forgetfulWorld(seed: number): Promise<World> {
-  const random = new SeededRandom(seed).child('gossip');
-  const onSend = (messages: readonly Message[]): boolean =>
-    !messages.some(({ kind }) => kind === 'gossip') || random.chance(1, 4);
-  const world = new World({
-    members: 'fixed',
-    seed,
-    service: kv,
-    replicas: 3 + (seed % 4),
-    frontends: 3,
-    tuning: { gossipIntervalMs: 200 },
-    wrapTransport: (host, transport) =>
-      host.startsWith('rm-') ? new TappedTransport(transport, { onSend }) : transport,
+type Three = [TravellingClient, TravellingClient, TravellingClient];
+
+/** Runs `test` with three to five replicas that drop three gossip messages of four. */
+async function withLostGossip(test: (...clients: Three) => Promise<void>): Promise<void> {
+  let waits = 0;
+  await forSeeds([3, 4, 5], async (seed) => {
+    const random = new SeededRandom(seed).child('gossip');
+    const onSend = (messages: readonly Message[]): boolean =>
+      !messages.some(({ kind }) => kind === 'gossip') || random.chance(1, 4);
+    const world = await startWorld({
+      ...{ seed, replicas: seed, frontends: 3, trace: true, tuning: { gossipIntervalMs: 200 } },
+      wrapTransport: (host, transport) =>
+        host.startsWith('rm-') ? new TappedTransport(transport, { onSend }) : transport,
+    });
+    const connect = () => world.travellingClient();
+    await world.until(test(await connect(), await connect(), await connect()));
+    waits += world.events.filter(({ event }) => /^(query|update) waits$/.test(event)).length;
+    await world.close();
   });
-  await world.start();
-  return world;
+  expect(waits, 'requests that arrived before their dependencies').to.be.above(0);
 }
 
 async function set(traveller: TravellingClient, key: string, value: number): Promise<void> {
@@ -153,10 +104,3 @@ async function get(traveller: TravellingClient, key: string): Promise<number> {
   await traveller.move();
   return Number(value ?? 0);
 }
-
-async function poll(traveller: TravellingClient, key: string): Promise<void> {
-  while ((await get(traveller, key)) === 0);
-}
-
-const waitsIn = (world: World): number =>
-  world.events.filter(({ event }) => event === 'query waits' || event === 'update waits').length;

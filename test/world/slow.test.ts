@@ -11,7 +11,7 @@ describe('a cluster with slow messages', function () {
 
   it('is founded, answers, keeps its primary, and replaces one that dies', async () => {
     const world: World = new World({
-      ...{ seed: 1, service: kv, members: 'founded', replicas: 3, frontends: 1 },
+      ...{ seed: 1, service: kv, replicas: 3, frontends: 1 },
       wrapTransport: (_, inner) => {
         const transport = new DisturbedTransport({ inner, scheduler: world.scheduler });
         transport.disturb({ cutOff: [], delayMs: SLOW_MAX_MS });

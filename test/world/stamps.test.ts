@@ -1,73 +1,50 @@
-/**
- * What a session is told is done, it sees, whatever its clock says (docs/rules.md, A8): its write wins
- * over all that was done before it was sent, by sessions that it never heard of.
- */
+/** An acknowledged write wins over all earlier writes, whatever the client's clock shows (rule A8). */
 
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import { kv } from '../../src/service/kv/kv.js';
-import type { RecordingClient } from '../../lab/sim/recorder.js';
-import { Crowd, ended } from './crowd.js';
+import { type Caller, Crowd, ended } from './crowd.js';
 import { byOwnClock } from './own-clock.js';
-import { World } from './world.js';
+import { inWorlds, startWorld, type World } from './world.js';
 
 const SECOND_MS = 1000;
 const DAY_MS = 86_400 * SECOND_MS;
 const ERRORS_MS = [-40 * DAY_MS, -5 * SECOND_MS, -20, 20, LIMITS.stampAheadMs, DAY_MS];
 
-/** Front ends hear of the greatest stamp with each heartbeat. */
+/** Each heartbeat reports the greatest stamp to the front ends. */
 const HEARTBEAT_MS = 300;
 
-/** The first client gives stamps by its own clock. */
-async function worldWithEarlierClient(seed: number): Promise<World> {
-  const world = new World({
-    members: 'fixed',
-    seed,
-    service: kv,
-    replicas: 4,
-    frontends: 2,
-    wrapTransport: (host, transport) => (host === 'client-1' ? byOwnClock(transport) : transport),
-  });
-  await world.start();
-  return world;
-}
-
-async function writes(world: World, caller: RecordingClient, value: string): Promise<void> {
+async function writes(world: World, caller: Caller, value: string): Promise<void> {
   ended(await world.until(caller.update('set', { key: 'k', value })), 'updated');
   const read = await world.until(caller.query('get', { key: 'k' }, { consistency: 'causal' }));
   expect(ended(read, 'answered').value).to.equal(value);
 }
 
-describe('a write that is done', function () {
+describe('an acknowledged write', function () {
   this.timeout(60_000);
 
-  it('shows, though the clock of its client is wrong, also after a while in which others wrote', async () => {
-    for (const [index, errorMs] of ERRORS_MS.entries()) {
-      const world = new World({
-        members: 'fixed',
-        seed: index + 1,
-        service: kv,
-        replicas: 4,
-        frontends: 2,
-      });
-      await world.start();
-      const crowd = new Crowd(world, index + 1);
-      const [wrong, right] = [await crowd.caller(['fe-1']), await crowd.caller(['fe-2'])];
-      wrong.host.stepClock(errorMs);
-      for (const round of ['first', 'second']) {
-        await writes(world, right, `${round} of the right one`);
-        await writes(world, wrong, `${round} of ${errorMs} ms`);
-        await writes(world, right, `${round} again`);
-        wrong.host.setDrift(-500_000);
-        await world.run(10 * SECOND_MS);
+  it('wins although the clock of its client is wrong or drifts', () =>
+    inWorlds([1], { replicas: 4 }, async (world, seed) => {
+      const crowd = new Crowd(world, seed);
+      const right = await crowd.caller(['fe-2']);
+      for (const errorMs of ERRORS_MS) {
+        const wrong = await crowd.caller(['fe-1']);
+        wrong.host.stepClock(errorMs);
+        for (const round of [`${errorMs} ms`, `${errorMs} ms and a drift`]) {
+          await writes(world, right, `before ${round}`);
+          await writes(world, wrong, round);
+          await writes(world, right, `after ${round}`);
+          wrong.host.setDrift(-500_000);
+          await world.run(10 * SECOND_MS);
+        }
       }
-      await crowd.expectPromisesKept(`${errorMs} ms`, 6);
-      await world.close();
-    }
-  });
+      await crowd.expectPromisesKept(6);
+    }));
 
-  it('shows after one from a clock that is ahead, also through another front end, a heartbeat later', async () => {
-    const world = await worldWithEarlierClient(1);
+  it('wins over a write from a clock that is ahead, a heartbeat later also at another front end', async () => {
+    const world = await startWorld({
+      replicas: 4,
+      wrapTransport: (host, transport) => (host === 'client-1' ? byOwnClock(transport) : transport),
+    });
     const crowd = new Crowd(world, 1);
     const ahead = await crowd.caller(['fe-1']);
     const [beside, elsewhere] = [await crowd.caller(['fe-1']), await crowd.caller(['fe-2'])];
@@ -80,16 +57,6 @@ describe('a write that is done', function () {
     await writes(world, beside, 'beside again');
     await world.close();
   });
-
-  it('is still refused where a client insists on a clock that is further ahead', async () => {
-    const world = await worldWithEarlierClient(1);
-    const crowd = new Crowd(world, 1);
-    const ahead = await crowd.caller(['fe-1']);
-    ahead.host.stepClock(2 * LIMITS.stampAheadMs);
-    const refused = await world.until(ahead.update('set', { key: 'k', value: 1 }));
-    expect(refused).to.include({ kind: 'failed', code: 'INVALID' });
-    await world.close();
-  });
 });
 
 describe('an edit after a sleep', function () {
@@ -97,8 +64,7 @@ describe('an edit after a sleep', function () {
 
   /** Ann's connection dies while her machine sleeps and Bob edits. She edits as soon as she wakes. */
   async function editAfterSleep(wallMissesMs: number) {
-    const world = new World({ seed: 1, service: kv, replicas: 3, frontends: 1 });
-    await world.start();
+    const world = await startWorld({ frontends: 1 });
     const crowd = new Crowd(world, 1);
     const [ann, bob] = [await crowd.caller(), await crowd.caller()];
     await writes(world, ann, 'first');

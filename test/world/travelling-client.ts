@@ -1,7 +1,4 @@
-/**
- * A client of the library that a test can make move to another front end at any moment, and whose next
- * answer the test can lose on the way: the client library itself is as it ships.
- */
+/** Wraps the production client, so that a test can move it to another front end or drop its next answer. */
 
 import type { SessionId } from '../../src/base/ids.js';
 import type { ClientOptions } from '../../src/client/api.js';
@@ -13,10 +10,9 @@ export class TravellingClient {
   readonly client: SessionClient;
   readonly #transport: TappedTransport;
   #losesNext = false;
-  /** Answers to updates that were lost on the way. */
   lostAnswers = 0;
 
-  /** `addresses` are those of at least two front ends; `ready` tells when the first has answered. */
+  /** `addresses` must name at least two front ends. */
   constructor(
     components: ClientComponents,
     addresses: readonly string[],
@@ -34,7 +30,7 @@ export class TravellingClient {
     return this.client.ready();
   }
 
-  /** Leaves the front end in use; resolves once another one has answered. */
+  /** Disconnects, and resolves once another front end has answered. */
   async move(): Promise<void> {
     const moved = new Promise<void>((resolve) => {
       const stop = this.client.onFrontend((frontend) => {
@@ -47,7 +43,7 @@ export class TravellingClient {
     await moved;
   }
 
-  /** The answer to the next update gets lost, and the connection with it. */
+  /** Drops the answer to the next update, and closes the connection. */
   loseNextAnswer(): void {
     this.#losesNext = true;
   }

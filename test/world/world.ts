@@ -1,9 +1,11 @@
-/** The simulator's world with what only tests need: real SQLite, clients that are moved, raw front ends. */
+/** Extends the simulator's world for directed tests: real SQLite, clients that move, and raw front ends. */
 
+import { expect } from 'chai';
 import type { SessionId } from '../../src/base/ids.js';
 import type { ClientOptions } from '../../src/client/api.js';
 import { World as SimulatedWorld, type WorldInit } from '../../lab/sim/world.js';
 import type { StateDatabase } from '../../src/ports/database.js';
+import { kv } from '../../src/service/kv/kv.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import type { SqlEngineOptions } from '../../src/storage/sql-engine.js';
 import { RawFrontend } from './raw-frontend.js';
@@ -25,7 +27,22 @@ export class World extends SimulatedWorld {
     );
   }
 
-  /** A client that moves among these front ends (all when none is named) when it is told to. */
+  /** Also fails the test if an audit of disks or messages has found a violation. */
+  override async close(): Promise<void> {
+    await super.close();
+    expect(this.brokenRules()).to.deep.equal([]);
+  }
+
+  /** Resolves once `isTrue` holds, and rejects after `withinMs`. The caller lets virtual time pass. */
+  async becomes(what: string, withinMs: number, isTrue: () => boolean, stepMs = 1): Promise<void> {
+    const endMs = this.scheduler.monotonicMs() + withinMs;
+    while (!isTrue()) {
+      if (this.scheduler.monotonicMs() >= endMs) throw new Error(`timed out waiting for ${what}`);
+      await this.pause(stepMs);
+    }
+  }
+
+  /** Connects a client that the test can move among these front ends, or among all of them. */
   async travellingClient(
     frontends: readonly string[] = [],
     options: ClientOptions = {},
@@ -44,15 +61,53 @@ export class World extends SimulatedWorld {
     return client;
   }
 
-  /** A front end of the test's own making, connected to one replica. */
+  /** Connects a scripted front end to one replica. */
   rawFrontend(replica: string): Promise<RawFrontend> {
     return this.until(
       RawFrontend.connect({
         transport: this.network.transport('fe-raw'),
         address: this.replica(replica).address,
         service: this.init.service,
-        members: this.replicas.map(({ name }) => name),
       }),
     );
   }
 }
+
+/** Starts a world. By default it runs `kv` on three replicas and two front ends, without traces. */
+export async function startWorld(init: Partial<WorldInit> = {}): Promise<World> {
+  const world = new World({
+    seed: 1,
+    service: kv,
+    replicas: 3,
+    frontends: 2,
+    trace: false,
+    ...init,
+  });
+  await world.start();
+  return world;
+}
+
+/** Runs `test` with each seed, and names the seed in a failure. */
+export async function forSeeds(
+  seeds: readonly number[],
+  test: (seed: number) => Promise<void>,
+): Promise<void> {
+  for (const seed of seeds) {
+    await test(seed).catch((error: Error) => {
+      error.message = `seed ${seed}: ${error.message}`;
+      throw error;
+    });
+  }
+}
+
+/** Runs `test` in a new world for each seed. */
+export const inWorlds = (
+  seeds: readonly number[],
+  init: Partial<WorldInit>,
+  test: (world: World, seed: number) => Promise<void>,
+): Promise<void> =>
+  forSeeds(seeds, async (seed) => {
+    const world = await startWorld({ seed, ...init });
+    await test(world, seed);
+    await world.close();
+  });

@@ -34,7 +34,6 @@ export async function rawFrontend(cluster: ProcessCluster, replica: string): Pro
     transport: new WebSocketTransport(),
     address: cluster.addressOf(replica),
     service: kv,
-    members: cluster.names('replica'),
     wallMs: Date.now(),
   });
   cluster.closesFirst({ close: async () => frontend.vanish() });
