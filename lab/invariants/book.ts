@@ -98,18 +98,19 @@ export class InvariantBook {
     return this.#recordsByUpdate.get(update) ?? [];
   }
 
-  /** Lists the records that are void, or whose creator is neither a member nor settled. */
-  discardedRecords(): { readonly update: string; readonly creator: MemberId }[] {
+  /** Lists the records that are void, or whose creator is neither a member nor settled. `isGone`: no other record is left. */
+  discardedRecords(): { update: string; creator: MemberId; isGone: boolean }[] {
     const members = this.#membership?.configuration.members ?? [];
-    return [...this.#recordsByUpdate].flatMap(([update, records]) =>
-      records.flatMap(({ origin, seq }) => {
+    return [...this.#recordsByUpdate].flatMap(([update, records]) => {
+      const creators = records.flatMap(({ origin, seq }) => {
         const creator = memberOf(origin);
         if (creator === null) return [];
         const isMember = members.some((member) => hasIdentity(member, creator));
-        const final = this.#membership?.finalOf(origin) ?? (isMember ? seq : 0);
-        return seq > final ? [{ update, creator }] : [];
-      }),
-    );
+        return seq > (this.#membership?.finalOf(origin) ?? (isMember ? seq : 0)) ? [creator] : [];
+      });
+      const isGone = creators.length === records.length;
+      return creators.map((creator) => ({ update, creator, isGone }));
+    });
   }
 
   /** Counts the `members` that acknowledged `update` in the epoch in which it became durable. */

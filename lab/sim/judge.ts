@@ -8,7 +8,7 @@ import type { History, HistoryOperation } from '../check/history.js';
 import { DIVERGED } from '../../src/server/replica/state/comparison-results.js';
 import { pack } from '../../src/wire/msgpack.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
-import { withLosses } from './losses.js';
+import { unreturned, withLosses } from './losses.js';
 import { describePlan, type Plan } from './plan.js';
 import type { HistoryRecorder } from './recorder.js';
 import type { World } from './world.js';
@@ -74,6 +74,7 @@ export function judge(init: JudgeInit): PlayReport {
     ...world.halted.map((halt) => `a replica stopped by itself: ${halt}`),
     ...world.brokenRules(),
     ...clockDamage(world),
+    ...unreturned(world, lostDisks),
     // The simulated services converge, so a report is either a false alarm or a fault of the protocol.
     ...world.said.filter((line) => line.includes(`${DIVERGED}:`)),
     ...violations.map(({ promise, words }) => `${promise}: ${words}`),

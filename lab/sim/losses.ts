@@ -1,6 +1,6 @@
 /** Finds the updates of a simulated run whose records a fault has really destroyed. */
 
-import type { MemberId } from '../../src/base/ids.js';
+import { type MemberId, nameOf } from '../../src/base/ids.js';
 import { type Loss, markLosses } from '../check/exemptions.js';
 import type { History, HistoryOperation } from '../check/history.js';
 import type { World } from './world.js';
@@ -27,6 +27,17 @@ export function withLosses(
     );
     return ids.map((id) => losses.get(id)).find((loss) => loss !== undefined);
   });
+}
+
+/** Describes the updates that a retired replica has not resubmitted, although it has returned with its disk (rule D7). */
+export function unreturned(world: World, lostDisks: ReadonlySet<MemberId>): string[] {
+  const lostNames = new Set([...lostDisks].map(nameOf));
+  const hasReturned = (id: MemberId): boolean =>
+    !lostNames.has(nameOf(id)) && world.replicas.some(({ replica }) => replica === nameOf(id));
+  return world
+    .discardedRecords()
+    .filter(({ creator, isGone }) => isGone && world.leftUnheard(creator) && hasReturned(creator))
+    .map(({ update, creator }) => `${creator} has returned, but has not resubmitted ${update}`);
 }
 
 /** Bounds each update's number in its session. An update that failed may have got no number. */

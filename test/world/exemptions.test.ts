@@ -1,7 +1,7 @@
 /** The simulator exempts only the updates that a fault has really taken. */
 
 import { expect } from 'chai';
-import { withLosses } from '../../lab/sim/losses.js';
+import { unreturned, withLosses } from '../../lab/sim/losses.js';
 import type { MemberId } from '../../src/base/ids.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { between, type Caller, Crowd, cut, ended } from './crowd.js';
@@ -45,12 +45,16 @@ describe('the exemptions of the simulator', function () {
 
   afterEach(() => world.close());
 
-  it('cover the update that only an unreachable replica held', async () => {
+  it('cover the update that only an unreachable replica held, until it returns', async () => {
     await writeAt(3, ['rm-3']);
     const id = world.replica('rm-3').memberId ?? expect.fail('rm-3 has no identity');
     await retire(['rm-3']);
     expect(losses()).to.deep.equal([undefined, 'retired unreachable']);
     expect(losses(id)).to.deep.equal([undefined, 'lost disk']);
+    expect(unreturned(world, new Set())).to.have.length(1);
+    world.network.mendAll();
+    await world.run(10_000);
+    expect(unreturned(world, new Set())).to.deep.equal([]);
   });
 
   it('cover nothing of a replica that answers while it is retired', async () => {
