@@ -1,5 +1,6 @@
 /** All mutants. A test or a seed must find each of them (`npm run sim:mutants`). */
 
+import { CHECKPOINT_MUTANTS } from './checkpoint-mutants.js';
 import { DISTANCE_MUTANTS } from './distance-mutants.js';
 import { EXCHANGE_MUTANTS } from './exchange-mutants.js';
 import { FORCED_MUTANTS } from './forced-mutants.js';
@@ -21,6 +22,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MEMBERSHIP_MUTANTS,
   ...IDENTITY_MUTANTS,
   ...TABLE_MUTANTS,
+  ...CHECKPOINT_MUTANTS,
 ];
 
 /** Throws a RangeError where there is none of that name. */

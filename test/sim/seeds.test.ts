@@ -47,6 +47,8 @@ describe('100 seeds', function () {
   });
 
   it('reports the share of seeds that ran each feature', () => {
+    const hosts = ['serve', 'pages', 'restart from pages', 'slow code', 'service upgrade'];
+    expect(summary.features).to.include.keys(hosts);
     expect(summary.text()).to.include(`sites ${summary.features['sites']}%`);
   });
 
