@@ -67,6 +67,25 @@ describe('a degraded cluster', function () {
     }
   });
 
+  it('avoids a replica that must first fetch what a busy session has written', async () => {
+    const writer = await begin();
+    const light = [1, 2, 3, 4].map(() => world.newClient().client);
+    const names = world.replicas.map(({ name }): string => name);
+    world.network.distanceMs = (from, to) => (to === 'rm-3' && names.includes(from) ? 700 : 0);
+    const delayed: number[] = [];
+    for (let round = 0; round < 10; round++) {
+      for (const client of light) {
+        await set(writer);
+        await world.until(client.query('get', { key: 'k' }));
+        const sinceMs = world.scheduler.monotonicMs();
+        await set(client);
+        if (world.scheduler.monotonicMs() - sinceMs > 100) delayed.push(round);
+      }
+      await world.run(200);
+    }
+    expect(delayed.filter((round) => round > 2)).to.deep.equal([]);
+  });
+
   it('names the recovery once a majority is gone, and recovers by it (rules F)', async () => {
     const client = await begin();
     const command = 'hearsay recover --force --survivors rm-1 --lost rm-2,rm-3';
