@@ -47,10 +47,7 @@ const TOKENS =
 /** INTO stands for INSERT and REPLACE, because `replace` is also a function. */
 const WRITE_KEYWORD = /^(?:INTO|UPDATE|DELETE)$/i;
 
-/**
- * Also true of `INSERT … RETURNING` behind a comment or a `WITH`. It must be false of every read: a write outside an
- * update drops the redo list, and an interruption would then lose the open transaction.
- */
+/** Also true of `INSERT … RETURNING` behind a comment or a `WITH`. A read that matched would end the transaction. */
 const isWrite = (sql: string): boolean =>
   !/^\s*(?:SELECT|EXPLAIN)\b/i.test(sql) &&
   (sql.match(TOKENS) ?? []).some((token) => WRITE_KEYWORD.test(token));
@@ -398,7 +395,8 @@ export class SqlDatabase implements StateDatabase {
       try {
         this.#bind(statement, params, integers);
         if (mayWrite && this.#isAtomic) write = this.#redo?.add(sql, params);
-        else if (mayWrite) this.#redo = null;
+        // The redo list does not cover this write, so it must not share the updates' transaction.
+        else if (mayWrite && this.#redo !== null) this.commit();
         this.tracking.onRead(statement);
         watchClock();
         const result =

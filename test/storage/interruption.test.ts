@@ -128,6 +128,12 @@ describe('the watchdog', () => {
         expectRecovery();
       });
 
+      it('keeps the open transaction after a write outside an update', () => {
+        db.run('DELETE FROM item WHERE 0');
+        expect(limited(BRIEF, () => db.get(`${NUMBERS} SELECT count(*) FROM c`))).to.equal('time');
+        expectRecovery();
+      });
+
       it('undoes an update that is stopped after writing more than the cache holds', () => {
         const endless = () => {
           insert(3);
