@@ -194,6 +194,23 @@ describe('service code that overruns', () => {
     });
   }
 
+  it('declines a forwarded update whose trial at the quota overruns, and keeps the connection', async () => {
+    world = new World({
+      seed: 1,
+      service: JOBS,
+      replicas: 3,
+      frontends: 1,
+      tuning: { quotaBytes: 1 },
+    });
+    await world.start();
+    client = (await world.client([], { user: 'ann' })) as BackupClient;
+    const { name: primary } = world.replicas.find(({ driver }) => driver?.figures.isPrimary)!;
+    world.network.cut('fe-1', primary, { breakAfterMs: 0 });
+    await world.run(100);
+    costOf = (_, replica) => (replica === primary ? ENDLESS : 0);
+    expect(await send('forced', 'job')).to.match(/^TOO_LARGE: .*forced of the service ran longer/);
+  });
+
   it('fails endless updates at which different replicas are stuck', async () => {
     await start(5);
     const clients = [];

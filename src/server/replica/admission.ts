@@ -5,6 +5,8 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
+import type { UpdateBody } from '../../log/record.js';
+import type { Objection } from '../../replica/events.js';
 import type { LinkId } from '../../runtime/links.js';
 import { RESOLUTIONS, RESOLUTIONS_CLUSTER_VERSION } from '../../wire/failed-updates.js';
 import type { Forward } from '../../wire/forced-messages.js';
@@ -73,13 +75,9 @@ export class Admission implements DriverPart {
     const arrivals = this.#arrivals;
     this.#arrivals = arrivals.splice(this.#validateAll(arrivals));
     for (const { link, request, outcome } of arrivals) {
-      try {
-        if (outcome instanceof HearsayError) throw outcome;
-        if (outcome !== null) this.#admit(outcome);
-      } catch (error) {
-        if (!(error instanceof HearsayError)) throw error;
-        this.#context.links.send(link, declined(request.requestId, error));
-      }
+      if (outcome instanceof HearsayError)
+        this.#context.links.send(link, declined(request.requestId, outcome));
+      else if (outcome !== null) this.#admit(outcome);
     }
   }
 
@@ -132,13 +130,23 @@ export class Admission implements DriverPart {
   }
 
   #admit(event: UpdateEvent): void {
-    const { service, loop } = this.#context;
+    const objection = this.#objectionTo(event.body);
+    this.#context.loop.handle(objection === undefined ? event : { ...event, objection });
+  }
+
+  #objectionTo(body: UpdateBody): Objection | undefined {
     const { rollout, quota } = this.#init;
-    const objection =
-      rollout.objectionTo(event.body) ??
-      rollout.editionObjectionTo(event.body, service) ??
-      quota.objectionTo(event.body);
-    loop.handle(objection === undefined ? event : { ...event, objection });
+    try {
+      return (
+        rollout.objectionTo(body) ??
+        rollout.editionObjectionTo(body, this.#context.service) ??
+        quota.objectionTo(body)
+      );
+    } catch (error) {
+      // A trial run of the update has overrun. The core still answers a retry of an update that it holds.
+      if (error instanceof HearsayError) return { code: error.code, message: error.message };
+      throw error;
+    }
   }
 
   /** Another replica may be able to execute the update sooner. */
