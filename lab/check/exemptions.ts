@@ -3,7 +3,7 @@
  * docs/guarantees.md that permits it, and a run prints how often each applied.
  */
 
-import type { History, HistoryOperation } from './history.js';
+import type { History, HistoryOperation, Loss } from './history.js';
 
 export const EXEMPTIONS = {
   'lost disk':
@@ -20,8 +20,7 @@ export const EXEMPTIONS = {
 export type Exemption = keyof typeof EXEMPTIONS;
 
 /** The exemptions under which an update may vanish from a history. */
-export const LOSSES = ['lost disk', 'retired unreachable'] as const satisfies Exemption[];
-export type Loss = (typeof LOSSES)[number];
+export const LOSSES = ['lost disk', 'retired unreachable'] as const satisfies (Exemption & Loss)[];
 
 export type ExemptionCounts = Record<string, number>;
 

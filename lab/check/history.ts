@@ -3,7 +3,8 @@
  * is all that the checkers look at; simulator and chaos record it, and anybody else may write one.
  */
 
-import type { Loss } from './exemptions.js';
+/** An exemption under which an update may vanish. */
+export type Loss = 'lost disk' | 'retired unreachable';
 
 /** How a request ended, as its client was told. */
 export type HistoryOutcome =

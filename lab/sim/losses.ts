@@ -1,8 +1,8 @@
 /** Finds the updates of a simulated run whose records a fault has really destroyed. */
 
 import { type MemberId, nameOf } from '../../src/base/ids.js';
-import { type Loss, markLosses } from '../check/exemptions.js';
-import type { History, HistoryOperation } from '../check/history.js';
+import { markLosses } from '../check/exemptions.js';
+import type { History, HistoryOperation, Loss } from '../check/history.js';
 import type { World } from './world.js';
 
 /** `lostDisks` are the identities whose disks were deleted, damaged, rolled back or cloned. */
