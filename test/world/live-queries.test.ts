@@ -11,6 +11,7 @@ import { withPings } from '../../src/client/pinged-connection.js';
 import type { Database } from '../../src/ports/database.js';
 import { refuse } from '../../src/service/contract.js';
 import { defineService } from '../../src/service/define.js';
+import type { Message } from '../../src/wire/messages.js';
 import { startWorld, type World } from './world.js';
 
 let runs = 0;
@@ -207,6 +208,42 @@ describe('live queries', function () {
     const late = watch(reader, 'count', A, { consistency: 'fresh' });
     await world.run(300);
     expect(late).to.deep.equal([1]);
+  });
+
+  for (const kind of ['answer-changed', 'table-changed', 'follow-table']) {
+    it(`recover from the loss of every ${kind} on a connection that stays open`, async () => {
+      let isLosing = true;
+      const passes = (messages: readonly Message[]): boolean =>
+        !isLosing || messages.every((message) => message.kind !== kind);
+      await start(tapping('fe-1', { onSend: passes, onReceive: passes }));
+      const seen = watch(reader, 'count', A);
+      await world.run(300);
+      await write(A);
+      expect(seen).to.deep.equal([0]);
+      isLosing = false;
+      await world.run(6000);
+      expect(seen).to.deep.equal([0, 1]);
+      runs = 0;
+      await write(B);
+      await world.run(11_000);
+      expect(runs).to.equal(0);
+    });
+  }
+
+  it('announce a change that only the answer to a duplicate request has shown', async () => {
+    const change = (message: Message): Message => {
+      if (message.kind === 'table-changed') return { ...message, table: 'other' };
+      return message.kind === 'client-query'
+        ? { ...message, watch: { id: 1, waitedMs: 0 } }
+        : message;
+    };
+    await start(tapping('fe-1', { change }));
+    const seen = watch(reader, 'count', A);
+    await world.run(300);
+    await write(A);
+    await world.until(reader.query('count', A));
+    await world.run(300);
+    expect(seen).to.deep.equal([0, 1]);
   });
 
   it('show each session its own writes, even if the shared answer lacks them', async () => {

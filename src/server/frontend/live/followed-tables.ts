@@ -54,9 +54,16 @@ export class FollowedTables {
   onChanged(link: LinkId, { table, timestamp }: MessageOf<'table-changed'>, atMs: number): void {
     const followed = this.#tables.get(table);
     if (followed === undefined) return;
+    if (timestamp !== null && followed.notices.get(link)?.timestamp?.equals(timestamp) === true)
+      return;
     const notice = { serial: ++this.serial, atMs, timestamp };
     followed.notices.set(timestamp === null ? 'forget' : link, notice);
     for (const reader of followed.readers) reader(notice);
+  }
+
+  /** Makes every replica repeat its last notice of each table. `onChanged` skips those that had arrived. */
+  followAgain(): void {
+    for (const table of this.#tables.keys()) this.#follow(table, true);
   }
 
   onReplicaUp(link: LinkId): void {

@@ -3,7 +3,7 @@
 import { assert } from '../../../base/assert.js';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
-import type { Scheduler } from '../../../ports/scheduler.js';
+import type { Scheduler, TimerHandle } from '../../../ports/scheduler.js';
 import type { LinkId, Links } from '../../../runtime/links.js';
 import type { ClientQuery } from '../../../wire/messages.js';
 import { type ClientAnswer, refusalOf } from '../admission.js';
@@ -16,6 +16,9 @@ type OwnerId = LinkId | 'http';
 
 /** A watch counts as one more for so many characters of arguments. */
 const WEIGHT_LENGTH = 2048;
+
+/** Notices have no acknowledgement, so they are repeated this often. */
+const REPEAT_MS = 5000;
 
 interface LiveQueriesInit extends Pick<SharedQueryHost, 'moves' | 'answer'> {
   readonly scheduler: Scheduler;
@@ -53,6 +56,7 @@ export class LiveQueries {
   #weight = 0;
   #answeredBytes = 0;
   #willAdvance = false;
+  #repeat: TimerHandle | null = null;
 
   constructor(init: LiveQueriesInit) {
     this.#init = init;
@@ -74,7 +78,7 @@ export class LiveQueries {
     };
   }
 
-  /** Answers an admitted query of a watch, and notifies the watch once when the answer changes. */
+  /** Answers an admitted query of a watch, and notifies the watch when the answer changes. */
   ask(
     client: LinkId,
     request: ClientQuery,
@@ -140,6 +144,17 @@ export class LiveQueries {
 
   close(): void {
     for (const ownerId of this.#owners.keys()) this.onClientDown(ownerId);
+    this.#repeat?.cancel();
+  }
+
+  /** Otherwise one lost notice would leave a watch at an old value for ever. */
+  #repeatLater(): void {
+    this.#repeat ??= this.#init.scheduler.after(REPEAT_MS, () => {
+      this.#repeat = null;
+      this.tables.followAgain();
+      for (const query of this.#queries.values()) query.remind();
+      if (this.#queries.size > 0) this.#repeatLater();
+    });
   }
 
   #add(ownerId: OwnerId, id: number, key: string, request: ClientQuery): Watch | HearsayError {
@@ -169,6 +184,7 @@ export class LiveQueries {
     owner.watches.set(id, watch);
     owner.weight += weight;
     this.#weight += weight;
+    this.#repeatLater();
     return watch;
   }
 

@@ -102,8 +102,8 @@ export class SharedQuery {
   }
 
   ask(watcher: Watcher, asked: WatchRequest): void {
+    // A watcher that listens keeps listening: its request may be a duplicate, whose answer the client ignores.
     this.#watchers.add(watcher);
-    this.#listening.delete(watcher);
     if (this.#kept !== null && this.#kept.beganMs > asked.sinceMs)
       this.#serve(watcher, asked, this.#kept);
     else this.#waiting.set(watcher, asked);
@@ -130,6 +130,13 @@ export class SharedQuery {
     this.#timer?.cancel();
     this.#keep(null);
     this.#follow([]);
+  }
+
+  /** Notifies the watchers again that have not asked since their notice. */
+  remind(): void {
+    for (const watcher of this.#watchers) {
+      if (!this.#listening.has(watcher) && !this.#waiting.has(watcher)) watcher.notify();
+    }
   }
 
   /** Drops the answer and runs again, whatever the tables did. */

@@ -20,7 +20,8 @@ interface TableNoticesInit {
 export class TableNotices implements DriverPart {
   readonly kinds = ['follow-table'] as const;
   readonly #init: TableNoticesInit;
-  readonly #followers = new Map<string, Set<LinkId>>();
+  /** For each table, its followers with the timestamp of their last notice. */
+  readonly #followers = new Map<string, Map<LinkId, VectorTimestamp>>();
   #pause: TimerHandle | null = null;
 
   constructor(init: TableNoticesInit) {
@@ -34,11 +35,12 @@ export class TableNotices implements DriverPart {
   #follow(link: LinkId, table: string, on: boolean): void {
     const { tracking, links, valueTimestamp } = this.#init;
     if (tracking === undefined) return;
-    const followers = this.#followers.get(table) ?? new Set();
+    const followers = this.#followers.get(table) ?? new Map<LinkId, VectorTimestamp>();
     if (on) {
-      this.#followers.set(table, followers.add(link));
-      // The table may have changed since the answer that named it.
-      links.send(link, { kind: 'table-changed', table, timestamp: valueTimestamp() });
+      // The table may have changed since the answer that named it. A known follower gets its last notice again.
+      const timestamp = followers.get(link) ?? valueTimestamp();
+      this.#followers.set(table, followers.set(link, timestamp));
+      links.send(link, { kind: 'table-changed', table, timestamp });
     } else if (followers.delete(link) && followers.size === 0) this.#followers.delete(table);
     tracking.recordsChanges = this.#followers.size > 0;
   }
@@ -67,12 +69,16 @@ export class TableNotices implements DriverPart {
   }
 
   /** Returns whether a followed table had changed. */
-  #report(timestamp: () => VectorTimestamp | null): boolean {
+  #report(timestampOf: () => VectorTimestamp | null): boolean {
     const { tracking, links } = this.#init;
     let hasSent = false;
     for (const table of tracking?.takeChanged() ?? []) {
-      for (const link of this.#followers.get(table) ?? []) {
-        links.send(link, { kind: 'table-changed', table, timestamp: timestamp() });
+      const followers = this.#followers.get(table);
+      if (followers === undefined) continue;
+      const timestamp = timestampOf();
+      for (const link of followers.keys()) {
+        if (timestamp !== null) followers.set(link, timestamp);
+        links.send(link, { kind: 'table-changed', table, timestamp });
         hasSent = true;
       }
     }
