@@ -108,7 +108,7 @@ class Run {
     const world = new World(
       {
         ...{ seed: this.#seed, service: this.#witness.service, replicas: random.pick(REPLICAS) },
-        ...{ members: 'fixed', frontends: 2, initialState: await this.#initialState() },
+        ...{ frontends: 2, initialState: await this.#initialState() },
         snapshotEvery: random.pick([10, 50_000]),
       },
       {
@@ -148,7 +148,7 @@ class Run {
       .map((kind) => this.#remembered(kind));
     const scene = new SimulatedScene({
       world,
-      members: 'fixed',
+      members: 'founded',
       players: people,
       random: random.child('nemesis'),
       operator: world.newClient().client,
