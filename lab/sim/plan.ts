@@ -120,7 +120,7 @@ function drawFaults(
   members: Plan['members'],
   replicas: number,
 ): readonly FaultKind[] {
-  const possible = FAULT_KINDS.filter((kind) => replicas >= leastReplicas(kind, members));
+  const possible = FAULT_KINDS.filter((kind) => replicas >= leastReplicas(kind));
   const added = possible.filter(
     ({ name, inOneSeedOf }) =>
       inOneSeedOf !== undefined && random.child(name).chance(1, inOneSeedOf),

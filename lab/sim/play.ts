@@ -211,7 +211,7 @@ class Run {
     const scene = new SimulatedScene({
       world,
       members,
-      leastReplicas: Math.max(...faults.map((kind) => leastReplicas(kind, members))),
+      leastReplicas: Math.max(...faults.map(leastReplicas)),
       random: this.#random.child('nemesis'),
       players: this.#players,
       operator,

@@ -236,21 +236,19 @@ export class SimulatedScene implements Scene {
     const id = this.#recovering?.memberId ?? null;
     // The replica learns of its admission before the audit does, which would hide that a change is under way.
     const isAudited = this.#init.members !== 'founded' || (id !== null && this.world.isMember(id));
-    const isBack =
-      this.#init.members === 'fixed' || (this.#recovering?.isMember === true && isAudited);
+    const isBack = this.#recovering?.isMember === true && isAudited;
     if (isBack && this.#recovering?.driver?.isCounted === true) this.#recovering = null;
   }
 
   /** Permits the loss of this disk, and of no other until `host` is in sync again (rule A10). */
   takeDiskLoss(host: ReplicaHost): boolean {
-    const { members } = this.#init;
     this.#forgetLoss();
     // A second loss at the recovering replica loses nothing more.
     if (this.#recovering === host) return this.#noteLoss(host);
     // If two members cannot report their records, only `--force` completes a membership change.
     const isSettling = this.#retiring > 0 || !this.world.survivesLoss;
     // After other members have left, this disk may hold the last copy of an acknowledged update.
-    if (members !== 'fixed' && (isSettling || !this.world.mayLose(host))) return false;
+    if (isSettling || !this.world.mayLose(host)) return false;
     if (this.#recovering !== null) return false;
     this.#recovering = host;
     this.#damaged.add(host);

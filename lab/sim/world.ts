@@ -4,7 +4,6 @@
  * uses a world lets time pass by `run` and `until`, and closes it: databases hold memory.
  */
 
-import { assert } from '../../src/base/assert.js';
 import type { MemberId, Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import type { WrapTransport } from '../../src/launch/both-servers.js';
@@ -40,14 +39,14 @@ import { SimulatedDns } from './simulated-dns.js';
 import { VirtualScheduler } from './virtual-scheduler.js';
 import { WorldTime } from './world-time.js';
 
-export type Founding = 'fixed' | 'listed' | 'founded';
+export type Founding = 'listed' | 'founded';
 
 export interface WorldInit {
   readonly seed: number;
   readonly service: Service;
   /**
-   * Founded: the first replica founds a cluster, and the others join it. Listed: all replicas start with `--members`.
-   * Fixed: likewise, but the cluster stays in epoch 1, as during an upgrade. @default founded
+   * Founded: the first replica founds a cluster, and the others join it. Listed: all replicas start with `--members`,
+   * and `start` does not wait until the cluster has formed. @default founded
    */
   readonly members?: Founding;
   readonly replicas: number;
@@ -147,8 +146,8 @@ export class World {
     this.network = new MemoryNetwork({ scheduler: this.scheduler, random }, init.network);
     this.normalConditions = { ...this.network.conditions };
     const replicas = names('rm', init.replicas);
-    const isListed = !this.#isFounded;
-    if (init.members === 'listed') {
+    const isListed = init.members === 'listed';
+    if (isListed) {
       this.#audit.book.found(
         founded(
           replicas.map((name) => ({ name, id: null, address: '' })),
@@ -187,16 +186,8 @@ export class World {
     if (this.init.usesPages !== undefined) (await openPages(new MemoryDisk())).close();
     for (const host of this.replicas) await this.until(host.start());
     for (const host of this.frontends) await this.until(host.start());
-    if (this.#isFounded) await this.until(this.#joined());
+    if (this.init.members !== 'listed') await this.until(this.#joined());
     await this.run(1000);
-  }
-
-  get #isFounded(): boolean {
-    return (this.init.members ?? 'founded') === 'founded';
-  }
-
-  get #isFixed(): boolean {
-    return this.init.members === 'fixed';
   }
 
   /** All that were started are members. */
@@ -206,7 +197,6 @@ export class World {
 
   /** A machine for one more replica, which does not run yet. */
   addReplica(): ReplicaHost {
-    assert(!this.#isFixed, 'this cluster is kept in epoch 1');
     const host = this.#newMachine(`rm-${this.#nextReplica}` as Name, null);
     this.replicas.push(host);
     return host;
@@ -423,14 +413,8 @@ export class World {
   #transportOf(host: Name, wrap: WrapTransport = (inner) => inner, name = host): Transport {
     const { hasKey = false } = this.init;
     const own = hasKey ? withKey(this, host, name) : this.network.transport(host);
-    const transport = this.#listenedTo(name, wrap(own));
+    const transport = this.machines.has(name) ? this.#wire.listenTo(wrap(own)) : wrap(own);
     return this.init.wrapTransport?.(host, transport) ?? transport;
-  }
-
-  /** What replicas say, where members change: what labels they tell. */
-  #listenedTo(host: Name, transport: Transport): Transport {
-    const isAudited = !this.#isFixed && this.machines.has(host);
-    return isAudited ? this.#wire.listenTo(transport) : transport;
   }
 
   #newMachine(machine: Name, name: Name | null): ReplicaHost {
@@ -438,9 +422,9 @@ export class World {
     const host: ReplicaHost = new ReplicaHost(this.#surroundings, {
       machine,
       name: name ?? machine,
-      founds: this.#isFounded && this.machines.size === 0,
+      founds: init.members !== 'listed' && this.machines.size === 0,
       openDatabase: (member, edition) => this.#components.openDatabase(machine, member, edition),
-      tuning: { ...(this.#isFixed ? { formingMs: Number.POSITIVE_INFINITY } : {}), ...init.tuning },
+      tuning: init.tuning ?? {},
       initialState: init.initialState ?? null,
       snapshotEvery: init.snapshotEvery,
       serves: init.serves ?? false,

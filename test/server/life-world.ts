@@ -1,6 +1,7 @@
 /** Lives of replicas' processes on a network in memory, whose time a test moves. */
 
 import { FatalError, type HearsayError } from '../../src/base/errors.js';
+import { CLUSTER_VERSIONS } from '../../src/log/membership.js';
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { Conversation } from '../../src/server/shared/ask.js';
@@ -140,7 +141,7 @@ export class LifeWorld {
           ...{ listed: [], founds: false, seeds, replaces: false, clusterId: null },
           ...cluster,
         },
-        versions: [1, 2],
+        versions: CLUSTER_VERSIONS,
         listen: addressOf(name),
         advertise: null,
         pid: 1,

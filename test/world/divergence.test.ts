@@ -6,7 +6,7 @@ import type { Client } from '../../src/client/api.js';
 import { statusTable } from '../../src/client/lines/status-table.js';
 import { defineService, type Service } from '../../src/service/define.js';
 import type { WorldInit } from '../../lab/sim/world.js';
-import { World } from './world.js';
+import { FORMING, World } from './world.js';
 
 let draws = 0;
 
@@ -89,9 +89,9 @@ describe('replicas with different states', () => {
 
   afterEach(() => world.close());
 
-  for (const members of ['founded', 'fixed'] as const) {
-    it(`report it unasked and once, until the states are equal again (${members} members)`, async () => {
-      await startDiverged({ members });
+  for (const [cluster, init] of Object.entries({ formed: {}, forming: FORMING })) {
+    it(`report it unasked and once, until the states are equal again (${cluster} cluster)`, async () => {
+      await startDiverged(init);
       expect(differingAt('rm-1')).to.deep.equal(['rm-2', 'rm-3']);
       await world.until(add('later'));
       expect(await table()).to.contain('DIVERGED: the state of rm-1 differs from rm-2, rm-3');
@@ -200,7 +200,7 @@ describe('replicas with different states', () => {
   });
 
   it('refuse a rebuild while the cluster is forming', async () => {
-    await start({ members: 'fixed' });
+    await start(FORMING);
     expect(await world.until(outcomeOf('rm-1', 'rm-2'))).to.contain('--members');
   });
 });

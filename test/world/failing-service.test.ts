@@ -147,7 +147,7 @@ describe('a service that fails', () => {
     expect(members.map(({ failedUpdates }) => failedUpdates)).to.deep.equal([1, 1, 1]);
   });
 
-  for (const members of ['fixed', 'founded'] as const) {
+  for (const members of ['listed', 'founded'] as const) {
     it(`is not retried until all ${members} members are upgraded`, async () => {
       await world.close();
       world = new World({ seed: 1, service: NOTES, members, replicas: 3, frontends: 1 });

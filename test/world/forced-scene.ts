@@ -22,7 +22,7 @@ import { forSeeds, World } from './world.js';
 export const FAILOVER_MS = 10_000;
 
 type SceneInit = Pick<WorldInit, 'seed' | 'replicas'> &
-  Partial<Pick<WorldInit, 'frontends' | 'members' | 'tuning' | 'snapshotEvery'>> & {
+  Partial<Pick<WorldInit, 'frontends' | 'tuning' | 'snapshotEvery'>> & {
     /** @default kv */
     readonly service?: 'kv' | 'hungry';
   };

@@ -6,9 +6,8 @@
 import { expect } from 'chai';
 import type { Client } from '../../src/client/api.js';
 import { expectRest } from './crowd.js';
-import { inWorlds } from './world.js';
+import { FORMING, inWorlds } from './world.js';
 
-const FORMING = { members: 'fixed' } as const;
 const FRESH = { consistency: 'fresh', timeoutMs: 2000 } as const;
 const COUNTER = { key: 'counter' };
 

@@ -11,6 +11,12 @@ import type { SqlEngineOptions } from '../../src/storage/sql-engine.js';
 import { RawFrontend } from './raw-frontend.js';
 import { TravellingClient } from './travelling-client.js';
 
+/** Keeps a cluster from `--members` in epoch 1, as an outdated process does during an upgrade (rule C7). */
+export const FORMING = {
+  members: 'listed',
+  tuning: { formingMs: Number.POSITIVE_INFINITY },
+} as const;
+
 export class World extends SimulatedWorld {
   #nextTraveller = 1;
 

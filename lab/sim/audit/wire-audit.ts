@@ -1,5 +1,5 @@
 /**
- * Checks the messages that replicas send in a cluster with dynamic membership:
+ * Checks the messages that replicas send:
  * - I25: a message's epoch is committed, has the sender as a member, and is not below that of an earlier start.
  * - I26: once a start of an identity has sent an epoch, no earlier or cloned start sends one.
  * Answers and acknowledgements go to the book of invariants (I22, I23).

@@ -2,7 +2,6 @@
 
 import type { Fault } from '../../faults/scene.js';
 import type { SimulatedScene } from '../scene.js';
-import type { Founding } from '../world.js';
 
 export interface FaultKind extends Fault<SimulatedScene> {
   /** @default false */
@@ -17,8 +16,8 @@ export interface FaultKind extends Fault<SimulatedScene> {
   readonly inOneSeedOf?: number;
 }
 
-export function leastReplicas(kind: FaultKind, members: Founding): number {
+export function leastReplicas(kind: FaultKind): number {
   // If one of two members loses its disk, no majority is left to replace it.
-  const leastToReplace = members !== 'fixed' && kind.losesDisk === true ? 3 : 1;
+  const leastToReplace = kind.losesDisk === true ? 3 : 1;
   return Math.max(kind.replicasAtLeast, leastToReplace);
 }
