@@ -24,16 +24,16 @@ export class DiskLosses {
     this.#losses.push({ name, atMs, isHeld });
   }
 
-  mark(history: History, { timestamps }: HistoryRecorder): History {
+  mark(history: History, { atRisk }: HistoryRecorder): History {
     return markLosses(history, ({ called, calledMs }) => {
-      const timestamp = timestamps.get(called);
+      const timestamp = atRisk.get(called);
+      if (timestamp === undefined) return undefined;
       const isLost = this.#losses.some(({ name, atMs, isHeld }) => {
         const isOnlyThere = ([origin, count]: [string, number]): boolean =>
           origin.startsWith(`${name}.`) && !isHeld(origin, count);
         // Any replica may have held an unanswered update alone.
         return (
-          calledMs < atMs &&
-          (timestamp === undefined || Object.entries(timestamp).some(isOnlyThere))
+          calledMs < atMs && (timestamp === null || Object.entries(timestamp).some(isOnlyThere))
         );
       });
       return isLost ? 'lost disk' : undefined;

@@ -67,8 +67,8 @@ export class HistoryRecorder {
   /** Returns the greatest difference so far among the members' clocks and real time. */
   clockSkewMs = (): number => 0;
 
-  /** The timestamps of the updates with one copy, by `called`. */
-  readonly timestamps = new Map<number, Readonly<Record<string, number>>>();
+  /** The causal updates without two copies, by `called`. The timestamp is null until the acknowledgement. */
+  readonly atRisk = new Map<number, Readonly<Record<string, number>> | null>();
 
   /** Requests that ended later than they had to, in words. */
   readonly overdue: string[] = [];
@@ -113,11 +113,14 @@ export class HistoryRecorder {
           { session, kind: 'update', operation, args },
           options,
           async (called) => {
+            const isCausal = !isForced(client, operation);
+            if (isCausal) this.atRisk.set(called, null);
             const done = await client.update(operation, args, options);
             const { copies, result, timestamp } = done;
-            if (copies < 2) this.timestamps.set(called, timestamp);
+            if (isCausal && copies < 2) this.atRisk.set(called, timestamp);
+            else this.atRisk.delete(called);
             if (done.repeated === true) return REPEATED;
-            if (!isForced(client, operation)) return { kind: 'updated', copies };
+            if (isCausal) return { kind: 'updated', copies };
             return { kind: 'updated', copies, result, ...placeIn(timestamp) };
           },
         ),
