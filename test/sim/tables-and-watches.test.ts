@@ -22,9 +22,7 @@ async function expectRun(plan: Partial<Plan>, feature: string): Promise<void> {
   expect(features).to.include(feature);
 }
 
-describe('a simulated cluster', function () {
-  this.timeout(60_000);
-
+describe('a simulated cluster', () => {
   it('follows the model of merged tables, and keeps updates with minZones if a site is lost', () =>
     expectRun(
       { service: 'boards', workloads: [mergedRows], hasWatches: false, sites: [5, 5] },
