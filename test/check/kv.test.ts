@@ -293,7 +293,7 @@ describe('check/kv: what a history held', () => {
 
   it('must be of a service that is known, and have the form of a history', () => {
     expect(() => checkHistory(script().history('toString'))).to.throw(
-      'kv, movies, hungry, not toString',
+      'kv, movies, hungry, boards, not toString',
     );
     const twice = script()
       .updated('a', 'set', set('x', 1), 2, { called: 1, returned: 2 })
