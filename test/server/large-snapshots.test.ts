@@ -1,6 +1,8 @@
 /** Snapshots that take time (rules A13, A14). */
 
 import { expect } from 'chai';
+import { MemorySpool } from '../../src/base/byte-source.js';
+import { LIMITS } from '../../src/base/limits.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import { LifeWorld, type Machine } from './life-world.js';
 
@@ -39,11 +41,8 @@ describe('a cluster with a large state', function () {
     return saving;
   }
 
-  /** Joins a replica whose first snapshot takes `updates` updates to store. */
-  async function joinDuring(
-    updates: number,
-    observe?: (joiner: Machine) => void,
-  ): Promise<Machine> {
+  /** Starts a joiner whose first snapshot takes `updates` updates, and then `pauseMs`, to store. */
+  async function startDuring(updates: number, pauseMs = 0): Promise<Machine> {
     const joiner = world.machine('rm-4');
     joiner.logLimit = LOG_LIMIT;
     const begin = joiner.place.begin.bind(joiner.place);
@@ -55,7 +54,12 @@ describe('a cluster with a large state', function () {
     await world.start(joiner);
     await world.until('the download', () => stalled.length > 0);
     await visit(updates);
+    await world.passMs(pauseMs);
     stalled[0]?.();
+    return joiner;
+  }
+
+  async function joined(joiner: Machine, observe?: (joiner: Machine) => void): Promise<Machine> {
     await world.until('the join', () => {
       observe?.(joiner);
       return joiner.isMember && joiner.count('visits') === visits;
@@ -107,7 +111,7 @@ describe('a cluster with a large state', function () {
   });
 
   it('keeps the log for a slow joiner, and compacts it afterwards', async () => {
-    const joiner = await joinDuring(50);
+    const joiner = await joined(await startDuring(50));
     expect(joiner.place.retired).to.have.length(0);
     await world.passMs(3000);
     for (const { life } of members) expect(life?.driver?.figures.logRecords).to.be.below(30);
@@ -115,11 +119,34 @@ describe('a cluster with a large state', function () {
 
   it('admits a joiner that is ten log limits behind, and keeps all logs bounded', async () => {
     let longest = 0;
-    const joiner = await joinDuring(10 * LOG_LIMIT, (each) => {
+    const joiner = await joined(await startDuring(10 * LOG_LIMIT), (each) => {
       for (const { life } of [...members, each])
         longest = Math.max(longest, life?.driver?.figures.logRecords ?? 0);
     });
     expect(joiner.place.retired).to.have.length(0);
     expect(longest).to.be.below(4 * LOG_LIMIT);
   });
+
+  it('keeps the archive for a learner that loses its connections while it catches up', async () => {
+    const joiner = await startDuring(2 * LOG_LIMIT, 20_000);
+    await world.until('a fetch', () => joiner.events.includes('fetch sent'));
+    world.network.freeze(joiner.name);
+    await world.passMs(20_000);
+    world.network.thaw(joiner.name);
+    expect((await joined(joiner)).place.retired).to.have.length(0);
+  });
+
+  for (const [cause, fault] of Object.entries({
+    'the disk is full': { append: () => expect.fail('the disk is full') },
+    'reduce their rate': { length: LIMITS.archiveBytes + 1 },
+  })) {
+    it(`accepts updates, and lets the joiner start over, if the archive fails with "${cause}"`, async () => {
+      for (const { place } of members)
+        place.newSpool = () => Object.assign(new MemorySpool(), fault);
+      const joiner = await joined(await startDuring(2 * LOG_LIMIT + 10));
+      expect(joiner.place.retired).to.have.length(1);
+      for (const { warnings } of members)
+        expect(warnings.join()).to.contain('cannot keep the log for rm-4').and.contain(cause);
+    });
+  }
 });

@@ -16,6 +16,9 @@ import type { Fetch } from '../../../wire/messages.js';
 import type { ReplicaContext } from '../components.js';
 import { LogArchive } from './log-archive.js';
 
+/** Catching up may outlast the first hold. A learner that then loses its connection has this long to return. */
+const RETURN_MS = 30_000;
+
 export class LogHold {
   readonly #context: ReplicaContext;
   /** When the hold for each joiner expires. */
@@ -51,6 +54,8 @@ export class LogHold {
       const isOver =
         peer?.link == null ? scheduler.monotonicMs() >= untilMs : !isBehindLog(state, peer);
       if (isOver) this.#untilMs.delete(joiner);
+      else if (peer?.link != null)
+        this.#untilMs.set(joiner, Math.max(untilMs, scheduler.monotonicMs() + RETURN_MS));
     }
     if (this.#untilMs.size === 0) this.stop();
     const reflected = this.#unreported;
