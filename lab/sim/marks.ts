@@ -60,7 +60,7 @@ function versionOf(plain: Service, isNext: boolean): Service {
     ...(base.visibleState && { visibleState: [...base.visibleState, ...visible] }),
     queries: {
       ...base.queries,
-      work: { about: 'Takes time', args, run: (db, given) => work(db, given as Mark) ?? null },
+      work: { about: 'Takes time', args, run: (db, given) => work(db, given) ?? null },
     },
     updates: {
       ...base.updates,
@@ -68,7 +68,7 @@ function versionOf(plain: Service, isNext: boolean): Service {
       checkedMark: { ...mark('causal', false), check: work },
       ...(isNext ? { newMark: mark('causal'), newForcedMark: mark('forced') } : {}),
     },
-  } as typeof base);
+  });
   return withTraps(service);
 }
 

@@ -297,7 +297,7 @@ class Run {
     const { trouble, tookMs } = await converge(world, world.replicas, { isWhole: true });
     this.#convergenceMs = Math.max(this.#convergenceMs, tookMs);
     if (trouble !== null) this.#problems.push(`no rest after ${tookMs} ms: ${trouble}`);
-    else for (const check of scene.checksAtRest) this.#problems.push(...check(world));
+    else for (const check of scene.checksAtRest) this.#problems.push(...(await check(world)));
   }
 
   /** Every request must be served while one replica is away. */

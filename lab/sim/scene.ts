@@ -47,7 +47,7 @@ export class SimulatedScene implements Scene {
   readonly note: (what: string) => void;
   readonly leastReplicas: number;
   /** Faults add checks here, which return their problems once the cluster is at rest. */
-  readonly checksAtRest = new Set<(world: World) => string[]>();
+  readonly checksAtRest = new Set<(world: World) => string[] | Promise<string[]>>();
   readonly #init: SimulatedSceneInit;
   /** The replica that lost its disk and may not be in sync yet. */
   #recovering: ReplicaHost | null = null;

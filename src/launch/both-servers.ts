@@ -13,8 +13,8 @@ interface NamedAddress {
 export interface Stoppable {
   /** Answers the open HTTP requests of a front end, and accepts no further connections. */
   drain?(): Promise<void>;
-  close(): Promise<void>;
-  kill(): Promise<void>;
+  readonly close: () => Promise<void>;
+  readonly kill: () => Promise<void>;
 }
 
 export type WrapTransport = (inner: Transport) => Transport;

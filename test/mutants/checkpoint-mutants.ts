@@ -18,7 +18,7 @@ export const CHECKPOINT_MUTANTS: readonly Mutant[] = [
         recoverReplica:
           (recover) =>
           async (journal, ...rest) => {
-            const { saveSnapshot } = journal;
+            const saveSnapshot = journal.saveSnapshot.bind(journal);
             journal.saveSnapshot = async () => {};
             const recovered = await recover(journal, ...rest);
             journal.saveSnapshot = saveSnapshot;
@@ -38,7 +38,7 @@ export const CHECKPOINT_MUTANTS: readonly Mutant[] = [
           (open) =>
           async (...given) => {
             const database = await open(...given);
-            const freeze = database.kept?.freeze;
+            const freeze = database.kept?.freeze.bind(database.kept);
             Object.assign(database.kept ?? {}, {
               freeze: () => (head: Uint8Array) => freeze?.()(head),
             });

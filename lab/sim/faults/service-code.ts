@@ -51,6 +51,8 @@ const slowCode = (name: string, operations: readonly string[], limitMs: number):
   },
 });
 
+const NEW_UPDATES = ['newMark', 'newForcedMark'];
+
 /** Restarts one process after the other with the next version, and sends old and new updates in between. */
 const serviceUpgrade: FaultKind = {
   name: 'service upgrade',
@@ -65,7 +67,7 @@ const serviceUpgrade: FaultKind = {
     const founders = new Map(world.replicas.map((host) => [host, host.memberId]));
     while (left.length > 0) {
       await send(scene, random.pick(['mark', 'forcedMark']), { ms: 0 });
-      const error = await send(scene, random.pick(['newMark', 'newForcedMark']), { ms: 0 });
+      const error = await send(scene, random.pick(NEW_UPDATES), { ms: 0 });
       for (const [{ name, service }, id] of founders) {
         if (error === null && service !== next && id !== null && world.isMember(id))
           throw new Error(`a new update succeeded while the member ${name} could not execute it`);
@@ -78,7 +80,10 @@ const serviceUpgrade: FaultKind = {
       await scene.start(host.name);
       await world.pause(drawMs(random, 0, 500));
     }
-    await send(scene, random.pick(['newMark', 'newForcedMark']), { ms: 0 });
+    scene.checksAtRest.add(async () => {
+      const error = await send(scene, random.pick(NEW_UPDATES), { ms: 0 });
+      return error === null ? [] : [`after the upgrade, a new update failed: ${error.message}`];
+    });
     world.features.add('service upgrade');
     return true;
   },
