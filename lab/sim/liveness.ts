@@ -137,7 +137,7 @@ function canElect({ replicas }: World, hosts: readonly ReplicaHost[]): boolean {
   return voters.length > replicas.length / 2;
 }
 
-const hasUndecided = (figures: ReplicaFigures | undefined): boolean =>
+export const hasUndecided = (figures: ReplicaFigures | undefined): boolean =>
   figures !== undefined && figures.forcedEntries > figures.forcedCommitted;
 
 const QUEUES = [

@@ -7,6 +7,7 @@ import type { Client } from '../../src/client/api.js';
 import { drawMs, type Link, type Scene } from '../faults/scene.js';
 import type { ClientHost } from './client-host.js';
 import type { FrontendHost } from './frontend-host.js';
+import { hasUndecided } from './liveness.js';
 import { ReplicaHost } from './replica-host.js';
 import type { Founding, World } from './world.js';
 
@@ -56,6 +57,7 @@ export class SimulatedScene implements Scene {
   /** The identities on those disks. */
   readonly lostDisks = new Set<MemberId>();
   #retiring = 0;
+  #hasUnconfirmedRetirement = false;
 
   constructor(init: SimulatedSceneInit) {
     this.#init = init;
@@ -246,7 +248,7 @@ export class SimulatedScene implements Scene {
     // A second loss at the recovering replica loses nothing more.
     if (this.#recovering === host) return this.#noteLoss(host);
     // If two members cannot report their records, only `--force` completes a membership change.
-    const isSettling = this.#retiring > 0 || !this.world.survivesLoss;
+    const isSettling = this.#retiring > 0 || this.#mayStillRetire || !this.world.survivesLoss;
     // After other members have left, this disk may hold the last copy of an acknowledged update.
     if (isSettling || !this.world.mayLose(host)) return false;
     if (this.#recovering !== null) return false;
@@ -288,6 +290,14 @@ export class SimulatedScene implements Scene {
     );
   }
 
+  /** An unconfirmed retirement may wait in a log, where the audit does not see it before its commit. */
+  get #mayStillRetire(): boolean {
+    return (
+      this.#hasUnconfirmedRetirement &&
+      this.world.replicas.some(({ driver }) => hasUndecided(driver?.figures))
+    );
+  }
+
   /** Returns whether `host` has left. After false, it may still leave later. */
   async retire(host: ReplicaHost, force: boolean): Promise<boolean> {
     this.#forgetLoss();
@@ -297,7 +307,9 @@ export class SimulatedScene implements Scene {
     try {
       await this.#askToRetire(host, force);
       // The retirement can succeed without an answer.
-      return memberId !== null && !this.world.isMember(memberId);
+      const hasLeft = memberId !== null && !this.world.isMember(memberId);
+      this.#hasUnconfirmedRetirement ||= !hasLeft;
+      return hasLeft;
     } finally {
       this.#retiring--;
     }
