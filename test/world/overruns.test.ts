@@ -211,6 +211,20 @@ describe('service code that overruns', () => {
     expect(await send('forced', 'job')).to.match(/^TOO_LARGE: .*forced of the service ran longer/);
   });
 
+  it('does not fail an update that a learner has executed', async () => {
+    await start(1);
+    costOf = (_, replica) => (replica === 'rm-1' ? SLOW : 0);
+    const learner = world.addReplica();
+    await world.until(learner.start());
+    while (learner.driver === null) await world.run(1);
+    // Its slow disk keeps it a learner.
+    learner.diskSpeed = { leastMs: 1000, spreadMs: 1 };
+    await world.run(50);
+    expect(await send('causal', 'job')).to.equal('done');
+    learner.setNormalSpeed();
+    await expectEverywhere(['job 1']);
+  });
+
   it('fails endless updates at which different replicas are stuck', async () => {
     await start(5);
     const clients = [];

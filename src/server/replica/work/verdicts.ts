@@ -39,6 +39,8 @@ interface Question {
   readonly sinceMs: number;
   /** The members that have given the update up. */
   readonly voters: Set<Name>;
+  /** The links of all peers that have given it up, learners included. */
+  readonly answered: Set<LinkId>;
 }
 
 export class Verdicts implements DriverPart {
@@ -55,7 +57,13 @@ export class Verdicts implements DriverPart {
     const { standings, scheduler, state } = this.#init;
     const hasRetried = standings.of(update) === 'ends';
     const sinceMs = scheduler.monotonicMs();
-    const question: Question = { update, hasRetried, sinceMs, voters: new Set() };
+    const question: Question = {
+      update,
+      hasRetried,
+      sinceMs,
+      voters: new Set(),
+      answered: new Set(),
+    };
     this.#question = question;
     this.#keep(update, hasRetried ? 'ends' : 'gave-up', () => {
       if (isMember(state)) question.voters.add(state.self.name);
@@ -94,6 +102,7 @@ export class Verdicts implements DriverPart {
       }
       default:
         if (question === null || name === undefined) return;
+        question.answered.add(link);
         if (isMemberIn(state, state.membership.configuration, name)) question.voters.add(name);
         return this.#count(question);
     }
@@ -110,7 +119,7 @@ export class Verdicts implements DriverPart {
     this.#keep(update, 'gave-up', () => this.#send(link, update, 'gave-up'));
   }
 
-  #count({ update, hasRetried, sinceMs, voters }: Question): void {
+  #count({ update, hasRetried, sinceMs, voters, answered }: Question): void {
     const { state, scheduler } = this.#init;
     const { members } = state.membership.configuration;
     const isLate = scheduler.monotonicMs() - sinceMs >= PATIENCE_MS;
@@ -119,7 +128,9 @@ export class Verdicts implements DriverPart {
       return;
     }
     const votes = members.filter(({ name }) => voters.has(name)).length;
-    if (votes === members.length || (isLate && 2 * votes > members.length))
+    // A learner executes updates too, and may be faster than every member.
+    const haveAllAnswered = [...state.peerByLink.keys()].every((link) => answered.has(link));
+    if ((votes === members.length && haveAllAnswered) || (isLate && 2 * votes > members.length))
       this.#decide(update, 'failed');
   }
 
