@@ -136,6 +136,20 @@ describe('a cluster with a large state', function () {
     expect((await joined(joiner)).place.retired).to.have.length(0);
   });
 
+  it('keeps the log for a learner that pauses before it is a member', async () => {
+    const joiner = await startDuring(10);
+    await world.until('a connection', () =>
+      joiner.events.some((event) => event.startsWith('gossip')),
+    );
+    await world.passMs(20);
+    expect(joiner.isMember).to.equal(false);
+    world.network.freeze(joiner.name);
+    await world.passMs(LIMITS.deadPeerMs);
+    await visit(LOG_LIMIT);
+    world.network.thaw(joiner.name);
+    expect((await joined(joiner)).place.retired).to.have.length(0);
+  });
+
   for (const [cause, fault] of Object.entries({
     'the disk is full': { append: () => expect.fail('the disk is full') },
     'reduce their rate': { length: LIMITS.archiveBytes + 1 },

@@ -1,6 +1,6 @@
 /**
  * Keeps the logs for a replica that downloads and loads a large snapshot (rule A13). The joiner needs every later
- * record, but it counts as a holder only once it connects as a learner. The core compacts only what a saved snapshot
+ * record, but it counts as a holder only while it is a connected learner. The core compacts only what a saved snapshot
  * reflects, so the hold simply reports snapshots late. When the logs get too long, it archives them before it reports.
  */
 
@@ -10,7 +10,7 @@ import type { Name } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { LinkId } from '../../../replica/events.js';
 import { isBehindLog, isLogNearlyFull } from '../../../replica/gossip/collect.js';
-import { toldEpoch } from '../../../replica/gossip/label.js';
+import { isMemberIn, toldEpoch } from '../../../replica/gossip/label.js';
 import type { Reflected } from '../../../replica/snapshots.js';
 import type { Fetch } from '../../../wire/messages.js';
 import type { ReplicaContext } from '../components.js';
@@ -49,13 +49,15 @@ export class LogHold {
 
   releaseIfDue(): void {
     const { scheduler, state, loop } = this.#context;
+    const { configuration } = state.membership;
+    const nowMs = scheduler.monotonicMs();
     for (const [joiner, untilMs] of this.#untilMs) {
       const peer = state.peers.get(joiner);
-      const isOver =
-        peer?.link == null ? scheduler.monotonicMs() >= untilMs : !isBehindLog(state, peer);
-      if (isOver) this.#untilMs.delete(joiner);
-      else if (peer?.link != null)
-        this.#untilMs.set(joiner, Math.max(untilMs, scheduler.monotonicMs() + RETURN_MS));
+      const isConnected = peer?.link != null;
+      if (isConnected && isBehindLog(state, peer))
+        this.#untilMs.set(joiner, Math.max(untilMs, nowMs + RETURN_MS));
+      else if (nowMs >= untilMs || (isConnected && isMemberIn(state, configuration, joiner)))
+        this.#untilMs.delete(joiner);
     }
     if (this.#untilMs.size === 0) this.stop();
     const reflected = this.#unreported;
