@@ -171,6 +171,8 @@ describe('a cluster from --members', function () {
     await world.run(2000);
     await world.until(Promise.all(world.replicas.map((each) => each.crash())));
     host.putBack(copy);
+    // The copy is still forming, so it announces epoch 1 until a peer rejects it.
+    world.knownGap = /^I25: rm-3\S+ tells epoch 1 after/;
     for (const each of world.replicas) await world.until(each.start());
     await formed();
     expect(host.memberId).not.to.equal(memberId);

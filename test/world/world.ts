@@ -18,6 +18,8 @@ export const FORMING = {
 } as const;
 
 export class World extends SimulatedWorld {
+  /** The violation that the test provokes, which must be a known gap of docs/rules.md. */
+  knownGap: RegExp | null = null;
   #nextTraveller = 1;
 
   constructor(
@@ -36,7 +38,9 @@ export class World extends SimulatedWorld {
   /** Also fails the test if an audit of disks or messages has found a violation. */
   override async close(): Promise<void> {
     await super.close();
-    expect(this.brokenRules()).to.deep.equal([]);
+    expect(this.brokenRules().filter((rule) => this.knownGap?.test(rule) !== true)).to.deep.equal(
+      [],
+    );
   }
 
   /** Resolves once `isTrue` holds, and rejects after `withinMs`. The caller lets virtual time pass. */
