@@ -118,7 +118,7 @@ const TABLE = {
   access: {
     may: [
       ...['base', 'ports', 'wire', 'runtime/trouble-log', 'transport/address', 'transport/words'],
-      'transport/watched-connection',
+      'transport/observed-connection',
       ...['zod', 'jose', 'node:crypto', 'node:fs', 'node:os', 'node:tls'],
     ],
   },

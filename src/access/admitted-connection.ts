@@ -41,12 +41,12 @@ export class AdmittedConnection {
     this.#isRenewing = false;
     if (this.#isStopped) return;
     const { connection } = this.#init;
-    if (next instanceof HearsayError) return next.retriable ? undefined : turnOut(connection, next);
+    if (next instanceof HearsayError) return next.retriable ? undefined : reject(connection, next);
     if (
       next.user !== this.admitted.user ||
       next.isAdministrator !== this.admitted.isAdministrator
     ) {
-      return turnOut(
+      return reject(
         connection,
         unauthorized('the new token has another user or role: connect again'),
       );
@@ -66,7 +66,7 @@ export class AdmittedConnection {
     const leftMs = Math.max(0, this.admitted.untilMs - scheduler.wallMs());
     const noticeMs = Math.min(FIRST_NOTICE_MS, leftMs / 2);
     if (noticeMs < LAST_NOTICE_MS)
-      return scheduler.after(leftMs, () => turnOut(connection, expired()));
+      return scheduler.after(leftMs, () => reject(connection, expired()));
     const waitMs = Math.ceil(leftMs - noticeMs);
     return scheduler.after(Math.min(waitMs, LONGEST_WAIT_MS), () => {
       this.#timer = this.#schedule();
@@ -77,7 +77,7 @@ export class AdmittedConnection {
   }
 }
 
-export function turnOut(connection: Connection, { code, message }: HearsayError): void {
+export function reject(connection: Connection, { code, message }: HearsayError): void {
   for (const frame of encodeFrames([{ kind: 'rejected', code, message }])) connection.send(frame);
   connection.close({ kind: 'protocol-error', message });
 }

@@ -13,7 +13,7 @@ import { parseAddress } from '../transport/address.js';
 import { describeTimeout } from '../transport/words.js';
 import { decodeFrame, encodeFrames } from '../wire/codec.js';
 import type { Message } from '../wire/messages.js';
-import { CredentialWatch } from './credential-watch.js';
+import { CredentialCheck } from './credential-check.js';
 import {
   challengeFrame,
   drawNonce,
@@ -42,11 +42,11 @@ const REMEDY =
 
 export class KeyedTransport implements Transport {
   readonly #init: KeyedTransportInit;
-  readonly #watch: CredentialWatch<readonly SharedKey[]>;
+  readonly #check: CredentialCheck<readonly SharedKey[]>;
 
   constructor(init: KeyedTransportInit) {
     this.#init = init;
-    this.#watch = new CredentialWatch(init.scheduler, init.keys);
+    this.#check = new CredentialCheck(init.scheduler, init.keys);
   }
 
   async listen(init: ListenInit): Promise<Listener> {
@@ -95,7 +95,7 @@ export class KeyedTransport implements Transport {
   }
 
   #boundTo({ id }: SharedKey, connection: Connection): Connection {
-    return this.#watch.bind(connection, (keys) =>
+    return this.#check.bind(connection, (keys) =>
       keys.some((key) => key.id === id) ? null : `the cluster key ${id} was removed`,
     );
   }

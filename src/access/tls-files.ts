@@ -29,7 +29,7 @@ export function openTls(
   onTrouble: (words: string) => void,
   wallMs: () => number = Date.now,
 ): () => SecureContextOptions {
-  const load = watchFiles(files, onTrouble);
+  const load = reloadingFiles(files, onTrouble);
   let reported: string | null = null;
   const current = (): SecureContextOptions => {
     const { identity, validity } = load();
@@ -72,7 +72,7 @@ function loadPem(identity: { readonly [Name in keyof TlsFiles]: string }): Loade
   return { identity, validity: { from: new Date(own.validFrom), to: new Date(own.validTo) } };
 }
 
-function watchFiles(files: TlsFiles, onTrouble: (words: string) => void): () => Loaded {
+function reloadingFiles(files: TlsFiles, onTrouble: (words: string) => void): () => Loaded {
   const entries = Object.entries({ ...files } as Record<string, string>);
   const paths = entries.map(([, path]) => path);
   const read = (...texts: readonly string[]): Loaded => {

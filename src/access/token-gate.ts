@@ -20,8 +20,8 @@ import type { Visitor } from '../ports/visitor.js';
 import { decodeFrame } from '../wire/codec.js';
 import type { ClientHello } from '../wire/messages.js';
 import { agreedVersion, OLDEST_PROTOCOL } from '../wire/versions.js';
-import { AdmittedConnection, turnOut } from './admitted-connection.js';
-import { CredentialWatch } from './credential-watch.js';
+import { AdmittedConnection, reject } from './admitted-connection.js';
+import { CredentialCheck } from './credential-check.js';
 import { type Admitted, endOf, readToken, type TokenKeys, unauthorized } from './tokens.js';
 
 type OnHttp = NonNullable<ListenInit['onHttp']>;
@@ -40,11 +40,11 @@ export class TokenGate implements Transport {
   readonly #admitted = new Map<Connection, AdmittedConnection>();
   /** Tokens with a correct signature. An HTTP client sends the same token with every request. */
   readonly #verified = new Map<string, Admitted>();
-  readonly #watch: CredentialWatch<TokenKeys>;
+  readonly #check: CredentialCheck<TokenKeys>;
 
   constructor(init: TokenGateInit) {
     this.#init = init;
-    this.#watch = new CredentialWatch(init.scheduler, init.keys);
+    this.#check = new CredentialCheck(init.scheduler, init.keys);
   }
 
   dial(address: string): Promise<Connection> {
@@ -158,7 +158,7 @@ export class TokenGate implements Transport {
     };
     const admit = (admitted: Admitted | HearsayError, version: number): void => {
       if (isOver) return;
-      if (admitted instanceof HearsayError) return turnOut(connection, admitted);
+      if (admitted instanceof HearsayError) return reject(connection, admitted);
       const { scheduler } = this.#init;
       const held = new AdmittedConnection(
         { scheduler, connection, version, verify: (token) => this.#verify(token) },
@@ -166,7 +166,7 @@ export class TokenGate implements Transport {
       );
       this.#admitted.set(connection, held);
       onConnection(connection);
-      const stop = this.#onTokenEnd(held, (error) => turnOut(connection, error));
+      const stop = this.#onTokenEnd(held, (error) => reject(connection, error));
       const { onClose } = connection;
       connection.onClose = (error) => {
         stop();
@@ -200,7 +200,7 @@ export class TokenGate implements Transport {
     holder: { readonly admitted: Admitted },
     end: (error: HearsayError) => void,
   ): () => void {
-    return this.#watch.add(
+    return this.#check.add(
       (keys) => endOf(holder.admitted, keys, this.#init.scheduler.wallMs()),
       end,
     );

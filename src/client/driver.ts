@@ -51,7 +51,7 @@ import { OwnCluster } from './own-cluster.js';
 import type { SessionCall, SessionEffect, SessionEvent } from './session-events.js';
 import { hasPast, newSession, type SessionState } from './session-state.js';
 import { stepSession } from './session.js';
-import { WatchedLog, WatchedQueries, type WatchOfQuery } from './watches.js';
+import { EventSubscription, WatchedQueries, type WatchOfQuery } from './watches.js';
 
 export interface ClientComponents {
   readonly scheduler: Scheduler;
@@ -85,7 +85,7 @@ export class SessionClient implements PageClient, BackupClient {
   /** Sends the questions that were asked between two connections, as during a move to a nearer front end. */
   readonly #unsent = new Map<number, () => void>();
   readonly #aborted: number[] = [];
-  readonly #log = new WatchedLog((on) => this.#connection.send({ kind: 'watch', on }));
+  readonly #log = new EventSubscription((on) => this.#connection.send({ kind: 'watch', on }));
   readonly #login: Login;
   readonly #watched: WatchedQueries;
   readonly #cluster = new OwnCluster((why, isRestored) => {
@@ -282,7 +282,7 @@ export class SessionClient implements PageClient, BackupClient {
     );
   }
 
-  readonly watch: PageClient['watch'] = (listener) => this.#log.watch(listener);
+  readonly watch: PageClient['watch'] = (listener) => this.#log.add(listener);
 
   onFrontend(listener: (frontend: string | null) => void): () => void {
     const stops = [

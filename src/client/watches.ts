@@ -99,7 +99,7 @@ export class WatchedQueries {
 type Listener = (event: TraceEvent) => void;
 
 /** The listeners of the gossip log. The front end sends the log only while there is a listener. */
-export class WatchedLog {
+export class EventSubscription {
   readonly #ask: (on: boolean) => void;
   readonly #listeners = new Set<Listener>();
 
@@ -107,7 +107,7 @@ export class WatchedLog {
     this.#ask = ask;
   }
 
-  watch(listener: Listener): () => void {
+  add(listener: Listener): () => void {
     this.#listeners.add(listener);
     if (this.#listeners.size === 1) this.#ask(true);
     return () => {

@@ -1,6 +1,6 @@
 /** Schedules the next check of each open request. A tick costs time only for the requests that are due. */
 
-import { COLLECT_AGAIN_MS, contentAtMs, isStuck } from './on-query.js';
+import { QUORUM_READ_AGAIN_MS, contentAtMs, isStuck } from './on-query.js';
 import { hasCandidate, silenceAtMs } from './routing.js';
 import type { Pending, PendingQuery, PendingUpdate } from './state.js';
 import { isOver, type Turn, wakeBy } from './turn.js';
@@ -38,7 +38,7 @@ function dueAtMs(turn: Turn, pending: Pending): number {
     declined.size > 0 ? askAgainAtMs : Number.POSITIVE_INFINITY,
     silenceAtMs(state, outstanding.keys(), nowMs),
     pending.kind === 'update' ? recountDueMs(turn, pending) : Number.POSITIVE_INFINITY,
-    pending.kind === 'query' ? collectionDueMs(turn, pending) : Number.POSITIVE_INFINITY,
+    pending.kind === 'query' ? quorumReadDueMs(turn, pending) : Number.POSITIVE_INFINITY,
   );
 }
 
@@ -54,12 +54,12 @@ function recountDueMs({ state, nowMs }: Turn, pending: PendingUpdate): number {
 }
 
 /** Returns when `auto` falls back to a causal answer, or a quorum read restarts because a member is silent. */
-function collectionDueMs(turn: Turn, pending: PendingQuery): number {
+function quorumReadDueMs(turn: Turn, pending: PendingQuery): number {
   const { level, roundStartedAtMs, answers } = pending;
   const contentMs =
     level !== 'fresh' && answers.size > 0 ? contentAtMs(pending) : Number.POSITIVE_INFINITY;
   if (level === 'causal') return contentMs;
-  const againMs = roundStartedAtMs + COLLECT_AGAIN_MS;
+  const againMs = roundStartedAtMs + QUORUM_READ_AGAIN_MS;
   const stuckMs = isStuck(turn, pending)
     ? againMs
     : silenceAtMs(turn.state, turn.state.replicas.keys(), turn.nowMs);

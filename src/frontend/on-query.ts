@@ -28,7 +28,7 @@ import { type Given, pickAnswer, pickAnswerNow } from './sharing.js';
 import { closedSince, mergeOf, NO_TIP, reflects } from './target.js';
 import {
   type CheckedUpdate,
-  collectionSize,
+  readQuorum,
   HEDGE_MIN_MS,
   isOfEpoch,
   type LinkId,
@@ -50,7 +50,7 @@ import {
 const AUTO_PATIENCE_MS = 1000;
 
 /** A quorum read that found too few members in sync restarts after this long. */
-export const COLLECT_AGAIN_MS = 300;
+export const QUORUM_READ_AGAIN_MS = 300;
 
 /** Ask two replicas even if one is enough, and use the faster answer. */
 const ASKED_AT_ONCE = 2;
@@ -91,7 +91,7 @@ function start(
     update,
     ordering,
     answers: new Map(),
-    collected: new Map(),
+    reports: new Map(),
     target: null,
     round: 1,
     roundStartedAtMs: nowMs,
@@ -192,8 +192,8 @@ function learnClosed({ state: { known } }: Turn, { valueTimestamp }: Answer): vo
 function stillWanted(turn: Turn, pending: PendingQuery): number {
   if (pending.level === 'causal') return ASKED_AT_ONCE;
   if (pending.round === 2) return 1;
-  const uncollected = collectionSize(turn.state) - pending.collected.size;
-  return pending.tried.size === 0 ? Math.max(uncollected, ASKED_AT_ONCE) : uncollected;
+  const missingReports = readQuorum(turn.state) - pending.reports.size;
+  return pending.tried.size === 0 ? Math.max(missingReports, ASKED_AT_ONCE) : missingReports;
 }
 
 /** Asks up to `count` more replicas. */
@@ -278,7 +278,7 @@ function secondRound(turn: Turn, pending: PendingQuery): void {
 /** Restarts the quorum read, because reports from the previous epoch do not count. */
 export function onNewEpoch(turn: Turn, pending: PendingQuery): void {
   if (pending.level === 'causal') advanceQuery(turn, pending);
-  else collectAnew(turn, pending);
+  else restartQuorumRead(turn, pending);
 }
 
 /** Completes a quorum read that waited for the cut. */
@@ -288,8 +288,8 @@ export function onActivated(turn: Turn, pending: PendingQuery): void {
 }
 
 /** Restarts the quorum read after a reporting member has gone, or too few members were in sync. */
-export function collectAnew(turn: Turn, pending: PendingQuery): void {
-  pending.collected.clear();
+export function restartQuorumRead(turn: Turn, pending: PendingQuery): void {
+  pending.reports.clear();
   pending.target = null;
   beginRound(turn, pending, 1);
   advanceQuery(turn, pending);
@@ -316,22 +316,22 @@ export function onAnswer(
   if (message.outcome.kind === 'executed')
     return finish(turn, pending, [replica.name, message], 'causal');
   pending.answers.set(replica.name, message);
-  collect(turn, pending, replica, message);
+  addReport(turn, pending, replica, message);
   advanceQuery(turn, pending);
 }
 
-export function onCollected(
+export function onReport(
   turn: Turn,
   pending: PendingQuery,
   replica: Replica,
   message: Collected,
 ): void {
-  collect(turn, pending, replica, message);
+  addReport(turn, pending, replica, message);
   advanceQuery(turn, pending);
 }
 
 /** Adds a member's report to the quorum read, if the report counts and belongs to the current round. */
-function collect(
+function addReport(
   turn: Turn,
   pending: PendingQuery,
   replica: Replica,
@@ -341,15 +341,15 @@ function collect(
   if (replica.memberId === null || message.requestId !== pending.requestIds.at(-1)) return;
   if (!isOfEpoch(turn.state, replica, message)) return;
   const { replicaTimestamp: timestamp, tip, committed } = message;
-  pending.collected.set(replica.memberId, { timestamp, tip, committed });
+  pending.reports.set(replica.memberId, { timestamp, tip, committed });
   setTarget(turn, pending);
 }
 
 /** Sets the target once R members of an activated epoch have reported: their logs, merged with the epoch's cut. */
 function setTarget({ state }: Turn, pending: PendingQuery): void {
   const cut = state.known?.cut ?? null;
-  if (cut === null || pending.collected.size < collectionSize(state)) return;
-  pending.target ??= mergeOf([...pending.collected.values(), { timestamp: cut, tip: NO_TIP }]);
+  if (cut === null || pending.reports.size < readQuorum(state)) return;
+  pending.target ??= mergeOf([...pending.reports.values(), { timestamp: cut, tip: NO_TIP }]);
 }
 
 export function onQueryDeclined(
@@ -432,8 +432,8 @@ export function tickQuery(turn: Turn, pending: PendingQuery): void {
     if (given !== null) return finish(turn, pending, given, 'causal');
   }
   if (nowMs >= pending.deadlineMs) return expireQuery(turn, pending);
-  if (nowMs - pending.roundStartedAtMs >= COLLECT_AGAIN_MS && isStuck(turn, pending)) {
-    return collectAnew(turn, pending);
+  if (nowMs - pending.roundStartedAtMs >= QUORUM_READ_AGAIN_MS && isStuck(turn, pending)) {
+    return restartQuorumRead(turn, pending);
   }
   forgiveDeclined(pending, nowMs);
   if (nowMs >= pending.hedgeAtMs) {
@@ -448,7 +448,7 @@ export function isStuck(turn: Turn, pending: PendingQuery): boolean {
   if (pending.level === 'causal' || mayBlockReplicas(turn, pending)) return false;
   if (pending.target === null) return awaited(turn.state, pending, turn.nowMs) === 0;
   for (const replica of turn.state.replicas.values()) {
-    if (replica.memberId !== null && pending.collected.has(replica.memberId)) {
+    if (replica.memberId !== null && pending.reports.has(replica.memberId)) {
       if (replica.link === null || isSilent(replica, turn.nowMs)) return true;
     }
   }
@@ -464,13 +464,13 @@ function expireQuery(turn: Turn, pending: PendingQuery): void {
   const reach = describeReach(turn);
   const why =
     pending.level === 'fresh' && turn.state.known !== null
-      ? `a fresh answer needs ${collectionWords(turn)} that are in sync; `
+      ? `a fresh answer needs ${describeReadQuorum(turn)} that are in sync; `
       : 'no replica answered in time; ';
   fail(turn, pending, 'UNAVAILABLE', why + reach, true);
 }
 
-function collectionWords({ state }: Turn): string {
+function describeReadQuorum({ state }: Turn): string {
   const { configuration, cut } = state.known ?? { configuration: null, cut: null };
   const epoch = `epoch ${configuration?.epoch ?? 0}${cut === null ? ', which is not in force yet,' : ''}`;
-  return `${collectionSize(state)} members of ${epoch}`;
+  return `${readQuorum(state)} members of ${epoch}`;
 }

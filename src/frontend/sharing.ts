@@ -15,7 +15,7 @@ import {
   type Pending,
   type PendingQuery,
   type PendingUpdate,
-  type Probe,
+  type HoldRequest,
   type Replica,
 } from './state.js';
 import type { Turn } from './turn.js';
@@ -23,11 +23,11 @@ import type { Turn } from './turn.js';
 /** A live replica whose records reach no other member for this long is cut off from its peers. */
 const SHARING_PATIENCE_MS = 1000;
 
-/** An unanswered probe is sent again after this long. */
-const PROBE_AGAIN_MS = 500;
+/** An unanswered hold request is sent again after this long. */
+const HOLD_REQUEST_AGAIN_MS = 500;
 
-/** A probe that no request has needed for this long says nothing about the present network. */
-const PROBE_STALE_MS = 5000;
+/** A hold request that no request has needed for this long says nothing about the present network. */
+const HOLD_REQUEST_STALE_MS = 5000;
 
 /** `pending`: another member is fetching the records. `hopeless`: no other member can. */
 type Sharing = 'shared' | 'pending' | 'hopeless';
@@ -40,10 +40,10 @@ function share(turn: Turn, request: Pending, holder: Replica, records: VectorTim
     (replica) => replica !== holder && canServe(turn, replica),
   );
   if (witnesses.length === 0 || !isAlive(turn, holder)) return 'hopeless';
-  const probe = probeFor(turn, holder, records);
-  if (nowMs >= probe.sendAtMs) sendProbe(turn, probe, witnesses);
+  const holdRequest = holdRequestFor(turn, holder, records);
+  if (nowMs >= holdRequest.sendAtMs) sendHoldRequest(turn, holdRequest, witnesses);
   // Measured by the holder's messages: a holder that has died must not look merely cut off.
-  if (holder.lastHeardMs - probe.startedAtMs >= SHARING_PATIENCE_MS) return 'hopeless';
+  if (holder.lastHeardMs - holdRequest.startedAtMs >= SHARING_PATIENCE_MS) return 'hopeless';
   state.heldBack.add(request);
   return 'pending';
 }
@@ -73,32 +73,41 @@ const isAlive = ({ nowMs }: Turn, replica: Replica): boolean =>
 export const canServe = (turn: Turn, replica: Replica): boolean =>
   isAlive(turn, replica) && replica.status.value !== 'OFFLINE' && isMember(turn.state, replica);
 
-/** One probe a holder is under way at a time. The next probe covers all that was wanted meanwhile. */
-function probeFor({ state, nowMs }: Turn, holder: Replica, records: VectorTimestamp): Probe {
-  const { probe } = holder;
-  const wanted = holder.toProbe.merge(records);
+/** One hold request a holder is under way at a time. The next hold request covers all that was wanted meanwhile. */
+function holdRequestFor(
+  { state, nowMs }: Turn,
+  holder: Replica,
+  records: VectorTimestamp,
+): HoldRequest {
+  const { holdRequest } = holder;
+  const wanted = holder.toRequest.merge(records);
   const isUnderWay =
-    probe !== null &&
-    nowMs - probe.sendAtMs < PROBE_STALE_MS &&
-    !isShared(state, holder, probe.records);
-  holder.toProbe = isUnderWay ? wanted : VectorTimestamp.zero;
-  if (isUnderWay) return probe;
-  holder.probe = {
+    holdRequest !== null &&
+    nowMs - holdRequest.sendAtMs < HOLD_REQUEST_STALE_MS &&
+    !isShared(state, holder, holdRequest.records);
+  holder.toRequest = isUnderWay ? wanted : VectorTimestamp.zero;
+  if (isUnderWay) return holdRequest;
+  holder.holdRequest = {
     requestId: state.nextRequestId++,
     records: wanted,
     startedAtMs: nowMs,
     sendAtMs: nowMs,
   };
-  return holder.probe;
+  return holder.holdRequest;
 }
 
 /** Asks the nearest witnesses first, and all witnesses if those do not answer. */
-function sendProbe(turn: Turn, probe: Probe, witnesses: readonly Replica[]): void {
+function sendHoldRequest(
+  turn: Turn,
+  holdRequest: HoldRequest,
+  witnesses: readonly Replica[],
+): void {
   const nearest = Math.min(...witnesses.map(({ tier }) => tier));
-  const isFirst = probe.sendAtMs === probe.startedAtMs;
+  const isFirst = holdRequest.sendAtMs === holdRequest.startedAtMs;
   const asked = isFirst ? witnesses.filter(({ tier }) => tier === nearest) : witnesses;
-  probe.sendAtMs = turn.nowMs + (asked.length < witnesses.length ? HEDGE_MIN_MS : PROBE_AGAIN_MS);
-  askToHold(turn, asked, probe.requestId, probe.records);
+  holdRequest.sendAtMs =
+    turn.nowMs + (asked.length < witnesses.length ? HEDGE_MIN_MS : HOLD_REQUEST_AGAIN_MS);
+  askToHold(turn, asked, holdRequest.requestId, holdRequest.records);
 }
 
 /** Sends an empty query that depends on the records: a replica answers once it has fetched them. */
@@ -122,14 +131,14 @@ export function askToHold(
   for (const { link } of replicas) if (link !== null) effects.push({ kind: 'send', link, message });
 }
 
-/** Notes what an answer proves that `witness` holds. Returns true if the answer completes a probe. */
+/** Notes what an answer proves that `witness` holds. Returns true if the answer completes a hold request. */
 export function noteHeld(state: FrontendState, witness: Replica, answer: Answer): boolean {
   witness.holds = answer.valueTimestamp;
   for (const holder of state.replicas.values()) {
-    if (holder.probe?.requestId !== answer.requestId) continue;
+    if (holder.holdRequest?.requestId !== answer.requestId) continue;
     // Closed origins may have left the witness's timestamp although it holds their records.
-    witness.holds = witness.holds.merge(holder.probe.records);
-    holder.probe = null;
+    witness.holds = witness.holds.merge(holder.holdRequest.records);
+    holder.holdRequest = null;
     return true;
   }
   return false;
@@ -138,8 +147,8 @@ export function noteHeld(state: FrontendState, witness: Replica, answer: Answer)
 /** Forgets what a replica held: it may return with another disk. */
 export function forgetHeld(replica: Replica): void {
   replica.holds = VectorTimestamp.zero;
-  replica.toProbe = VectorTimestamp.zero;
-  replica.probe = null;
+  replica.toRequest = VectorTimestamp.zero;
+  replica.holdRequest = null;
 }
 
 /** An answer and the replica that gave it. */

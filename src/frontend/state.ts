@@ -8,7 +8,7 @@ import type { MemberId, Name, SessionId } from '../base/ids.js';
 import { TimeSlots } from '../base/time-slots.js';
 import { TransientMap } from '../base/transient-map.js';
 import {
-  collectionIn,
+  readQuorumIn,
   type Configuration,
   copiesIn,
   founded,
@@ -54,7 +54,7 @@ export interface KnownConfiguration {
 }
 
 /** A request to the other members to fetch a replica's records (rule A16). */
-export interface Probe {
+export interface HoldRequest {
   readonly requestId: number;
   readonly records: VectorTimestamp;
   readonly startedAtMs: number;
@@ -88,9 +88,9 @@ export interface Replica {
   clockAheadMs: number | null;
   /** The records that it last reported to hold. */
   holds: VectorTimestamp;
-  /** The probe under way for records that only this replica holds, and what the next probe must cover. */
-  probe: Probe | null;
-  toProbe: VectorTimestamp;
+  /** The hold request under way for records that only this replica holds, and what the next hold request must cover. */
+  holdRequest: HoldRequest | null;
+  toRequest: VectorTimestamp;
 }
 
 /** Over which link a replica was asked, and when. */
@@ -185,7 +185,7 @@ export interface PendingQuery extends PendingBase {
   readonly ordering: 'causal' | 'forced';
   readonly answers: Map<Name, Answer>;
   /** The logs that members have reported so far, at most R. */
-  readonly collected: Map<MemberId, Report>;
+  readonly reports: Map<MemberId, Report>;
   /** The merge of R reports, which a fresh answer must reflect. */
   target: Target | null;
   round: 1 | 2;
@@ -259,8 +259,8 @@ export const copiesWanted = ({ known }: FrontendState): number =>
   known === null ? Number.POSITIVE_INFINITY : copiesIn(known.configuration);
 
 /** R: members whose `replicaTS` together cover every update acknowledged with w copies. */
-export const collectionSize = ({ known }: FrontendState): number =>
-  known === null ? Number.POSITIVE_INFINITY : collectionIn(known.configuration);
+export const readQuorum = ({ known }: FrontendState): number =>
+  known === null ? Number.POSITIVE_INFINITY : readQuorumIn(known.configuration);
 
 /** In words: how many members a forced operation needs. */
 export const majorityWords = ({ known }: FrontendState): string =>
@@ -349,7 +349,7 @@ export function unknownReplica(name: Name): Replica {
     primary: null,
     clockAheadMs: null,
     holds: VectorTimestamp.zero,
-    probe: null,
-    toProbe: VectorTimestamp.zero,
+    holdRequest: null,
+    toRequest: VectorTimestamp.zero,
   };
 }

@@ -23,10 +23,10 @@ import {
 } from './on-forced.js';
 import { forgetAbsent, onConfiguration } from './on-configuration.js';
 import {
-  collectAnew,
+  restartQuorumRead,
   noteCancelled,
   onAnswer,
-  onCollected,
+  onReport,
   onQueryDeclined,
   startPrecondition,
   startQuery,
@@ -216,7 +216,7 @@ function onReplicaDown(turn: Turn, link: LinkId): void {
       advance(turn, pending);
     } else if (pending.level !== 'causal' && isPartOfRound(pending, replica)) {
       // The replica may have reported records that only it holds. A quorum read without it does not wait for them.
-      collectAnew(turn, pending);
+      restartQuorumRead(turn, pending);
     } else if (wasAwaited) advanceQuery(turn, pending);
   }
   advanceHeldBack(turn);
@@ -290,7 +290,7 @@ function onAnswerToPending(
       else if (pending.kind === 'forced') onForcedHeld(turn, pending, replica, message);
       return;
     case 'collected':
-      if (pending.kind === 'query') onCollected(turn, pending, replica, message);
+      if (pending.kind === 'query') onReport(turn, pending, replica, message);
       return;
     case 'declined':
       if (pending.kind === 'update') onUpdateDeclined(turn, pending, replica, message);
@@ -377,5 +377,5 @@ function sendCancels(turn: Turn): void {
 }
 
 /** Whether the replica was asked in this round, or the second round waits for what it reported in the first. */
-const isPartOfRound = ({ tried, collected }: PendingQuery, { name, memberId }: Replica): boolean =>
-  tried.has(name) || (memberId !== null && collected.has(memberId));
+const isPartOfRound = ({ tried, reports }: PendingQuery, { name, memberId }: Replica): boolean =>
+  tried.has(name) || (memberId !== null && reports.has(memberId));

@@ -17,10 +17,10 @@ import type { Report, Target } from './state.js';
 /** The tip that demands nothing of the forced log. */
 export const NO_TIP: Tip = { view: ZERO_BALLOT, seq: 0 };
 
-export function mergeOf(collected: readonly Report[]): Target {
+export function mergeOf(reports: readonly Report[]): Target {
   let timestamp = VectorTimestamp.zero;
   let tip = NO_TIP;
-  for (const told of collected) {
+  for (const told of reports) {
     timestamp = timestamp.merge(told.timestamp);
     tip = laterTip(tip, told.tip);
   }
@@ -28,7 +28,7 @@ export function mergeOf(collected: readonly Report[]): Target {
   for (const {
     committed,
     tip: { view },
-  } of collected) {
+  } of reports) {
     if (committed !== undefined && isSameBallot(view, tip.view)) tip = { view, seq: committed };
   }
   return { timestamp: causalPart(timestamp), tip };

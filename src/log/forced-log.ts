@@ -242,8 +242,8 @@ export class ForcedLog {
   }
 
   /** Compacts the entries up to `seq`, which must be committed. */
-  collect(seq: number): void {
-    assert(seq <= this.#commit, 'only committed entries are collected');
+  compact(seq: number): void {
+    assert(seq <= this.#commit, 'only committed entries are compacted');
     const last = this.at(seq);
     if (last === undefined) return;
     this.#baseUpdate = this.lastUpdateUpTo(seq);

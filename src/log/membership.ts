@@ -398,7 +398,7 @@ const orderOf = (generation: number): Origin => `!${generation}` as Origin;
 export const copiesIn = ({ members }: Configuration): number => Math.min(2, members.length);
 
 /** R = N - w + 1: members whose logs together hold every update acknowledged with w copies. */
-export const collectionIn = (configuration: Configuration): number =>
+export const readQuorumIn = (configuration: Configuration): number =>
   configuration.members.length - copiesIn(configuration) + 1;
 
 /** Returns the size of a majority. */

@@ -30,7 +30,7 @@ export interface KeptLog {
   readonly bodies: readonly UpdateBody[];
 }
 
-export const NOTHING_COLLECTED: KeptLog = {
+export const NOTHING_COMPACTED: KeptLog = {
   base: 0,
   collected: VectorTimestamp.zero,
   bodies: [],
@@ -59,8 +59,8 @@ const NONE: readonly HeldUpdate[] = [];
 /** The records of one origin. */
 interface OriginRecords {
   /** The number of compacted records. */
-  collected: number;
-  /** The positions of the remaining records. Record s has the index s - collected - 1. */
+  compacted: number;
+  /** The positions of the remaining records. Record s has the index s - compacted - 1. */
   readonly positions: number[];
   /** The origin has left the timestamps, so its records are never sent again (rule D9). */
   isForgotten: boolean;
@@ -84,10 +84,10 @@ export class UpdateLog {
   /** Updates whose records were all compacted when this log began. Null once no further record of them can arrive. */
   #begunWith: { readonly collected: VectorTimestamp; readonly updates: HeldUpdate[] } | null;
 
-  constructor({ base, collected, bodies }: KeptLog = NOTHING_COLLECTED) {
+  constructor({ base, collected, bodies }: KeptLog = NOTHING_COMPACTED) {
     this.#base = base;
     for (const [origin, count] of collected) {
-      this.#origins.set(origin, { collected: count, positions: [], isForgotten: false });
+      this.#origins.set(origin, { compacted: count, positions: [], isForgotten: false });
     }
     const updates = bodies.map((body) => this.#hold(body, { executed: true, position: NOWHERE }));
     this.#begunWith = updates.length === 0 ? null : { collected, updates };
@@ -111,7 +111,7 @@ export class UpdateLog {
   /** The compacted records of the origins that timestamps still name. */
   get collected(): VectorTimestamp {
     const named = [...this.#origins].filter(([, { isForgotten }]) => !isForgotten);
-    return VectorTimestamp.of(named.map(([origin, { collected }]) => [origin, collected] as const));
+    return VectorTimestamp.of(named.map(([origin, { compacted }]) => [origin, compacted] as const));
   }
 
   /** Bytes of the arguments appended below a position, `base` to `length`. Compaction does not lower it. */
@@ -161,10 +161,10 @@ export class UpdateLog {
   append(record: LogRecord): HeldUpdate {
     let records = this.#origins.get(record.origin);
     if (records === undefined) {
-      records = { collected: 0, positions: [], isForgotten: false };
+      records = { compacted: 0, positions: [], isForgotten: false };
       this.#origins.set(record.origin, records);
     }
-    const last = records.collected + records.positions.length;
+    const last = records.compacted + records.positions.length;
     if (record.seq !== last + 1)
       throw new InvariantError(`${record.origin}:${record.seq} does not follow ${last}`);
     const position = this.length;
@@ -194,8 +194,8 @@ export class UpdateLog {
   /** Whether the log has every record that a holder of `known` lacks, and will still have them after a restart. */
   reaches(known: TimestampView): boolean {
     if (this.firstUncovered(known) < this.#givenOut) return false;
-    for (const [origin, { collected, isForgotten }] of this.#origins) {
-      if (!isForgotten && known.get(origin) < collected) return false;
+    for (const [origin, { compacted, isForgotten }] of this.#origins) {
+      if (!isForgotten && known.get(origin) < compacted) return false;
     }
     return true;
   }
@@ -203,9 +203,9 @@ export class UpdateLog {
   /** The first position that `known` does not cover; `length` when it covers all that is here. */
   firstUncovered(known: TimestampView): number {
     let first = this.length;
-    for (const [origin, { collected, positions, isForgotten }] of this.#origins) {
+    for (const [origin, { compacted, positions, isForgotten }] of this.#origins) {
       if (isForgotten) continue;
-      const position = positions[Math.max(known.get(origin) - collected, 0)];
+      const position = positions[Math.max(known.get(origin) - compacted, 0)];
       if (position !== undefined && position < first) first = position;
     }
     return first;
@@ -221,11 +221,11 @@ export class UpdateLog {
       seen.add(origin);
       const records = this.#origins.get(origin);
       // The receiver could not store records that follow a gap.
-      if (records === undefined || records.isForgotten || from <= records.collected) continue;
-      const { collected, positions } = records;
-      const last = Math.min(to, collected + positions.length, from + most - 1);
+      if (records === undefined || records.isForgotten || from <= records.compacted) continue;
+      const { compacted, positions } = records;
+      const last = Math.min(to, compacted + positions.length, from + most - 1);
       for (let seq = from; seq <= last; seq++) {
-        const position = positions[seq - collected - 1] as number;
+        const position = positions[seq - compacted - 1] as number;
         if (position < end) found.push(position);
       }
     }
@@ -234,7 +234,7 @@ export class UpdateLog {
   }
 
   /** Compacts the records below a position, which must all be executed, and frees bodies that only they need. */
-  collect(upTo: number): void {
+  compact(upTo: number): void {
     const count = upTo - this.#base;
     if (count <= 0) return;
     assert(count <= this.#records.length, `there is no record at position ${upTo - 1}`);
@@ -248,8 +248,8 @@ export class UpdateLog {
     for (const [origin, seq] of ends) {
       const records = this.#origins.get(origin);
       assert(records !== undefined, `no records of ${origin}`);
-      records.positions.splice(0, seq - records.collected);
-      records.collected = seq;
+      records.positions.splice(0, seq - records.compacted);
+      records.compacted = seq;
       if (records.isForgotten && records.positions.length === 0) this.#origins.delete(origin);
     }
     this.#base = upTo;
@@ -288,7 +288,7 @@ export class UpdateLog {
       // The new log need not know a forgotten origin whose records all lie below `base`.
       const last = records.positions.at(-1) ?? -1;
       if (records.isForgotten && last < base) continue;
-      collected.push([origin, records.collected + countBelow(records.positions, base)]);
+      collected.push([origin, records.compacted + countBelow(records.positions, base)]);
     }
     return { base, collected: VectorTimestamp.of(collected), bodies: this.#sharedAt(base) };
   }
@@ -318,7 +318,7 @@ export class UpdateLog {
 
   #positionOf(origin: Origin, seq: number): number | undefined {
     const records = this.#origins.get(origin);
-    return records?.positions[seq - records.collected - 1];
+    return records?.positions[seq - records.compacted - 1];
   }
 
   #hold(

@@ -75,7 +75,7 @@ export class Unrepeated {
   /** The most recent lines of each host, oldest first. */
   readonly #linesByHost = new Map<string, Set<string>>();
 
-  /** False if an identical event came earlier. A process replays its recent events whenever a watcher connects. */
+  /** False if an identical event came earlier. A process replays its recent events whenever a subscriber connects. */
   isNew(event: TraceEvent): boolean {
     const lines = this.#linesByHost.get(event.host) ?? new Set();
     this.#linesByHost.set(event.host, lines);

@@ -1,6 +1,6 @@
 /**
  * Converts the cores' traces to events, and keeps the most recent ones. A process logs tens of thousands of traces
- * a second and is rarely watched, so traces are converted only on request.
+ * a second and is rarely read, so traces are converted only on request.
  */
 
 import { assert } from '../base/assert.js';
@@ -9,7 +9,7 @@ import type { Trace, TraceEvent } from '../wire/messages.js';
 /** The first event of a process: ShiViz draws what follows as a process of its own. */
 export const STARTED = 'started';
 
-/** Events kept for new watchers: a few screens, about 1 MB. */
+/** Events kept for new subscribers: a few screens, about 1 MB. */
 export const RECENT_EVENTS = 1000;
 
 /** The event of a trace that `host` noted at `atMs`, milliseconds since 1970 by its wall clock. */

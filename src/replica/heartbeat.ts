@@ -6,7 +6,7 @@
 import type { Heartbeat } from '../wire/messages.js';
 import type { LinkId } from './events.js';
 import { trustedTime, wallAt } from './gossip/clocks.js';
-import { absentLaggard, isLogOverflowing } from './gossip/collect.js';
+import { absentLaggard, isLogOverflowing } from './gossip/compaction.js';
 import { promisedFloor, stampToExceed } from './gossip/horizon.js';
 import { isCountedNow, isMember, isMemberIn, toldEpoch } from './gossip/label.js';
 import { hear } from './gossip/timestamp-table.js';
@@ -14,7 +14,7 @@ import { send, wakeBy } from './gossip/turn.js';
 import type { MemberPeer } from './members/state.js';
 import { primaryHeard, standingOf } from './order/follow.js';
 import { HEARTBEAT_MS, QUIET_HEARTBEAT_MS } from './order/timing.js';
-import { onStanding, probePrimary } from './order/watch.js';
+import { onStanding, probePrimary } from './order/failure-detector.js';
 import type { ReplicaState, ReplicaTurn } from './state.js';
 
 export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {

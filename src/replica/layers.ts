@@ -9,7 +9,7 @@ import { NOW } from '../base/operation-description.js';
 import type { ForcedMessage } from '../wire/forced-messages.js';
 import type { Fetched } from '../wire/messages.js';
 import type { ReplicaEvent } from './events.js';
-import { collectRecords } from './gossip/collect.js';
+import { compactRecords } from './gossip/compaction.js';
 import { updateCounted } from './gossip/counted.js';
 import { retryFetches } from './gossip/fetch.js';
 import {
@@ -56,7 +56,7 @@ import { abortRecovery, onRelease } from './members/release.js';
 import { onFrozen } from './members/report.js';
 import type { MemberPeer } from './members/state.js';
 import { advanceOrder, orderAwaitsRecords } from './order/advance.js';
-import { collectEntries, committedIn, storeCommitted } from './order/committed.js';
+import { compactEntries, committedIn, storeCommitted } from './order/committed.js';
 import { onNack, onPreVote, onVote, onVoteAnswered } from './order/election.js';
 import { executeForced, onExecuted } from './order/execute.js';
 import { handOverWhenUnfit, onHandover } from './order/handover.js';
@@ -64,7 +64,7 @@ import { readyCovered } from './order/pending.js';
 import { onPrepare, onPrepareOk } from './order/prepare.js';
 import { onForcedRequest, onForwarded } from './order/requests.js';
 import { onGetState, onState } from './order/state-transfer.js';
-import { excusePause, onRefused, watchOnTick } from './order/watch.js';
+import { excusePause, onRefused, checkPrimaryOnTick } from './order/failure-detector.js';
 import { onTransitionsDurable } from './order/write-log.js';
 import type { ReplicaTurn } from './state.js';
 import { onOwnClock, onPeerClock } from './timekeeping.js';
@@ -130,12 +130,12 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       return resubmit(turn, event.records);
     case 'clock':
       onOwnClock(turn, event.wallMs);
-      return collect(turn);
+      return compact(turn);
     case 'snapshot-saved': {
-      const { collection, forced } = state;
-      collection.savedLength = Math.max(collection.savedLength, event.length);
+      const { compaction, forced } = state;
+      compaction.savedLength = Math.max(compaction.savedLength, event.length);
       forced.savedUpTo = Math.max(forced.savedUpTo, event.forced);
-      return collect(turn);
+      return compact(turn);
     }
     case 'tick':
       excusePause(turn, nowMs - state.wakeAtMs);
@@ -225,13 +225,13 @@ function storeFetchedEntries(turn: ReplicaTurn, entries: Fetched['entries']): vo
   }
 }
 
-function collect(turn: ReplicaTurn): void {
-  collectRecords(turn);
-  collectEntries(turn);
+function compact(turn: ReplicaTurn): void {
+  compactRecords(turn);
+  compactEntries(turn);
 }
 
 function onTick(turn: ReplicaTurn): void {
-  watchOnTick(turn);
+  checkPrimaryOnTick(turn);
   antiEntropy(turn);
   if (heartbeatWhenDue(turn)) tendMembership(turn);
   expireWaiting(turn);
@@ -242,7 +242,7 @@ function onTick(turn: ReplicaTurn): void {
 function onMessage(turn: ReplicaTurn, { link, message }: MessageEvent): void {
   switch (message.kind) {
     case 'query': {
-      // Checks and probes (rule A16) hold up other requests, so they are shed last.
+      // Checks and hold requests (rule A16) hold up other requests, so they are shed last.
       const isPlain = message.precondition === null && message.operation !== NOW.name;
       const what = isPlain ? 'query' : 'update';
       if (isTaken(turn, link, message.requestId, what)) onQueryArrival(turn, link, message);

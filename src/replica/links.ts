@@ -11,14 +11,14 @@ import { dropWaitingOf } from './gossip/waiting.js';
 import { endQuiet, sendHeartbeat } from './heartbeat.js';
 import { areBothForming, noteStart, objectionTo, refuseClaim } from './members/claim.js';
 import { addPeer, forgetStrangers } from './members/follow-log.js';
-import { isLatecomer, turnAway } from './members/forming.js';
+import { isLatecomer, rejectLatecomer } from './members/forming.js';
 import { dropOperatorsOf } from './members/operators.js';
 import { tellGivenUp } from './members/release.js';
 import type { MemberPeer } from './members/state.js';
 import { tellConfiguration } from './members/tell.js';
 import { askPeer, forgetVotesOf } from './order/election.js';
 import { dropAskersOf } from './order/pending.js';
-import { onPrimaryGone, probePrimary } from './order/watch.js';
+import { onPrimaryGone, probePrimary } from './order/failure-detector.js';
 import type { ReplicaTurn } from './state.js';
 
 export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpart): void {
@@ -33,7 +33,7 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
     sendHeartbeat(turn, link);
     return tellConfiguration(turn, link);
   }
-  if (isLatecomer(state, counterpart)) return turnAway(turn, link, counterpart);
+  if (isLatecomer(state, counterpart)) return rejectLatecomer(turn, link, counterpart);
   const objection = objectionTo(turn, state.peers.get(counterpart.name), counterpart);
   if (objection !== null) return refuseClaim(turn, link, objection);
   if (areBothForming(state, counterpart) && !state.peers.has(counterpart.name)) return;

@@ -4,8 +4,8 @@ import { isReservedOrigin } from '../base/ids.js';
 import { type ForcedEntry, ForcedLog, type KeptOrder } from '../log/forced-log.js';
 import type { Configuration } from '../log/membership.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import { collectableUpdates } from './gossip/collect.js';
-import { collectableEntries } from './order/committed.js';
+import { compactableUpdates } from './gossip/compaction.js';
+import { compactableEntries } from './order/committed.js';
 import type { ReplicaState, SnapshotState } from './state.js';
 
 /** How much of both logs may be compacted once the snapshot is durable (event `snapshot-saved`). */
@@ -29,12 +29,12 @@ export const reflectedBytes = ({ log, value, forced }: ReplicaState): number =>
  */
 export function snapshotOf(state: ReplicaState): SnapshotState {
   const { forced, log } = state;
-  const entry = collectableEntries(state);
+  const entry = compactableEntries(state);
   forced.givenUpTo = Math.max(forced.givenUpTo, entry);
   return {
     ...stateOf(state),
     forced: keptOrder(state, entry),
-    log: log.keptAt(collectableUpdates(state)),
+    log: log.keptAt(compactableUpdates(state)),
   };
 }
 
@@ -98,7 +98,7 @@ function stateOf(state: ReplicaState): Omit<SnapshotState, 'forced' | 'log'> {
 /** The forced log as it is in memory, from after `base` on. */
 function keptOrder({ forced }: ReplicaState, base: number): KeptOrder {
   const log = new ForcedLog(forced.log.kept());
-  log.collect(base);
+  log.compact(base);
   return { ...log.kept(), executed: forced.executed, executedView: forced.executedView };
 }
 

@@ -9,7 +9,7 @@ import type { Random } from '../base/random.js';
 import { type KeptOrder, NO_FORCED } from '../log/forced-log.js';
 import { founded, type KeptMembership, Membership } from '../log/membership.js';
 import type { KeptResults } from '../log/results-table.js';
-import { NOTHING_COLLECTED } from '../log/update-log.js';
+import { NOTHING_COMPACTED } from '../log/update-log.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { toldEpoch } from './gossip/label.js';
@@ -62,7 +62,7 @@ export const EMPTY_SNAPSHOT: SnapshotState = {
   results: { latest: ZERO_STAMP, sessions: [] },
   membership: null,
   forced: null,
-  log: NOTHING_COLLECTED,
+  log: NOTHING_COMPACTED,
 };
 
 /** Creates an idle replica with an empty log and the state of `snapshot`. */

@@ -49,7 +49,7 @@ export function startReplica(
   const state = emptyState(self, tuning, recovered.snapshot, random);
   state.mustRecover = recovered.mustRecover;
   if (recovered.willResubmit === true)
-    state.collection.resubmittedLength = Number.POSITIVE_INFINITY;
+    state.compaction.resubmittedLength = Number.POSITIVE_INFINITY;
   for (const travelling of recovered.records) {
     const record = withBody(state, travelling);
     const held = state.log.append(record);
@@ -72,7 +72,7 @@ export function startReplica(
   state.durableLength = state.log.length;
   state.antiEntropyLength = state.log.length;
   const { valueTimestamp, forced } = recovered.snapshot;
-  state.collection.savedLength = state.log.firstUncovered(valueTimestamp);
+  state.compaction.savedLength = state.log.firstUncovered(valueTimestamp);
   state.forced.savedUpTo = forced?.executed ?? 0;
   if (recovered.hasForgotten && state.forced.log.mayVote) writeLog(turn, { mayVote: false });
   if (recovered.hasForgotten) haltWhereAlone(turn);

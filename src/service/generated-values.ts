@@ -57,10 +57,10 @@ function transformsOf(schema: AnySchema): Code[] {
   return transforms;
 }
 
-/** A probe shows nothing if the service's code throws, as a transform may for an unexpected input. */
-function shows(probe: () => boolean): boolean {
+/** A trial shows nothing if the service's code throws, as a transform may for an unexpected input. */
+function shows(trial: () => boolean): boolean {
   try {
-    return atPresent('', probe);
+    return atPresent('', trial);
   } catch {
     return false;
   }
@@ -102,8 +102,8 @@ export function hasVaryingDefault(schema: AnySchema): boolean {
   return code !== undefined && (usesTimeOrChance(code) || hasGeneratedDefault(schema));
 }
 
-/** Whether a schema could generate values although no probe showed that. */
-function eludesProbes(schema: AnySchema): boolean {
+/** Whether a schema could generate values although no trial showed that. */
+function eludesTrials(schema: AnySchema): boolean {
   const code = defaultOf(schema);
   if (code !== undefined && !shows(() => (code(), true))) return true;
   return transformsOf(schema).length > 0 || knownPartsOf(schema) === null;
@@ -125,7 +125,7 @@ export class GeneratedValues {
     this.#parse = parse;
     this.#defaults = new Set(schemas.filter(hasGeneratedDefault));
     this.areExpected = this.#defaults.size > 0 || schemas.some(generatesValues);
-    this.#mayGenerate = this.areExpected || schemas.some(eludesProbes);
+    this.#mayGenerate = this.areExpected || schemas.some(eludesTrials);
   }
 
   /** Returns the name of an argument for which parsing would generate a value. */

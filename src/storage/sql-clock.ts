@@ -32,11 +32,11 @@ export function withoutClock(imports: Imports): Imports {
 }
 
 /** Call before a statement runs. */
-export function watchClock(): void {
+export function resetClockReads(): void {
   hasRead = false;
 }
 
-/** Throws if SQLite has asked for the time or the time zone since `watchClock`. */
+/** Throws if SQLite has asked for the time or the time zone since `resetClockReads`. */
 export function expectClockUnread(): void {
   if (!hasRead) return;
   throw new Error(

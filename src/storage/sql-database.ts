@@ -15,7 +15,7 @@ import type {
   StateDatabase,
 } from '../ports/database.js';
 import { GrowthMeter } from './growth-meter.js';
-import { expectClockUnread, watchClock } from './sql-clock.js';
+import { expectClockUnread, resetClockReads } from './sql-clock.js';
 import {
   expectStackRoom,
   isEngineFailure,
@@ -398,7 +398,7 @@ export class SqlDatabase implements StateDatabase {
         // The redo list does not cover this write, so it must not share the updates' transaction.
         else if (mayWrite && this.#redo !== null) this.commit();
         this.tracking.onRead(statement);
-        watchClock();
+        resetClockReads();
         const result =
           mayWrite && this.tracking.recordsChanges
             ? this.tracking.onWrite(statement, use, prepared)
@@ -427,7 +427,7 @@ export class SqlDatabase implements StateDatabase {
 
   #naming<Result>(sql: string, use: () => Result): Result {
     try {
-      watchClock();
+      resetClockReads();
       const result = use();
       expectClockUnread();
       return result;

@@ -9,7 +9,7 @@ import type { Random } from '../base/random.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Connection, Transport } from '../ports/transport.js';
 import { Backoff } from '../runtime/retry.js';
-import { WatchedConnection } from './watched-connection.js';
+import { ObservedConnection } from './observed-connection.js';
 
 export interface DialerInit {
   readonly transport: Transport;
@@ -80,7 +80,7 @@ class ConnectionKeeper implements Dialer {
       if (scheduler.monotonicMs() - sinceMs >= LIMITS.reconnectMaxMs) this.#backoff.reset();
       this.#dialLater();
     };
-    this.#init.onConnection(new WatchedConnection(connection, onEnd));
+    this.#init.onConnection(new ObservedConnection(connection, onEnd));
   }
 
   #onFailure(error: unknown): void {

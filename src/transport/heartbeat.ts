@@ -19,42 +19,42 @@ export interface HeartbeatInit {
   readonly silentRounds: number;
 }
 
-interface Watch {
+interface Monitor {
   receivedBytes: number;
   silentRounds: number;
 }
 
 export class Heartbeat {
   readonly #init: HeartbeatInit;
-  readonly #watches = new Map<Pulse, Watch>();
+  readonly #monitors = new Map<Pulse, Monitor>();
   #timer: NodeJS.Timeout | null = null;
 
   constructor(init: HeartbeatInit) {
     this.#init = init;
   }
 
-  /** Watches a connection until {@link remove}. */
+  /** Monitors a connection until {@link remove}. */
   add(pulse: Pulse): void {
-    this.#watches.set(pulse, { receivedBytes: pulse.receivedBytes, silentRounds: 0 });
+    this.#monitors.set(pulse, { receivedBytes: pulse.receivedBytes, silentRounds: 0 });
     // The sockets keep the process alive, not this timer.
     this.#timer ??= setInterval(() => this.round(), this.#init.roundMs).unref();
   }
 
   remove(pulse: Pulse): void {
-    this.#watches.delete(pulse);
-    if (this.#watches.size > 0 || this.#timer === null) return;
+    this.#monitors.delete(pulse);
+    if (this.#monitors.size > 0 || this.#timer === null) return;
     clearInterval(this.#timer);
     this.#timer = null;
   }
 
   /** One round; the timer calls it. */
   round(): void {
-    for (const [pulse, watch] of this.#watches) {
+    for (const [pulse, monitor] of this.#monitors) {
       const { receivedBytes } = pulse;
-      watch.silentRounds = receivedBytes === watch.receivedBytes ? watch.silentRounds + 1 : 0;
-      watch.receivedBytes = receivedBytes;
-      if (watch.silentRounds >= this.#init.silentRounds) pulse.presumeDead();
-      else if (watch.silentRounds > 0) pulse.ping();
+      monitor.silentRounds = receivedBytes === monitor.receivedBytes ? monitor.silentRounds + 1 : 0;
+      monitor.receivedBytes = receivedBytes;
+      if (monitor.silentRounds >= this.#init.silentRounds) pulse.presumeDead();
+      else if (monitor.silentRounds > 0) pulse.ping();
     }
   }
 }

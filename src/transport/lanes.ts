@@ -237,7 +237,7 @@ export class Lane implements Connection {
   }
 
   /** Closes and does not wait for the peer's goodbye. */
-  turnAway(reason: CloseReason): void {
+  refuse(reason: CloseReason): void {
     this.close(reason);
     this.cut(reason.message);
   }

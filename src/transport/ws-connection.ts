@@ -107,7 +107,7 @@ export class WebSocketConnection implements Connection, Pulse {
   }
 
   /** Closes without waiting for the peer, after an eviction or a missed deadline. */
-  turnAway(reason: CloseReason): void {
+  refuse(reason: CloseReason): void {
     this.close(reason);
     this.#cut(reason.message);
   }

@@ -275,7 +275,7 @@ export class WebSocketListener implements Listener {
       'evicted',
       `${this.#limits.connections} connections: ${evicted.remote}, the oldest without hello, was closed`,
     );
-    turnAway(evicted, 'too many connections, and this one was the oldest without hello');
+    refuse(evicted, 'too many connections, and this one was the oldest without hello');
   }
 
   #onGone(guest: Guest): void {
@@ -350,7 +350,7 @@ export class WebSocketListener implements Listener {
       let earlyBytes = 0;
       lane.onEarly = (bytes) => {
         earlyBytes += bytes;
-        if (earlyBytes > helloBytes) this.#turnAwayLong(guest, lane);
+        if (earlyBytes > helloBytes) this.#refuseLong(guest, lane);
       };
       lane.onEnded = () => this.#admission.leave(guest);
       this.#arrive(guest);
@@ -376,17 +376,17 @@ export class WebSocketListener implements Listener {
         connection.isOpen &&
         connection.receivedBytes - earlierBytes > helloBytes * Math.max(1, hellos())
       ) {
-        this.#turnAwayLong(guest, connection);
+        this.#refuseLong(guest, connection);
       }
     };
     guest.socket.on('data', look);
   }
 
-  #turnAwayLong(guest: Guest, connection: WebSocketConnection | Lane): void {
+  #refuseLong(guest: Guest, connection: WebSocketConnection | Lane): void {
     const { helloBytes } = this.#limits;
     const what = `sent more than ${helloBytes} bytes before its hello was accepted`;
     this.#report('long-hello', `${guest.remote} ${what}`);
-    connection.turnAway({
+    connection.refuse({
       kind: 'too-large',
       message: `more than ${helloBytes} bytes came before an accepted hello`,
     });
@@ -435,7 +435,7 @@ export class WebSocketListener implements Listener {
     for (const guest of this.#admission.takeOverdue(nowMs)) {
       const what = guest.connection === null ? 'made no request' : 'sent no hello';
       this.#report('silent', `${guest.remote} ${what} within ${helloMs} ms: closed`);
-      turnAway(guest, `no hello within ${helloMs} ms`);
+      refuse(guest, `no hello within ${helloMs} ms`);
     }
     this.#nuisances.endPeriod();
     if (this.#admission.hasDeadlines) this.#sweepSoon();
@@ -446,9 +446,9 @@ export class WebSocketListener implements Listener {
   }
 }
 
-function turnAway(guest: Guest, message: string): void {
+function refuse(guest: Guest, message: string): void {
   if (guest.connection === null) guest.socket.destroy();
-  else guest.connection.turnAway({ kind: 'overloaded', message });
+  else guest.connection.refuse({ kind: 'overloaded', message });
 }
 
 export interface Patience {

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { watchingAuthorities } from '../../src/access/credential-watch.js';
+import { checkingAuthorities } from '../../src/access/credential-check.js';
 import { MemoryWorld } from '../transport/memory-world.js';
 
 const pem = (name: string): string =>
@@ -11,7 +11,7 @@ describe('a TLS connection', () => {
       const world = new MemoryWorld();
       const cas = { server: pem('old'), client: pem('old') };
       const transport = (host: typeof side) =>
-        watchingAuthorities(
+        checkingAuthorities(
           world.network.transport(host),
           { identity: () => ({ ca: cas[host] }), isMutual: true },
           world.scheduler,

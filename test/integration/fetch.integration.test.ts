@@ -37,7 +37,7 @@ describe('a replica that lacks an update, gossip off', function () {
     args = { key: `key-${++tests}` };
     holder = await rawFrontend(cluster, HOLDER);
     lacking = await rawFrontend(cluster, LACKING);
-    lacking.watch();
+    lacking.subscribeToEvents();
   });
 
   after(() => cluster?.close());

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import type { MemberId, Name, Origin } from '../../src/base/ids.js';
 import {
   type Configuration,
-  collectionIn,
+  readQuorumIn,
   copiesIn,
   founded,
   majorityIn,
@@ -55,7 +55,7 @@ describe('numbers of a configuration', () => {
     for (let size = 1; size <= 9; size++) {
       const members = Array.from({ length: size }, (_, i) => member(`rm-${i}.x`));
       const { configuration } = founded(members, 1);
-      const [copies, collection] = [copiesIn(configuration), collectionIn(configuration)];
+      const [copies, collection] = [copiesIn(configuration), readQuorumIn(configuration)];
       expect(copies + collection, 'a copy is among those asked').to.equal(size + 1);
       expect(2 * majorityIn(configuration)).to.be.above(size);
       expect(majorityIn(configuration) + collection, 'and a forced one').to.be.above(size - 1);

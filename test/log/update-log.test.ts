@@ -208,7 +208,7 @@ describe('UpdateLog', () => {
         for (const cut of cuts) {
           const base = log.base + (cut % (log.size + 1));
           const kept = log.keptAt(base);
-          log.collect(base);
+          log.compact(base);
           expectRest(log, list, base);
           const again = new UpdateLog(kept);
           // On disk a record has its body only where none was before it.
@@ -239,7 +239,7 @@ describe('UpdateLog', () => {
     again.heldByAll(collected);
     expect(again.withNumber(session(1), 1)).to.deep.equal([]);
     expect(again.withNumber(session(1), 2), 'its second record is here').to.have.length(1);
-    again.collect(1);
+    again.compact(1);
     expect(again.withNumber(session(1), 2)).to.deep.equal([]);
   });
 
@@ -257,7 +257,7 @@ describe('UpdateLog', () => {
     expect(log.at(0).origin).to.equal(originAt(0));
     expect(log.keptAt(1).collected.get(originAt(0))).to.equal(1);
     expect(log.keptAt(3).collected.get(originAt(0))).to.equal(0);
-    log.collect(3);
+    log.compact(3);
     expect(log.size).to.equal(0);
   });
 

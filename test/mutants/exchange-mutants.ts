@@ -4,7 +4,7 @@ import type * as assertions from '../../src/base/assert.js';
 import type * as ids from '../../src/base/ids.js';
 import type * as forcedLog from '../../src/log/forced-log.js';
 import type * as hold from '../../src/server/replica/disk/log-hold.js';
-import type * as turns from '../../src/server/replica/disk/snapshot-turns.js';
+import type * as turns from '../../src/server/replica/disk/snapshot-lock.js';
 import type * as saver from '../../src/server/replica/disk/snapshot-saver.js';
 import type * as counted from '../../src/replica/gossip/counted.js';
 import type * as fetch from '../../src/replica/gossip/fetch.js';
@@ -147,9 +147,9 @@ export const EXCHANGE_MUTANTS: readonly Mutant[] = [
     rule: 'A14',
     about: 'replicas copy their states at the same time',
     wrappers: [
-      wrap<typeof turns>('src/server/replica/disk/snapshot-turns.ts', {
-        SnapshotTurns: (SnapshotTurns) =>
-          class extends SnapshotTurns {
+      wrap<typeof turns>('src/server/replica/disk/snapshot-lock.ts', {
+        SnapshotLock: (SnapshotLock) =>
+          class extends SnapshotLock {
             override acquire(): boolean {
               return true;
             }

@@ -11,7 +11,7 @@ import type * as follow from '../../src/replica/order/follow.js';
 import type * as prepare from '../../src/replica/order/prepare.js';
 import type * as quorum from '../../src/replica/order/quorum.js';
 import type { OrderPeer, OrderTurn } from '../../src/replica/order/state.js';
-import type * as watch from '../../src/replica/order/watch.js';
+import type * as watch from '../../src/replica/order/failure-detector.js';
 import type * as log from '../../src/replica/order/write-log.js';
 import { commitTo, writeLog } from '../../src/replica/order/write-log.js';
 import { type Ballot, compareBallots, isSameBallot } from '../../src/timestamp/ballot.js';
@@ -113,7 +113,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
           believe(turn, peer, message.view, message.commit);
         },
       }),
-      wrap<typeof watch>('src/replica/order/watch.ts', {
+      wrap<typeof watch>('src/replica/order/failure-detector.ts', {
         onStanding: (onStanding) => (turn, peer, heartbeat) => {
           onStanding(turn, peer, heartbeat);
           const { lnv, commit } = heartbeat.standing;
@@ -313,10 +313,10 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
     rule: 'B7',
     about: 'a primary that no majority answers goes on as one',
     wrappers: [
-      wrap<typeof watch>('src/replica/order/watch.ts', {
-        watchOnTick: (watchOnTick) => (turn) => {
+      wrap<typeof watch>('src/replica/order/failure-detector.ts', {
+        checkPrimaryOnTick: (checkPrimaryOnTick) => (turn) => {
           for (const peer of turn.state.peers.values()) peer.answeredAtMs = turn.nowMs;
-          watchOnTick(turn);
+          checkPrimaryOnTick(turn);
         },
       }),
     ],

@@ -9,7 +9,7 @@ import { FirstLook } from '../../src/discovery/polling.js';
 import type * as membership from '../../src/log/membership.js';
 import type * as whichCluster from '../../src/server/shared/which-cluster.js';
 import type * as clocks from '../../src/replica/gossip/clocks.js';
-import type * as collect from '../../src/replica/gossip/collect.js';
+import type * as collect from '../../src/replica/gossip/compaction.js';
 import type * as horizon from '../../src/replica/gossip/horizon.js';
 import type { GossipState } from '../../src/replica/gossip/state.js';
 import type * as table from '../../src/replica/gossip/timestamp-table.js';
@@ -104,11 +104,11 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     rule: 'A13',
     about: 'a member that is away holds nothing back: records that it lacks are collected',
     wrappers: [
-      wrap<typeof collect>('src/replica/gossip/collect.ts', {
-        collectRecords: (collectRecords) => (turn) =>
-          withoutAbsent(turn.state, () => collectRecords(turn)),
-        collectableUpdates: (collectableUpdates) => (state) =>
-          withoutAbsent(state, () => collectableUpdates(state)),
+      wrap<typeof collect>('src/replica/gossip/compaction.ts', {
+        compactRecords: (compactRecords) => (turn) =>
+          withoutAbsent(turn.state, () => compactRecords(turn)),
+        compactableUpdates: (compactableUpdates) => (state) =>
+          withoutAbsent(state, () => compactableUpdates(state)),
       }),
     ],
     test: {

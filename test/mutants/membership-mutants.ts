@@ -189,7 +189,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof membership>(
         'src/log/membership.ts',
-        { collectionIn: () => majorityIn },
+        { readQuorumIn: () => majorityIn },
         'src/replica/members/activate.ts',
       ),
     ],

@@ -271,8 +271,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     about: 'a fresh query hears one member instead of R',
     wrappers: [
       wrap<typeof frontendState>('src/frontend/state.ts', {
-        collectionSize: (collectionSize) => (state) =>
-          state.known === null ? collectionSize(state) : 1,
+        readQuorum: (readQuorum) => (state) => (state.known === null ? readQuorum(state) : 1),
       }),
     ],
     test: {

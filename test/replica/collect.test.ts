@@ -1,7 +1,7 @@
 /** Letting go of records that all others have and a snapshot holds (A13), and what is answered then. */
 
 import { expect } from 'chai';
-import { laggards } from '../../src/replica/gossip/collect.js';
+import { laggards } from '../../src/replica/gossip/compaction.js';
 import { snapshotForJoiner, reflectedBy, snapshotOf } from '../../src/replica/snapshots.js';
 import type { Heartbeat } from '../../src/wire/messages.js';
 import {
@@ -271,7 +271,7 @@ describe('a snapshot of a log that was collected (A14)', () => {
     save(replica);
     replica.step({ kind: 'snapshot-saved', length: 1, forced: 0 });
     expect(replica.state.log.base).to.equal(3);
-    expect(replica.state.collection.savedLength).to.equal(3);
+    expect(replica.state.compaction.savedLength).to.equal(3);
   });
 });
 

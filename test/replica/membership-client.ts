@@ -5,7 +5,7 @@
 
 import { assert } from '../../src/base/assert.js';
 import type { Random } from '../../src/base/random.js';
-import { collectionIn } from '../../src/log/membership.js';
+import { readQuorumIn } from '../../src/log/membership.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { FoundedCluster } from '../../lab/cores/founded-cluster.js';
 
@@ -105,9 +105,9 @@ export function readFresh(cluster: FoundedCluster, onDone: (done: boolean) => vo
         }
       }
       const cut = epoch === 1 ? VectorTimestamp.zero : (audit.book.cuts.get(epoch) ?? null);
-      if (cut === null || held.size < collectionIn(configuration)) continue;
+      if (cut === null || held.size < readQuorumIn(configuration)) continue;
       // Any R members must suffice.
-      for (const left of subsets([...held.keys()], collectionIn(configuration))) {
+      for (const left of subsets([...held.keys()], readQuorumIn(configuration))) {
         const target = left.reduce((sum, id) => sum.merge(held.get(id) ?? sum), cut);
         for (const id of acknowledged) {
           assert(

@@ -12,7 +12,7 @@ import {
 import type { MemberId, Name, Origin } from '../../src/base/ids.js';
 import { FORCED_ORIGIN, NO_FORCED } from '../../src/log/forced-log.js';
 import { founded } from '../../src/log/membership.js';
-import { NOTHING_COLLECTED } from '../../src/log/update-log.js';
+import { NOTHING_COMPACTED } from '../../src/log/update-log.js';
 import { bodyDigest } from '../../src/wire/digest.js';
 import type { SnapshotState } from '../../src/replica/state.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -65,7 +65,7 @@ const STATE: SnapshotState = {
   },
   membership: null,
   forced: null,
-  log: NOTHING_COLLECTED,
+  log: NOTHING_COMPACTED,
 };
 
 /** The same with members, and with logs that begin somewhere. */

@@ -445,7 +445,7 @@ describe('the declaration of an edition', () => {
     for (const edition of [1, 2] as const) {
       const lines: string[] = [];
       const { db, apply } = await openBench('memory', edition, SCHEMA);
-      new EditionWarnings((line) => lines.push(line)).watch(db);
+      new EditionWarnings((line) => lines.push(line)).observe(db);
       for (const code of [CODE, CODE + 1]) apply(valueOf('SELECT ? / 7', code));
       apply(valueOf('SELECT id FROM jobs ORDER BY due'));
       expect(lines).to.have.length(edition === 1 ? 1 : 0);

@@ -19,9 +19,10 @@ describe('a replica on pages', function () {
     host.diskSpeed = { leastMs: 1, spreadMs: 20 };
     const connect = () => world.client([], { timeoutMs: 60_000 });
     const clients = [await connect(), await connect(), await connect()] as const;
-    let [value, isOver] = [0, false];
+    let value = 0;
+    const end = new AbortController();
     const load = clients.map(async (client) => {
-      for (; !isOver; value++) await client.update('add', { key: 'k', amount: 1 });
+      for (; !end.signal.aborted; value++) await client.update('add', { key: 'k', amount: 1 });
     });
     for (let effects = 1; effects <= 24; effects++) {
       await world.until(clients[0].update('add', { key: 'other', amount: 1 }));
@@ -32,7 +33,7 @@ describe('a replica on pages', function () {
       await host.crash();
       await world.until(host.start());
     }
-    isOver = true;
+    end.abort();
     await world.until(Promise.all(load));
     expect(await world.until(clients[0].query('count', { key: 'k' }))).to.include({ value });
     expect(world.features).to.include('restart from pages');

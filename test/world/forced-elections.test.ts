@@ -106,11 +106,11 @@ describe('the forced log survives a crash', function () {
       await takeOne();
     }));
 
-  for (const slow of ['primary', 'backup']) {
-    it(`after an answer, while the ${slow} writes`, () =>
+  for (const when of ['while the primary writes', 'while the backup writes']) {
+    it(`after an answer, ${when}`, () =>
       onStages(async ({ scene, primary, backups: [backup, absent], takeOne }) => {
         await absent.crash();
-        const forgetful = slow === 'primary' ? primary : backup;
+        const forgetful = when.includes('primary') ? primary : backup;
         forgetful.diskSpeed = SLOW_DISK;
         await takeOne();
         for (const host of [primary, backup]) await host.crash();

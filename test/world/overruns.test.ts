@@ -204,7 +204,7 @@ describe('service code that overruns', () => {
     });
     await world.start();
     client = (await world.client([], { user: 'ann' })) as BackupClient;
-    const { name: primary } = world.replicas.find(({ driver }) => driver?.figures.isPrimary)!;
+    const primary = world.replicas.find(({ driver }) => driver?.figures.isPrimary)?.name ?? '';
     world.network.cut('fe-1', primary, { breakAfterMs: 0 });
     await world.run(100);
     costOf = (_, replica) => (replica === primary ? ENDLESS : 0);

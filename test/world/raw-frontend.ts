@@ -115,7 +115,7 @@ export class RawFrontend {
   }
 
   /** Subscribes to the replica's event log. */
-  watch(): void {
+  subscribeToEvents(): void {
     this.#send({ kind: 'watch', on: true });
   }
 

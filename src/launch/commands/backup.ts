@@ -25,16 +25,16 @@ export const backupCommand = command({
         const { header, snapshot } = await takeBackup(client, surroundings.scheduler, transfer);
         // An unreadable state must fail here, before it replaces a good backup.
         const content = await contentOf({ header, snapshot, hash: '' }, transfer);
-        const watched = withProgress(snapshot, transfer.progressOf('writing'));
+        const reporting = withProgress(snapshot, transfer.progressOf('writing'));
         const report = (title: string, hash: string): string =>
           shown(title, { ...content, hash }, json);
         if (stream === null) {
           return report(
             `${file} is written`,
-            await writing(file, () => writeBackup(file, header, watched)),
+            await writing(file, () => writeBackup(file, header, reporting)),
           );
         }
-        const { parts, hash } = await encodeBackup(header, watched);
+        const { parts, hash } = await encodeBackup(header, reporting);
         await stream.write(parts);
         return report(`the backup is written to ${stream.name}`, hash);
       }),

@@ -67,11 +67,11 @@ export const logCommand = command({
     });
     const live = new InOrder((event) => print(formatter.add(event)), scheduler);
     const unrepeated = new Unrepeated();
-    const stopWatching = client.watch((event) => {
+    const unsubscribe = client.watch((event) => {
       if (isChosen(event, filter) && unrepeated.isNew(event)) live.add(event);
     });
     await ended;
-    stopWatching();
+    unsubscribe();
     live.flush();
     print(formatter.end());
     await client.close();

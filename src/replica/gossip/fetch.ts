@@ -9,7 +9,7 @@ import { isReservedOrigin, memberOf, type Name, type Origin } from '../../base/i
 import { LIMITS } from '../../base/limits.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { withoutVoid } from './closed-origins.js';
-import { awaitsRoom } from './collect.js';
+import { awaitsRoom } from './compaction.js';
 import { isDistant, type OutstandingFetch, type Peer } from './state.js';
 import { describeRanges, messageId, send, type Turn, wakeBy } from './turn.js';
 

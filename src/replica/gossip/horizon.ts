@@ -43,8 +43,8 @@ function noteCoveredFloor({ value }: GossipState, peer: Peer): void {
 
 /** Returns the next floor to promise, or null to keep the current floor. */
 export function nextFloor({ state, nowMs }: Turn): number | null {
-  const { collection, tuning, forced } = state;
-  if (nowMs < collection.nextFloorMs) return null;
+  const { compaction, tuning, forced } = state;
+  if (nowMs < compaction.nextFloorMs) return null;
   let floorMs = provenTime(state, nowMs) - tuning.resultTtlMs;
   // A new member must create no record that is too old for the other members to handle.
   if (!isMember(state)) floorMs = Math.max(floorMs, leastFloor(state));
@@ -53,7 +53,7 @@ export function nextFloor({ state, nowMs }: Turn): number | null {
     if (origin === state.self.origin) floorMs = Math.min(floorMs, body.stamp.physicalMs);
   }
   if (floorMs <= forced.log.floorMs) return null;
-  collection.nextFloorMs = nowMs + STEP_MS;
+  compaction.nextFloorMs = nowMs + STEP_MS;
   return floorMs;
 }
 
@@ -61,8 +61,8 @@ export function nextFloor({ state, nowMs }: Turn): number | null {
  * A higher floor binds once it is durable; a repaired one applies at once. Resubmitted updates may be older than any
  * floor, so the replica promises nothing until they are durable.
  */
-export const promisedFloor = ({ forced, collection, durableLength }: GossipState): number =>
-  durableLength < collection.resubmittedLength
+export const promisedFloor = ({ forced, compaction, durableLength }: GossipState): number =>
+  durableLength < compaction.resubmittedLength
     ? 0
     : Math.min(forced.durable.floorMs, forced.log.floorMs);
 
@@ -76,15 +76,15 @@ const dueFloor = (state: GossipState, nowMs: number): number =>
  */
 export function repairedFloor(turn: Turn): number | null {
   const { state, nowMs } = turn;
-  const { forced, tuning, collection, time } = state;
+  const { forced, tuning, compaction, time } = state;
   const dueMs = dueFloor(state, nowMs);
   if (forced.log.floorMs <= dueMs + tuning.resultTtlMs / 2) return null;
   if (time.agreedOffsetMs === null || !isMember(state)) return null;
   const floorMs = Math.max(dueMs, rememberedFrom(state));
   if (floorMs >= forced.log.floorMs) return null;
   disproveTime(turn);
-  collection.horizonMs = Math.min(collection.horizonMs, floorMs - MARGIN_MS);
-  collection.nextFloorMs = nowMs + STEP_MS;
+  compaction.horizonMs = Math.min(compaction.horizonMs, floorMs - MARGIN_MS);
+  compaction.nextFloorMs = nowMs + STEP_MS;
   return floorMs;
 }
 
@@ -125,12 +125,12 @@ export function floorAheadMs(state: GossipState, nowMs: number): number {
 /** Forgets what is older than the floors of all members, unless an absent member may bring older updates. */
 export function forgetOld(turn: Turn): void {
   const { state, nowMs } = turn;
-  const { collection, executed } = state;
+  const { compaction, executed } = state;
   if (hasOpenQuestion(state) || state.membership.configuration.absent !== undefined) return;
   const beforeMs =
     Math.min(promisedFloor(state), leastFloor(state), dueFloor(state, nowMs)) - MARGIN_MS;
-  if (beforeMs < collection.horizonMs + STEP_MS) return;
-  collection.horizonMs = beforeMs;
+  if (beforeMs < compaction.horizonMs + STEP_MS) return;
+  compaction.horizonMs = beforeMs;
   executed.forgetBefore(beforeMs);
   turn.effects.push({ kind: 'forget', beforeMs });
 }

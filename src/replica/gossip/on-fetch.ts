@@ -7,7 +7,7 @@ import type { LogRecord } from '../../log/record.js';
 import { weightOfPast } from '../../log/update-log.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Fetch, Fetched } from '../../wire/messages.js';
-import { onCompacted } from './collect.js';
+import { onCompacted } from './compaction.js';
 import { goOnFetching } from './fetch.js';
 import { toldEpoch } from './label.js';
 import type { Peer } from './state.js';

@@ -31,6 +31,6 @@ export function resubmit(turn: Turn, inherited: readonly LogRecord[]): void {
       before: record.prev,
     }));
   }
-  state.collection.resubmittedLength = log.length;
+  state.compaction.resubmittedLength = log.length;
   if (tooOld.length > 0) turn.effects.push({ kind: 'unsettled', bodies: tooOld });
 }

@@ -48,7 +48,7 @@ function execute(turn: Turn, record: LogRecord): void {
   const { state } = turn;
   const { body } = record;
   const held = state.log.heldBy(record.origin, record.seq);
-  const isAlias = held.executed || wasCollected(state, held);
+  const isAlias = held.executed || wasCompacted(state, held);
   traceRequest(turn, body, () => {
     const before = state.value.value();
     return {
@@ -68,7 +68,7 @@ function execute(turn: Turn, record: LogRecord): void {
 }
 
 /** Whether a compacted record has executed the update. Only the executed table remembers that (A5). */
-function wasCollected({ executed, log }: GossipState, held: HeldUpdate): boolean {
+function wasCompacted({ executed, log }: GossipState, held: HeldUpdate): boolean {
   const { session, n } = held.body;
   // A faulty client may have used the same number for another update that is still in the log (A6).
   return executed.has(session, n) && !log.withNumber(session, n).some((each) => each.executed);

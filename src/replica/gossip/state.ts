@@ -167,7 +167,7 @@ export interface Label {
 }
 
 /** The state for compacting the log (rule A13) and for forgetting old sessions (A8). */
-export interface CollectionState {
+export interface CompactionState {
   /** The newest durable snapshot reflects the log below this position. */
   savedLength: number;
   /** Records that a member has compacted. They count as held by all members once the state covers `after`. */
@@ -245,7 +245,7 @@ export interface GossipState {
   counted: boolean;
   /** What the journal held before it was damaged. The directory counts as intact once this is fetched again. */
   mustRecover: VectorTimestamp | null;
-  readonly collection: CollectionState;
+  readonly compaction: CompactionState;
   /** The requests that the event log follows. */
   readonly inGossipLog: FollowedRequests;
   nextFetchSerial: number;
@@ -303,7 +303,7 @@ export function emptyGossipState(
     earlySinceMs: null,
     counted: false,
     mustRecover: null,
-    collection: {
+    compaction: {
       savedLength: 0,
       compacted: null,
       heldByMembers: VectorTimestamp.zero,

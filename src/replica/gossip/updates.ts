@@ -17,7 +17,7 @@ import type { HeldUpdate } from '../../log/update-log.js';
 import type { Acknowledged, Update } from '../../wire/messages.js';
 import type { LinkId, Objection } from '../events.js';
 import { trustedTime } from './clocks.js';
-import { whyLogIsFull } from './collect.js';
+import { whyLogIsFull } from './compaction.js';
 import { floorAheadMs, stampToExceed } from './horizon.js';
 import { isMember, toldEpoch } from './label.js';
 import { appendOwn } from './store.js';

@@ -5,7 +5,7 @@
  */
 
 import { memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
-import { collectionIn, type Final, type Member } from '../../log/membership.js';
+import { readQuorumIn, type Final, type Member } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { wakeBy } from '../gossip/turn.js';
 import { mayOrderChange, orderChange } from '../order/order.js';
@@ -20,7 +20,7 @@ export function activateWhenReported(turn: MembersTurn): void {
   const { previous, configuration } = membership;
   if (previous === null || !mayOrderChange(turn)) return;
   const missing = previous.members.filter(({ id }) => id === null || !activation.reports.has(id));
-  const isEnough = previous.members.length - missing.length >= collectionIn(previous);
+  const isEnough = previous.members.length - missing.length >= readQuorumIn(previous);
   if (!isEnough && !(activation.isForced && activation.reports.size > 0)) return;
   const dueMs = activation.committedAtMs + PATIENCE_MS;
   if (missing.some((member) => isConnected(state, member)) && nowMs < dueMs) {

@@ -7,7 +7,7 @@ import { type MemberId, memberOf as memberOfOrigin, type Origin } from '../../ba
 import { copiesIn, type Final } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Retired } from '../../wire/membership-messages.js';
-import { awaitsRoom } from '../gossip/collect.js';
+import { awaitsRoom } from '../gossip/compaction.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { primaryHeard, stepBack } from '../order/follow.js';
 import { isElector } from '../order/quorum.js';

@@ -104,7 +104,7 @@ export function isLatecomer({ membership }: MembersState, peer: ReplicaCounterpa
  * Makes a latecomer join as a new identity. If it has accepted updates, it keeps dialling until the primary has met
  * and retired it, so that no session waits for its records. The survivor of a pair becomes primary only after the join.
  */
-export function turnAway(turn: MembersTurn, link: LinkId, peer: ReplicaCounterpart): void {
+export function rejectLatecomer(turn: MembersTurn, link: LinkId, peer: ReplicaCounterpart): void {
   const { state } = turn;
   const { memberId, replicaTimestamp } = peer;
   const hasRecords = [...replicaTimestamp.entries()].some(

@@ -5,7 +5,7 @@
 
 import type { ErrorCode } from '../../base/errors.js';
 import { compareNames } from '../../base/ids.js';
-import { collectionIn, type Configuration } from '../../log/membership.js';
+import { readQuorumIn, type Configuration } from '../../log/membership.js';
 import type { ChangeMembers } from '../../wire/membership-messages.js';
 import type { LinkId } from '../events.js';
 import { send, wakeBy } from '../gossip/turn.js';
@@ -117,7 +117,7 @@ export function waitsFor({ state }: Pick<MembersTurn, 'state'>): string | null {
   const names = missing.map(({ name }) => name).filter((name) => name !== self.name);
   names.sort(compareNames);
   if (names.length === 0) return `epoch ${configuration.epoch} to be in force`;
-  const needed = collectionIn(previous);
+  const needed = readQuorumIn(previous);
   return (
     `epoch ${configuration.epoch} to be in force: ${needed} of ${previous.members.length} members ` +
     `must report, and ${names.join(', ')} ${names.length > 1 ? 'have' : 'has'} not`

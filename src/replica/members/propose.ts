@@ -11,7 +11,7 @@ import {
   type Origin,
 } from '../../base/ids.js';
 import { type Configuration, copiesIn, majorityIn, type Member } from '../../log/membership.js';
-import { absentLaggard } from '../gossip/collect.js';
+import { absentLaggard } from '../gossip/compaction.js';
 import { wakeBy } from '../gossip/turn.js';
 import { handOver } from '../order/handover.js';
 import { mayOrderChange, orderChange } from '../order/order.js';

@@ -5,7 +5,7 @@ import { LIMITS } from '../../base/limits.js';
 import { asManyAsFit, type ForcedEntry, orderedIn } from '../../log/forced-log.js';
 import { type Ballot, isLater, isSameBallot, laterBallot } from '../../timestamp/ballot.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
-import { holdersOf, keepsAll } from '../gossip/collect.js';
+import { holdersOf, keepsAll } from '../gossip/compaction.js';
 import { holdsPast } from './backup.js';
 import { stepBack } from './follow.js';
 import type { OrderState, OrderTurn } from './state.js';
@@ -70,17 +70,17 @@ function proofOfLaterView(
 }
 
 /** Compacts committed entries that all other members hold durably and a durable local snapshot reflects (rule A13). */
-export function collectEntries({ state }: OrderTurn): void {
+export function compactEntries({ state }: OrderTurn): void {
   const { forced, peers } = state;
-  const entry = Math.min(collectableEntries(state), forced.savedUpTo, forced.durable.commit);
+  const entry = Math.min(compactableEntries(state), forced.savedUpTo, forced.durable.commit);
   if (entry <= forced.log.base) return;
-  forced.log.collect(entry);
-  forced.durable.collect(entry);
+  forced.log.compact(entry);
+  forced.durable.compact(entry);
   for (const peer of peers.values()) peer.sentEntries = Math.max(peer.sentEntries, entry);
 }
 
 /** Returns the last entry that all peers hold durably and the local state reflects. */
-export function collectableEntries(state: OrderState): number {
+export function compactableEntries(state: OrderState): number {
   if (keepsAll(state)) return state.forced.log.base;
   let upTo = state.forced.executed;
   for (const { timestamp } of holdersOf(state)) upTo = Math.min(upTo, orderedIn(timestamp));

@@ -9,7 +9,7 @@ import type { MembershipChange } from '../../log/membership.js';
 import { numberOf } from '../../log/record.js';
 import { weightOf, weightOfPast } from '../../log/update-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import { whyLogIsFull } from '../gossip/collect.js';
+import { whyLogIsFull } from '../gossip/compaction.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { wakeBy } from '../gossip/turn.js';
 import { stampAhead } from '../gossip/updates.js';

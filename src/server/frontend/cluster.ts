@@ -82,7 +82,7 @@ export class FrontendCluster {
   #identity: ClusterIdentity;
   #announced = '';
   /** The replicas were asked to send their events. */
-  #isWatching = false;
+  #wantsEvents = false;
   /** Why the latest replica was rejected, if it was. */
   #refusal: string | null = null;
 
@@ -241,7 +241,7 @@ export class FrontendCluster {
     this.#followRefounding();
     this.#handToCore(link, name, memberId);
     this.#finder.up(link);
-    if (this.#isWatching) this.#init.links.send(link, { kind: 'watch', on: true });
+    if (this.#wantsEvents) this.#init.links.send(link, { kind: 'watch', on: true });
     return null;
   }
 
@@ -286,9 +286,9 @@ export class FrontendCluster {
   }
 
   /** Called once per turn, so replicas receive only the net effect of all clients. */
-  watch(on: boolean): void {
-    if (on === this.#isWatching) return;
-    this.#isWatching = on;
+  subscribeToEvents(on: boolean): void {
+    if (on === this.#wantsEvents) return;
+    this.#wantsEvents = on;
     const { links, state } = this.#init;
     for (const link of state.replicaByLink.keys()) links.send(link, { kind: 'watch', on });
   }

@@ -153,7 +153,7 @@ export class FrontendDriver {
       perform: (effects) => this.#perform(effects),
       beforeFlush: () => {
         this.#cancelLater(scheduler);
-        this.#cluster.watch(this.#eventLog.size > 0);
+        this.#cluster.subscribeToEvents(this.#eventLog.size > 0);
       },
       flush: () => this.#links.flush(),
     });

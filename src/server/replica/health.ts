@@ -1,4 +1,4 @@
-/** Watches the health of a replica: its load, which decides its status, and its clock (rules H). */
+/** Tracks the health of a replica: its load, which decides its status, and its clock (rules H). */
 
 import type { Random } from '../../base/random.js';
 import type { EventSink } from '../../ports/event-sink.js';
@@ -7,7 +7,7 @@ import { CLOCK_WRONG_MS } from '../../replica/gossip/clocks.js';
 import type { ReplicaStatus, SetStatus, StatusValue } from '../../wire/messages.js';
 
 /** How often the load is sampled while the status is about to change, and otherwise. */
-const TURNING_PERIOD_MS = 300;
+const CHANGING_PERIOD_MS = 300;
 const CALM_PERIOD_MS = 1000;
 
 interface StatusKeeperInit {
@@ -34,7 +34,7 @@ export class StatusKeeper {
   start(): void {
     const { scheduler, load, onChange } = this.#init;
     if (this.#status.look(load(), scheduler.monotonicMs())) onChange(this.#status.current);
-    const periodMs = this.#status.isTurning ? TURNING_PERIOD_MS : CALM_PERIOD_MS;
+    const periodMs = this.#status.isChanging ? CHANGING_PERIOD_MS : CALM_PERIOD_MS;
     this.#timer = scheduler.after(periodMs, () => this.start());
   }
 
@@ -81,7 +81,7 @@ export class ProcessStatus {
   #isLeaving = false;
   #value: StatusValue = 'ACTIVE';
   /** Since when the load calls for the other value, or null. */
-  #turningSinceMs: number | null = null;
+  #changingSinceMs: number | null = null;
   #nextDrawMs = 0;
 
   constructor(random: Random) {
@@ -93,13 +93,13 @@ export class ProcessStatus {
   }
 
   /** The load calls for the other value, though not for long enough yet. */
-  get isTurning(): boolean {
-    return this.#turningSinceMs !== null;
+  get isChanging(): boolean {
+    return this.#changingSinceMs !== null;
   }
 
   set(wish: StatusValue | 'random' | 'auto', nowMs: number): void {
     if (this.#isLeaving) return;
-    this.#turningSinceMs = null;
+    this.#changingSinceMs = null;
     if (wish === 'random') {
       this.#mode = 'random';
       this.#draw(nowMs);
@@ -133,14 +133,14 @@ export class ProcessStatus {
     const share = isOverloaded ? 0.5 : 1;
     const isHigh = loopDelayMs > share * DELAY_HIGH_MS || queueLength > share * QUEUE_HIGH;
     if (isHigh === isOverloaded) {
-      this.#turningSinceMs = null;
+      this.#changingSinceMs = null;
       return;
     }
-    this.#turningSinceMs ??= nowMs;
+    this.#changingSinceMs ??= nowMs;
     const afterMs = isOverloaded ? DOWN_AFTER_MS : UP_AFTER_MS;
-    if (nowMs - this.#turningSinceMs < afterMs) return;
+    if (nowMs - this.#changingSinceMs < afterMs) return;
     this.#value = isOverloaded ? 'ACTIVE' : 'OVERLOADED';
-    this.#turningSinceMs = null;
+    this.#changingSinceMs = null;
   }
 
   #draw(nowMs: number): void {

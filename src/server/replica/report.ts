@@ -2,7 +2,7 @@
 
 import { isReservedOrigin, type Name, nameOf } from '../../base/ids.js';
 import { clockAheadMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
-import { logBytes } from '../../replica/gossip/collect.js';
+import { logBytes } from '../../replica/gossip/compaction.js';
 import { floorAheadMs } from '../../replica/gossip/horizon.js';
 import { isMember, toldEpoch } from '../../replica/gossip/label.js';
 import type { ReplicaState } from '../../replica/state.js';

@@ -196,7 +196,7 @@ function stateStorage(
 ): Pick<LifeComponents, 'openDatabase' | 'openFormerState'> {
   const warnings = new EditionWarnings(warn);
   const openInMemory = async () =>
-    warnings.watch(await openSqlDatabase({ edition, isInterruptible: true }));
+    warnings.observe(await openSqlDatabase({ edition, isInterruptible: true }));
   if (data === null) return { openDatabase: openInMemory };
   const folder = join(data, name, 'state');
   const places = () => import('../../storage/pages/state-places.js');
@@ -204,7 +204,7 @@ function stateStorage(
     openDatabase: async (member) =>
       state === 'memory'
         ? openInMemory()
-        : warnings.watch(await (await places()).openStateIn(state, { folder, member }, edition)),
+        : warnings.observe(await (await places()).openStateIn(state, { folder, member }, edition)),
     async openFormerState(member) {
       const candidates = [existsSync(folder) ? 'disk' : undefined, previousState];
       for (const candidate of candidates) {

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { watchingAuthorities } from '../../access/credential-watch.js';
+import { checkingAuthorities } from '../../access/credential-check.js';
 import { IdentityProvider } from '../../access/identity-provider.js';
 import { openKeys, openTokenKeys, placeToListen, tokenKeyOf } from '../../access/key-files.js';
 import { KeyedTransport } from '../../access/keyed-transport.js';
@@ -74,7 +74,7 @@ export function openNetwork(
   const sharedName = dnsNameIn(options.discover ?? '');
   const access = identity && { identity, isMutual: guards, sharedName };
   const webSockets = new WebSocketTransport({}, access);
-  const trusted = access === null ? webSockets : watchingAuthorities(webSockets, access, scheduler);
+  const trusted = access === null ? webSockets : checkingAuthorities(webSockets, access, scheduler);
   const inner = disturbable(options, scheduler, reportingDials(trusted, scheduler, sink));
   const keys = clusterKey === null ? null : openKeys(clusterKey, onTrouble);
   const keyed = keys && new KeyedTransport({ inner, scheduler, name: nameOf(name), keys, guards });

@@ -41,7 +41,12 @@ export class Recorder {
   }
 
   /** Returns a database that records its statements. With `service`, it also records the effect of each write. */
-  watch(database: StateDatabase, number: number | null, stage: Stage, service?: Service): Database {
+  observe(
+    database: StateDatabase,
+    number: number | null,
+    stage: Stage,
+    service?: Service,
+  ): Database {
     if (stage === 'check' && !this.#recordsChecks) return database;
     const record = (method: PropertyKey, [text, params = []]: Call, result: unknown): void => {
       if (OF_GUARD.test(text)) return;

@@ -118,7 +118,7 @@ export class ModelReplica {
       service === this.#service
         ? database
         : this.#open(this.#service, database.export(), variations);
-    const state = read(recorder?.watch(last, null, 'visibleState') ?? last);
+    const state = read(recorder?.observe(last, null, 'visibleState') ?? last);
     return { kind: 'done', state, results: progress.results, verdicts: progress.verdicts };
   }
 
@@ -155,7 +155,7 @@ function mistakeIn(progress: Progress, number: number, update: HistoryUpdate): M
   const context = { user, id, stamp };
   const during = <Result>(stage: Stage, work: (db: Database) => Result): Result => {
     progress.stage = stage;
-    const db = recorder?.watch(database, number, stage, service) ?? database;
+    const db = recorder?.observe(database, number, stage, service) ?? database;
     const seed = stage === 'apply' ? `${id} ${stamp}` : id;
     return atTime(clockAheadMs + timeOfStamp(stamp), seed, () => work(db));
   };

@@ -3,7 +3,7 @@
 import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import type { LinkId } from '../../../replica/events.js';
-import { isLogNearlyFull } from '../../../replica/gossip/collect.js';
+import { isLogNearlyFull } from '../../../replica/gossip/compaction.js';
 import { isWriteAwaited } from '../../../replica/gossip/stability.js';
 import {
   snapshotForBackup,
@@ -23,16 +23,16 @@ import { LogHold } from './log-hold.js';
 import type { RecoveredReplica } from './recovery.js';
 import { type Donation, SnapshotDonor } from './snapshot-donor.js';
 import { SnapshotSaver, type TakenSnapshot } from './snapshot-saver.js';
-import { SnapshotTurns } from './snapshot-turns.js';
+import { SnapshotLock } from './snapshot-lock.js';
 import { packSnapshot } from './snapshot.js';
 import type { DriverPart } from '../parts.js';
 
 /** A failed `apply` causes a snapshot, but no sooner than this after the previous snapshot. */
 const FAILURE_SNAPSHOT_MS = 60_000;
 
-/** A smaller state is copied within milliseconds, so it needs neither a turn nor a hold on the log. */
+/** A smaller state is copied within milliseconds, so it needs neither the lock nor a hold on the log. */
 const SMALL_STATE_BYTES = 1024 * 1024;
-const TURNS_PROTOCOL = 4;
+const LOCK_PROTOCOL = 4;
 
 /** After its last request, a joiner has this long to load the snapshot: a fixed time plus that of a slow disk. */
 const LOADING_MS = 30_000;
@@ -43,10 +43,10 @@ const KINDS = ['snapshot-turn', 'hold-log', 'get-snapshot', 'get-backup'] as con
 export class ReplicaDisk implements DriverPart {
   readonly kinds = KINDS;
   readonly #context: ReplicaContext;
-  readonly turns: SnapshotTurns;
+  readonly lock: SnapshotLock;
   readonly hold: LogHold;
   readonly #joiners = new Map<LinkId, Name>();
-  /** Requests for a new snapshot that wait for this replica's turn. */
+  /** Requests for a new snapshot that wait for the lock. */
   readonly #queued = new Map<LinkId, GetSnapshot | GetBackup>();
   readonly writer: JournalWriter;
   readonly donor: SnapshotDonor;
@@ -66,11 +66,11 @@ export class ReplicaDisk implements DriverPart {
     } = context;
     const { place, end, lastGroup, marks } = recovered;
     this.#context = context;
-    this.turns = new SnapshotTurns({
+    this.lock = new SnapshotLock({
       ...{ name: state.self.name, scheduler, links },
       peers: () =>
-        [...state.peerByLink.keys()].filter((link) => links.versionOf(link) >= TURNS_PROTOCOL),
-      onTurn: () => loop.flushSoon(),
+        [...state.peerByLink.keys()].filter((link) => links.versionOf(link) >= LOCK_PROTOCOL),
+      onAcquired: () => loop.flushSoon(),
     });
     this.hold = new LogHold(context);
     this.writer = new JournalWriter({
@@ -94,7 +94,7 @@ export class ReplicaDisk implements DriverPart {
       place,
       onFailure,
       onSaved: (reflected) => {
-        this.turns.release();
+        this.lock.release();
         this.hold.onSaved(reflected);
       },
       mayTake: () => this.#mayCopy(),
@@ -130,7 +130,7 @@ export class ReplicaDisk implements DriverPart {
     const { service, state } = this.#context;
     if (!service.settle()) return false;
     if (!service.isInMemory || service.usedBytes < SMALL_STATE_BYTES) return true;
-    return this.turns.acquire() || isLogNearlyFull(state);
+    return this.lock.acquire() || isLogNearlyFull(state);
   }
 
   onJoiner(link: LinkId, name: Name): void {
@@ -139,7 +139,7 @@ export class ReplicaDisk implements DriverPart {
 
   onMessage(link: LinkId, message: Extract<Message, { kind: (typeof KINDS)[number] }>): void {
     const { state, service, links } = this.#context;
-    if (message.kind === 'snapshot-turn') return this.turns.onMessage(link, message);
+    if (message.kind === 'snapshot-turn') return this.lock.onMessage(link, message);
     if (message.kind === 'hold-log') return this.hold.extend(message.name, message.forMs);
     if (message.kind === 'get-snapshot' && state.membership.isForming)
       return links.reject(link, new HearsayError('UNAVAILABLE', describeForming(state)));
@@ -169,7 +169,7 @@ export class ReplicaDisk implements DriverPart {
     this.#joiners.delete(link);
     this.#queued.delete(link);
     this.donor.forget(link);
-    this.turns.onLinkDown(link);
+    this.lock.onLinkDown(link);
   }
 
   eachSecond(): void {
@@ -186,11 +186,11 @@ export class ReplicaDisk implements DriverPart {
       for (const [link, message] of this.#queued) this.donor.onRequest(link, message);
       this.#queued.clear();
     }
-    if (!this.#snapshots.isBusy) this.turns.release();
+    if (!this.#snapshots.isBusy) this.lock.release();
   }
 
   stop(): void {
-    this.turns.release();
+    this.lock.release();
     this.hold.stop();
     this.donor.stop();
     this.writer.stop();

@@ -44,7 +44,7 @@ export class LogArchive {
     this.#state = state;
     this.#spool = spool;
     // What an earlier snapshot reflects precedes the hold, and may be compacted at any time.
-    this.#length = Math.max(state.log.base, state.collection.savedLength);
+    this.#length = Math.max(state.log.base, state.compaction.savedLength);
     this.#forced = Math.max(state.forced.log.base, state.forced.savedUpTo);
     this.start = { length: this.#length, forced: this.#forced };
   }

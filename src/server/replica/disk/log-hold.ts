@@ -9,7 +9,7 @@ import { thrownText } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { LinkId } from '../../../replica/events.js';
-import { isBehindLog, isLogNearlyFull } from '../../../replica/gossip/collect.js';
+import { isBehindLog, isLogNearlyFull } from '../../../replica/gossip/compaction.js';
 import { isMemberIn, toldEpoch } from '../../../replica/gossip/label.js';
 import type { Reflected } from '../../../replica/snapshots.js';
 import type { Fetch } from '../../../wire/messages.js';

@@ -254,18 +254,18 @@ async function loadState(
   lastGroup: number,
 ): Promise<void> {
   const { kept } = database;
-  const watched = withProgress(image, onProgress);
+  const reporting = withProgress(image, onProgress);
   if (kept === undefined) {
     expectFitsMemory(image.length);
     database.load(wholeOf(image));
     if (source === 'former') {
       await journal.saveSnapshot({
         throughGroup: lastGroup,
-        bytes: packSnapshot(state, watched, transitions),
+        bytes: packSnapshot(state, reporting, transitions),
       });
     }
   } else if (source !== 'database') {
-    await kept.replace(watched, encodeSnapshot(state, NO_DATABASE, transitions));
+    await kept.replace(reporting, encodeSnapshot(state, NO_DATABASE, transitions));
   }
   const where = kept?.where ?? null;
   if ((await readKeptIn(journal)) !== where)

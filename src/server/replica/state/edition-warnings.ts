@@ -11,7 +11,7 @@ export class EditionWarnings {
     this.#warn = warn;
   }
 
-  watch(database: StateDatabase): StateDatabase {
+  observe(database: StateDatabase): StateDatabase {
     if (database.edition === 1) database.onDifference = (difference) => this.#add(difference);
     return database;
   }

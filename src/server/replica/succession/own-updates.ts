@@ -4,7 +4,7 @@ import { memberOf } from '../../../base/ids.js';
 import type { Final } from '../../../log/membership.js';
 import { keyOf, type LogRecord, type UpdateBody } from '../../../log/record.js';
 import type { ReplicaEffect } from '../../../replica/effects.js';
-import { collectableUpdates } from '../../../replica/gossip/collect.js';
+import { compactableUpdates } from '../../../replica/gossip/compaction.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { IdentityEnd } from '../components.js';
 
@@ -16,7 +16,7 @@ export function identityEnd(
   const others = [...state.peers.values()].map(({ name, address }) => ({ name, address }));
   // Other replicas of a cut-off site may be retired too, and this log may hold the last copy of their records.
   const wasCutOff = reason === 'retired' || state.membership.isRetired(state.self.memberId);
-  const records = unsharedUpdates(state, finals, wasCutOff ? collectableUpdates(state) : undefined);
+  const records = unsharedUpdates(state, finals, wasCutOff ? compactableUpdates(state) : undefined);
   return { reason, message, records, lost: lostForcedUpdates(state, finals), others };
 }
 

@@ -83,7 +83,7 @@ export class QueryRunner {
     this.#init.links.send(link, declined(query.requestId, error));
   }
 
-  onTurnEnded(): void {
+  onQueueRun(): void {
     if (this.#slow.length > 0) this.#slow = [];
   }
 }

@@ -108,7 +108,7 @@ export class WorkQueue {
     } finally {
       this.#isRunning = false;
     }
-    this.#init.queries.onTurnEnded();
+    this.#init.queries.onQueueRun();
     this.#queue = this.#queue.slice(this.#next);
     this.#next = 0;
   }

@@ -100,7 +100,7 @@ export function probePrimary(turn: OrderTurn): void {
   if (state.peers.get(primary)?.link === null) turn.effects.push({ kind: 'probe', peer: primary });
 }
 
-export function watchOnTick(turn: OrderTurn): void {
+export function checkPrimaryOnTick(turn: OrderTurn): void {
   const { state, nowMs } = turn;
   const { forced } = state;
   if (forced.role === 'primary' && !isAnswered(turn)) {

@@ -3,12 +3,12 @@
 import type { SecureContextOptions } from 'node:tls';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Connection, Transport } from '../ports/transport.js';
-import { WatchedConnection } from '../transport/watched-connection.js';
+import { ObservedConnection } from '../transport/observed-connection.js';
 
 /** The longest time for which anything outlives its credential. */
 const CHECK_MS = 1000;
 
-export class CredentialWatch<Credentials> {
+export class CredentialCheck<Credentials> {
   readonly #scheduler: Scheduler;
   readonly #read: () => Credentials;
   readonly #checks = new Set<(current: Credentials) => void>();
@@ -19,7 +19,7 @@ export class CredentialWatch<Credentials> {
     this.#read = read;
   }
 
-  /** Calls `end` once, when `reasonToEnd` returns a reason. Returns a function that stops watching. */
+  /** Calls `end` once, when `reasonToEnd` returns a reason. Returns a function that ends the checks. */
   add<Reason>(
     reasonToEnd: (current: Credentials) => Reason | null,
     end: (reason: Reason) => void,
@@ -44,7 +44,7 @@ export class CredentialWatch<Credentials> {
   /** Wraps a connection so that it closes when there is a reason. The peer may reconnect with another credential. */
   bind(inner: Connection, reasonToEnd: (current: Credentials) => string | null): Connection {
     const stop = this.add(reasonToEnd, (message) => inner.close({ kind: 'going-away', message }));
-    return new WatchedConnection(inner, stop);
+    return new ObservedConnection(inner, stop);
   }
 
   #schedule(): TimerHandle {
@@ -68,15 +68,15 @@ interface Trust {
  * Closes TLS connections when a certificate authority is removed from the CA file. TLS checks a peer during the
  * handshake only, so every connection that the removed authority could have admitted has to repeat the handshake.
  */
-export function watchingAuthorities(
+export function checkingAuthorities(
   inner: Transport,
   { identity, isMutual }: Trust,
   scheduler: Scheduler,
 ): Transport {
   const authorities = (): readonly string[] => String(identity().ca ?? '').match(CERTIFICATE) ?? [];
-  const watch = new CredentialWatch(scheduler, () => new Set(authorities()));
+  const check = new CredentialCheck(scheduler, () => new Set(authorities()));
   const bind = (connection: Connection, trusted: readonly string[]): Connection =>
-    watch.bind(connection, (current) =>
+    check.bind(connection, (current) =>
       // A file is empty for a moment while it is overwritten.
       current.size === 0 || trusted.every((authority) => current.has(authority))
         ? null

@@ -1,7 +1,7 @@
 import type { CloseReason, Connection } from '../ports/transport.js';
 
 /** Reports the end of a connection to `onEnd` too, however often the owner replaces `onClose`. */
-export class WatchedConnection implements Connection {
+export class ObservedConnection implements Connection {
   onFrame: (frame: Uint8Array) => void = () => {};
   onClose: (error: string | null) => void = () => {};
   readonly #inner: Connection;

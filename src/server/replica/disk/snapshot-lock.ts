@@ -11,41 +11,41 @@ import type { SnapshotTurn } from '../../../wire/membership-messages.js';
 /** A peer with a hanging disk must not hold up the others for longer. */
 const PATIENCE_MS = 60_000;
 
-export interface SnapshotTurnsInit {
+export interface SnapshotLockInit {
   readonly name: Name;
   readonly scheduler: Scheduler;
-  /** The connections to the replicas that take turns. */
+  /** The connections to the replicas that share the lock. */
   readonly peers: () => readonly LinkId[];
   readonly links: { send(link: LinkId, message: SnapshotTurn): void };
-  readonly onTurn: () => void;
+  readonly onAcquired: () => void;
 }
 
 interface Request {
   readonly ticket: number;
-  /** Empty during the turn. */
+  /** Empty while this replica holds the lock. */
   readonly awaited: Set<LinkId>;
   readonly timer: TimerHandle;
 }
 
-export class SnapshotTurns {
-  readonly #init: SnapshotTurnsInit;
+export class SnapshotLock {
+  readonly #init: SnapshotLockInit;
   #highestTicket = 0;
   #request: Request | null = null;
-  /** The tickets of the peers that wait for the end of this replica's turn. */
+  /** The tickets of the peers that wait for this replica to release the lock. */
   readonly #deferred = new Map<LinkId, number>();
 
-  constructor(init: SnapshotTurnsInit) {
+  constructor(init: SnapshotLockInit) {
     this.#init = init;
   }
 
-  /** Returns whether this replica has the turn. If not, `onTurn` follows. */
+  /** Returns whether this replica holds the lock. If not, `onAcquired` follows. */
   acquire(): boolean {
     if (this.#request === null) {
-      const { peers, scheduler, onTurn } = this.#init;
+      const { peers, scheduler, onAcquired } = this.#init;
       const awaited = new Set(peers());
       const timer = scheduler.after(PATIENCE_MS, () => {
         awaited.clear();
-        onTurn();
+        onAcquired();
       });
       this.#request = { ticket: ++this.#highestTicket, awaited, timer };
       for (const link of awaited) this.#send(link, 'ask', this.#request.ticket);
@@ -53,7 +53,7 @@ export class SnapshotTurns {
     return this.#request.awaited.size === 0;
   }
 
-  /** Ends the turn, or withdraws the request for it. */
+  /** Releases the lock, or withdraws the request for it. */
   release(): void {
     if (this.#request === null) return;
     this.#request.timer.cancel();
@@ -69,7 +69,7 @@ export class SnapshotTurns {
       return;
     }
     this.#highestTicket = Math.max(this.#highestTicket, ticket);
-    // A peer that is not awaited has granted this turn already, or has connected since.
+    // A peer that is not awaited has granted this request already, or has connected since.
     const goesFirst =
       own !== null &&
       (!own.awaited.has(link) ||
@@ -86,7 +86,7 @@ export class SnapshotTurns {
 
   #stopAwaiting(link: LinkId): void {
     const awaited = this.#request?.awaited;
-    if (awaited?.delete(link) === true && awaited.size === 0) this.#init.onTurn();
+    if (awaited?.delete(link) === true && awaited.size === 0) this.#init.onAcquired();
   }
 
   #send(link: LinkId, step: SnapshotTurn['step'], ticket: number): void {

@@ -21,17 +21,17 @@ import type { Turn } from './turn.js';
 const PATIENCE_MS = 10_000;
 
 /** Compacts the records that all members hold and a snapshot reflects. */
-export function collectRecords(turn: Turn): void {
+export function compactRecords(turn: Turn): void {
   const { state } = turn;
-  const { log, peers, collection, durableLength } = state;
+  const { log, peers, compaction, durableLength } = state;
   for (const peer of peers.values()) noteCovered(state, peer);
-  if (collection.compacted?.after.leq(state.value) === true) {
-    collection.heldByMembers = collection.compacted.records;
-    collection.compacted = null;
+  if (compaction.compacted?.after.leq(state.value) === true) {
+    compaction.heldByMembers = compaction.compacted.records;
+    compaction.compacted = null;
   }
-  watchLaggards(turn);
+  updateLaggards(turn);
   for (const { covered } of holdersOf(state)) log.heldByAll(covered);
-  log.collect(Math.min(collectableUpdates(state), collection.savedLength, durableLength));
+  log.compact(Math.min(compactableUpdates(state), compaction.savedLength, durableLength));
   for (const peer of peers.values()) {
     peer.sentUpTo = Math.max(peer.sentUpTo, log.base);
     peer.completeUpTo = Math.max(peer.completeUpTo, log.base);
@@ -43,26 +43,26 @@ export function collectRecords(turn: Turn): void {
  * nothing. But `after` includes every second record of the compacted updates, as the reports of that time did.
  */
 export function onCompacted(turn: Turn, compacted: NonNullable<Fetched['compacted']>): void {
-  collectRecords(turn);
+  compactRecords(turn);
   // A waiting report stays, or the state might never cover one.
-  turn.state.collection.compacted ??= compacted;
+  turn.state.compaction.compacted ??= compacted;
 }
 
 /** Returns the position below which all peers hold every record and the local state reflects it. */
-export function collectableUpdates(state: GossipState): number {
+export function compactableUpdates(state: GossipState): number {
   if (keepsAll(state)) return state.log.base;
-  const { log, value, collection } = state;
+  const { log, value, compaction } = state;
   let upTo = log.length;
   for (const { covered } of holdersOf(state)) upTo = Math.min(upTo, log.firstUncovered(covered));
-  upTo = Math.max(upTo, log.firstUncovered(collection.heldByMembers));
+  upTo = Math.max(upTo, log.firstUncovered(compaction.heldByMembers));
   return Math.max(Math.min(upTo, log.firstUncovered(value)), log.base);
 }
 
 /** The members whose lack of old records has kept the log longer than its limit for a while. */
-export const laggards = ({ collection, peers }: GossipState): readonly Peer[] =>
-  [...collection.laggards].flatMap(([name, sinceMs]) => {
+export const laggards = ({ compaction, peers }: GossipState): readonly Peer[] =>
+  [...compaction.laggards].flatMap(([name, sinceMs]) => {
     const peer = peers.get(name);
-    return peer === undefined || collection.lookedAtMs - sinceMs < PATIENCE_MS ? [] : [peer];
+    return peer === undefined || compaction.lookedAtMs - sinceMs < PATIENCE_MS ? [] : [peer];
   });
 
 /** A laggard that this replica cannot reach. */
@@ -70,13 +70,13 @@ export const absentLaggard = (state: GossipState): Name | undefined =>
   laggards(state).find(({ link }) => link === null)?.name;
 
 /** Tracks the members that lack too much. A member not heard since this start counts as lacking everything. */
-function watchLaggards({ state, nowMs }: Turn): void {
-  const { collection } = state;
-  collection.lookedAtMs = nowMs;
+function updateLaggards({ state, nowMs }: Turn): void {
+  const { compaction } = state;
+  compaction.lookedAtMs = nowMs;
   for (const { peer } of membersOf(state)) {
     if (peer === undefined) continue;
-    if (!lacksTooMuch(state, peer)) collection.laggards.delete(peer.name);
-    else if (!collection.laggards.has(peer.name)) collection.laggards.set(peer.name, nowMs);
+    if (!lacksTooMuch(state, peer)) compaction.laggards.delete(peer.name);
+    else if (!compaction.laggards.has(peer.name)) compaction.laggards.set(peer.name, nowMs);
   }
 }
 
@@ -95,7 +95,7 @@ export const logBytes = ({ log, forced }: GossipState): number =>
 
 /** Explains why a log that holds `count` updates accepts no more: it has reached twice a limit. Null if it has room. */
 export function whyLogIsFull(state: GossipState, count: number): string | null {
-  const { self, tuning, collection } = state;
+  const { self, tuning, compaction } = state;
   const bytes = logBytes(state);
   const isTooLong = count >= 2 * tuning.logLimit;
   if (!isTooLong && bytes < 2 * tuning.logBytesLimit) return whyPeerIsFull(state);
@@ -108,7 +108,7 @@ export function whyLogIsFull(state: GossipState, count: number): string | null {
         : 'upgrade all replicas and front ends';
     return `${self.name} holds ${held} and accepts no more until its cluster has formed from --members; ${remedy}`;
   }
-  const names = [...collection.laggards.keys()];
+  const names = [...compaction.laggards.keys()];
   const lacking = names.length === 0 ? 'have to be saved' : `${names.join(' and ')} lack`;
   const advice = names.length === 0 ? '' : '; bring them back, or retire them';
   return `${self.name} holds ${held} that ${lacking}, and accepts no more${advice}`;
@@ -125,7 +125,7 @@ export const isLogNearlyFull = (state: GossipState): boolean => fullness(state) 
 
 /** Whether a learner must fetch nothing until its next snapshot has made room. An archive could fill its memory. */
 export const awaitsRoom = (state: GossipState): boolean =>
-  !isMember(state) && fullness(state) >= 2 && collectableUpdates(state) > state.log.base;
+  !isMember(state) && fullness(state) >= 2 && compactableUpdates(state) > state.log.base;
 
 function fullness(state: GossipState): number {
   const { log, forced, tuning } = state;
