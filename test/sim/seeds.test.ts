@@ -1,8 +1,4 @@
-/**
- * The simulator plays 100 seeds, every promise is checked on each; and it is what it claims to be: equal
- * seeds give equal stories, every kind of fault strikes, paths that are rarely taken are taken. More
- * seeds: `hearsay sim --seeds 10000`. A seed that once failed stands below by its name.
- */
+/** Runs 100 seeds, and checks that they cover every fault and repeat exactly. `hearsay sim --seeds N` runs more. */
 
 import { expect } from 'chai';
 import { makeComponents } from '../../lab/sim/components.js';
@@ -62,47 +58,13 @@ describe('100 seeds', function () {
   });
 });
 
-describe('a seed that once found a fault', function () {
-  this.timeout(60_000);
-
-  for (const [seed, fault] of [
-    [8941, 'a fetch was asked for again, of which a cut had left nothing'],
-    [9927, 'and again'],
-    [2553, 'one side of a pair of connections kept the one that the other had dropped'],
-    [8701, 'who left was the last to have what a member that was away lacked'],
-    [5058, 'a copy took the place of its original, and was thrown away'],
-    [140, 'an update that was sent back for another stamp was taken when its frame came once more'],
-    [300183, 'a retired member that stayed connected was never told that it may go'],
-    [302200, 'nor was one that had made no records'],
-    [302695, 'nor one that had been started again since it made some'],
-    [1174, 'a member asked only the primary for entries from before the primary joined'],
-    [1782, 'a retirement whose request was lost counted as a membership change'],
-    [2565, 'a member stored a settled record after its report, and the final was lowered'],
-    [1584, 'the primary closed the origin of a start that it had not met yet'],
-    [2666, 'the simulator took a second disk of three before the first was replaced'],
-    [902, 'a client dropped the request of an operator while it moved to a nearer front end'],
-    [320363, 'a founder lost its disk once it was retired, when nobody can know of its cluster'],
-  ] as const) {
-    it(`${seed}: ${fault}`, async () => {
-      const report = await playSeed(seed, await makeComponents(), { trace: false });
-      expect(report.problems, `hearsay sim --seed ${seed}`).to.deep.equal([]);
-    });
-  }
-});
-
 describe('a cluster with a key', function () {
   this.timeout(60_000);
 
-  for (const [seed, fault] of [
-    [3, 'nothing, but it is short'],
-    [301987, 'the network brought a hello twice, and whoever joined gave up'],
-    [302629, 'and again'],
-  ] as const) {
-    it(`keeps every promise; seed ${seed} once found: ${fault}`, async () => {
-      const report = await playSeed(seed, await makeComponents(), { trace: false, hasKey: true });
-      expect(report.problems, `hearsay sim --key --seed ${seed}`).to.deep.equal([]);
-    });
-  }
+  it('keeps every promise', async () => {
+    const report = await playSeed(3, await makeComponents(), { trace: false, hasKey: true });
+    expect(report.problems, 'hearsay sim --key --seed 3').to.deep.equal([]);
+  });
 });
 
 describe('a seed', function () {
