@@ -41,6 +41,18 @@ const INSERT = `INSERT INTO ${RECENT_WRITES} VALUES (?, ?, ?, ?, ?, ?)`;
 const DELETE_KIND = `DELETE ${OF_KIND}`;
 const DELETE_BEFORE = `DELETE ${OF_ROW} AND stamp < ?`;
 
+const OF_SAME_ROW = `FROM ${RECENT_WRITES} WHERE table_name = ?1 AND row_key = ?2`;
+const lastOf = (kind: Kind): string =>
+  `ifnull((SELECT max(stamp) ${OF_SAME_ROW} AND kind = '${kind}' AND column_name = ''), '')`;
+const SUMMARY = `SELECT ${lastOf('remove')} AS lastRemove, ${lastOf('put')} AS lastPut,
+  EXISTS (SELECT 1 ${OF_SAME_ROW} AND kind = 'patch') AS isPatched`;
+
+interface Summary {
+  readonly lastRemove: string;
+  readonly lastPut: string;
+  readonly isPatched: 0 | 1;
+}
+
 /** The recent writes to one row. */
 export class RecentWrites {
   readonly #db: Database;
@@ -54,6 +66,11 @@ export class RecentWrites {
   /** Returns the greatest stamp of a kind. Without one it returns the empty stamp, which sorts first. */
   last(kind: Kind, column = ''): string {
     return this.#db.get<Entry>(LAST, [...this.#row, kind, column])?.stamp ?? '';
+  }
+
+  /** Returns what every put needs to know. One statement costs far less than three. */
+  summary(): Summary {
+    return this.#db.get<Summary>(SUMMARY, this.#row) as Summary;
   }
 
   /** Returns the entries that are later than `stamp`, oldest first. */

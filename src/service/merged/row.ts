@@ -28,20 +28,20 @@ export class MergedRow {
 
   /** `values` has a value for each of the table's columns. */
   put(stamp: string, values: readonly SqlValue[]): void {
-    if (stamp < this.#writes.last('remove')) return;
-    const lastPut = this.#writes.last('put');
+    const { lastRemove, lastPut, isPatched } = this.#writes.summary();
+    if (stamp < lastRemove) return;
     const isLatest = stamp >= lastPut;
     if (this.#table.counters.length === 0) {
       if (!isLatest) return;
       // Without an earlier put there is no entry to replace, but an ensure may have left its mark.
       this.#writes.drop(lastPut === '' ? 'create' : 'put');
       this.#writes.append(stamp, 'put');
-      return this.#setColumns(stamp, values);
+      return this.#setColumns(stamp, values, isPatched === 1);
     }
     const creates = !this.#table.has(this.#db, this.#key) || stamp < this.#writes.last('create');
     // A late remove can turn any put into the row's creation, so all puts are remembered.
     this.#writes.append(stamp, 'put');
-    if (isLatest) this.#setColumns(stamp, values);
+    if (isLatest) this.#setColumns(stamp, values, isPatched === 1);
     if (creates) this.#countFrom(stamp);
   }
 
@@ -100,8 +100,9 @@ export class MergedRow {
     });
   }
 
-  #setColumns(stamp: string, values: readonly SqlValue[]): void {
+  #setColumns(stamp: string, values: readonly SqlValue[], mayBePatched = true): void {
     this.#table.upsert(this.#db, this.#key, values);
+    if (!mayBePatched) return;
     for (const { name } of this.#table.columns) {
       const [patch] = this.#writes.after(stamp, 'patch', name);
       if (patch !== undefined) this.#table.set(this.#db, this.#key, name, patch.value);
