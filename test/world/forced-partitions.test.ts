@@ -33,20 +33,20 @@ const withWriter = (
 describe('forced updates continue', function () {
   this.timeout(60_000);
 
-  for (const role of ['primary', 'backup']) {
+  for (const role of ['with a primary', 'with a backup']) {
     for (const direction of ['receive', 'send']) {
-      it(`scenario 10: with a ${role} that cannot ${direction}`, async () => {
+      it(`scenario 10: ${role} that cannot ${direction}`, async () => {
         for (const replicas of [3, 5]) {
           await withWriter(replicas, async (scene, putFor) => {
             const [backup] = scene.without(scene.primary) as [ReplicaHost];
-            const host = role === 'primary' ? scene.primary : backup;
+            const host = role === 'with a primary' ? scene.primary : backup;
             const views = viewsOf(scene);
             for (const { name } of scene.without(host)) {
               if (direction === 'receive') scene.cutOneWay(name, host.name);
               else scene.cutOneWay(host.name, name);
             }
             await putFor(FAILOVER_MS + STEADY_MS);
-            expect(viewsOf(scene) - views).to.be.at.most(role === 'primary' ? 1 : 0);
+            expect(viewsOf(scene) - views).to.be.at.most(role === 'with a primary' ? 1 : 0);
           });
         }
       });
