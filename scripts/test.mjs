@@ -24,8 +24,9 @@ const LINGER_MS = 10_000;
 /** Most integration tests start several processes of their own. */
 const DEFAULT_JOBS = Math.min(availableParallelism(), 4);
 
-/** The integration tests in these folders choose their own ports. The rest may use those of `hearsay up`. */
-const OWN_PORTS = /^(chaos|discovery|integration|server|storage|tooling|transport)\//;
+/** These integration tests choose their own ports, or need none. The rest may use those of `hearsay up`. */
+const OWN_PORTS =
+  /^(chaos|discovery|integration|server|storage|tooling|transport)\/|^launch\/sim\./;
 /** These tests skip without the right to create namespaces, which no installed program can give. */
 const NEEDS_PRIVILEGES = /^(integration\/namespaces|storage\/journal-process)\./;
 

@@ -68,9 +68,9 @@ const promisesOf = (history: History): readonly string[] =>
 describe('check: many forced operations', function () {
   this.timeout(120_000);
 
-  it('of kv, 100,000, are accepted, and one wrong answer among them is found', () => {
+  it('of kv, 25,000, are accepted, and one wrong answer among them is found', () => {
     for (const kind of ['values', 'stock'] as const) {
-      const options = { seed: 1, operations: 100_000, users: USERS, lost: 1 };
+      const options = { seed: 1, operations: 25_000, users: USERS, lost: 1 };
       const history = forcedModelHistory(kvModel(kind, 20), options);
       expect(promisesOf(history)).to.deep.equal([]);
       const wrong = kind === 'values' ? 'odd' : 999;

@@ -59,7 +59,11 @@ describe('a replica that lacks an update, gossip off', function () {
     expect(valueOf(await lacking.query('get', args))).to.equal(null);
     expect(valueOf(await lacking.query('get', args, { prev }))).to.equal('new');
     await hasHappened('fetch received');
-    expect(happened()).to.deep.equal([
+    // On a busy machine, the replica also asks a second peer.
+    const events = happened().filter(
+      (event, index, all) => !event.startsWith('fetch') || all.indexOf(event) === index,
+    );
+    expect(events).to.deep.equal([
       'query get',
       'query waits',
       'fetch sent',

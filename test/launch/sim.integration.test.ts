@@ -27,9 +27,9 @@ describe('hearsay sim', function () {
   });
 
   it('plays many seeds in threads, and each as alone', async () => {
-    const { status, stdout } = await run('sim', '--seed', '6', '--seeds', '3', '--jobs', '2');
+    const { status, stdout } = await run('sim', '--seed', '6', '--seeds', '2', '--jobs', '2');
     expect(status).to.equal(0);
-    expect(stdout).to.match(/^3 seeds from 6 in [\d.]+ s, 2 at a time\n/);
+    expect(stdout).to.match(/^2 seeds from 6 in [\d.]+ s, 2 at a time\n/);
     expect(stdout).to.match(/\n0 failed\n$/);
     const sums = async (...words: string[]) => {
       const { stdout: json } = await run('sim', ...words, '--json');

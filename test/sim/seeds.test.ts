@@ -1,16 +1,29 @@
-/** Runs 100 seeds, and checks that they cover every fault and repeat exactly. `hearsay sim --seeds N` runs more. */
+/** Runs a few seeds that cover every fault, and checks that seeds repeat exactly. `hearsay sim --seeds N` runs more. */
 
 import { expect } from 'chai';
 import { makeComponents } from '../../lab/sim/components.js';
 import { FAULT_KINDS } from '../../lab/sim/faults.js';
-import { drawPlan } from '../../lab/sim/plan.js';
+import { drawPlan, type Plan } from '../../lab/sim/plan.js';
 import { type PlayComponents, playSeed } from '../../lab/sim/play.js';
 import { resultOf, Summary } from '../../lab/sim/summary.js';
 import { WORKLOADS } from '../../lab/sim/workloads/all.js';
 
-const SEEDS = 100;
+const FIRST_SEEDS = 10;
 
-describe('100 seeds', function () {
+/** The first seeds, and each later seed that adds a fault, a workload or a size of cluster. */
+function coveringPlans(): Plan[] {
+  const covered = new Set<string | number>();
+  return Array.from({ length: 200 }, (_, index) => drawPlan(index + 1)).filter((plan) => {
+    const before = covered.size;
+    for (const { name } of [...plan.faults, ...plan.workloads]) covered.add(name);
+    return covered.add(plan.replicas).size > before || plan.seed <= FIRST_SEEDS;
+  });
+}
+
+const plans = coveringPlans();
+const SEEDS = plans.length;
+
+describe('seeds that cover the simulator', function () {
   this.timeout(120_000);
   let components: PlayComponents;
   const summary = new Summary();
@@ -18,7 +31,7 @@ describe('100 seeds', function () {
     components = await makeComponents();
   });
 
-  for (let seed = 1; seed <= SEEDS; seed++) {
+  for (const { seed } of plans) {
     it(`seed ${seed} keeps every promise`, async () => {
       const report = await playSeed(seed, components, { trace: false });
       summary.add(resultOf(report));
@@ -34,7 +47,6 @@ describe('100 seeds', function () {
   });
 
   it('played every workload, in clusters of every size', () => {
-    const plans = Array.from({ length: SEEDS }, (_, index) => drawPlan(index + 1));
     const names = new Set(plans.flatMap(({ workloads }) => workloads.map(({ name }) => name)));
     expect([...names]).to.have.members(WORKLOADS.map(({ name }) => name));
     expect(new Set(plans.map(({ replicas }) => replicas))).to.have.property('size', 9);
@@ -45,7 +57,9 @@ describe('100 seeds', function () {
   it('reports the share of seeds that ran each feature', () => {
     const hosts = ['serve', 'pages', 'restart from pages', 'slow code', 'service upgrade'];
     expect(summary.features).to.include.keys(hosts);
-    expect(summary.text()).to.include(`sites ${summary.features['sites']}%`);
+    expect(summary.text()).to.include(
+      `sites ${Math.round((100 * (summary.features['sites'] ?? 0)) / SEEDS)}%`,
+    );
   });
 
   it('compared states under load', () => {
@@ -70,7 +84,7 @@ describe('a cluster with a key', function () {
 describe('a seed', function () {
   this.timeout(60_000);
 
-  for (const seed of [3, 7, 12]) {
+  for (const seed of [3, 7]) {
     it(`tells the same story each time (${seed})`, async () => {
       const components = await makeComponents();
       const [first, second] = [

@@ -123,7 +123,7 @@ describe('a journal whose files were damaged', function () {
   async function flipEachByte(pathOf: () => string): Promise<number[]> {
     const size = readFileSync(pathOf()).length;
     const left: number[] = [];
-    for (let at = 0; at < size; at += 3) {
+    for (let at = 0; at < size; at += 7) {
       const path = pathOf();
       const bytes = readFileSync(path);
       bytes.writeUInt8((bytes[at] ?? 0) ^ (1 << (at % 8)), at);

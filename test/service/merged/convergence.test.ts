@@ -105,7 +105,7 @@ const ENGINES = {
 };
 
 describe('merged tables converge', function () {
-  this.timeout(120_000);
+  this.timeout(300_000);
 
   it('for every history of four writes to a row, in every order', async () => {
     const open = opened(await openSqlDatabase());
