@@ -79,8 +79,8 @@ export function checkHistory(history: History): CheckResult {
   return {
     violations: chosen(findings).map(({ tell }) => tell()),
     notes: [...meaning.notes, ...forced.notes],
-    exemptions: countExemptions([...losses, ...overwritten.exemptions]),
     figures: figuresOf(history, meaning, reads, service.forced, counts),
+    exemptions: countExemptions([...losses, ...overwritten.exemptions]),
   };
 }
 
