@@ -10,6 +10,7 @@ import { HearsayError, thrownText } from '../base/errors.js';
 import type { Service } from '../service/define.js';
 import { serviceByName, services } from '../service/registry.js';
 import { PACKAGE } from './package.js';
+import { afterRunning } from './running-time.js';
 
 /** Limits a top-level await in the module. */
 const LOAD_LIMIT_MS = 20_000;
@@ -78,10 +79,10 @@ export async function loadService(nameOrFile: string): Promise<Service> {
 }
 
 async function load(file: string): Promise<Readonly<Record<string, unknown>>> {
-  let timer: NodeJS.Timeout | undefined;
+  let cancel: (() => void) | undefined;
   const late = new Promise<never>((_, reject) => {
     const why = `it is still loading after ${LOAD_LIMIT_MS / 1000} s: keep the service in a file of its own`;
-    timer = setTimeout(() => reject(new Error(why)), LOAD_LIMIT_MS);
+    cancel = afterRunning(LOAD_LIMIT_MS, () => reject(new Error(why)));
   });
   try {
     const loading = import(pathToFileURL(file).href) as Promise<Readonly<Record<string, unknown>>>;
@@ -89,7 +90,7 @@ async function load(file: string): Promise<Readonly<Record<string, unknown>>> {
   } catch (cause) {
     throw invalid(`the service in ${file} cannot be loaded: ${reasonOf(cause, file)}`, cause);
   } finally {
-    clearTimeout(timer);
+    cancel?.();
   }
 }
 
