@@ -320,7 +320,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/world/forced-partitions.test.ts', title: 'with a primary' },
+    test: { file: 'test/world/forced-partitions.test.ts', title: 'a primary that cannot receive' },
   },
   // 20
   {

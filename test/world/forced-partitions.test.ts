@@ -33,24 +33,27 @@ const withWriter = (
 describe('forced updates continue', function () {
   this.timeout(60_000);
 
-  for (const role of ['with a primary', 'with a backup']) {
-    for (const direction of ['receive', 'send']) {
-      it(`scenario 10: ${role} that cannot ${direction}`, async () => {
-        for (const replicas of [3, 5]) {
-          await withWriter(replicas, async (scene, putFor) => {
-            const [backup] = scene.without(scene.primary) as [ReplicaHost];
-            const host = role === 'with a primary' ? scene.primary : backup;
-            const views = viewsOf(scene);
-            for (const { name } of scene.without(host)) {
-              if (direction === 'receive') scene.cutOneWay(name, host.name);
-              else scene.cutOneWay(host.name, name);
-            }
-            await putFor(FAILOVER_MS + STEADY_MS);
-            expect(viewsOf(scene) - views).to.be.at.most(role === 'with a primary' ? 1 : 0);
-          });
-        }
-      });
-    }
+  for (const [what, role, direction] of [
+    ['a primary that cannot receive', 'primary', 'receive'],
+    ['a primary that cannot send', 'primary', 'send'],
+    ['a backup that cannot receive', 'backup', 'receive'],
+    ['a backup that cannot send', 'backup', 'send'],
+  ]) {
+    it(`scenario 10: with ${what}`, async () => {
+      for (const replicas of [3, 5]) {
+        await withWriter(replicas, async (scene, putFor) => {
+          const [backup] = scene.without(scene.primary) as [ReplicaHost];
+          const host = role === 'primary' ? scene.primary : backup;
+          const views = viewsOf(scene);
+          for (const { name } of scene.without(host)) {
+            if (direction === 'receive') scene.cutOneWay(name, host.name);
+            else scene.cutOneWay(host.name, name);
+          }
+          await putFor(FAILOVER_MS + STEADY_MS);
+          expect(viewsOf(scene) - views).to.be.at.most(role === 'primary' ? 1 : 0);
+        });
+      }
+    });
   }
 
   it('scenario 11: in a chain with the primary at its end, without an election', () =>
