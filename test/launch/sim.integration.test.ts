@@ -27,26 +27,26 @@ describe('hearsay sim', function () {
   });
 
   it('plays many seeds in threads, and each as alone', async () => {
-    const { status, stdout } = await run('sim', '--seed', '6', '--seeds', '2', '--jobs', '2');
+    const { status, stdout } = await run('sim', '--seed', '162', '--seeds', '2', '--jobs', '2');
     expect(status).to.equal(0);
-    expect(stdout).to.match(/^2 seeds from 6 in [\d.]+ s, 2 at a time\n/);
+    expect(stdout).to.match(/^2 seeds from 162 in [\d.]+ s, 2 at a time\n/);
     expect(stdout).to.match(/\n0 failed\n$/);
     const sums = async (...words: string[]) => {
       const { stdout: json } = await run('sim', ...words, '--json');
       return (JSON.parse(json) as { figures: { virtualMs: number } }).figures.virtualMs;
     };
-    const [six, seven] = [await sums('--seed', '6'), await sums('--seed', '7')];
-    expect(await sums('--seed', '6', '--seeds', '2', '--jobs', '2')).to.equal(six + seven);
+    const [first, second] = [await sums('--seed', '162'), await sums('--seed', '163')];
+    expect(await sums('--seed', '162', '--seeds', '2', '--jobs', '2')).to.equal(first + second);
   });
 
   it('tells the same story in another process, for people and for ShiViz', async () => {
-    const words = ['sim', '--seed', '4', '--trace'];
+    const words = ['sim', '--seed', '163', '--trace'];
     const [first, second] = [await run(...words), await run(...words)];
     expect(second.stdout).to.equal(first.stdout);
     for (const teller of ['fate', 'c1', 'rm-1', 'fe-1']) {
       expect(first.stdout).to.match(new RegExp(`^\\S+ ${teller} +\\S`, 'm'));
     }
-    const { stdout: log } = await run('sim', '--seed', '4', '--format', 'shiviz');
+    const { stdout: log } = await run('sim', '--seed', '163', '--format', 'shiviz');
     // A clock that names two: somebody heard of somebody.
     expect(log).to.match(/^\S+ \{"[^}]+,"[^}]+\}$/m);
   });
