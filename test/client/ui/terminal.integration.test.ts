@@ -71,19 +71,20 @@ describe('the terminal client in a terminal', () => {
     await terminal.see(/Enter run/);
     terminal.press('1');
     await terminal.see(/movieId \* 1 /);
-    // A new or busy cluster may answer `causal`, so ask until one screen shows a fresh answer.
-    let screen = '';
+    // A new or busy cluster may answer `causal`. Ask again only after an answer, because waiting queries
+    // push the answers off the screen.
+    const answered = /3 results.*\n.*average movieId=1 +(?!waiting)\S/;
+    const fresh =
+      /3 results.*\n.*average movieId=1 +fresh.*\n.*mean +[0-9.]+[\s\S]*level auto → fresh/;
+    terminal.press('Enter');
     await until(
       () => {
-        terminal.press('Enter');
-        screen = terminal.screen();
-        return /level auto → fresh/.test(screen);
+        const screen = terminal.screen();
+        if (answered.test(screen) && !screen.includes(' fresh ')) terminal.press('Enter');
+        return fresh.test(screen);
       },
-      () => `no fresh answer:\n${screen}`,
+      () => `no fresh answer:\n${terminal.screen()}`,
     );
-    expect(screen)
-      .to.match(/average movieId=1 +fresh/)
-      .and.match(/mean +[0-9.]+/);
 
     terminal.press('Escape');
     await terminal.see(/Enter open/);
