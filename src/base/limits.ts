@@ -81,6 +81,8 @@ export const LIMITS = {
   connectionRequests: 4096,
   /** Arguments of those requests. A request counts as one more for each 2 KiB. */
   connectionBytes: 8 * 1024 * 1024,
+  /** Updates that a session has in flight without the option `pipeline` (rule A27). Later calls wait. */
+  burstUpdates: 1024,
   /** Watches of one client connection, and of a front end. A watch counts once for each 2 KiB of arguments. */
   connectionWatches: 4096,
   frontendWatches: 100_000,

@@ -13,6 +13,7 @@ import { insertSorted } from '../base/insert-sorted.js';
 import { laterStamp } from '../timestamp/stamp.js';
 import type { Acknowledged, ClientUpdate, Declined } from '../wire/messages.js';
 import type { Name } from '../base/ids.js';
+import { returnIfDeclined } from './bursts.js';
 import { noteWait } from './lag.js';
 import {
   ASK_AGAIN_MS,
@@ -227,6 +228,7 @@ export function onUpdateDeclined(
   replica: Replica,
   message: Declined,
 ): void {
+  if (returnIfDeclined(turn, pending, message)) return;
   noteDeclined(pending, replica.name, message);
   advanceUpdate(turn, pending);
 }

@@ -2,8 +2,8 @@
 
 import { traceRequest } from '../base/followed-requests.js';
 import type { Name } from '../base/ids.js';
+import { mayForward } from './bursts.js';
 import type { PendingForced, PendingUpdate, Replica } from './state.js';
-import { wasSentBack } from './stamps.js';
 import { isOver, type Turn } from './turn.js';
 
 /** Share of the time left that a replica may use, so that its answer still reaches the client. */
@@ -12,7 +12,7 @@ const REPLICA_SHARE = 0.9;
 export const replicaTimeoutMs = (deadlineMs: number, nowMs: number): number =>
   Math.max(1, Math.floor((deadlineMs - nowMs) * REPLICA_SHARE));
 
-/** Sends an update to these replicas, unless the client has to restamp it first. `detail` is for the event log. */
+/** Sends an update to these replicas, unless it returns to its client first. `detail` is for the event log. */
 export function sendUpdate(
   turn: Turn,
   pending: PendingUpdate | PendingForced,
@@ -20,7 +20,7 @@ export function sendUpdate(
   detail?: string,
 ): void {
   if (asked.length === 0 || isOver(turn, pending)) return;
-  if (!pending.wasSent && wasSentBack(turn, pending)) return;
+  if (!mayForward(turn, pending, asked)) return;
   const { request } = pending;
   const names: Name[] = asked.map(({ name }) => name);
   const message = {
@@ -39,6 +39,7 @@ export function sendUpdate(
     holders: pending.kind === 'update' ? names : [],
     ...(request.alternative === undefined ? {} : { alternative: request.alternative }),
     ...(request.repeats === undefined ? {} : { repeats: request.repeats }),
+    ...(request.follows === undefined ? {} : { follows: request.follows }),
   } as const;
   pending.wasSent = true;
   for (const replica of asked) {

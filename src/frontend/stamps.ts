@@ -77,22 +77,26 @@ export const newRestamping = (): Restamping => ({
   lookedAt: 0,
   answered: 0,
   sentBack: new Map(),
+  forwarded: 0,
+  lastRequestId: 0,
 });
 
 /**
  * Checks an update's stamp before the first send. Returns true if the update was returned to its client, or is an
  * old copy of a returned update. Each update is checked once, because a greater stamp that appears later belongs to
- * a concurrent update.
+ * a concurrent update. If `followsSentBack`, the update needs a stamp after its predecessor's new stamp (rule A27).
  */
-export function wasSentBack(turn: Turn, pending: PendingUpdate | PendingForced): boolean {
+export function wasSentBack(
+  turn: Turn,
+  pending: PendingUpdate | PendingForced,
+  known: Restamping,
+  followsSentBack: boolean,
+): boolean {
   const { state } = turn;
   const { request } = pending;
-  const { session, n, stamp } = request;
-  const known = state.restamping.get(pending.client);
+  const { n, stamp } = request;
   // A later attempt may be on its way with this stamp: it is part of the update's identity (A6).
-  if (known === undefined || request.attempt > 1) return false;
-  known.session ??= session;
-  if (known.session !== session) return false;
+  if (request.attempt > 1) return false;
   forgetAnswered(known, request.answered);
   const before = known.sentBack.get(n);
   // An old copy has the rejected stamp. It would be a different update, and must not execute.
@@ -103,7 +107,7 @@ export function wasSentBack(turn: Turn, pending: PendingUpdate | PendingForced):
   }
   if (n <= known.lookedAt || known.sentBack.size >= LIMITS.connectionRequests) return false;
   known.lookedAt = n;
-  if (!isRefused(turn, pending)) return false;
+  if (!followsSentBack && !isRefused(turn, pending)) return false;
   known.sentBack.set(n, stamp);
   state.sentBack++;
   sendBack(turn, pending);
@@ -112,7 +116,12 @@ export function wasSentBack(turn: Turn, pending: PendingUpdate | PendingForced):
 
 function forgetAnswered(known: Restamping, answered: number): void {
   known.answered = Math.max(known.answered, answered);
-  for (const n of known.sentBack.keys()) if (n <= known.answered) known.sentBack.delete(n);
+  if (known.sentBack.size === 0) return;
+  // The numbers ascend.
+  for (const n of known.sentBack.keys()) {
+    if (n > known.answered) return;
+    known.sentBack.delete(n);
+  }
 }
 
 /** An update is sent back if its stamp would lose or expire, or is far from the cluster's clock. */

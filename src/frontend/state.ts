@@ -68,6 +68,8 @@ export interface Replica {
   memberId: MemberId | null;
   /** The zone in the replica's latest hello. */
   zone: string | null;
+  /** The replica's protocol has `follows` (rule A27). */
+  keepsOrder: boolean;
   /** Null until it is measured. An earlier release answers no pings. */
   roundTripMs: number | null;
   /** The round trip by which the replica is ranked. It ignores small changes. */
@@ -203,6 +205,10 @@ export interface Restamping {
   answered: number;
   /** Stamps that were sent back, by the number of the update. */
   readonly sentBack: Map<number, Stamp>;
+  /** The highest number that was sent to a replica. */
+  forwarded: number;
+  /** The highest request id of an update that was forwarded or returned. */
+  lastRequestId: number;
 }
 
 export interface FrontendState {
@@ -337,6 +343,7 @@ export function unknownReplica(name: Name): Replica {
     link: null,
     memberId: null,
     zone: null,
+    keepsOrder: false,
     roundTripMs: null,
     rankedMs: Number.POSITIVE_INFINITY,
     lagMs: 0,

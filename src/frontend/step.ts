@@ -11,6 +11,7 @@ import { isSameBallot } from '../timestamp/ballot.js';
 import { TimestampBuilder } from '../timestamp/vector-timestamp.js';
 import type { ForcedAnswered } from '../wire/forced-messages.js';
 import { putOff, takeDue } from './agenda.js';
+import { returnFollower } from './bursts.js';
 import type { FrontendEffect, FrontendEvent } from './events.js';
 import { reviewLag } from './lag.js';
 import {
@@ -93,7 +94,12 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
     case 'client-update':
       if (!admit(turn, event.client, event.request, UPDATES[event.ordering])) break;
       if (!canMakeCopies(turn, event.client, event.request)) break;
-      if (event.hasPrecondition) {
+      if (
+        event.request.follows !== undefined &&
+        (event.hasPrecondition || event.ordering === 'forced')
+      ) {
+        returnFollower(turn, event.client, event.request);
+      } else if (event.hasPrecondition) {
         startPrecondition(
           turn,
           event.client,
@@ -183,6 +189,7 @@ function onReplicaUp(turn: Turn, event: Extract<FrontendEvent, { kind: 'replica-
   replica.link = event.link;
   replica.memberId = event.memberId;
   replica.zone = event.zone ?? null;
+  replica.keepsOrder = event.keepsOrder === true;
   replica.lastHeardMs = nowMs;
   state.replicas.set(event.name, replica);
   state.replicaByLink.set(event.link, replica);

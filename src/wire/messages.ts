@@ -113,6 +113,8 @@ export const MESSAGES = {
     timeoutMs,
     /** The copies that the answer waits for. If absent, any two (rule A21). */
     durability: since(4, optional(oneOf(['one-copy', 'two-zones']))),
+    /** The number of an open update of the session, after which this update must execute (rule A27). */
+    follows: since(5, optional(whole(1))),
   }),
 
   updated: message(12, 'frontend > client', {
@@ -224,6 +226,8 @@ export const MESSAGES = {
     holders: list(name, 64),
     /** If the check was skipped: the digest of the executed update that this request must repeat (rule A9). */
     repeats: since(4, optional(text())),
+    /** As in `client-update`. */
+    follows: since(5, optional(whole(1))),
   }),
 
   acknowledged: message(31, 'replica > frontend', {

@@ -25,12 +25,14 @@ export const UNROLLED: {
         shape.minCopies.encode(message.minCopies, to),
         shape.timeoutMs.encode(message.timeoutMs, to),
         to.version >= 4 && shape.durability.encode(message.durability, to),
+        to.version >= 5 && shape.follows.encode(message.follows, to),
       ];
+      if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(13, 14);
+      const count = from.fieldsBetween(13, 15);
       const requestId = shape.requestId.read(from);
       const session = shape.session.read(from);
       const n = shape.n.read(from);
@@ -45,6 +47,7 @@ export const UNROLLED: {
       const minCopies = shape.minCopies.read(from);
       const timeoutMs = shape.timeoutMs.read(from);
       const durability = count > 13 ? shape.durability.read(from) : undefined;
+      const follows = count > 14 ? shape.follows.read(from) : undefined;
       const message: Writable<MessageOf<'client-update'>> = {
         kind: 'client-update',
         requestId,
@@ -62,6 +65,7 @@ export const UNROLLED: {
       };
       if (alternative !== undefined) message.alternative = alternative;
       if (durability !== undefined) message.durability = durability;
+      if (follows !== undefined) message.follows = follows;
       return message;
     },
   }),
@@ -81,12 +85,14 @@ export const UNROLLED: {
         shape.timeoutMs.encode(message.timeoutMs, to),
         shape.holders.encode(message.holders, to),
         to.version >= 4 && shape.repeats.encode(message.repeats, to),
+        to.version >= 5 && shape.follows.encode(message.follows, to),
       ];
+      if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(12, 13);
+      const count = from.fieldsBetween(12, 14);
       const requestId = shape.requestId.read(from);
       const session = shape.session.read(from);
       const n = shape.n.read(from);
@@ -100,6 +106,7 @@ export const UNROLLED: {
       const timeoutMs = shape.timeoutMs.read(from);
       const holders = shape.holders.read(from);
       const repeats = count > 12 ? shape.repeats.read(from) : undefined;
+      const follows = count > 13 ? shape.follows.read(from) : undefined;
       const message: Writable<MessageOf<'update'>> = {
         kind: 'update',
         requestId,
@@ -116,6 +123,7 @@ export const UNROLLED: {
       };
       if (alternative !== undefined) message.alternative = alternative;
       if (repeats !== undefined) message.repeats = repeats;
+      if (follows !== undefined) message.follows = follows;
       return message;
     },
   }),

@@ -5,6 +5,9 @@ export const PROTOCOL_VERSIONS = [3, 5] as const;
 
 export const [OLDEST_PROTOCOL, NEWEST_PROTOCOL] = PROTOCOL_VERSIONS;
 
+/** An earlier protocol drops `follows`, and so cannot keep the order of a burst (rule A27). */
+export const BURST_PROTOCOL = 5;
+
 /** The version to use with a peer whose range overlaps ours. */
 export const agreedVersion = ([, highest]: readonly [number, number]): number =>
   Math.min(highest, NEWEST_PROTOCOL);

@@ -103,6 +103,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     user: text,
     minCopies: fc.nat({ max: 2 }),
     durability: maybe(fc.constantFrom('one-copy', 'two-zones')),
+    follows: maybe(positive),
     timeoutMs,
   }),
   'client-query': of('client-query', {
@@ -192,6 +193,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     timeoutMs,
     holders: fc.array(name, { maxLength: 3 }),
     repeats: maybe(text),
+    follows: maybe(positive),
   }),
   acknowledged: of('acknowledged', {
     failure: maybe(fc.string()),

@@ -18,6 +18,7 @@ import type { Acknowledged, Update } from '../../wire/messages.js';
 import type { LinkId, Objection } from '../events.js';
 import { trustedTime } from './clocks.js';
 import { whyLogIsFull } from './compaction.js';
+import { afterPredecessor, lacksPredecessor } from './followers.js';
 import { floorAheadMs, stampToExceed } from './horizon.js';
 import { isMember, toldEpoch } from './label.js';
 import { appendOwn } from './store.js';
@@ -47,8 +48,8 @@ export function onUpdate(turn: Turn, update: UpdateRequest): void {
     const message = `${state.self.name} is no longer a member and accepts no updates`;
     return decline(turn, update, 'UNAVAILABLE', message);
   }
-  const prev = coveredPast(turn, request);
-  if (prev === null) return waitFor(turn, { kind: 'update', ...update });
+  const covered = coveredPast(turn, request);
+  if (covered === null) return waitFor(turn, { kind: 'update', ...update });
   const ahead = stampAhead(turn, body, update.wallMs);
   if (ahead !== null) return decline(turn, update, 'INVALID', ahead);
   const old = stampTooOld(turn, body);
@@ -56,6 +57,8 @@ export function onUpdate(turn: Turn, update: UpdateRequest): void {
   if (objection !== undefined) return decline(turn, update, objection.code, objection.message);
   const full = whyLogIsFull(state, state.log.size);
   if (full !== null) return decline(turn, update, 'OVERLOADED', full);
+  const prev = afterPredecessor(state, request, covered);
+  if (prev === null) return decline(turn, update, 'UNAVAILABLE', lacksPredecessor(state));
   const record: LogRecord = {
     origin: state.self.origin,
     seq: state.received.get(state.self.origin) + 1,
