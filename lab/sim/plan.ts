@@ -44,6 +44,8 @@ export interface Plan {
   readonly hasLargeValues: boolean;
   /** Clients also watch some of their queries. */
   readonly hasWatches: boolean;
+  /** Clients of kv also fire updates without awaiting them. */
+  readonly hasBursts: boolean;
   readonly network: MemoryNetworkInit;
   /** Null for one site without zones. */
   readonly sites: Sites | null;
@@ -107,6 +109,7 @@ export function drawPlan(seed: number): Plan {
     logLimit: members === 'founded' ? random.pick([null, 40, 200]) : null,
     hasLargeValues,
     hasWatches: random.child('watches-206577').chance(1, 3),
+    hasBursts: service === 'kv' && random.child('bursts').chance(1, 2),
     // Small bounds on counts would hide a missing bound on bytes.
     ...(hasLargeValues ? { snapshotEvery: 50_000, logLimit: null } : {}),
     network: { minDelayMs, maxDelayMs: minDelayMs + random.pick([0, 2, 15]) },
@@ -145,7 +148,8 @@ export function describePlan(plan: Plan): string {
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}`;
   return (
     `${replicas} replicas (${members})${sites}, ${frontends} front ends, ${clients} clients of ${service}${values}: ` +
-    `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}; faults: ` +
+    `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
+    `${plan.hasBursts ? ', bursts' : ''}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms${hosts}`
   );

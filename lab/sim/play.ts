@@ -6,11 +6,13 @@
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
 import { Nemesis } from '../faults/nemesis.js';
+import { BurstAudit } from './audit/burst-audit.js';
 import { killUnderLoad } from './dead-replica.js';
 import { CONVERGENCE_MS, converge, shrinks } from './liveness.js';
 import { leastReplicas } from './faults/fault.js';
 import { judge, type PlayReport } from './judge.js';
 import { awaitSmallLogs, LOG_BYTES_LIMIT, VALUE_BYTES_MAX, watchLogBytes } from './log-bytes.js';
+import { withLosses } from './losses.js';
 import { drawPlan, type Plan } from './plan.js';
 import { SimulatedPlayer } from './players.js';
 import { HistoryRecorder } from './recorder.js';
@@ -19,6 +21,7 @@ import { SimulatedScene } from './scene.js';
 import { loseSite } from './site-loss.js';
 import { distanceMs, zoneOf } from './sites.js';
 import { LAST_STEPS, Watches, watchUser } from './watches.js';
+import { BURSTS } from './workloads/bursts.js';
 import { userOf } from './workloads/movies.js';
 import type { Play, Step } from './workloads/workload.js';
 import type { Outside } from '../../src/service/contract.js';
@@ -81,6 +84,7 @@ class Run {
   readonly #recorder: HistoryRecorder;
   readonly #plays: readonly Play[];
   readonly #steps: readonly Step[];
+  readonly #bursts: BurstAudit | null;
   readonly #problems: string[] = [];
   #players: readonly SimulatedPlayer[] = [];
   #scene: SimulatedScene | null = null;
@@ -89,7 +93,9 @@ class Run {
   #endMs = 0;
 
   constructor(plan: Plan, components: PlayComponents, { trace, hasKey = false }: PlayOptions) {
-    const { service, initialState, outside } = components.services[plan.service];
+    const { service: plain, initialState, outside } = components.services[plan.service];
+    this.#bursts = plan.hasBursts && plan.service === 'kv' ? new BurstAudit() : null;
+    const service = this.#bursts?.observe(plain) ?? plain;
     const { seed, members, replicas, frontends, network, snapshotEvery } = plan;
     const { gossipIntervalMs, logLimit, sites } = plan;
     const tuning = {
@@ -120,8 +126,10 @@ class Run {
       trace ? (what, session) => this.#world.note(what, session) : null,
     );
     this.#recorder.clockSkewMs = () => this.#world.clockSkewMs;
-    this.#plays = plan.workloads.map((workload) => workload.begin(this.#random));
-    this.#steps = this.#plays.flatMap((play) => play.steps);
+    const plays = plan.workloads.map((workload) => workload.begin(this.#random));
+    // These steps must succeed in a healthy cluster. A burst may contain an invalid update.
+    this.#steps = plays.flatMap((play) => play.steps);
+    this.#plays = this.#bursts === null ? plays : [...plays, BURSTS];
   }
 
   async play(): Promise<PlayReport> {
@@ -144,6 +152,7 @@ class Run {
     } catch (error) {
       this.#problems.push(`the run ended early: ${wordsOf(error)}`);
     }
+    this.#checkBursts();
     const report = judge({
       plan: this.#plan,
       world,
@@ -157,13 +166,21 @@ class Run {
     return report;
   }
 
+  #checkBursts(): void {
+    if (this.#bursts === null) return;
+    this.#world.features.add('bursts');
+    const recorded = this.#recorder.history({ finalHashes: {} });
+    const history = withLosses(recorded, this.#world, this.#scene?.lostDisks ?? new Set());
+    this.#problems.push(...this.#bursts.problems(history));
+  }
+
   #takePlayers(): void {
     const world = this.#world;
     const recorder = this.#recorder;
     const { clients, replicas, timeoutMs, thinkMs } = this.#plan;
     const isOver = (): boolean => this.#isOver();
     const isCareful = replicas > 1;
-    const steps = this.#steps;
+    const steps = this.#plays.flatMap((play) => play.steps);
     this.#players = Array.from({ length: clients }, (_, index) => {
       const number = index + 1;
       const random = this.#random.child(`player-${number}`);

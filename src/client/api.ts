@@ -35,8 +35,8 @@ export interface ClientOptions {
    */
   readonly copies?: 1 | 2;
   /**
-   * Sends updates without waiting for earlier ones. They may then execute out of order, and one may succeed
-   * although an earlier one fails.
+   * Sends every update without waiting for earlier ones, and gives up their order. Causal updates without a check or
+   * lookup need no such option to travel together.
    * @default false
    */
   readonly pipeline?: boolean;

@@ -28,6 +28,7 @@ import type {
   OperationDescription,
   SetStatus,
 } from '../wire/messages.js';
+import { BURST_PROTOCOL } from '../wire/versions.js';
 import { unlessAborted } from './abortable.js';
 import type {
   BackupClient,
@@ -222,6 +223,7 @@ export class SessionClient implements PageClient, BackupClient {
       hasLookup: known?.hasLookup ?? false,
       onlyGenerates: known?.onlyGenerates ?? false,
       isForced: known?.ordering === 'forced',
+      mayFollow: known?.ordering === 'causal' && !known.hasCheck && !known.hasLookup,
       ...durabilityOf(chosen),
     }));
   }
@@ -424,7 +426,8 @@ export class SessionClient implements PageClient, BackupClient {
     const wallMs = this.#components.scheduler.wallMs();
     const clockMs = hello?.clockMs;
     const clock = clockMs === undefined ? {} : { clock: { clockMs, wayMs, wallMs } };
-    this.#loop.handle({ kind: 'connected', ...clock, nowMs });
+    const keepsOrder = (hello?.protocol[1] ?? 0) >= BURST_PROTOCOL;
+    this.#loop.handle({ kind: 'connected', ...clock, keepsOrder, nowMs });
     for (const send of this.#unsent.values()) send();
   }
 

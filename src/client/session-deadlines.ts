@@ -11,11 +11,17 @@ import {
   isLookup,
   patienceMs,
   planNext,
-  send,
   type Turn,
   wakeBy,
 } from './session-requests.js';
-import { beginAnew, LATE_MS, type OpenRequest, type TimedCall } from './session-state.js';
+import { resend } from './session-resend.js';
+import {
+  beginAnew,
+  LATE_MS,
+  type OpenRequest,
+  type SessionState,
+  type TimedCall,
+} from './session-state.js';
 
 export function onTick(turn: Turn): void {
   const { state, nowMs } = turn;
@@ -26,10 +32,10 @@ export function onTick(turn: Turn): void {
     if (open === undefined) continue;
     if (nowMs >= endMs(open)) {
       state.backlogs[open.call.kind].noteTimeout(nowMs);
-      failCall(turn, open, timedOut(open));
+      failCall(turn, open, timedOut(state, open));
       continue;
     }
-    if (open.sentAtMs === null) send(turn, open);
+    if (open.sentAtMs === null) resend(turn, open);
     planNext(turn, open);
   }
   wakeBy(turn, state.agenda.nextMs);
@@ -98,13 +104,18 @@ export function onAborted(turn: Turn, call: number): void {
   for (const timed of removeWaiting(turn, (each) => each.call.call === call))
     failUnsent(turn, timed);
   const open = [...state.open.values()].find((each) => each.call.call === call);
-  if (open !== undefined) failCall(turn, open, timedOut(open));
+  if (open !== undefined) failCall(turn, open, timedOut(state, open));
 }
 
 /** The error for a request that has reached its deadline. */
-export function timedOut(open: OpenRequest): SessionError {
+export function timedOut({ connected }: SessionState, open: OpenRequest): SessionError {
   const definite = open.identity === null || (open.unknownAttempts === 0 && open.sentAtMs === null);
   if (open.lastError !== null) return { ...open.lastError, definite };
+  if (open.sentAtMs === null && open.isInBurst && connected) {
+    const outcome = definite ? 'it was not sent' : 'its outcome is unknown';
+    const message = `the update timed out behind earlier updates of this session; ${outcome}`;
+    return { code: 'TIMEOUT', message, definite };
+  }
   if (open.sentAtMs === null) {
     const message = 'no front end could be reached; check that one runs at the given address';
     return { code: 'UNAVAILABLE', message, definite };
@@ -137,7 +148,7 @@ export function failAll(
     turn.effects.push({ kind: 'failed', call: call.call, error: unsent });
   }
   for (const open of [...state.open.values()]) {
-    failCall(turn, open, timedOut(open).definite ? unsent : unknown);
+    failCall(turn, open, timedOut(state, open).definite ? unsent : unknown);
   }
 }
 
@@ -178,7 +189,5 @@ export function onClusterRestored(turn: Turn, why: string): void {
   for (const query of queries) failCall(turn, query, error);
   if (queries.length === 0) state.notice = error;
   state.prev = state.alternative = VectorTimestamp.zero;
-  for (const [requestId, open] of state.open) {
-    state.open.set(requestId, { ...open, prev: state.prev, alternative: state.prev });
-  }
+  for (const open of state.open.values()) open.prev = open.alternative = state.prev;
 }

@@ -33,6 +33,8 @@ export type SessionCall = {
       readonly onlyGenerates?: boolean;
       /** The order of a forced update does not depend on its stamp. */
       readonly isForced: boolean;
+      /** A causal update without check or lookup need not wait for earlier updates of that sort (rule A27). */
+      readonly mayFollow?: boolean;
     }
   | {
       readonly kind: 'query';
@@ -53,6 +55,8 @@ export type SessionEvent = {
   /** A connection to a front end is ready. */
   | {
       readonly kind: 'connected';
+      /** The front end's protocol has `follows`. */
+      readonly keepsOrder?: boolean;
       /** The cluster's clock from the hello, the round trip time of the hello, and the local wall clock. */
       readonly clock?: {
         readonly clockMs: number;

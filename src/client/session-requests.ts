@@ -7,6 +7,7 @@ import { bytesOf } from '../base/bytes.js';
 import { LIMITS } from '../base/limits.js';
 import { laterStamp } from '../timestamp/stamp.js';
 import type { Arguments } from '../wire/messages.js';
+import { joinBurst, mayExtendBurst, reportInOrder } from './session-burst.js';
 import type { SessionCall, SessionEffect, SessionError } from './session-events.js';
 import { giveStamp } from './session-stamps.js';
 import type { OpenRequest, SessionState, TimedCall } from './session-state.js';
@@ -33,25 +34,30 @@ export const isLookup = ({ call, identity }: OpenRequest): boolean =>
 const onlyGenerates = (call: SessionCall): boolean =>
   call.kind === 'update' && call.onlyGenerates === true;
 
+const mayFollow = ({ pipeline }: SessionState, call: SessionCall): boolean =>
+  !pipeline && call.kind === 'update' && call.mayFollow === true;
+
 export const patienceMs = (open: OpenRequest): number =>
   isLookup(open) && !onlyGenerates(open.call) ? LOOKUP_PATIENCE_MS : FRONTEND_PATIENCE_MS;
 
 /** Half of what a front end accepts, because the front end rounds each request up. */
-const PIPELINE_BYTES = LIMITS.connectionBytes / 2;
+const UNDER_WAY_BYTES = LIMITS.connectionBytes / 2;
 
 /** Whether one more call of this kind may begin. Otherwise it waits until an earlier one ends. */
 export function hasRoom(state: SessionState, kind: SessionCall['kind']): boolean {
   const backlog = state.backlogs[kind];
   if (backlog.underWay === 0) return true;
-  return (
-    backlog.hasRoom &&
-    (kind === 'query' || (state.pipeline && state.bytesUnderWay < PIPELINE_BYTES))
-  );
+  if (!backlog.hasRoom) return false;
+  if (kind === 'query') return true;
+  return (state.pipeline || mayExtendBurst(state)) && state.bytesUnderWay < UNDER_WAY_BYTES;
 }
 
-/** Whether an update would get its number before an earlier update, whose values are still being generated. */
-export function wouldOvertake({ generating, open }: SessionState, call: SessionCall): boolean {
-  if (generating.size === 0 || call.kind !== 'update') return false;
+/** Whether an update must wait for open updates: it cannot follow them, or their values are still being generated. */
+export function wouldOvertake(state: SessionState, call: SessionCall): boolean {
+  const { generating, open, burst } = state;
+  if (call.kind !== 'update') return false;
+  if (burst.updates.length > 0) return !mayFollow(state, call);
+  if (generating.size === 0) return false;
   // A lookup that overtakes a retried lookup is retried too. Under steady calls that would never end.
   const [oldest = 0] = generating;
   return !onlyGenerates(call) || open.get(oldest)?.pauseMs !== RETRY_FIRST_MS;
@@ -113,7 +119,12 @@ function openRequest(
     retryAtMs: 0,
     pauseMs: RETRY_FIRST_MS,
     lastError: null,
+    isInBurst: false,
+    follows: undefined,
+    isRecalled: false,
+    laterOutcomes: null,
   };
+  if (mayFollow(state, call)) joinBurst(state, request);
   state.open.set(request.requestId, request);
   if (identity === null && onlyGenerates(call)) state.generating.add(request.requestId);
   state.bytesUnderWay += request.bytes;
@@ -195,26 +206,38 @@ function messageOf(
     timeoutMs,
     ...other,
     ...(call.durability === undefined ? null : { durability: call.durability }),
+    ...(open.follows === undefined ? null : { follows: open.follows }),
   };
 }
 
 /** Schedules a retry if the deadline allows one. Returns whether it did. */
 export function retryLater(turn: Turn, open: OpenRequest, error: SessionError | null): boolean {
   if (open.deadlineMs - turn.nowMs <= open.pauseMs) return false;
-  open.lastError = error;
+  const { burst } = turn.state;
   open.sentAtMs = null;
-  open.retryAtMs = turn.nowMs + open.pauseMs;
-  open.pauseMs = Math.min(2 * open.pauseMs, RETRY_MAX_MS);
+  if (open.isInBurst) burst.isStalled = true;
+  if (open.follows === undefined) {
+    open.lastError = error;
+    open.retryAtMs = turn.nowMs + open.pauseMs;
+    open.pauseMs = Math.min(2 * open.pauseMs, RETRY_MAX_MS);
+  } else {
+    // A returned follower needs no pause, because it waits for the earlier updates.
+    burst.window = 1;
+  }
   planNext(turn, open);
   return true;
 }
 
 export function failCall(turn: Turn, open: OpenRequest, error: SessionError): void {
-  turn.effects.push({ kind: 'failed', call: open.call.call, error });
   // A refusal with a timestamp was executed. If a causal update may have taken effect, later stamps must exceed its
   // stamp. Otherwise drop the stamp, which may be too far ahead.
   const mayDecide = open.call.kind === 'update' && !open.call.isForced && !error.definite;
-  close(turn, open, mayDecide || error.timestamp !== undefined);
+  close(
+    turn,
+    open,
+    { kind: 'failed', call: open.call.call, error },
+    mayDecide || error.timestamp !== undefined,
+  );
 }
 
 export function forget(state: SessionState, { requestId, bytes }: OpenRequest): void {
@@ -224,14 +247,21 @@ export function forget(state: SessionState, { requestId, bytes }: OpenRequest): 
   state.agenda.remove(requestId);
 }
 
-/** Removes a request, so that the next waiting call can start. */
-export function close(turn: Turn, open: OpenRequest, hasEffect: boolean): void {
+/** Ends a request with an outcome for the program, so that the next waiting call can start. */
+export function close(
+  turn: Turn,
+  open: OpenRequest,
+  outcome: SessionEffect,
+  hasEffect: boolean,
+): void {
   const { state } = turn;
+  reportInOrder(state, open, outcome, turn.effects);
   forget(state, open);
   if (open.identity !== null) {
     const { n, stamp } = open.identity;
     if (hasEffect) state.stamp = laterStamp(state.stamp, stamp);
-    state.answeredAbove.add(n);
+    if (n === state.answered + 1) state.answered = n;
+    else state.answeredAbove.add(n);
     while (state.answeredAbove.delete(state.answered + 1)) state.answered++;
   }
   const { kind } = open.call;

@@ -4,8 +4,15 @@
  */
 
 import { LIMITS } from '../base/limits.js';
-import { compareStamps, laterStamp, nextStamp, type Stamp } from '../timestamp/stamp.js';
+import {
+  compareStamps,
+  laterStamp,
+  nextStamp,
+  type Stamp,
+  ZERO_STAMP,
+} from '../timestamp/stamp.js';
 import type { Restamp } from '../wire/messages.js';
+import { predecessorOf } from './session-burst.js';
 import type { OpenRequest, SessionState } from './session-state.js';
 
 type Now = { readonly state: SessionState; readonly nowMs: number };
@@ -78,20 +85,38 @@ export function stampAnew(now: Now, open: OpenRequest, restamp: Restamp): boolea
   const wayMs = Math.min(state.clock?.wayMs ?? tookMs, tookMs);
   if (clockMs !== undefined) setClock(now, clockMs, wayMs);
   const { n } = identity;
-  const earlier = stampsBefore(state, n).reduce(laterStamp, laterStamp(state.stamp, latest));
+  const earlier = stampsBefore(state, open, n).reduce(laterStamp, laterStamp(state.stamp, latest));
   // Pipelined updates keep the order in which they were called: no open call is older than the longest timeout. The
-  // stamp must still be recent, because `latest` of an idle cluster may have expired.
+  // stamp must still be recent, because `latest` of an idle cluster may have expired. In a burst, the later updates get
+  // new stamps too.
   const isLast = n === state.n;
   const timeMs = clockOf(now) ?? open.wallMs;
-  const next = nextStamp(earlier, isLast ? timeMs : Math.max(0, timeMs - LIMITS.timeoutMs));
+  const next = nextStamp(
+    earlier,
+    isLast || open.isInBurst ? timeMs : Math.max(0, timeMs - LIMITS.timeoutMs),
+  );
   // With the same stamp, the update would be ignored as an old copy.
   const stamp = compareStamps(next, restamp.stamp) === 0 ? nextStamp(next, 0) : next;
   open.identity = { n, stamp, isChecked: true };
-  if (isLast) state.given = stamp;
+  state.given = isLast ? stamp : laterStamp(state.given, stamp);
   return true;
 }
 
-const stampsBefore = ({ open }: SessionState, n: number): Stamp[] =>
-  [...open.values()].flatMap(({ identity }) =>
-    identity !== null && identity.n < n ? [identity.stamp] : [],
+function stampsBefore(state: SessionState, open: OpenRequest, n: number): Stamp[] {
+  const others = open.isInBurst ? [predecessorOf(state, open)] : [...state.open.values()];
+  return others.flatMap((other) =>
+    other?.identity != null && other.identity.n < n ? [other.identity.stamp] : [],
   );
+}
+
+/** Renews the stamp of an update that no replica has, if the new stamp of an earlier update has passed it. */
+export function keepStampOrder(
+  now: Now,
+  open: OpenRequest,
+  predecessor: OpenRequest | undefined,
+): void {
+  const { identity } = open;
+  const earlier = laterStamp(now.state.stamp, predecessor?.identity?.stamp ?? ZERO_STAMP);
+  if (identity === null || compareStamps(identity.stamp, earlier) > 0) return;
+  open.identity = { ...identity, stamp: giveStamp(now, open.wallMs) };
+}

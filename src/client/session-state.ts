@@ -1,13 +1,14 @@
 /** The state of a session: its dependencies, its stamps and update numbers, and its open and queued requests. */
 
 import type { SessionId } from '../base/ids.js';
+import { LIMITS } from '../base/limits.js';
 import { TimeSlots } from '../base/time-slots.js';
 import type { Past } from '../frontend/past.js';
 import { type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Arguments } from '../wire/messages.js';
 import { Backlog } from './session-backlog.js';
-import type { SessionCall, SessionError } from './session-events.js';
+import type { SessionCall, SessionEffect, SessionError } from './session-events.js';
 
 /** A call with its deadline. */
 export interface TimedCall {
@@ -19,7 +20,7 @@ export interface TimedCall {
 
 /** A request to a front end: a query, an update, or the lookup that comes before an update. */
 export interface OpenRequest extends TimedCall {
-  readonly requestId: number;
+  requestId: number;
   readonly args: Arguments;
   readonly bytes: number;
   /**
@@ -32,8 +33,8 @@ export interface OpenRequest extends TimedCall {
     /** The stamp exceeds the greatest stamp that a front end knew after the call. */
     readonly isChecked?: true;
   } | null;
-  readonly prev: VectorTimestamp;
-  readonly alternative: VectorTimestamp;
+  prev: VectorTimestamp;
+  alternative: VectorTimestamp;
   /** Attempts whose outcome is unknown. */
   unknownAttempts: number;
   /** When it was last sent on the present connection, or null when it is not under way. */
@@ -42,6 +43,25 @@ export interface OpenRequest extends TimedCall {
   pauseMs: number;
   /** Why the last attempt failed, for the message at the deadline. */
   lastError: SessionError | null;
+  /** The update is or was open together with another update of its burst (rule A27). */
+  isInBurst: boolean;
+  /** The number of the predecessor that the latest attempt names. */
+  follows: number | undefined;
+  /** No replica gets the latest attempt, because an earlier update came back unsent. */
+  isRecalled: boolean;
+  /** The outcomes of later updates, which the program gets after this update's outcome. */
+  laterOutcomes: SessionEffect[] | null;
+}
+
+interface Burst {
+  /** The open updates that may follow each other, in call order. */
+  readonly updates: OpenRequest[];
+  /** How many of them may be in flight. */
+  window: number;
+  /** Some of them wait to be sent again. */
+  isStalled: boolean;
+  /** The front end's protocol has `follows`. */
+  keepsOrder: boolean;
 }
 
 /** The cluster's clock, as a front end reported it. */
@@ -57,7 +77,7 @@ export interface ClusterClock {
 export interface SessionInit {
   readonly session: SessionId;
   readonly user: string;
-  /** Updates are sent without waiting for earlier ones. */
+  /** Updates are sent without waiting for earlier ones, and may lose their order. */
   readonly pipeline: boolean;
   /** There is another front end to go to. */
   readonly hasOthers: boolean;
@@ -80,6 +100,7 @@ export interface SessionState extends SessionInit, Past {
   connected: boolean;
   nextRequestId: number;
   readonly open: Map<number, OpenRequest>;
+  readonly burst: Burst;
   /** The ids of the open lookups that only generate values, oldest first. */
   readonly generating: Set<number>;
   /** When each open request is next due. */
@@ -118,6 +139,7 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
     connected: false,
     nextRequestId: 1,
     open: new Map(),
+    burst: { updates: [], window: LIMITS.burstUpdates, isStalled: false, keepsOrder: false },
     generating: new Set(),
     agenda: new TimeSlots(LATE_MS),
     backlogs: { update: new Backlog(), query: new Backlog() },

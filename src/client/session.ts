@@ -8,6 +8,7 @@ import { ERROR_CODES } from '../base/errors.js';
 import { forgetClosed, learn } from '../frontend/past.js';
 import { laterStamp } from '../timestamp/stamp.js';
 import type { Failed, LookedUp } from '../wire/messages.js';
+import { recallFollowers } from './session-burst.js';
 import {
   blameAll,
   enqueue,
@@ -38,11 +39,11 @@ import {
   patienceMs,
   planNext,
   retryLater,
-  send,
   type Turn,
   wakeBy,
   wouldOvertake,
 } from './session-requests.js';
+import { advanceBurst, resend } from './session-resend.js';
 import { isOutdated, noteWallJump, noteWay, setClock, stampAnew } from './session-stamps.js';
 import type { OpenRequest, SessionState } from './session-state.js';
 
@@ -89,6 +90,7 @@ export function stepSession(state: SessionState, event: SessionEvent): SessionEf
     default:
       unreachable(event);
   }
+  advanceBurst(turn);
   return turn.effects;
 }
 
@@ -99,7 +101,10 @@ const OUTDATED: SessionError = {
   definite: false,
 };
 
-function onConnected(turn: Turn, { clock }: Extract<SessionEvent, { kind: 'connected' }>): void {
+function onConnected(
+  turn: Turn,
+  { clock, keepsOrder = false }: Extract<SessionEvent, { kind: 'connected' }>,
+): void {
   const { state } = turn;
   if (clock !== undefined) {
     noteWallJump(turn, clock.wallMs);
@@ -109,9 +114,10 @@ function onConnected(turn: Turn, { clock }: Extract<SessionEvent, { kind: 'conne
   for (const open of state.open.values())
     if (isOutdated(turn, open)) failCall(turn, open, OUTDATED);
   state.connected = true;
+  state.burst.keepsOrder = keepsOrder;
   state.lastHeardMs = turn.nowMs;
   for (const open of state.open.values()) {
-    send(turn, open);
+    resend(turn, open);
     planNext(turn, open);
   }
 }
@@ -151,7 +157,7 @@ function onDisconnected(turn: Turn): void {
     if (open.sentAtMs === null) continue;
     open.sentAtMs = null;
     // The request keeps its grace period: another front end may still return a more precise error.
-    open.unknownAttempts++;
+    if (!open.isRecalled) open.unknownAttempts++;
   }
 }
 
@@ -162,10 +168,12 @@ function onMessage(turn: Turn, message: SessionMessage): void {
   if (open === undefined) return;
   noteWay(turn, open);
   const { call } = open.call;
+  let outcome: SessionEffect;
   switch (message.kind) {
     case 'restamp':
-      if (stampAnew(turn, open, message)) send(turn, open);
-      return;
+      if (!stampAnew(turn, open, message)) return;
+      recallFollowers(state, open);
+      return resend(turn, open);
     case 'failed':
       return onFailed(turn, open, message);
     case 'looked-up':
@@ -174,30 +182,31 @@ function onMessage(turn: Turn, message: SessionMessage): void {
       // If the result was freed long ago, so was its position in the order.
       if (message.repeated !== true) forgetClosed(state, open, message.timestamp);
       learn(state, message.timestamp, message.alternative);
-      turn.effects.push({ kind: 'updated', call, message });
+      outcome = { kind: 'updated', call, message };
       break;
     case 'answered':
       forgetClosed(state, open, message.timestamp);
       learn(state, message.timestamp);
-      turn.effects.push({ kind: 'answered', call, message });
+      outcome = { kind: 'answered', call, message };
       break;
     default:
       unreachable(message);
   }
   state.stamp = laterStamp(state.stamp, message.latest);
   state.backlogs[open.call.kind].noteAnswer(open.sentAtMs ?? turn.nowMs, turn.nowMs);
-  close(turn, open, true);
+  close(turn, open, outcome, true);
 }
 
 /** Replaces a finished lookup with its update. */
 function onLookedUp(turn: Turn, lookup: OpenRequest, { args }: LookedUp): void {
   if (!isLookup(lookup)) return;
-  if (turn.nowMs >= lookup.deadlineMs) return failCall(turn, lookup, timedOut(lookup));
+  if (turn.nowMs >= lookup.deadlineMs) return failCall(turn, lookup, timedOut(turn.state, lookup));
   const { generating } = turn.state;
   const [oldest] = generating;
   if (generating.has(lookup.requestId) && lookup.requestId !== oldest) {
     // An earlier update is being retried, and must get the earlier number. Generating again is harmless.
-    if (!retryLater(turn, lookup, lookup.lastError)) failCall(turn, lookup, timedOut(lookup));
+    if (!retryLater(turn, lookup, lookup.lastError))
+      failCall(turn, lookup, timedOut(turn.state, lookup));
     return;
   }
   forget(turn.state, lookup);
@@ -219,11 +228,17 @@ function onFailed(turn: Turn, open: OpenRequest, message: Failed): void {
     definite: isDefinite,
     ...(timestamp === undefined ? {} : { timestamp }),
   };
-  if (!definite) open.unknownAttempts++;
+  if (!definite) {
+    open.unknownAttempts++;
+    open.isRecalled = false;
+  }
   if (code === 'OVERLOADED' && open.sentAtMs !== null) {
     turn.state.backlogs[open.call.kind].noteOverload(open.sentAtMs, turn.nowMs);
   }
-  if (ERROR_CODES[code].retriable && retryLater(turn, open, error)) return;
+  if (ERROR_CODES[code].retriable) {
+    if (isDefinite) recallFollowers(turn.state, open);
+    if (retryLater(turn, open, error)) return;
+  }
   // A retried lookup may time out only because little time was left. The earlier error is more useful.
   const isCutShort = isLookup(open) && code === 'TIMEOUT';
   failCall(turn, open, (isCutShort ? open.lastError : null) ?? error);

@@ -1,0 +1,68 @@
+/** Checks that every replica executes a session's bursts in call order, once, and with ascending stamps (rule A27). */
+
+import type { Database } from '../../../src/ports/database.js';
+import type { History, HistoryOperation } from '../../check/history.js';
+import type { MarkedService } from '../marks.js';
+import { BURST_PREFIX } from '../workloads/bursts.js';
+
+const isOfBurst = ({ key }: Readonly<Record<string, unknown>>): boolean =>
+  String(key).startsWith(BURST_PREFIX);
+
+/** No two updates write the same value, so a value names its update. */
+export class BurstAudit {
+  /** The values that each state has executed, in the order of their first execution. */
+  readonly #executed = new Map<Database, Set<unknown>>();
+  readonly #stamps = new Map<unknown, string>();
+  readonly #troubles = new Set<string>();
+
+  /** Returns the service with an `apply` that reports to this audit. */
+  observe(service: MarkedService): MarkedService {
+    return {
+      ...service,
+      ...(service.next && { next: this.observe(service.next) }),
+      apply: (db, operation, args, context) => {
+        service.apply(db, operation, args, context);
+        if (isOfBurst(args)) this.#note(db, args['value'], context.stamp);
+      },
+    };
+  }
+
+  #note(db: Database, value: unknown, stamp: string): void {
+    this.#executed.set(db, (this.#executed.get(db) ?? new Set()).add(value));
+    if ((this.#stamps.get(value) ?? stamp) !== stamp)
+      this.#troubles.add(`bursts: the update ${value} was executed with two stamps`);
+    this.#stamps.set(value, stamp);
+  }
+
+  problems({ operations }: History): string[] {
+    const acknowledged = new Map<unknown, HistoryOperation>();
+    for (const update of operations) {
+      const { kind, args, outcome, mayBeLost } = update;
+      if (kind !== 'update' || !isOfBurst(args)) continue;
+      if (outcome.kind === 'updated' && mayBeLost === undefined)
+        acknowledged.set(args['value'], update);
+      if (outcome.kind === 'failed' && this.#stamps.has(args['value']))
+        this.#troubles.add(
+          `bursts: the update ${args['value']} failed definitely, but was executed`,
+        );
+    }
+    for (const values of this.#executed.values()) {
+      this.#checkOrder([...values].flatMap((value) => acknowledged.get(value) ?? []));
+    }
+    return [...this.#troubles];
+  }
+
+  #checkOrder(executed: readonly HistoryOperation[]): void {
+    const lastOfSession = new Map<string, HistoryOperation>();
+    for (const update of executed) {
+      const last = lastOfSession.get(update.session);
+      lastOfSession.set(update.session, update);
+      if (last === undefined) continue;
+      const [before, after] = [last.args['value'], update.args['value']];
+      if (last.called > update.called)
+        this.#troubles.add(`bursts: a replica executed ${before} before the earlier call ${after}`);
+      else if ((this.#stamps.get(before) ?? '') >= (this.#stamps.get(after) ?? ''))
+        this.#troubles.add(`bursts: ${before} has a later stamp than the later call ${after}`);
+    }
+  }
+}

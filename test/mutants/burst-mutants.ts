@@ -1,0 +1,29 @@
+/** Bugs in the order of updates that a program does not await (rule A27). */
+
+import type * as stamps from '../../src/client/session-stamps.js';
+import type * as followers from '../../src/replica/gossip/followers.js';
+import type { Mutant } from './mutant.js';
+import { wrap } from './wrappers.js';
+
+export const BURST_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'follower-without-predecessor',
+    rule: 'A27',
+    about: 'a replica accepts a follower although it lacks the predecessor',
+    wrappers: [
+      wrap<typeof followers>('src/replica/gossip/followers.ts', {
+        afterPredecessor: () => (_state, _request, prev) => prev,
+      }),
+    ],
+    test: { file: 'test/sim/bursts.test.ts', title: 'executes bursts in call order' },
+  },
+  {
+    id: 'follower-keeps-earlier-stamp',
+    rule: 'A27',
+    about: 'a follower keeps its stamp although its predecessor got a later stamp',
+    wrappers: [
+      wrap<typeof stamps>('src/client/session-stamps.ts', { keepStampOrder: () => () => {} }),
+    ],
+    test: { file: 'test/client/session-bursts.test.ts', title: 'keeps its stamps in order' },
+  },
+];
