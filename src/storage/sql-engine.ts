@@ -4,10 +4,10 @@ import type { Database, Statement } from 'sql.js';
 import { FatalError, isMachineFailure, thrownText } from '../base/errors.js';
 import type { Edition, SqlValue } from '../ports/database.js';
 import { ReplaceableModule } from './replaceable-module.js';
-import { overwriteInteger } from './sql-internals.js';
 import { loadSqlJsModule, openWithFile, type SqlJsModule } from './sql-js-module.js';
 
 export interface SqlStatement {
+  /** The statement must be new or reset. */
   bind(values: readonly SqlValue[]): unknown;
   /** After `bind`, makes a parameter a 64-bit INTEGER. `place` counts from 1. */
   bindInteger(place: number, value: number): void;
@@ -53,7 +53,6 @@ export interface SqlEngineOptions {
 }
 
 type ColumnBytes = (statement: number, column: number) => number;
-type BindInt = (statement: number, place: number, value: number) => number;
 
 /** Methods of sql.js that its type declarations lack. */
 type FullStatement = Statement & {
@@ -113,9 +112,9 @@ function connectionOf(sqlJs: SqlJsModule, database: Database): SqlConnection {
 
 function exactStatement(statement: FullStatement, sqlJs: SqlJsModule): SqlStatement {
   const columnBytes = Reflect.get(sqlJs, '_sqlite3_column_bytes') as ColumnBytes;
-  const bindInt = Reflect.get(sqlJs, '_sqlite3_bind_int') as BindInt;
   // SQLite's handle is the first field, under a minified name. The version of sql.js is pinned.
   const [handle] = Object.values(statement) as [number];
+  const { binder } = sqlJs;
   return {
     get() {
       const values = statement.get();
@@ -134,11 +133,8 @@ function exactStatement(statement: FullStatement, sqlJs: SqlJsModule): SqlStatem
       const value = statement.get(null, { useBigInt: true })[column];
       return typeof value === 'bigint' ? value : null;
     },
-    bind: (values) => statement.bind(values as SqlValue[]),
-    bindInteger(place, value) {
-      if (bindInt(handle, place, 0) !== 0) throw new Error(`cannot bind parameter ${place}`);
-      overwriteInteger(sqlJs.memory, handle, place, value);
-    },
+    bind: (values) => binder.bindPlain(handle, values) || statement.bind(values as SqlValue[]),
+    bindInteger: (place, value) => binder.bindInteger(handle, place, value),
     step: () => statement.step(),
     reset: () => statement.reset(),
     free: () => statement.free(),

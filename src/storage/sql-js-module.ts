@@ -8,6 +8,7 @@ import type { Database, SqlJsStatic } from 'sql.js';
 import { assert } from '../base/assert.js';
 import { withoutClock } from './sql-clock.js';
 import { boundPatterns, type PatternModule } from './sql-internals.js';
+import { SqlJsBinder } from './sql-js-binder.js';
 import { type Imports, type Instance, type Memory, wasm } from './webassembly.js';
 
 /** A file of Emscripten's memory file system, under its minified names. The version of sql.js is pinned. */
@@ -19,7 +20,7 @@ interface MemoryFile {
 }
 
 export type SqlJsModule = SqlJsStatic & {
-  readonly memory: Memory;
+  readonly binder: SqlJsBinder;
   /** Called when the module creates a file. */
   onFile?: ((file: MemoryFile) => void) | undefined;
 };
@@ -73,7 +74,7 @@ export async function loadSqlJsModule(hasOldFunctions: boolean): Promise<SqlJsMo
     allocate: exported('malloc'),
     free: exported('free'),
   } as PatternModule);
-  return Object.assign(sqlJs, { memory });
+  return Object.assign(sqlJs, { binder: new SqlJsBinder(sqlJs, memory) });
 }
 
 /** sql.js prints a warning at each call of an old function, with advice that an operator cannot follow. */
