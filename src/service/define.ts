@@ -31,7 +31,8 @@ import {
 } from './contract.js';
 import { failureText } from './failure-text.js';
 import type { TableDefinitions } from './merged/definition.js';
-import { forgetWrites, RECENT_WRITES_SCHEMA } from './merged/recent-writes.js';
+import { RECENT_WRITES_SCHEMA } from './merged/recent-writes.js';
+import { forgetWrites } from './merged/sweep.js';
 import { type MergedTables, mergedTablesOf } from './merged/tables.js';
 import { show } from './messages.js';
 import {

@@ -80,7 +80,7 @@ export class Column {
     if (value === null || value === undefined) return null;
     if (this.#type === JSON_TEXT) return JSON.stringify(value);
     // SQLite returns half a surrogate pair changed, so a remembered patch would differ from one that ran at once.
-    return typeof value === 'string' ? value.replace(/\p{Surrogate}/gu, '\ufffd') : Number(value);
+    return typeof value === 'string' ? value.toWellFormed() : Number(value);
   }
 }
 

@@ -3,22 +3,39 @@
  * (rule A8), so a row that rests takes no extra space.
  */
 
-import type { Database, SqlValue } from '../../ports/database.js';
+import type { Database, SqlValue, StateDatabase } from '../../ports/database.js';
+import { editSchema } from '../sql/spelling.js';
 
 export const RECENT_WRITES = 'hearsay_writes';
 
-/** Names are case-insensitive, as in SQL. */
-export const RECENT_WRITES_SCHEMA = `
-  CREATE TABLE IF NOT EXISTS ${RECENT_WRITES} (
+/**
+ * Names are case-insensitive, as in SQL. An entry's stamp is in its key, except for the only put that a row without
+ * counters needs. That entry has an empty `stamp_key` and its stamp in `value`, so the next put overwrites it in place.
+ *
+ * Commit 14286d9 inserts six values and reads `stamp`. So its replicas can use this table, which they get by a snapshot.
+ */
+const LAYOUT = `(
     table_name TEXT NOT NULL COLLATE NOCASE,
     row_key TEXT NOT NULL,
     kind TEXT NOT NULL,
     column_name TEXT NOT NULL COLLATE NOCASE,
-    stamp TEXT NOT NULL,
+    stamp_key TEXT NOT NULL,
     value,
-    PRIMARY KEY (table_name, row_key, kind, column_name, stamp)
-  ) WITHOUT ROWID;
-  CREATE INDEX IF NOT EXISTS ${RECENT_WRITES}_by_stamp ON ${RECENT_WRITES} (stamp)`;
+    stamp AS (CASE stamp_key WHEN '' THEN value ELSE stamp_key END),
+    PRIMARY KEY (table_name, row_key, kind, column_name, stamp_key)
+  ) WITHOUT ROWID`;
+
+export const RECENT_WRITES_SCHEMA = `CREATE TABLE IF NOT EXISTS ${RECENT_WRITES} ${LAYOUT}`;
+
+/** Converts the table of commit 14286d9, whose entries stay valid as they are. Writes nothing if the table is current. */
+export function upgradeRecentWrites(db: StateDatabase): void {
+  // A migration at an older replica creates the index again.
+  db.exec(`DROP INDEX IF EXISTS ${RECENT_WRITES}_by_stamp`);
+  const outdated = `name = '${RECENT_WRITES}' AND NOT instr(sql, 'stamp_key')`;
+  if (db.get(`SELECT 1 FROM sqlite_schema WHERE ${outdated}`) === undefined) return;
+  const sql = `CREATE TABLE ${RECENT_WRITES} ${LAYOUT}`;
+  editSchema(db, () => db.run(`UPDATE sqlite_schema SET sql = ? WHERE ${outdated}`, [sql]));
+}
 
 /**
  * `create` marks the write that created the current row. A table without counters needs the mark only while no put
@@ -31,21 +48,29 @@ interface Entry {
   readonly value: SqlValue;
 }
 
-const OF_ROW = `FROM ${RECENT_WRITES} WHERE table_name = ? AND row_key = ?`;
-const OF_KIND = `${OF_ROW} AND kind = ? AND column_name = ?`;
-const LAST = `SELECT stamp ${OF_KIND} ORDER BY stamp DESC LIMIT 1`;
-const AFTER = `SELECT stamp, value ${OF_KIND} AND stamp > ? ORDER BY stamp`;
-const NEXT = `${AFTER} LIMIT 1`;
-const AT = `SELECT value ${OF_KIND} AND stamp = ?`;
+/** If an ordered query compares a column with a bare `?`, SQLite compiles the query again for each run. */
+const OF_ROW = `FROM ${RECENT_WRITES} WHERE table_name = +?1 AND row_key = +?2`;
+const OF_KIND = `${OF_ROW} AND kind = +? AND column_name = +?`;
+const LAST = `SELECT stamp ${OF_KIND} ORDER BY stamp_key DESC LIMIT 1`;
+const AFTER = `SELECT stamp, value ${OF_KIND} AND stamp_key > ? ORDER BY stamp_key`;
+const NEXT = `SELECT stamp ${OF_KIND} AND stamp > ? ORDER BY stamp_key LIMIT 1`;
+const AT = `SELECT value ${OF_KIND} AND stamp_key = ?`;
 const INSERT = `INSERT INTO ${RECENT_WRITES} VALUES (?, ?, ?, ?, ?, ?)`;
 const DELETE_KIND = `DELETE ${OF_KIND}`;
 const DELETE_BEFORE = `DELETE ${OF_ROW} AND stamp < ?`;
 
-const OF_SAME_ROW = `FROM ${RECENT_WRITES} WHERE table_name = ?1 AND row_key = ?2`;
 const lastOf = (kind: Kind): string =>
-  `ifnull((SELECT max(stamp) ${OF_SAME_ROW} AND kind = '${kind}' AND column_name = ''), '')`;
+  `ifnull((SELECT stamp ${OF_ROW} AND kind = '${kind}' AND column_name = '' ORDER BY stamp_key DESC LIMIT 1), '')`;
 const SUMMARY = `SELECT ${lastOf('remove')} AS lastRemove, ${lastOf('put')} AS lastPut,
-  EXISTS (SELECT 1 ${OF_SAME_ROW} AND kind = 'patch') AS isPatched`;
+  EXISTS (SELECT 1 ${OF_ROW} AND kind = 'patch') AS isPatched`;
+
+const INSERT_ONLY_PUT = `INSERT INTO ${RECENT_WRITES} VALUES (?, ?, 'put', '', '', ?)`;
+/** Finds a later patch or remove, or an entry that is rare in a row without counters. The first hit ends the search. */
+const NEEDS_MERGE = `EXISTS (SELECT 1 ${OF_ROW} AND stamp_key > iif(kind IN ('patch', 'remove'), ?3, ''))`;
+/** IGNORE skips an entry whose key is NULL. `INSERT … SELECT … WHERE` would need a temporary table. */
+const ADVANCE_ONLY_PUT = `INSERT OR IGNORE INTO ${RECENT_WRITES}
+  VALUES (?1, ?2, 'put', '', iif(${NEEDS_MERGE}, NULL, ''), ?3)
+  ON CONFLICT DO UPDATE SET value = ?3 WHERE value <= ?3`;
 
 interface Summary {
   readonly lastRemove: string;
@@ -74,7 +99,7 @@ export class RecentWrites {
   }
 
   /** Returns the entries that are later than `stamp`, oldest first. */
-  after(stamp: string, kind: Kind, column = ''): Entry[] {
+  after(stamp: string, kind: 'patch' | 'add', column: string): Entry[] {
     return this.#db.all<Entry>(AFTER, [...this.#row, kind, column, stamp]);
   }
 
@@ -92,6 +117,17 @@ export class RecentWrites {
     if (stamp !== '') this.#db.run(INSERT, [...this.#row, kind, column, stamp, value]);
   }
 
+  /** In a row without counters, notes a put that is later than all entries. Returns false if the put needs merging. */
+  advanceOnlyPut(stamp: string): boolean {
+    const [table, key] = this.#row;
+    return stamp === '' || this.#db.run(ADVANCE_ONLY_PUT, [table, key, stamp]) === 1;
+  }
+
+  /** The row must have no counters, and no entry of a put. */
+  insertOnlyPut(stamp: string): void {
+    this.#db.run(INSERT_ONLY_PUT, [...this.#row, stamp]);
+  }
+
   replace(stamp: string, kind: Kind, column = '', value: SqlValue = null): void {
     this.drop(kind, column);
     this.append(stamp, kind, column, value);
@@ -104,8 +140,4 @@ export class RecentWrites {
   dropBefore(stamp: string): void {
     this.#db.run(DELETE_BEFORE, [...this.#row, stamp]);
   }
-}
-
-export function forgetWrites(db: Database, before: string): void {
-  db.run(`DELETE FROM ${RECENT_WRITES} WHERE stamp < ?`, [before]);
 }

@@ -28,14 +28,17 @@ export class MergedRow {
 
   /** `values` has a value for each of the table's columns. */
   put(stamp: string, values: readonly SqlValue[]): void {
+    const hasCounters = this.#table.counters.length > 0;
+    if (!hasCounters && this.#writes.advanceOnlyPut(stamp))
+      return this.#setColumns(stamp, values, false);
     const { lastRemove, lastPut, isPatched } = this.#writes.summary();
     if (stamp < lastRemove) return;
     const isLatest = stamp >= lastPut;
-    if (this.#table.counters.length === 0) {
+    if (!hasCounters) {
       if (!isLatest) return;
       // Without an earlier put there is no entry to replace, but an ensure may have left its mark.
       this.#writes.drop(lastPut === '' ? 'create' : 'put');
-      this.#writes.append(stamp, 'put');
+      this.#writes.insertOnlyPut(stamp);
       return this.#setColumns(stamp, values, isPatched === 1);
     }
     const creates = !this.#table.has(this.#db, this.#key) || stamp < this.#writes.last('create');

@@ -9,6 +9,7 @@ import { FatalError, thrownText } from '../../base/errors.js';
 import type { StateDatabase } from '../../ports/database.js';
 import type { Schema, Schemas, ServiceInput } from '../contract.js';
 import { dropFrozenDefaults } from '../merged/frozen-defaults.js';
+import { upgradeRecentWrites } from '../merged/recent-writes.js';
 import { MERGED_MARK } from '../merged/table.js';
 import type { MergedTables } from '../merged/tables.js';
 import type { ForeignKeys } from './foreign-keys.js';
@@ -103,6 +104,7 @@ export class Migrations {
     db.commit();
     db.exec('PRAGMA foreign_keys = OFF');
     db.begin();
+    upgradeRecentWrites(db);
     for (const table of this.#merged.values()) dropFrozenDefaults(db, table);
     const run = new MigrationRun(db, this.#tables, this.#merged);
     for (let to = written + 1; to <= this.#version; to++)

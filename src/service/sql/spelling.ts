@@ -22,17 +22,26 @@ export function respell(db: StateDatabase, schema: string): void {
     });
   if (!objects.some(({ stored, sql }) => isMisspelled(db, stored, sql))) return;
 
-  // SQLite documents this procedure for changes that move no row (https://sqlite.org/lang_altertable.html).
-  // RENAME cannot change only the case of a table's name, and it rewrites double-quoted text in other tables.
+  // RENAME cannot change only the case of a table's name.
+  editSchema(db, () => {
+    for (const { stored, sql } of objects) {
+      const [, kind = '', name = ''] = wordsOf(sql);
+      db.run('UPDATE sqlite_schema SET sql = ? WHERE name = ?', [sql, stored.name]);
+      if (kind.toLowerCase() !== 'table') continue;
+      db.run('UPDATE sqlite_schema SET name = ? WHERE name = ?', [name, stored.name]);
+      db.run('UPDATE sqlite_schema SET tbl_name = ? WHERE tbl_name = ?', [name, stored.name]);
+    }
+  });
+}
+
+/**
+ * Lets `edit` write `sqlite_schema`. SQLite documents this procedure for changes that move no row
+ * (https://sqlite.org/lang_altertable.html). RENAME would rewrite double-quoted text in other tables.
+ */
+export function editSchema(db: StateDatabase, edit: () => void): void {
   const version = Number(db.get('PRAGMA schema_version')?.['schema_version']);
   db.exec('PRAGMA writable_schema = ON');
-  for (const { stored, sql } of objects) {
-    const [, kind = '', name = ''] = wordsOf(sql);
-    db.run('UPDATE sqlite_schema SET sql = ? WHERE name = ?', [sql, stored.name]);
-    if (kind.toLowerCase() !== 'table') continue;
-    db.run('UPDATE sqlite_schema SET name = ? WHERE name = ?', [name, stored.name]);
-    db.run('UPDATE sqlite_schema SET tbl_name = ? WHERE tbl_name = ?', [name, stored.name]);
-  }
+  edit();
   db.exec(`PRAGMA schema_version = ${version + 1}; PRAGMA writable_schema = RESET`);
 }
 
