@@ -35,7 +35,7 @@ const REFUSED: readonly (readonly [reason: string, migration: string])[] = [
   [RESERVED, 'DELETE FROM hearsay_writes'],
   [RESERVED, 'UPDATE lists SET size = (SELECT count(*) FROM hearsay_writes)'],
   [RESERVED, 'DROP TABLE hearsay_writes'],
-  [RESERVED, 'DROP INDEX hearsay_writes_by_stamp'],
+  [RESERVED, 'CREATE INDEX by_stamp ON hearsay_writes (stamp)'],
   [RESERVED, 'ALTER TABLE hearsay_writes ADD COLUMN more'],
   [RESERVED, 'CREATE TABLE hearsay_failed_updates (id)'],
   [MIXED, 'CREATE TEMP TABLE t AS SELECT * FROM lists; INSERT INTO seats SELECT * FROM t'],
