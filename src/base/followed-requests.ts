@@ -12,6 +12,10 @@ const EVENTS_A_PERIOD = 1000;
 /** A request as all processes know it: a query by its number (each round has its own), an update by session and number. */
 export type RequestNumber = number | { readonly session: string; readonly n: number };
 
+/** The number of a query in a group (rule A10). */
+export const idOfCall = ({ requestId }: { readonly requestId: number }, index: number): number =>
+  requestId + 1 + index;
+
 interface LeftOut {
   readonly event: string;
   readonly detail: string;

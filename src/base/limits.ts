@@ -83,6 +83,10 @@ export const LIMITS = {
   connectionBytes: 8 * 1024 * 1024,
   /** Updates that a session has in flight without the option `pipeline` (rule A27). Later calls wait. */
   burstUpdates: 1024,
+  /** Queries that share one quorum read. Further queries of the turn form another group. */
+  groupQueries: 256,
+  /** Arguments of such a group, and answers to it. Queries beyond the answers' limit are sent again alone. */
+  groupQueryBytes: 256 * 1024,
   /** Watches of one client connection, and of a front end. A watch counts once for each 2 KiB of arguments. */
   connectionWatches: 4096,
   frontendWatches: 100_000,

@@ -74,6 +74,8 @@ export type FrontendEvent = {
     }
   | { readonly kind: 'client-query'; readonly client: LinkId; readonly request: ClientQuery }
   | { readonly kind: 'client-down'; readonly client: LinkId }
+  /** All input of this turn of the event loop has arrived, so the requests that were gathered are sent. */
+  | { readonly kind: 'turn-end' }
   /** The cancellations that have gathered may be sent. */
   | { readonly kind: 'flush' }
   /** The time asked for with a `wake` effect has come. */

@@ -5,23 +5,35 @@
  *   with all that was acknowledged before that epoch (rule C4), and returns an answer that covers the merge. If no
  *   answer does, it asks again with the merge as `prev`.
  * - `auto` is `fresh` while R members answer, else `causal`.
+ * A group of queries takes these steps as one request. A query that the group's answer does not serve continues alone.
  */
 
-import { traceRequest } from '../base/followed-requests.js';
-import { ERROR_CODES } from '../base/errors.js';
+import { idOfCall, traceRequest } from '../base/followed-requests.js';
+import { ERROR_CODES, type ErrorCode } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { NOW } from '../base/operation-description.js';
+import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type {
   Answer,
   ClientQuery,
   ClientUpdate,
   Collected,
   Declined,
+  Outcome,
   Query,
 } from '../wire/messages.js';
 import { versionRefusal } from './older-replicas.js';
 import { primaryOf, startForced } from './on-forced.js';
 import { startUpdate } from './on-update.js';
+import {
+  callOf,
+  gather,
+  type Group,
+  leaveGroup,
+  mayBeGrouped,
+  outcomeOf,
+  takeGroups,
+} from './query-groups.js';
 import { awaited, candidates, countNearer, forgiveDeclined, isSilent } from './routing.js';
 import { replicaTimeoutMs } from './send-update.js';
 import { type Given, pickAnswer, pickAnswerNow } from './sharing.js';
@@ -29,10 +41,12 @@ import { closedSince, mergeOf, NO_TIP, reflects } from './target.js';
 import {
   type CheckedUpdate,
   readQuorum,
+  type GroupedQuery,
   HEDGE_MIN_MS,
   isOfEpoch,
   type LinkId,
   type PendingQuery,
+  type QueryRequest,
   type Replica,
   type Target,
 } from './state.js';
@@ -58,8 +72,12 @@ const ASKED_AT_ONCE = 2;
 /** A replica has answered or stopped a query after this long. */
 const RUNNING_MS = LIMITS.queryMs + 1000;
 
-export function startQuery(turn: Turn, client: LinkId, request: ClientQuery): void {
-  start(turn, client, request, request.consistency, null, 'causal');
+/** The link of a group's own request. No connection has it. */
+const NO_CLIENT: LinkId = -1;
+
+export function startQuery(turn: Turn, client: LinkId, query: ClientQuery): void {
+  const { consistency: level } = query;
+  start(turn, { client, startedAtMs: turn.nowMs, level, query, update: null, ordering: 'causal' });
 }
 
 /** Runs an update's precondition as a query, before the update is sent (rule A9). */
@@ -70,35 +88,74 @@ export function startPrecondition(
   ordering: 'causal' | 'forced',
   level: 'auto' | 'causal' = 'auto',
 ): void {
-  start(turn, client, update, level, update, ordering);
+  start(turn, { client, startedAtMs: turn.nowMs, level, query: update, update, ordering });
 }
 
-function start(
+function start(turn: Turn, request: QueryRequest): void {
+  if (mayBeGrouped(request)) gather(turn, request);
+  else advanceQuery(turn, open(turn, request));
+}
+
+/** Starts one quorum read for each group of this turn's queries. */
+export function startGroups(turn: Turn): void {
+  for (const group of takeGroups(turn)) {
+    const [first] = group;
+    if (group.length === 1) leaveGroup(turn, first);
+    const pending =
+      group.length === 1 ? open(turn, first.request) : open(turn, requestOf(group), group);
+    advanceQuery(turn, pending);
+  }
+}
+
+/** Returns the empty query that carries a group. It ends at the earliest deadline of the group. */
+function requestOf(group: Group): QueryRequest {
+  const { startedAtMs, level, query, update } = group[0].request;
+  let { timeoutMs } = query;
+  for (const { request } of group) timeoutMs = Math.min(timeoutMs, request.query.timeoutMs);
+  const empty = {
+    requestId: 0,
+    session: query.session,
+    prev: VectorTimestamp.zero,
+    operation: NOW.name,
+    args: {},
+    user: '',
+    timeoutMs,
+    // The outcome of a check does not enter the session's dependencies (rule A16).
+    acceptsOneCopy: update !== null || query.acceptsOneCopy === true,
+  };
+  return { client: NO_CLIENT, startedAtMs, level, query: empty, update: null, ordering: 'causal' };
+}
+
+/** Lists a request as under way. A query that leaves a group brings its id in that group. */
+function open(
   turn: Turn,
-  client: LinkId,
-  request: ClientQuery | ClientUpdate,
-  level: ClientQuery['consistency'],
-  update: ClientUpdate | null,
-  ordering: 'causal' | 'forced',
-): void {
-  const { nowMs } = turn;
+  { client, startedAtMs, level, query, update, ordering }: QueryRequest,
+  group: Group | null = null,
+  requestId?: number,
+): PendingQuery {
   const pending: PendingQuery = {
     kind: 'query',
-    startedAtMs: nowMs,
-    session: request.session,
+    startedAtMs,
     level,
-    query: request,
+    query,
     update,
     ordering,
+    group,
     answers: new Map(),
     reports: new Map(),
     target: null,
     round: 1,
-    roundStartedAtMs: nowMs,
-    ...begin(turn, client, request, nowMs),
+    roundStartedAtMs: turn.nowMs,
+    ...begin(turn, client, query, startedAtMs),
   };
-  nextRequestId(turn, pending);
-  advanceQuery(turn, pending);
+  numberRound(turn, pending, requestId);
+  return pending;
+}
+
+/** Gives a round its id. The queries of a group get the following ids, under which the event log shows them. */
+function numberRound(turn: Turn, pending: PendingQuery, requestId?: number): void {
+  nextRequestId(turn, pending, requestId);
+  turn.state.nextRequestId += pending.group?.length ?? 0;
 }
 
 /** Answers the client if an answer is good enough. Otherwise ensures that enough replicas are asked. */
@@ -107,7 +164,7 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   const { level, target, answers } = pending;
   const invalid = invalidCheckOf(pending);
   if (invalid !== undefined) {
-    if (awaited(state, pending, nowMs) === 0) fail(turn, pending, 'INVALID', invalid.message, true);
+    if (awaited(state, pending, nowMs) === 0) failQuery(turn, pending, 'INVALID', invalid.message);
     return;
   }
   if (level === 'causal') {
@@ -119,7 +176,7 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   const missing = stillWanted(turn, pending) - awaited(state, pending, nowMs);
   if (missing > 0) askMore(turn, pending, missing);
   const refusal = versionRefusal(turn, pending);
-  if (refusal !== null) return fail(turn, pending, 'VERSION', refusal, true);
+  if (refusal !== null) return failQuery(turn, pending, 'VERSION', refusal);
   // No replica is left to ask, so `auto` falls back to a causal answer.
   if (
     level === 'auto' &&
@@ -172,8 +229,8 @@ function freshAnswers(turn: Turn, pending: PendingQuery, target: Target): Given[
  * answer waits for a distant second holder.
  */
 function prefersNearer({ state, nowMs }: Turn, pending: PendingQuery, [name]: Given): boolean {
-  const { update, round, roundStartedAtMs, query } = pending;
-  if (update !== null) return false;
+  const { group, round, roundStartedAtMs, query } = pending;
+  if ((group?.[0]?.request ?? pending).update !== null) return false;
   // If the distant replica is still heard, the near replicas are slow and the site is not cut off.
   const heardAtMs = state.replicas.get(name)?.lastHeardMs ?? 0;
   if (round === 2 && heardAtMs - roundStartedAtMs >= HEDGE_MIN_MS) return false;
@@ -204,7 +261,7 @@ export function askMore(turn: Turn, pending: PendingQuery, count: number): void 
   const primary =
     pending.level !== 'causal' && pending.round === 1 ? primaryOf(state, nowMs) : null;
   const favourite = primary !== null && primary.tier > 0 ? primary : null;
-  const asked = candidates(state, pending, pending.session, nowMs, favourite).slice(0, count);
+  const asked = candidates(state, pending, pending.query.session, nowMs, favourite).slice(0, count);
   if (asked.length === 0) return;
   const message = messageOf(turn, pending);
   for (const replica of asked) {
@@ -213,13 +270,19 @@ export function askMore(turn: Turn, pending: PendingQuery, count: number): void 
     pending.outstanding.set(replica.name, { link: replica.link, atMs: nowMs });
     turn.effects.push({ kind: 'send', link: replica.link, message });
   }
-  traceRequest(turn, message.requestId, () => ({
-    event: nameOfRequest(pending),
-    id: String(message.requestId),
-    to: asked.map(({ name }) => name).join(' '),
-    before: message.prev,
-    detail: pending.level,
-  }));
+  if (!state.tuning.trace) return;
+  const to = asked.map(({ name }) => name).join(' ');
+  const note = (request: QueryRequest, id: number, before: VectorTimestamp): void =>
+    traceRequest(turn, id, () => ({
+      event: nameOfRequest(request),
+      id: String(id),
+      to,
+      before,
+      detail: pending.level,
+    }));
+  if (pending.group === null) return note(pending, message.requestId, message.prev);
+  for (const [index, { request }] of pending.group.entries())
+    note(request, idOfCall(message, index), request.query.prev.merge(message.prev));
 }
 
 /**
@@ -237,11 +300,11 @@ function mayBlockReplicas({ state, nowMs }: Turn, { answers, outstanding }: Pend
 }
 
 /** The name of a request in the gossip log: `query average`, `check create`. */
-const nameOfRequest = ({ update, query }: PendingQuery): string =>
+const nameOfRequest = ({ update, query }: QueryRequest): string =>
   `${update === null ? 'query' : 'check'} ${query.operation}`;
 
 function messageOf(turn: Turn, pending: PendingQuery): Query {
-  const { query, update } = pending;
+  const { query, group } = pending;
   const target = pending.round === 2 ? pending.target : null;
   const merged = (past: VectorTimestamp): VectorTimestamp =>
     target === null ? past : past.merge(target.timestamp);
@@ -251,14 +314,12 @@ function messageOf(turn: Turn, pending: PendingQuery): Query {
     requestId: pending.requestIds.at(-1) as number,
     prev: merged(query.prev),
     collect: pending.level !== 'causal' && pending.round === 1,
-    precondition: update === null ? null : { session: update.session, n: update.n },
-    operation: query.operation,
-    args: query.args,
-    user: query.user,
+    ...callOf(pending),
     timeoutMs: replicaTimeoutMs(pending.deadlineMs, turn.nowMs),
     ...(alternative === undefined ? {} : { alternative }),
     ...(target === null ? {} : { tip: target.tip }),
     ...(query.watch === undefined ? {} : { wantsTables: true }),
+    ...(group === null ? {} : { calls: group.map(({ request }) => callOf(request)) }),
   };
 }
 
@@ -270,7 +331,7 @@ function secondRound(turn: Turn, pending: PendingQuery): void {
     const message =
       `the timestamps of the request and of the replicas have more than ` +
       `${LIMITS.timestampEntries} entries together; begin a new session`;
-    return fail(turn, pending, 'TOO_LARGE', message, true);
+    return failQuery(turn, pending, 'TOO_LARGE', message);
   }
   askMore(turn, pending, ASKED_AT_ONCE);
 }
@@ -302,7 +363,7 @@ function beginRound(turn: Turn, pending: PendingQuery, round: 1 | 2): void {
   pending.hedgeAtMs = turn.nowMs + turn.state.hedgeAfterMs;
   pending.outstanding.clear();
   pending.tried.clear();
-  nextRequestId(turn, pending);
+  numberRound(turn, pending);
 }
 
 export function onAnswer(
@@ -355,7 +416,7 @@ function setTarget({ state }: Turn, pending: PendingQuery): void {
 export function onQueryDeclined(
   turn: Turn,
   pending: PendingQuery,
-  replica: Replica,
+  replica: Pick<Replica, 'name'>,
   message: Declined,
 ): void {
   if (message.requestId === pending.requestIds.at(-1)) pending.outstanding.delete(replica.name);
@@ -363,7 +424,7 @@ export function onQueryDeclined(
   if (invalidCheckOf(pending) !== undefined) return advanceQuery(turn, pending);
   // Every replica would reject this query in the same way, unless that replica runs a newer service.
   if (!ERROR_CODES[message.code].retriable && message.code !== 'VERSION') {
-    return fail(turn, pending, message.code, message.message, true);
+    return failQuery(turn, pending, message.code, message.message);
   }
   advanceQuery(turn, pending);
 }
@@ -374,34 +435,94 @@ function finish(
   found: Given,
   guarantee: 'causal' | 'fresh',
 ): void {
-  const [from, answer] = found;
-  const { outcome } = answer;
+  const [, { outcome, requestId }] = found;
   noteCancelled(turn, pending);
-  if (outcome.kind === 'refused') {
-    return fail(turn, pending, 'REFUSED', outcome.message, true);
-  }
+  if (outcome.kind === 'refused') return failQuery(turn, pending, 'REFUSED', outcome.message);
   conclude(turn, pending);
-  traceRequest(turn, answer.requestId, () => ({
-    event: `${nameOfRequest(pending)} done`,
-    id: String(answer.requestId),
+  if (pending.group === null) deliver(turn, pending, requestId, outcome, found, guarantee);
+  else finishGroup(turn, pending, pending.group, found, guarantee);
+}
+
+/** Passes each outcome of a group's answer on. A query without a usable outcome continues alone. */
+function finishGroup(
+  turn: Turn,
+  pending: PendingQuery,
+  group: readonly GroupedQuery[],
+  found: Given,
+  guarantee: 'causal' | 'fresh',
+): void {
+  const [name, answer] = found;
+  for (const [index, grouped] of group.entries()) {
+    if (grouped.hasLeft) continue;
+    leaveGroup(turn, grouped);
+    const { request } = grouped;
+    const requestId = idOfCall(answer, index);
+    const outcome = outcomeOf(pending, answer, request, index);
+    if (outcome?.kind === 'value' || outcome?.kind === 'holds') {
+      turn.state.paces.query.answered++;
+      deliver(turn, request, requestId, outcome, found, guarantee);
+      continue;
+    }
+    const alone = open(turn, request, null, requestId);
+    if (outcome?.kind === 'refused') failQuery(turn, alone, 'REFUSED', outcome.message);
+    else if (outcome?.kind === 'declined') {
+      alone.tried.add(name);
+      onQueryDeclined(turn, alone, { name }, { ...outcome, requestId });
+    } else if (guarantee === 'causal') advanceQuery(turn, alone);
+    else {
+      // The group's reports serve this query too, which saves it a second round trip to distant members.
+      for (const [member, report] of pending.reports) alone.reports.set(member, report);
+      alone.target = pending.target;
+      secondRound(turn, alone);
+    }
+  }
+}
+
+/** Ends a query with an error. The queries of a group continue alone, unless their deadline has passed. */
+function failQuery(turn: Turn, pending: PendingQuery, code: ErrorCode, message: string): void {
+  if (pending.group === null) return fail(turn, pending, code, message, true);
+  noteCancelled(turn, pending);
+  conclude(turn, pending);
+  for (const grouped of pending.group) {
+    if (grouped.hasLeft) continue;
+    leaveGroup(turn, grouped);
+    const alone = open(turn, grouped.request);
+    if (turn.nowMs < alone.deadlineMs) advanceQuery(turn, alone);
+    else fail(turn, alone, code, message, true);
+  }
+}
+
+/** Answers the client, or sends the update whose check has passed. */
+function deliver(
+  turn: Turn,
+  request: QueryRequest,
+  requestId: number,
+  outcome: Outcome,
+  [from, answer]: Given,
+  guarantee: 'causal' | 'fresh',
+): void {
+  const { client, query } = request;
+  traceRequest(turn, requestId, () => ({
+    event: `${nameOfRequest(request)} done`,
+    id: String(requestId),
     from,
-    before: pending.query.prev,
+    before: query.prev,
     after: answer.valueTimestamp,
     detail: guarantee,
   }));
-  if (pending.update !== null) {
-    const begin = pending.ordering === 'causal' ? startUpdate : startForced;
+  if (request.update !== null) {
+    const begin = request.ordering === 'causal' ? startUpdate : startForced;
     const { digest: repeats } = answer;
     const update: CheckedUpdate =
-      repeats === undefined ? pending.update : { ...pending.update, repeats };
-    return begin(turn, pending.client, update, pending.startedAtMs);
+      repeats === undefined ? request.update : { ...request.update, repeats };
+    return begin(turn, client, update, request.startedAtMs);
   }
   turn.effects.push({
     kind: 'reply',
-    client: pending.client,
+    client,
     message: {
       kind: 'answered',
-      requestId: pending.clientRequestId,
+      requestId: query.requestId,
       guarantee,
       timestamp: answer.valueTimestamp,
       latest: answer.latest,
@@ -460,13 +581,13 @@ function expireQuery(turn: Turn, pending: PendingQuery): void {
   const told = [...pending.declined.values()].find(
     ({ code }) => code === 'TIMEOUT' || code === 'OVERLOADED',
   );
-  if (told !== undefined) return fail(turn, pending, told.code, told.message, true);
+  if (told !== undefined) return failQuery(turn, pending, told.code, told.message);
   const reach = describeReach(turn);
   const why =
     pending.level === 'fresh' && turn.state.known !== null
       ? `a fresh answer needs ${describeReadQuorum(turn)} that are in sync; `
       : 'no replica answered in time; ';
-  fail(turn, pending, 'UNAVAILABLE', why + reach, true);
+  failQuery(turn, pending, 'UNAVAILABLE', why + reach);
 }
 
 function describeReadQuorum({ state }: Turn): string {

@@ -173,18 +173,27 @@ export interface Report extends Target {
   readonly committed?: number | undefined;
 }
 
-export interface PendingQuery extends PendingBase {
-  readonly kind: 'query';
+/** A client's query, or the check of its update. */
+export interface QueryRequest {
+  readonly client: LinkId;
   readonly startedAtMs: number;
-  readonly session: SessionId;
   readonly level: Consistency;
-  readonly query: Pick<
-    ClientQuery,
-    'prev' | 'alternative' | 'operation' | 'args' | 'user' | 'acceptsOneCopy' | 'watch'
-  >;
+  readonly query: Omit<ClientQuery, 'kind' | 'consistency'>;
   /** The update whose precondition this is; it is sent when the precondition holds. */
   readonly update: ClientUpdate | null;
   readonly ordering: 'causal' | 'forced';
+}
+
+/** A query that waits for the end of the turn, or for its group's answer. */
+export interface GroupedQuery extends Pick<PendingBase, 'client' | 'weight' | 'bytes'> {
+  readonly request: QueryRequest;
+  hasLeft: boolean;
+}
+
+export interface PendingQuery extends PendingBase, QueryRequest {
+  readonly kind: 'query';
+  /** The queries that share this quorum read. The request itself is then an empty query of no client. */
+  readonly group: readonly GroupedQuery[] | null;
   readonly answers: Map<Name, Answer>;
   /** The logs that members have reported so far, at most R. */
   readonly reports: Map<MemberId, Report>;
@@ -223,6 +232,9 @@ export interface FrontendState {
   /** When each request is next checked, by its first id, and the requests that this step has touched. */
   readonly agenda: TimeSlots;
   readonly touched: Pending[];
+  /** The queries that wait for the end of this turn, and the number of those and of all queries in groups. */
+  readonly newQueries: GroupedQuery[];
+  groupedQueries: number;
   /** Weights of the requests under way, by connection. */
   readonly pendingByClient: Map<LinkId, number>;
   /** The size of the arguments of all requests under way. */
@@ -259,6 +271,10 @@ export const HEDGE_MIN_MS = 150;
 
 /** The greatest such delay, however slow recent answers were. */
 export const HEDGE_MAX_MS = 1000;
+
+/** The number of requests under way. A group of queries counts as one more. */
+export const openRequests = ({ pending, groupedQueries }: FrontendState): number =>
+  pending.size + groupedQueries;
 
 /** w: copies that make an update durable. Before a configuration is known, nothing is enough. */
 export const copiesWanted = ({ known }: FrontendState): number =>
@@ -306,6 +322,8 @@ export function emptyState(self: FrontendIdentity, tuning: FrontendTuning): Fron
     pending: new TransientMap(),
     agenda: new TimeSlots(LOOK_LATE_MS),
     touched: [],
+    newQueries: [],
+    groupedQueries: 0,
     heldBack: new Set(),
     formsByClient: new Map(),
     pendingByClient: new Map(),

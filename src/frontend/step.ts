@@ -29,6 +29,7 @@ import {
   onAnswer,
   onReport,
   onQueryDeclined,
+  startGroups,
   startPrecondition,
   startQuery,
   tickQuery,
@@ -42,6 +43,7 @@ import {
   tickUpdate,
 } from './on-update.js';
 import { wouldBeLate } from './pace.js';
+import { dropQueriesOf } from './query-groups.js';
 import { forgive, isSilent } from './routing.js';
 import { forgetHeld, noteHeld } from './sharing.js';
 import {
@@ -49,6 +51,7 @@ import {
   type FrontendState,
   isMember,
   type LinkId,
+  openRequests,
   type Pending,
   type PendingQuery,
   type Replica,
@@ -119,6 +122,9 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
     case 'client-down':
       onClientDown(turn, event.client);
       break;
+    case 'turn-end':
+      startGroups(turn);
+      break;
     case 'flush':
       sendCancels(turn);
       break;
@@ -147,8 +153,8 @@ function admit(
   const full =
     own >= LIMITS.connectionRequests
       ? `too many requests of this connection are under way (${own} of ${LIMITS.connectionRequests}); wait for some of them`
-      : state.pending.size >= LIMITS.frontendRequests || state.pendingBytes >= LIMITS.queueBytes
-        ? `${state.self.name} has ${state.pending.size} requests under way; try again in 1 s`
+      : openRequests(state) >= LIMITS.frontendRequests || state.pendingBytes >= LIMITS.queueBytes
+        ? `${state.self.name} has ${openRequests(state)} requests under way; try again in 1 s`
         : wouldBeLate(state.paces[kind], timeoutMs, lastLatencyMs(state), nowMs)
           ? `${state.self.name} has more requests under way than can be answered in ${timeoutMs} ms; try again in 1 s`
           : null;
@@ -310,8 +316,10 @@ function onAnswerToPending(
 }
 
 function onClientDown(turn: Turn, client: LinkId): void {
+  dropQueriesOf(turn, turn.state.newQueries, client);
   for (const pending of distinctPending(turn.state)) {
-    if (pending.client !== client) continue;
+    const group = pending.kind === 'query' ? pending.group : null;
+    if (group === null ? pending.client !== client : !dropQueriesOf(turn, group, client)) continue;
     if (pending.kind === 'query') noteCancelled(turn, pending);
     conclude(turn, pending);
   }

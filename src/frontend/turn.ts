@@ -37,8 +37,11 @@ export function wakeBy(turn: Turn, atMs: number): void {
 }
 
 /** Makes a request id for the next round of a request. */
-export function nextRequestId(turn: Turn, pending: Pending): number {
-  const requestId = turn.state.nextRequestId++;
+export function nextRequestId(
+  turn: Turn,
+  pending: Pending,
+  requestId = turn.state.nextRequestId++,
+): number {
   if (pending.requestIds.length === 0) turn.state.paces[pending.kind].underWay++;
   pending.requestIds.push(requestId);
   turn.state.pending.set(requestId, pending);
@@ -64,10 +67,31 @@ export function conclude({ state, nowMs }: Turn, pending: Pending): void {
   const pace = state.paces[pending.kind];
   pace.underWay--;
   if (nowMs < pending.deadlineMs) pace.answered++;
-  state.pendingBytes -= pending.bytes;
-  const left = (state.pendingByClient.get(pending.client) ?? 0) - pending.weight;
-  if (left > 0) state.pendingByClient.set(pending.client, left);
-  else state.pendingByClient.delete(pending.client);
+  release(state, pending);
+}
+
+/** Counts a request towards the limits of its connection and of the front end. */
+export function reserve(
+  state: FrontendState,
+  client: LinkId,
+  { prev, args }: Pick<ClientUpdate, 'prev' | 'args'>,
+): Pick<PendingBase, 'weight' | 'bytes'> {
+  const bytes = bytesOf(args);
+  const weight = weightOf(prev) + Math.floor(bytes / BYTES_A_REQUEST);
+  state.pendingBytes += bytes;
+  state.pendingByClient.set(client, (state.pendingByClient.get(client) ?? 0) + weight);
+  return { weight, bytes };
+}
+
+/** Undoes `reserve`. */
+export function release(
+  state: FrontendState,
+  { client, weight, bytes }: Pick<PendingBase, 'client' | 'weight' | 'bytes'>,
+): void {
+  state.pendingBytes -= bytes;
+  const left = (state.pendingByClient.get(client) ?? 0) - weight;
+  if (left > 0) state.pendingByClient.set(client, left);
+  else state.pendingByClient.delete(client);
 }
 
 /** Whether the request was removed earlier in this step. */
@@ -78,18 +102,11 @@ export const isOver = ({ state }: Turn, { requestIds: [id] }: Pending): boolean 
 export function begin(
   { state, nowMs }: Turn,
   client: LinkId,
-  {
-    requestId,
-    prev,
-    args,
-    timeoutMs,
-  }: Pick<ClientUpdate, 'requestId' | 'prev' | 'args' | 'timeoutMs'>,
+  request: Pick<ClientUpdate, 'requestId' | 'prev' | 'args' | 'timeoutMs'>,
   startedAtMs: number,
 ): PendingBase {
-  const bytes = bytesOf(args);
-  const weight = weightOf(prev) + Math.floor(bytes / BYTES_A_REQUEST);
-  state.pendingBytes += bytes;
-  state.pendingByClient.set(client, (state.pendingByClient.get(client) ?? 0) + weight);
+  const { requestId, timeoutMs } = request;
+  const { weight, bytes } = reserve(state, client, request);
   return {
     requestIds: [],
     client,

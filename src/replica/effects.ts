@@ -46,6 +46,8 @@ export type ReplicaEffect =
       readonly link: LinkId;
       readonly query: Query;
       readonly basis: AnswerBasis;
+      /** For each of the query's `calls`, whether it is the check of an executed update (rule A9). */
+      readonly areExecuted?: readonly boolean[] | undefined;
     }
   /** Send a `tick` at this time, or sooner if one was asked for sooner. */
   | { readonly kind: 'wake'; readonly atMs: number }

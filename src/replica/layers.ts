@@ -243,7 +243,8 @@ function onMessage(turn: ReplicaTurn, { link, message }: MessageEvent): void {
   switch (message.kind) {
     case 'query': {
       // Checks and hold requests (rule A16) hold up other requests, so they are shed last.
-      const isPlain = message.precondition === null && message.operation !== NOW.name;
+      const { precondition, operation } = message.calls?.[0] ?? message;
+      const isPlain = precondition === null && operation !== NOW.name;
       const what = isPlain ? 'query' : 'update';
       if (isTaken(turn, link, message.requestId, what)) onQueryArrival(turn, link, message);
       return;

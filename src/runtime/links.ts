@@ -142,7 +142,7 @@ export class Links {
     const link = this.#links.get(id);
     if (link === undefined) return;
     link.outbox.push(message);
-    if (message.kind === 'answer') link.answerBytes += bytesOf(message.outcome);
+    if (message.kind === 'answer') link.answerBytes += bytesOf(message.outcomes ?? message.outcome);
     if (link.outbox.length === 1 && this.#dirty.push(link) === 1) this.#handlers.onDirty();
   }
 

@@ -253,18 +253,48 @@ type OutcomeOf<Bare extends string> =
 /** `[kind, content]`: a value, a refusal, or one of the `bare` kinds, whose content is ignored. */
 export function outcome<const Bare extends string>(bare: readonly Bare[]): Field<OutcomeOf<Bare>> {
   return {
-    encode: (value: { kind: string; value?: unknown; message?: string }) => [
-      value.kind,
-      value.message ?? value.value,
-    ],
+    encode: encodeOutcome,
+    read: (from) => {
+      from.fields(2);
+      return readOutcome(from, from.value(), bare);
+    },
+  };
+}
+
+const encodeOutcome = (value: { kind: string; value?: unknown; message?: string }): unknown => [
+  value.kind,
+  value.message ?? value.value,
+];
+
+function readOutcome<Bare extends string>(
+  from: FrameReader,
+  kind: unknown,
+  bare: readonly Bare[],
+): OutcomeOf<Bare> {
+  if (kind === 'value') return { kind, value: from.value() };
+  if (kind === 'refused') return { kind, message: longText.read(from) };
+  if (!bare.includes(kind as Bare)) reject('a kind of outcome', kind);
+  from.value();
+  return { kind } as OutcomeOf<Bare>;
+}
+
+const decline = fields({ code, message: longText }, 'declined') as Field<{
+  readonly kind: 'declined';
+  readonly code: ErrorCode;
+  readonly message: string;
+}>;
+
+/** Like `outcome`, or `['declined', [code, message]]`. */
+export function outcomeOrDecline<const Bare extends string>(
+  bare: readonly Bare[],
+): Field<OutcomeOf<Bare> | ValueOf<typeof decline>> {
+  return {
+    encode: (value, to) =>
+      'code' in value ? [value.kind, decline.encode(value, to)] : encodeOutcome(value),
     read: (from) => {
       from.fields(2);
       const kind = from.value();
-      if (kind === 'value') return { kind, value: from.value() };
-      if (kind === 'refused') return { kind, message: longText.read(from) };
-      if (!bare.includes(kind as Bare)) reject('a kind of outcome', kind);
-      from.value();
-      return { kind } as OutcomeOf<Bare>;
+      return kind === 'declined' ? decline.read(from) : readOutcome(from, kind, bare);
     },
   };
 }

@@ -32,6 +32,7 @@ import {
   optional,
   origin,
   outcome,
+  outcomeOrDecline,
   requestId,
   session,
   since,
@@ -55,6 +56,11 @@ const dependencies = {
   alternative: optional(timestamp),
 };
 const call = { operation: text(), args, user: text() };
+const queryCall = {
+  /** Asks for the precondition of this update instead of a query (rule A9). */
+  precondition: nullable(fields({ session, n: whole(1) })),
+  ...call,
+};
 const records = list(record, LIMITS.gossipRecords);
 
 /** A core's note for the event log. */
@@ -250,12 +256,12 @@ export const MESSAGES = {
     collect: flag,
     /** The part of the forced log that the answer must also reflect (rule B11). */
     tip: optional(tip),
-    /** Asks for the precondition of this update instead of a query (rule A9). */
-    precondition: nullable(fields({ session, n: whole(1) })),
-    ...call,
+    ...queryCall,
     timeoutMs,
     /** Asks for the tables that the query reads (rule A23). */
     wantsTables: since(4, optional(flag)),
+    /** The queries of a group, which run on the same state (rule A10). The operation is then `!now`. */
+    calls: since(5, optional(list(fields(queryCall), LIMITS.groupQueries))),
   }),
 
   answer: message(33, 'replica > frontend', {
@@ -282,6 +288,11 @@ export const MESSAGES = {
     committed: since(4, optional(whole())),
     /** The tables that the query read, if it asked for them. */
     tables: since(4, optional(list(text(), LIMITS.watchedTables))),
+    /** The outcomes of the query's `calls`, in their order. The list may end early. */
+    outcomes: since(
+      5,
+      optional(list(outcomeOrDecline(['holds', 'executed']), LIMITS.groupQueries)),
+    ),
   }),
 
   /** The first half of the answer to a query that has to wait. */
@@ -520,6 +531,8 @@ export type GossipAcknowledged = Messages['gossip-acknowledged'];
 export type Heartbeat = Messages['heartbeat'];
 export type LookedUp = Messages['looked-up'];
 export type Query = Messages['query'];
+export type QueryCall = NonNullable<Query['calls']>[number];
+export type CallOutcome = NonNullable<Answer['outcomes']>[number];
 export type Rejected = Messages['rejected'];
 export type Restamp = Messages['restamp'];
 export type SetStatus = Messages['set-status'];

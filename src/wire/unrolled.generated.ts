@@ -255,12 +255,14 @@ export const UNROLLED: {
         shape.user.encode(message.user, to),
         shape.timeoutMs.encode(message.timeoutMs, to),
         to.version >= 4 && shape.wantsTables.encode(message.wantsTables, to),
+        to.version >= 5 && shape.calls.encode(message.calls, to),
       ];
+      if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(10, 11);
+      const count = from.fieldsBetween(10, 12);
       const requestId = shape.requestId.read(from);
       const prev = shape.prev.read(from);
       const alternative = shape.alternative.read(from);
@@ -272,6 +274,7 @@ export const UNROLLED: {
       const user = shape.user.read(from);
       const timeoutMs = shape.timeoutMs.read(from);
       const wantsTables = count > 10 ? shape.wantsTables.read(from) : undefined;
+      const calls = count > 11 ? shape.calls.read(from) : undefined;
       const message: Writable<MessageOf<'query'>> = {
         kind: 'query',
         requestId,
@@ -286,6 +289,7 @@ export const UNROLLED: {
       if (alternative !== undefined) message.alternative = alternative;
       if (tip !== undefined) message.tip = tip;
       if (wantsTables !== undefined) message.wantsTables = wantsTables;
+      if (calls !== undefined) message.calls = calls;
       return message;
     },
   }),
@@ -305,7 +309,9 @@ export const UNROLLED: {
         to.version >= 4 && shape.digest.encode(message.digest, to),
         to.version >= 4 && shape.committed.encode(message.committed, to),
         to.version >= 4 && shape.tables.encode(message.tables, to),
+        to.version >= 5 && shape.outcomes.encode(message.outcomes, to),
       ];
+      if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       if (to.version < 4) encoded.pop();
       if (to.version < 4) encoded.pop();
@@ -313,7 +319,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(9, 13);
+      const count = from.fieldsBetween(9, 14);
       const requestId = shape.requestId.read(from);
       const valueTimestamp = shape.valueTimestamp.read(from);
       const replicaTimestamp = shape.replicaTimestamp.read(from);
@@ -327,6 +333,7 @@ export const UNROLLED: {
       const digest = count > 10 ? shape.digest.read(from) : undefined;
       const committed = count > 11 ? shape.committed.read(from) : undefined;
       const tables = count > 12 ? shape.tables.read(from) : undefined;
+      const outcomes = count > 13 ? shape.outcomes.read(from) : undefined;
       const message: Writable<MessageOf<'answer'>> = {
         kind: 'answer',
         requestId,
@@ -343,6 +350,7 @@ export const UNROLLED: {
       if (digest !== undefined) message.digest = digest;
       if (committed !== undefined) message.committed = committed;
       if (tables !== undefined) message.tables = tables;
+      if (outcomes !== undefined) message.outcomes = outcomes;
       return message;
     },
   }),

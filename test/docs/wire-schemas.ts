@@ -117,6 +117,11 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   bytes: z.instanceof(Uint8Array),
   hash: textOf(64),
   outcome: outcome('holds', 'executed'),
+  call: tuple(tuple(session, count).nullable(), text, args, text),
+  ending: z.union([
+    outcome('holds', 'executed'),
+    tuple(z.literal('declined'), tuple(code, longText)),
+  ]),
   reply: z.union([tuple(result, whole, whole, stamp), tuple(code, longText)]),
   mark: tuple(session, count, digest, whole),
   tip: tuple(ballot, whole),

@@ -53,6 +53,18 @@ const NAMED: Readonly<Record<string, Samples>> = {
   any: { good: [null, 0, 'x', [], {}], bad: [] },
   bytes: { good: [Uint8Array.of(), Uint8Array.of(1, 2)], bad: ['x', [1], null] },
   hash: texts(64),
+  call: {
+    good: [[null, 'get', {}, 'ann']],
+    bad: [[null, 'get', {}], [null, 'get', null, 'ann'], null],
+  },
+  ending: {
+    good: [
+      ['value', 1],
+      ['holds', null],
+      ['declined', ['INVALID', 'no']],
+    ],
+    bad: [['declined', 'no'], ['declined', ['OTHER', 'no']], ['other', null], null],
+  },
   outcome: {
     good: [
       ['value', { a: 1 }],

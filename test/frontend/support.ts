@@ -171,6 +171,11 @@ export class TestFrontend {
     return effects;
   }
 
+  /** Delivers events in one turn of the event loop. */
+  turn(...events: WithoutTime<FrontendEvent>[]): FrontendEffect[] {
+    return [...events, { kind: 'turn-end' } as const].flatMap((event) => this.step(event));
+  }
+
   /** A connection to a replica; each one has a link of its own. */
   up(number: number, disk = 'd1', keepsOrder = true): FrontendEffect[] {
     const link = (this.#links.get(number) ?? number) + 10;
@@ -239,7 +244,7 @@ export class TestFrontend {
   }
 
   query(fields: Partial<ClientQuery> = {}): FrontendEffect[] {
-    return this.step({ kind: 'client-query', client: CLIENT, request: clientQuery(fields) });
+    return this.turn({ kind: 'client-query', client: CLIENT, request: clientQuery(fields) });
   }
 
   /** A replica answers the request it was last sent, unless `fields` name another one. */
@@ -335,7 +340,7 @@ export class TestFrontend {
     hasPrecondition: boolean,
   ): FrontendEffect[] {
     const request = clientUpdate(fields);
-    return this.step({ kind: 'client-update', client: CLIENT, request, ordering, hasPrecondition });
+    return this.turn({ kind: 'client-update', client: CLIENT, request, ordering, hasPrecondition });
   }
 
   #heartbeat(number: number): FrontendEffect[] {

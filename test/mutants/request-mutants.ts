@@ -30,6 +30,27 @@ const askingShared = (
 
 export const REQUEST_MUTANTS: readonly Mutant[] = [
   {
+    id: 'report-from-before-arrival',
+    rule: 'A10',
+    about: 'a group of queries uses the reports of a quorum read that began before it arrived',
+    wrappers: [
+      aroundFrontend((step) => (state, event) => {
+        const effects = step(state, event);
+        if (event.kind !== 'turn-end') return effects;
+        const reads = [...state.pending].flatMap(([, each]) =>
+          each.kind === 'query' ? [each] : [],
+        );
+        for (const [member, report] of reads[0]?.reports ?? [])
+          reads.at(-1)?.reports.set(member, report);
+        return effects;
+      }),
+    ],
+    test: {
+      file: 'test/frontend/query-groups.test.ts',
+      title: 'uses no report that was requested before it arrived',
+    },
+  },
+  {
     id: 'shared-answer-of-any-age',
     rule: 'A23',
     about: 'a new watcher gets the kept answer, however old',

@@ -214,6 +214,17 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     user: text,
     timeoutMs,
     wantsTables: maybe(fc.boolean()),
+    calls: maybe(
+      fc.array(
+        fc.record({
+          precondition: fc.option(fc.record({ session, n: positive })),
+          operation: text,
+          args: someArguments,
+          user: text,
+        }),
+        { maxLength: 3 },
+      ),
+    ),
   }),
   answer: of('answer', {
     requestId,
@@ -229,6 +240,15 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     digest: maybe(text),
     committed: maybe(whole),
     tables: maybe(fc.array(text, { maxLength: 3 })),
+    outcomes: maybe(
+      fc.array(
+        fc.oneof(
+          anOutcome,
+          fc.record({ kind: fc.constant('declined' as const), code, message: text }),
+        ),
+        { maxLength: 3 },
+      ),
+    ),
   }),
   collected: of('collected', {
     committed: maybe(whole),

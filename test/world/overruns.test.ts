@@ -100,6 +100,18 @@ describe('service code that overruns', () => {
   describe('in a query', () => {
     beforeEach(() => start());
 
+    it('answers the other queries of its group, and runs each once at a replica', async () => {
+      const outcomes = await world.until(
+        Promise.allSettled(['a', 'endless', 'b'].map((job) => client.query('ask', { job }))),
+      );
+      expect(outcomes.map(({ status }) => status)).to.deep.equal([
+        'fulfilled',
+        'rejected',
+        'fulfilled',
+      ]);
+      expect(runs).to.have.length(6);
+    });
+
     it('fails that query at two replicas, by name', async () => {
       expect(await ask('endless')).to.match(/^TOO_LARGE: ask ran longer than 2000 ms/);
       await world.run(5000);

@@ -4,11 +4,11 @@
  * missing records.
  */
 
-import { traceRequest } from '../../base/followed-requests.js';
+import { idOfCall, traceRequest } from '../../base/followed-requests.js';
 import { orderedIn } from '../../log/forced-log.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
 import type { Tip } from '../../wire/forced-messages.js';
-import type { Query } from '../../wire/messages.js';
+import type { Query, QueryCall } from '../../wire/messages.js';
 import type { AnswerBasis } from '../effects.js';
 import type { LinkId } from '../events.js';
 import { isCountedNow, toldEpoch } from './label.js';
@@ -49,14 +49,28 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
       digest,
     });
   }
-  traceRequest(turn, query.requestId, () => ({
-    event: `${query.precondition === null ? 'query' : 'check'} ${query.operation}`,
-    id: String(query.requestId),
-    from: state.frontends.get(link)?.name ?? '?',
-    before: query.prev,
-    after: state.value.value(),
+  const { calls } = query;
+  if (state.tuning.trace) {
+    if (calls === undefined) traceCall(turn, link, query, query, query.requestId);
+    else
+      for (const [at, call] of calls.entries())
+        traceCall(turn, link, query, call, idOfCall(query, at));
+  }
+  const areExecuted = calls?.map(
+    ({ precondition }) => precondition !== null && executedDigest(state, precondition) !== null,
+  );
+  turn.effects.push({ kind: 'read', link, query, basis: basis(turn), areExecuted });
+}
+
+function traceCall(turn: Turn, link: LinkId, { prev }: Query, call: QueryCall, id: number): void {
+  const { frontends, value } = turn.state;
+  traceRequest(turn, id, () => ({
+    event: `${call.precondition === null ? 'query' : 'check'} ${call.operation}`,
+    id: String(id),
+    from: frontends.get(link)?.name ?? '?',
+    before: prev,
+    after: value.value(),
   }));
-  turn.effects.push({ kind: 'read', link, query, basis: basis(turn) });
 }
 
 function basis(turn: Turn): AnswerBasis {

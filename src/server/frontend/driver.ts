@@ -152,6 +152,8 @@ export class FrontendDriver {
       step: (event) => step(this.#state, event),
       perform: (effects) => this.#perform(effects),
       beforeFlush: () => {
+        while (this.#hasGathered)
+          this.#loop.handle({ kind: 'turn-end', nowMs: this.#loop.nowMs() });
         this.#cancelLater(scheduler);
         this.#cluster.subscribeToEvents(this.#eventLog.size > 0);
       },
@@ -512,6 +514,11 @@ export class FrontendDriver {
     for (const client of this.#clients) this.#links.reject(client, OTHER_CLUSTER);
   }
 
+  /** Whether requests wait for the end of this turn. */
+  get #hasGathered(): boolean {
+    return this.#state.newQueries.length > 0 && !this.#loop.isStopped;
+  }
+
   #cancelLater(scheduler: Scheduler): void {
     if (this.#willCancel || this.#state.toCancel.size === 0) return;
     this.#willCancel = true;
@@ -541,6 +548,7 @@ export class FrontendDriver {
           unreachable(effect);
       }
     }
+    if (this.#hasGathered) this.#loop.flushSoon();
     return null;
   }
 }

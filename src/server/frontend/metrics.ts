@@ -2,7 +2,7 @@
 
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import type { FrontendState } from '../../frontend/state.js';
+import { type FrontendState, openRequests } from '../../frontend/state.js';
 import type { LinkId, Links } from '../../runtime/links.js';
 import type { OperationDescription } from '../../wire/messages.js';
 import type { ClientAnswer, ClientRequest } from './admission.js';
@@ -111,11 +111,12 @@ export interface FrontendFigures {
 }
 
 export function figuresOf(
-  { pending, sentBack, replicaByLink, known, replicas }: FrontendState,
+  state: FrontendState,
   { sent: { frames, messages, bytes }, size }: Pick<Links, 'sent' | 'size'>,
 ): FrontendFigures {
+  const { sentBack, replicaByLink, known, replicas } = state;
   return {
-    pendingRequests: pending.size,
+    pendingRequests: openRequests(state),
     updatesSentBack: sentBack,
     connections: size,
     reachableReplicas: replicaByLink.size,

@@ -12,7 +12,7 @@ import type { LinkId, Objection } from '../../replica/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Service } from '../../service/define.js';
 import { failureText } from '../../service/failure-text.js';
-import type { Message, Query } from '../../wire/messages.js';
+import type { Message, Query, QueryCall } from '../../wire/messages.js';
 import {
   type Call,
   isOnlyFor,
@@ -120,14 +120,18 @@ export class Rollout {
    * execute. The replica still counts for the quorum read, so one upgraded replica is enough for a fresh answer.
    */
   repliesInsteadOf(query: Query, basis: AnswerBasis): Message[] | null {
-    const objection = this.peers.areMixed ? this.#objectionToQuery(query) : undefined;
+    if (!this.peers.areMixed) return null;
+    const { requestId, calls } = query;
+    // Without outcomes, the front end sends each query of the group alone.
+    if (calls?.some((call) => this.#objectionToQuery(call) !== undefined) === true)
+      return [{ ...basis, kind: 'answer', requestId, outcome: { kind: 'value', value: null } }];
+    const objection = this.#objectionToQuery(query);
     if (objection === undefined) return null;
-    const { requestId } = query;
     const declined: Message = { kind: 'declined', requestId, ...objection };
     return query.collect ? [{ ...basis, kind: 'collected', requestId }, declined] : [declined];
   }
 
-  #objectionToQuery(query: Query): Objection | undefined {
+  #objectionToQuery(query: QueryCall): Objection | undefined {
     const { own } = this.peers;
     const newer = this.#newerFor(query);
     if (query.precondition !== null) {

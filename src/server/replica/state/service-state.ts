@@ -12,7 +12,7 @@ import type { AnswerBasis } from '../../../replica/effects.js';
 import type { Service } from '../../../service/define.js';
 import { failureText } from '../../../service/failure-text.js';
 import { stampTextFrom } from '../../../timestamp/stamp.js';
-import type { Answer, Declined, Outcome, Query } from '../../../wire/messages.js';
+import type { Answer, Declined, Outcome, Query, QueryCall } from '../../../wire/messages.js';
 import { NO_DATABASE } from '../disk/snapshot.js';
 import type { FailedUpdates } from './failed-updates.js';
 import { RoundedIntegers } from './rounded-integers.js';
@@ -184,7 +184,7 @@ export class ServiceState {
    * Runs a query, or the precondition of an update. Throws HearsayError INVALID if the arguments are wrong or the
    * service throws. Either fails only this request.
    */
-  read(query: Query): Outcome {
+  read(query: QueryCall): Outcome {
     if (query.operation === NOW.name) return { kind: 'value', value: null };
     try {
       return this.supervision.supervisor.limit(() => this.#read(query));
@@ -201,7 +201,7 @@ export class ServiceState {
     }
   }
 
-  #read(query: Query): Outcome {
+  #read(query: QueryCall): Outcome {
     const { operation, args, user, precondition } = query;
     if (precondition === null) {
       const parsed = this.#service.parse('query', operation, args, user);

@@ -20,7 +20,7 @@ import { checkArguments, copyArguments } from '../../../wire/arguments.js';
 import { bodyDigest } from '../../../wire/digest.js';
 import { RESOLUTIONS } from '../../../wire/failed-updates.js';
 import type { Forward } from '../../../wire/forced-messages.js';
-import type { Arguments, Query, Update } from '../../../wire/messages.js';
+import type { Arguments, QueryCall, Update } from '../../../wire/messages.js';
 
 type Call = Omit<UpdateBody, 'digest'>;
 type Ordering = 'causal' | 'forced';
@@ -55,7 +55,7 @@ export class UpdateBodies {
 
   /** Parses the arguments for an update's `check`, with the update's random numbers. */
   argumentsOfCheck(
-    { operation, args, user }: Query,
+    { operation, args, user }: QueryCall,
     id: Pick<UpdateId, 'session' | 'n'>,
   ): Arguments {
     return atPresent(numberOf(id), () => this.#service.parse('update', operation, args, user));

@@ -1,11 +1,13 @@
 /** Answers queries and checks within their limits (rule A25). */
 
+import { bytesOf } from '../../../base/bytes.js';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Scheduler } from '../../../ports/scheduler.js';
 import type { ReplicaEffect } from '../../../replica/effects.js';
-import type { Links } from '../../../runtime/links.js';
-import type { Query } from '../../../wire/messages.js';
+import type { LinkId, Links } from '../../../runtime/links.js';
+import { failureText } from '../../../service/failure-text.js';
+import type { CallOutcome, QueryCall } from '../../../wire/messages.js';
 import { declined, type ServiceState } from '../state/service-state.js';
 import { Probation } from '../../shared/probation.js';
 import type { SlowOperations } from './slow-operations.js';
@@ -13,9 +15,17 @@ import type { Supervisor } from './supervisor.js';
 
 type Read = Extract<ReplicaEffect, { kind: 'read' }>;
 
+const EXECUTED: CallOutcome = { kind: 'executed' };
+
+const declinedCall = ({ code, message }: HearsayError): CallOutcome => ({
+  kind: 'declined',
+  code,
+  message: failureText(message),
+});
+
 export interface QueryRunnerInit {
   readonly name: string;
-  readonly service: Pick<ServiceState, 'answer' | 'answerWithTables'>;
+  readonly service: Pick<ServiceState, 'answer' | 'answerWithTables' | 'read'>;
   readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
   readonly links: Pick<Links, 'send' | 'isCongested'>;
   readonly supervisor: Pick<Supervisor, 'allowQuery'>;
@@ -27,31 +37,81 @@ export class QueryRunner {
   readonly #probation = new Probation();
   #isOnProbation = false;
   /** The queries that were slow in this turn. */
-  #slow: Query[] = [];
+  #slow: QueryCall[] = [];
+  #beganMs = 0;
+  /** The group that is running, with the outcomes so far. */
+  #group: { readonly read: Read; readonly outcomes: CallOutcome[]; bytes: number } | null = null;
 
   constructor(init: QueryRunnerInit) {
     this.#init = init;
   }
 
   run(read: Read): void {
-    const { service, scheduler, links, supervisor, operations } = this.#init;
+    const { service, links } = this.#init;
     const { link, query, basis } = read;
-    const beganMs = scheduler.monotonicMs();
-    const refusal = this.#refusalOf(read, beganMs);
+    if (query.calls !== undefined) return this.#runGroup(read, query.calls);
+    const refusal = this.#begin(link, query);
     if (refusal !== null) return this.decline(read, refusal);
-    this.#isOnProbation = this.#probation.applies(query, beganMs);
-    supervisor.allowQuery(this.#isOnProbation ? LIMITS.probationQueryMs : LIMITS.queryMs);
     links.send(
       link,
       query.wantsTables === true
         ? service.answerWithTables(query, basis)
         : service.answer(query, basis),
     );
-    if (operations.onRun(query.operation, scheduler.monotonicMs() - beganMs))
-      this.#slow.push(query);
+    this.#end(query);
   }
 
-  #refusalOf({ link, query }: Read, nowMs: number): HearsayError | null {
+  /** Runs each query of a group within its own limits. After an overrun, continues with the next query. */
+  #runGroup(read: Read, calls: readonly QueryCall[]): void {
+    const { service, links } = this.#init;
+    const { link, query, basis, areExecuted } = read;
+    if (this.#group?.read !== read) this.#group = { read, outcomes: [], bytes: 0 };
+    const group = this.#group;
+    const { outcomes } = group;
+    for (const call of calls.slice(outcomes.length)) {
+      if (group.bytes > LIMITS.groupQueryBytes) break;
+      const outcome = areExecuted?.[outcomes.length] === true ? EXECUTED : this.#call(link, call);
+      outcomes.push(outcome);
+      group.bytes += bytesOf(outcome);
+    }
+    this.#group = null;
+    const answer = service.answer(query, basis);
+    links.send(link, answer.kind === 'answer' ? { ...answer, outcomes } : answer);
+  }
+
+  #call(link: LinkId, call: QueryCall): CallOutcome {
+    const refusal = this.#begin(link, call);
+    if (refusal !== null) return declinedCall(refusal);
+    let outcome: CallOutcome;
+    try {
+      outcome = this.#init.service.read(call);
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      outcome = declinedCall(error);
+    }
+    this.#end(call);
+    return outcome;
+  }
+
+  /** Sets the allowance of a call, or returns the reason not to run it. */
+  #begin(link: LinkId, call: QueryCall): HearsayError | null {
+    const { scheduler, supervisor } = this.#init;
+    const nowMs = scheduler.monotonicMs();
+    const refusal = this.#refusalOf(link, call, nowMs);
+    if (refusal !== null) return refusal;
+    this.#beganMs = nowMs;
+    this.#isOnProbation = this.#probation.applies(call, nowMs);
+    supervisor.allowQuery(this.#isOnProbation ? LIMITS.probationQueryMs : LIMITS.queryMs);
+    return null;
+  }
+
+  #end(call: QueryCall): void {
+    const { scheduler, operations } = this.#init;
+    if (operations.onRun(call.operation, scheduler.monotonicMs() - this.#beganMs))
+      this.#slow.push(call);
+  }
+
+  #refusalOf(link: LinkId, query: QueryCall, nowMs: number): HearsayError | null {
     const { name, links } = this.#init;
     const { operation, user } = query;
     // Small queries can have large answers: one frame of them could fill the heap before anything is sent.
@@ -67,16 +127,21 @@ export class QueryRunner {
     return new HearsayError('OVERLOADED', slow);
   }
 
-  /** Fails a query with an error that no front end retries. `what` describes the overrun. */
-  onOverrun(read: Read, what: string): void {
+  /** Fails a query with an error that no front end retries. Returns false if the rest of its group has yet to run. */
+  onOverrun(read: Read, what: string): boolean {
     const { scheduler, operations } = this.#init;
-    const { operation, precondition } = read.query;
+    const outcomes = this.#group?.read === read ? this.#group.outcomes : null;
+    const call = (outcomes && read.query.calls?.[outcomes.length]) ?? read.query;
+    const { operation, precondition } = call;
     const subject = `${precondition === null ? '' : 'the check of '}${operation}`;
     const why = this.#isOnProbation ? ', its limit after a recent overrun,' : '';
     const message = `${subject} ${what}${why} and was stopped; look for an endless loop, add an index, or ask for less at a time`;
-    this.#probation.onOverrun(read.query, message, scheduler.monotonicMs());
+    this.#probation.onOverrun(call, message, scheduler.monotonicMs());
     operations.onStopped(operation, message);
-    this.decline(read, new HearsayError('TOO_LARGE', message));
+    const error = new HearsayError('TOO_LARGE', message);
+    if (outcomes === null) this.decline(read, error);
+    else outcomes.push(declinedCall(error));
+    return outcomes === null;
   }
 
   decline({ link, query }: Read, error: HearsayError): void {

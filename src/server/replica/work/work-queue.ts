@@ -193,8 +193,11 @@ export class WorkQueue {
       this.#factors.set(work, 2 * (this.#factors.get(work) ?? this.#margin));
       return this.#awaitVerdict(work);
     }
+    if (work?.kind === 'read') {
+      if (queries.onOverrun(work, what)) this.#next++;
+      return;
+    }
     this.#next++;
-    if (work?.kind === 'read') return queries.onOverrun(work, what);
     this.#forgetFactor *= 2;
     operations.onStopped('forget', `forget of the service ${what}; give its tombstones an index`);
   }
