@@ -30,6 +30,10 @@ export class TransientMap<Key, Value> {
     return this.#cells.delete(key);
   }
 
+  *values(): Generator<Value> {
+    for (const { value } of this.#cells.values()) yield value as Value;
+  }
+
   *[Symbol.iterator](): Generator<[Key, Value]> {
     for (const [key, { value }] of this.#cells) yield [key, value as Value];
   }

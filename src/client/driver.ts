@@ -65,7 +65,7 @@ export interface ClientComponents {
 /** The length of a new session's id: 108 bits. */
 const SESSION_LENGTH = 21;
 
-/** An async method takes two microtasks to adopt the promise that it returns. */
+/** A caller that is an async function takes two microtasks to adopt the promise that it returns. */
 async function onceAwaited(run: () => void): Promise<void> {
   await Promise.resolve();
   await Promise.resolve();
@@ -86,6 +86,8 @@ export class SessionClient implements PageClient, BackupClient {
   /** Sends the questions that were asked between two connections, as during a move to a nearer front end. */
   readonly #unsent = new Map<number, () => void>();
   readonly #aborted: number[] = [];
+  /** The call whose promise the program has not received yet, or 0. */
+  #beginning = 0;
   readonly #log = new EventSubscription((on) => this.#connection.send({ kind: 'watch', on }));
   readonly #login: Login;
   readonly #watched: WatchedQueries;
@@ -182,17 +184,16 @@ export class SessionClient implements PageClient, BackupClient {
     return this.#query(operation, args, options);
   }
 
-  async #query(
+  #query(
     operation: string,
     args: Readonly<Record<string, unknown>> = {},
-    options: QueryOptions = {},
+    options?: QueryOptions,
     watch?: WatchOfQuery,
   ): Promise<QueryResult> {
-    const { consistency, copies, timeoutMs } = withDefaults({ ...this.#defaults, ...options });
-    const kind = 'query';
-    return this.#call(options.signal, (call) => {
+    return this.#call(options?.signal, (call) => {
+      const { consistency, copies, timeoutMs } = this.#withDefaults(options);
       return {
-        kind,
+        kind: 'query',
         call,
         operation,
         args: copyArguments(args),
@@ -204,28 +205,33 @@ export class SessionClient implements PageClient, BackupClient {
     });
   }
 
-  async update(
+  update(
     operation: string,
     args: Readonly<Record<string, unknown>> = {},
-    options: UpdateOptions = {},
+    options?: UpdateOptions,
   ): Promise<UpdateResult> {
-    const chosen = withDefaults({ ...this.#defaults, ...options });
-    const { minCopies, timeoutMs } = chosen;
-    const known = this.operations.find(({ name }) => name === operation);
-    return this.#call(options.signal, (call) => ({
-      kind: 'update',
-      call,
-      operation,
-      // The caller may change its object while the update waits or is retried.
-      args: copyArguments(args),
-      timeoutMs,
-      minCopies,
-      hasLookup: known?.hasLookup ?? false,
-      onlyGenerates: known?.onlyGenerates ?? false,
-      isForced: known?.ordering === 'forced',
-      mayFollow: known?.ordering === 'causal' && !known.hasCheck && !known.hasLookup,
-      ...durabilityOf(chosen),
-    }));
+    return this.#call(options?.signal, (call) => {
+      const chosen = this.#withDefaults(options);
+      const known = this.operations.find(({ name }) => name === operation);
+      return {
+        kind: 'update',
+        call,
+        operation,
+        // The caller may change its object while the update waits or is retried.
+        args: copyArguments(args),
+        timeoutMs: chosen.timeoutMs,
+        minCopies: chosen.minCopies,
+        durability: durabilityOf(chosen)?.durability,
+        hasLookup: known?.hasLookup ?? false,
+        onlyGenerates: known?.onlyGenerates ?? false,
+        isForced: known?.ordering === 'forced',
+        mayFollow: known?.ordering === 'causal' && !known.hasCheck && !known.hasLookup,
+      };
+    });
+  }
+
+  #withDefaults(options: ClientOptions | undefined): Required<ClientOptions> {
+    return options === undefined ? this.#defaults : withDefaults({ ...this.#defaults, ...options });
   }
 
   readonly watchQuery: PageClient['watchQuery'] = (operation, args, options) =>
@@ -336,7 +342,9 @@ export class SessionClient implements PageClient, BackupClient {
       const call = make(id);
       checkCall(call);
       const wallMs = this.#components.scheduler.wallMs();
+      this.#beginning = id;
       this.#loop.handle({ kind: 'call', call, wallMs, nowMs: this.#loop.nowMs() });
+      this.#beginning = 0;
     };
     return unlessAborted(
       signal,
@@ -498,12 +506,8 @@ export class SessionClient implements PageClient, BackupClient {
         return this.#send(effect.message);
       case 'updated': {
         const { result, copies, timestamp, repeated } = effect.message;
-        return void this.#calls.end(effect.call, {
-          result,
-          copies,
-          timestamp: timestamp.toJSON(),
-          ...(repeated === true ? { repeated } : {}),
-        });
+        const done = { result, copies, timestamp: timestamp.toJSON() };
+        return void this.#calls.end(effect.call, repeated === true ? { ...done, repeated } : done);
       }
       case 'answered': {
         const { value, guarantee, timestamp } = effect.message;
@@ -520,7 +524,8 @@ export class SessionClient implements PageClient, BackupClient {
         const error = new HearsayError(code, message, { definite, retriable, ...place });
         const reject = (): void => void this.#calls.end(effect.call, error);
         // Node tracks a promise that is rejected before its caller awaits it, which makes each refusal slow.
-        return code === 'OVERLOADED' ? void onceAwaited(reject) : reject();
+        const isEarly = code === 'OVERLOADED' && effect.call === this.#beginning;
+        return isEarly ? void onceAwaited(reject) : reject();
       }
       case 'leave':
         if (effect.why === undefined) return this.#connection.leaveIfPossible();

@@ -38,7 +38,7 @@ export function reportInOrder(
   const waits = predecessor !== undefined && predecessor.deadlineMs <= open.deadlineMs;
   const outcomes = waits ? (predecessor.laterOutcomes ??= []) : effects;
   outcomes.push(outcome);
-  for (const later of open.laterOutcomes ?? []) outcomes.push(later);
+  if (open.laterOutcomes !== null) for (const later of open.laterOutcomes) outcomes.push(later);
   if (burst.updates[0] === open) burst.updates.shift();
   else if (predecessor !== undefined) burst.updates.splice(burst.updates.indexOf(open), 1);
   if (outcome.kind === 'updated') burst.window = Math.min(burst.window + 1, LIMITS.burstUpdates);

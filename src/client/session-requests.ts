@@ -6,7 +6,7 @@
 import { bytesOf } from '../base/bytes.js';
 import { LIMITS } from '../base/limits.js';
 import { laterStamp } from '../timestamp/stamp.js';
-import type { Arguments } from '../wire/messages.js';
+import type { Arguments, ClientUpdate } from '../wire/messages.js';
 import { joinBurst, mayExtendBurst, reportInOrder } from './session-burst.js';
 import type { SessionCall, SessionEffect, SessionError } from './session-events.js';
 import { giveStamp } from './session-stamps.js';
@@ -156,6 +156,8 @@ export function send(turn: Turn, open: OpenRequest): void {
   if (state.hasOthers) wakeBy(turn, nowMs + patienceMs(open));
 }
 
+type Writable<Value> = { -readonly [Key in keyof Value]: Value[Key] };
+
 function messageOf(
   state: SessionState,
   open: OpenRequest,
@@ -167,8 +169,6 @@ function messageOf(
   const { prev, alternative } = open;
   const leftMs = Math.max(1, Math.ceil(open.deadlineMs - nowMs));
   const timeoutMs = Math.min(LIMITS.timeoutMs, leftMs);
-  // Properties that may be missing come last: V8 takes ten times as long over them in the middle.
-  const other = alternative === prev ? {} : { alternative };
   if (call.kind === 'query') {
     const { consistency } = call;
     const kind = 'client-query';
@@ -182,7 +182,8 @@ function messageOf(
       args,
       user,
       timeoutMs,
-      ...other,
+      // Properties that may be missing come last: V8 takes ten times as long over them in the middle.
+      ...(alternative === prev ? null : { alternative }),
       ...(call.copies === 1 ? { acceptsOneCopy: true } : null),
       ...(call.watch === undefined ? null : { watch: call.watch }),
     };
@@ -190,7 +191,7 @@ function messageOf(
   if (identity === null) {
     return { kind: 'client-lookup', requestId, operation, args, user, timeoutMs };
   }
-  return {
+  const update: Writable<ClientUpdate> = {
     kind: 'client-update',
     requestId,
     session,
@@ -204,10 +205,11 @@ function messageOf(
     user,
     minCopies: call.minCopies,
     timeoutMs,
-    ...other,
-    ...(call.durability === undefined ? null : { durability: call.durability }),
-    ...(open.follows === undefined ? null : { follows: open.follows }),
   };
+  if (alternative !== prev) update.alternative = alternative;
+  if (call.durability !== undefined) update.durability = call.durability;
+  if (open.follows !== undefined) update.follows = open.follows;
+  return update;
 }
 
 /** Schedules a retry if the deadline allows one. Returns whether it did. */

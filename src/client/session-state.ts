@@ -3,6 +3,7 @@
 import type { SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { TimeSlots } from '../base/time-slots.js';
+import { TransientMap } from '../base/transient-map.js';
 import type { Past } from '../frontend/past.js';
 import { type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
@@ -99,7 +100,7 @@ export interface SessionState extends SessionInit, Past {
   answered: number;
   connected: boolean;
   nextRequestId: number;
-  readonly open: Map<number, OpenRequest>;
+  readonly open: TransientMap<number, OpenRequest>;
   readonly burst: Burst;
   /** The ids of the open lookups that only generate values, oldest first. */
   readonly generating: Set<number>;
@@ -138,7 +139,7 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
     answered: 0,
     connected: false,
     nextRequestId: 1,
-    open: new Map(),
+    open: new TransientMap(),
     burst: { updates: [], window: LIMITS.burstUpdates, isStalled: false, keepsOrder: false },
     generating: new Set(),
     agenda: new TimeSlots(LATE_MS),

@@ -168,10 +168,11 @@ export class VectorTimestamp implements TimestampView {
   /** A plain object, for JSON and for users: `{"rm-1.x7~3f": 12, "!0": 3}`. */
   toJSON(): Record<string, number> {
     const plain: Record<string, number> = {};
-    for (const [origin, count] of this) {
+    for (let index = 0; index < this.size; index++) {
+      const origin = this.originAt(index);
       // Assignment is much faster than `fromEntries`, but would drop this one key.
       if (origin === '__proto__') return Object.fromEntries(this);
-      plain[origin] = count;
+      plain[origin] = this.countAt(index);
     }
     return plain;
   }
