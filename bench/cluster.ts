@@ -33,6 +33,8 @@ export interface BenchClusterInit {
   readonly say: (line: string) => void;
   /** Runs `hearsay serve` instead of separate replicas and front ends. */
   readonly serve?: boolean;
+  /** With `serve`: the name or file of the service. @default kv */
+  readonly service?: string;
   /** @default 1 */
   readonly frontends?: number;
   /** @default 3 */
@@ -41,9 +43,9 @@ export interface BenchClusterInit {
 
 /** Resolves when all parts are ready; rejects, with none left, when they cannot be. */
 export async function startBenchCluster(init: BenchClusterInit): Promise<BenchCluster> {
-  const { gossipLog, say, frontends: frontendCount = 1, replicas = 3 } = init;
+  const { gossipLog, say, frontends: frontendCount = 1, replicas = 3, service = kv.name } = init;
   const data = join(init.data, 'cluster');
-  if (init.serve === true) return startServeCluster(data, replicas, gossipLog);
+  if (init.serve === true) return startServeCluster(data, replicas, gossipLog, service);
   const random = new SystemRandom();
   const scheduler = new RealScheduler();
   const plan = await planCluster({ service: kv, replicas, data, importFrom: null }, random);

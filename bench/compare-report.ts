@@ -5,9 +5,9 @@ import type { Compared } from './plan.js';
 import type { RunResult } from './result.js';
 import { tableOf } from './table.js';
 
-const WORDS: Readonly<Record<Compared, string>> = {
+export const WORDS: Readonly<Record<Compared, string>> = {
   metrics: 'metrics',
-  extras: 'gossip log, page and metrics',
+  extras: 'event log, page and metrics',
   tls: 'TLS',
 };
 

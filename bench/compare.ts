@@ -8,7 +8,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { Drivers } from './drivers.js';
 import { type BenchInit, measureRun } from './measure.js';
-import { type Compared, planRuns, type Run } from './plan.js';
+import type { Compared, Run } from './plan.js';
 import type { RunResult } from './result.js';
 import { type Side, takeTurns, untilUsed } from './turns.js';
 import { KEYS } from './workloads.js';
@@ -37,9 +37,12 @@ export async function compare(init: CompareInit): Promise<Comparison[]> {
   });
   try {
     const comparisons: Comparison[] = [];
-    for (const run of planRuns(options)) {
+    for (const run of options.runs) {
       for (const side of [on, off]) await warmUp(side, run);
-      const [withIt, without] = await takeTurns(run, [on, off], { turns: options.turns, say });
+      const [withIt = [], without = []] = await takeTurns(run, [on, off], {
+        turns: options.turns,
+        say,
+      });
       comparisons.push({ run, on: withIt, off: without });
     }
     return comparisons;

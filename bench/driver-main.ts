@@ -26,6 +26,8 @@ const random = new SeededRandom(init.seed).child(init.name);
 /** Keys written at a time by each of several sessions: while one waits for its last, others keep the cluster busy. */
 const FILL_GROUP = 250;
 const FILL_SESSIONS = 4;
+/** A cold cluster on a busy machine can need more than the default. */
+const FILL_TIMEOUT_MS = 60_000;
 
 /** Connections made at a time: a front end turns newcomers away when too many come at once. */
 const CONNECT_GROUP = LIMITS.newcomers / 2;
@@ -51,8 +53,9 @@ async function answer(request: DriverRequest): Promise<DriverAnswer> {
         nodes.replicas[index % nodes.replicas.length] ?? nodes.primary;
       open = (sessions, shape) =>
         Promise.all(
-          Array.from({ length: Math.min(sessions, mostSessions[shape]) }, (_, index) =>
-            connect(nodes, replicaFor(index), shape),
+          Array.from(
+            { length: Math.min(sessions, shape === 'single' ? mostSessions : 1) },
+            (_, index) => connect(nodes, replicaFor(index), shape),
           ),
         );
       return { kind: 'done' };
@@ -85,7 +88,7 @@ async function answer(request: DriverRequest): Promise<DriverAnswer> {
 }
 
 async function fill(from: number, to: number): Promise<void> {
-  const sessions = await open(FILL_SESSIONS, 'pipelined');
+  const sessions = await open(FILL_SESSIONS, 'pipelined', FILL_TIMEOUT_MS);
   let next = from;
   const takeGroup = (): number => {
     next += FILL_GROUP;

@@ -53,8 +53,8 @@ export class Drivers {
   /** Resolves once all are connected and send requests. */
   async begin(run: Run): Promise<void> {
     const shares = share(run.inFlight, this.#children.length);
-    const byShape =
-      run.shape === 'single' ? run.inFlight : Math.min(PIPELINED_SESSIONS, run.inFlight);
+    const most = { single: run.inFlight, pipelined: PIPELINED_SESSIONS, burst: 1 }[run.shape];
+    const byShape = Math.min(most, run.inFlight);
     const sessions = share(run.sessions ?? byShape, this.#children.length);
     this.#active = this.#children.filter((_, index) => (shares[index] ?? 0) > 0);
     await Promise.all(

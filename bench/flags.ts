@@ -12,7 +12,16 @@ import {
 import { splitWords } from '../src/flags/split.js';
 import { listOf, oneOf, onOrOff, seed, type ValueType, wholeNumber } from '../src/flags/values.js';
 import { AXIS_NAMES, type AxisName, MOST } from './growth/axes.js';
-import { COMPARED, PEER_NAMES, SHAPES, WORKLOAD_NAMES, type WorkloadName } from './plan.js';
+import {
+  BESIDE_NAMES,
+  BESIDE_RUNS,
+  COMPARED,
+  planRuns,
+  type Run,
+  SHAPES,
+  WORKLOAD_NAMES,
+  type WorkloadName,
+} from './plan.js';
 
 /** Where the results go as JSON, besides the table. */
 export type JsonPlace =
@@ -55,7 +64,7 @@ const FLAGS = {
   ),
   shape: flag(
     '--sessions',
-    'one session for each request, or 4 pipelined sessions (default: both for updates)',
+    'one session for each request, 4 pipelined sessions, or one session that does not await its calls',
     oneOf(SHAPES),
   ).default(null),
   gossipLog: flag('--gossip-log', 'write the event log in all processes', onOrOff).default('off'),
@@ -68,8 +77,8 @@ const FLAGS = {
   ).default(null),
   beside: flag(
     '--beside NAME,…',
-    `put the same load on other stores in turn: ${PEER_NAMES.join(', ')}`,
-    listOf(oneOf(PEER_NAMES)),
+    `put the same load on a merged table or other stores in turn: ${BESIDE_NAMES.join(', ')}`,
+    listOf(oneOf(BESIDE_NAMES)),
   ).default(null),
   growth: toggle(
     '--growth',
@@ -105,6 +114,7 @@ const FLAGS = {
 
 export interface BenchOptions
   extends Required<Omit<Values<typeof FLAGS>, 'only' | 'growth' | 'micro'>> {
+  readonly runs: readonly Run[];
   readonly workloads: readonly WorkloadName[];
   /** The axes to grow, one after another. Null without `--growth`. */
   readonly growth: readonly AxisName[] | null;
@@ -126,14 +136,21 @@ export function readFlags(words: readonly string[]): BenchCommand {
   checkMode(given);
   const { only: usualWorkloads, ...defaults } =
     BY_DEFAULT[values.beside === null ? 'alone' : 'beside'];
-  const options: BenchOptions = {
+  const options: Omit<BenchOptions, 'runs'> = {
     ...defaults,
     json: { kind: 'nowhere' },
     ...values,
     workloads: growth ? ['updates'] : choose(only ?? usualWorkloads, WORKLOAD_NAMES),
     growth: growth ? choose(only ?? AXIS_NAMES.join(','), AXIS_NAMES) : null,
   };
-  return { kind: 'cluster', options };
+  const isSelected = ['--only', '--in-flight', '--sessions'].some((name) => given.has(name));
+  const runs = options.beside === null || isSelected ? planRuns(options) : BESIDE_RUNS;
+  if (options.beside?.includes('merged') === true) {
+    if (!options.serve) throw usageError('--beside merged needs --serve');
+    if (options.workloads.includes('forced'))
+      throw usageError('a merged table has no forced updates: remove forced from --only');
+  }
+  return { kind: 'cluster', options: { ...options, runs } };
 }
 
 const choose = <Name extends string>(list: string, names: readonly Name[]): readonly Name[] =>
@@ -178,4 +195,5 @@ export const helpText = (): string =>
   helpOf('npm run bench --', FLAGS, [
     'Starts 3 replicas and a front end as separate processes with their data on disk, and measures ' +
       'them through the client library. Needs Linux, because it reads /proc.',
+    'Without --only, --in-flight and --sessions, --beside measures the rows of docs/performance.md.',
   ]);

@@ -1,4 +1,4 @@
-/** JSON over kept-alive HTTP connections. The benchmark uses the same client for hearsay and for etcd's gateway. */
+/** JSON over kept-alive HTTP connections. The benchmark uses the same client for hearsay, etcd and CouchDB. */
 
 import { Client, type Dispatcher, Pool } from 'undici';
 import { assert } from '../src/base/assert.js';
@@ -9,13 +9,21 @@ const TIMESTAMP_HEADER = Buffer.from('Hearsay-Timestamp');
 
 interface JsonAnswer {
   readonly body: unknown;
-  /** Empty in etcd's answers. */
+  /** Empty in the answers of other stores. */
   readonly timestamp: string;
 }
 
+interface JsonRequest {
+  readonly method: 'GET' | 'POST' | 'PUT';
+  readonly path: string;
+  readonly body?: unknown;
+  readonly headers?: Record<string, string>;
+  /** Every other status is an error. @default 200 */
+  readonly status?: number;
+}
+
 export interface JsonClient {
-  /** Rejects unless the status is 200. */
-  post(path: string, body: unknown, headers?: Record<string, string>): Promise<JsonAnswer>;
+  send(request: JsonRequest): Promise<JsonAnswer>;
   close(): void;
 }
 
@@ -25,10 +33,13 @@ export function openJson(port: number, connections: number): JsonClient {
   const origin = `http://${HOST}:${port}`;
   const client = connections === 1 ? new Client(origin) : new Pool(origin, { connections });
   return {
-    post: (path, body, headers = {}) =>
+    send: ({ method, path, body, headers = {}, status = 200 }) =>
       new Promise((resolve, reject) => {
-        const request = { path, method: 'POST', headers, body: JSON.stringify(body) } as const;
-        client.dispatch(request, new AnswerReader(path, resolve, reject));
+        const text = body === undefined ? null : JSON.stringify(body);
+        client.dispatch(
+          { path, method, headers, body: text },
+          new AnswerReader(path, status, resolve, reject),
+        );
       }),
     close: () => void client.destroy(),
   };
@@ -38,16 +49,19 @@ class AnswerReader implements Dispatcher.DispatchHandlers {
   readonly onError: (error: Error) => void;
   readonly #onAnswer: (answer: JsonAnswer) => void;
   readonly #path: string;
+  readonly #expected: number;
   readonly #pieces: Buffer[] = [];
   #status = 0;
   #timestamp = '';
 
   constructor(
     path: string,
+    expected: number,
     onAnswer: (answer: JsonAnswer) => void,
     onError: (error: Error) => void,
   ) {
     this.#path = path;
+    this.#expected = expected;
     this.#onAnswer = onAnswer;
     this.onError = onError;
   }
@@ -69,7 +83,8 @@ class AnswerReader implements Dispatcher.DispatchHandlers {
 
   onComplete(): void {
     const text = Buffer.concat(this.#pieces).toString();
-    if (this.#status !== 200) this.onError(new Error(`${this.#path} failed: ${text.trim()}`));
+    if (this.#status !== this.#expected)
+      this.onError(new Error(`${this.#path} failed with ${this.#status}: ${text.trim()}`));
     else this.#onAnswer({ body: JSON.parse(text), timestamp: this.#timestamp });
   }
 }
@@ -79,7 +94,8 @@ export function openHttpSession(frontend: string, shape: Shape): PeerSession {
   const client = openJson(Number(new URL(frontend).port), connectionsFor(shape));
   let timestamp = '';
   const post = async (path: string, args: unknown): Promise<unknown> => {
-    const answer = await client.post(path, args, { 'Hearsay-Timestamp': timestamp });
+    const headers = { 'Hearsay-Timestamp': timestamp };
+    const answer = await client.send({ method: 'POST', path, body: args, headers });
     timestamp = answer.timestamp;
     assert(timestamp !== '', 'every answer carries the session');
     return answer.body;

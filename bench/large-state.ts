@@ -18,7 +18,7 @@ import { kv } from '../src/service/kv/kv.js';
 import { writeInitialState } from '../src/storage/initial-state.js';
 import { openStateIn } from '../src/storage/pages/state-places.js';
 import { mebibytesIn } from './memory.js';
-import { type Column, tableOf } from './table.js';
+import { type Column, markdownOf, rounded, type Table, tableOf } from './table.js';
 
 /** Four such rows fill a page. */
 const VALUE_LENGTH = 900;
@@ -240,7 +240,7 @@ async function updatesInOneSecond(clients: readonly Client[]): Promise<number> {
 }
 
 /** Two clusters alternate each second, so that other load on the machine slows both alike. */
-async function compareSmallStates(): Promise<string> {
+async function compareSmallStates(): Promise<Table> {
   const [warmSeconds, seconds] = [4, 10];
   const clusters: ProcessCluster[] = [];
   try {
@@ -259,23 +259,49 @@ async function compareSmallStates(): Promise<string> {
       }
     }
     const [chosen = 0, inMemory = 0] = runs.map(({ rate }) => Math.round(rate));
-    return `small state: ${chosen} updates/s, ${(chosen / inMemory).toFixed(2)} of the ${inMemory} in memory`;
+    return [
+      ['Small state', `\`--state ${flags.state}\``, '`--state memory`', 'Ratio'],
+      ['updates a second', ...[chosen, inMemory, chosen / inMemory].map(rounded)],
+    ];
   } finally {
     for (const cluster of clusters) await cluster.close();
   }
 }
 
+/** Returns a column for each size. */
+function summarize(sizes: ReadonlyMap<number, readonly Phase[]>): Table {
+  const columns = [...sizes.values()];
+  const cell = ({ seconds, longestMs }: Phase): string =>
+    `${rounded(seconds)} s, ${rounded(longestMs)} ms`;
+  const peak = (phases: readonly Phase[]): string =>
+    `${rounded(Math.max(...phases.map(({ replicaMegabytes }) => replicaMegabytes)))} MB`;
+  return [
+    [
+      'Duration, and the longest wait of an update',
+      ...[...sizes.keys()].map((size) => `${size} GB`),
+    ],
+    ...(columns[0] ?? []).map(({ name }, row) => [
+      name,
+      ...columns.flatMap((phases) => phases.slice(row, row + 1).map(cell)),
+    ]),
+    ['peak memory of a replica', ...columns.map(peak)],
+  ];
+}
+
+const sizes = new Map<number, readonly Phase[]>();
 for (const gigabytes of flags.gigabytes.split(',').map(Number)) {
   assert(gigabytes >= 0, '--gigabytes lists sizes, such as 0,0.5,5');
   if (gigabytes === 0) {
-    console.log(await compareSmallStates());
+    console.log([...markdownOf(await compareSmallStates()), ''].join('\n'));
     continue;
   }
   const cluster = await openCluster(2, flags.state);
   try {
     const phases = await measureSize(cluster, Math.round(gigabytes * ROWS_A_GIGABYTE));
+    sizes.set(gigabytes, phases);
     console.log([`${gigabytes} GB`, ...tableOf(COLUMNS, phases)].join('\n'));
   } finally {
     await cluster.close();
   }
 }
+if (sizes.size > 0) console.log(markdownOf(summarize(sizes)).join('\n'));

@@ -29,6 +29,14 @@ import { hasFailures, reportRegions } from './regions/regions-report.js';
 import { measureRegions } from './regions/regions.js';
 import { header, report, sourceOf } from './report.js';
 import type { RunResult } from './result.js';
+import {
+  summarizeBeside,
+  summarizeFeature,
+  summarizeGrowth,
+  summarizeOverload,
+  summarizeRegions,
+} from './summaries.js';
+import { markdownOf, type Table } from './table.js';
 
 const INTERRUPTED = 130;
 /** Why a run ended that a signal ended. */
@@ -71,8 +79,9 @@ async function measureAndReport(
   const print = options.json.kind === 'stdout' ? say : (line: string) => console.log(line);
   for (const line of header({ machine, options })) print(line);
   const init = { options, data, say, signal };
-  const { told, results, status } = await measure(init, machine);
-  for (const line of ['', ...told]) print(line);
+  const { told, tables, results, status } = await measure(init, machine);
+  for (const line of ['', ...told, ...tables.flatMap((table) => ['', ...markdownOf(table)])])
+    print(line);
   const document = JSON.stringify({ version: version(), machine, options, ...results }, null, 2);
   if (options.json.kind === 'stdout') console.log(document);
   if (options.json.kind === 'file') writeFileSync(options.json.path, `${document}\n`);
@@ -82,6 +91,8 @@ async function measureAndReport(
 interface Outcome {
   /** For people. */
   readonly told: readonly string[];
+  /** For docs/performance.md. */
+  readonly tables: readonly Table[];
   /** For programs. */
   readonly results: Readonly<Record<string, unknown>>;
   readonly status: number;
@@ -91,18 +102,25 @@ async function measure(init: BenchInit, machine: Machine): Promise<Outcome> {
   const { options } = init;
   if (options.beside !== null) {
     const beside = await measureBeside({ ...init, peers: options.beside });
-    return { told: reportBeside(beside), results: { beside }, status: statusOf(beside) };
+    return {
+      told: reportBeside(beside),
+      tables: summarizeBeside(beside),
+      results: { beside },
+      status: statusOf(beside),
+    };
   }
   if (options.compare !== null) {
     const comparisons = await compare({ ...init, compared: options.compare });
     const runs = comparisons.flatMap(({ on, off }) => [...on, ...off]);
     const told = reportComparison(options.compare, comparisons);
-    return { told, results: { comparisons }, status: hasErrors(runs) ? 1 : 0 };
+    const tables = [summarizeFeature(options.compare, comparisons)];
+    return { told, tables, results: { comparisons }, status: hasErrors(runs) ? 1 : 0 };
   }
   if (options.regions) {
     const regions = await measureRegions(init);
     return {
       told: reportRegions(regions),
+      tables: [summarizeRegions(regions)],
       results: { regions },
       status: hasFailures(regions) ? 1 : 0,
     };
@@ -113,11 +131,17 @@ async function measure(init: BenchInit, machine: Machine): Promise<Outcome> {
     const runs = overload.points.map(({ run }) => run);
     const chart = overloadChart(overload, sourceOf({ machine, options, runs }));
     // Errors are what it is about.
-    return { told: plot(chart, options), results: { overload }, status: 0 };
+    return {
+      told: plot(chart, options),
+      tables: [summarizeOverload(overload)],
+      results: { overload },
+      status: 0,
+    };
   }
   const runs = await measureCluster(init);
   return {
     told: report({ machine, options, runs }),
+    tables: [],
     results: { runs },
     status: hasErrors(runs) ? 1 : 0,
   };
@@ -133,7 +157,7 @@ async function grow(init: Omit<GrowthInit, 'onGrown'>, machine: Machine): Promis
   const growth = await measureGrowth({ ...init, onGrown });
   const runs = growth.flatMap(({ points }) => points.map(({ run }) => run));
   const isFlawed = growth.length < axes.length || hasErrors(runs);
-  return { told, results: { growth }, status: isFlawed ? 1 : 0 };
+  return { told, tables: [summarizeGrowth(growth)], results: { growth }, status: isFlawed ? 1 : 0 };
 }
 
 /** Draws it where that is wanted, and tells its figures. */

@@ -5,7 +5,7 @@ import { startBenchCluster } from './cluster.js';
 import { Drivers } from './drivers.js';
 import { type BenchProcess, takeSnapshot } from './figures.js';
 import type { BenchOptions } from './flags.js';
-import { planRuns, type Run } from './plan.js';
+import type { Run } from './plan.js';
 import { Profiler } from './profile.js';
 import { resultOf, type RunResult } from './result.js';
 import { KEYS } from './workloads.js';
@@ -55,7 +55,7 @@ export async function measureCluster({
       await drivers.stop();
     }
     const results: RunResult[] = [];
-    for (const run of planRuns(options)) {
+    for (const run of options.runs) {
       const onBegin = (): void => profiler?.begin();
       const result = await measureRun(run, { drivers, processes, options, signal, onBegin });
       results.push(result);

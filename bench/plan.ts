@@ -1,4 +1,4 @@
-/** What is run: each workload with each number of requests in flight, in one or both shapes. Pure. */
+/** What is run: each workload with each number of requests in flight, in one or two shapes. Pure. */
 
 export const WORKLOAD_NAMES = ['updates', 'forced', 'causal', 'fresh', 'mix'] as const;
 export type WorkloadName = (typeof WORKLOAD_NAMES)[number];
@@ -6,8 +6,9 @@ export type WorkloadName = (typeof WORKLOAD_NAMES)[number];
 /**
  * How requests in flight are spread over sessions. `single`: one session each, which waits for its
  * answer. `pipelined`: four sessions with many requests under way, so that requests travel in groups.
+ * `burst`: one session without the `pipeline` option, which does not await its calls.
  */
-export const SHAPES = ['single', 'pipelined'] as const;
+export const SHAPES = ['single', 'pipelined', 'burst'] as const;
 export type Shape = (typeof SHAPES)[number];
 
 /** What can be measured with and without: metrics; those, the gossip log and the page; or TLS. */
@@ -15,8 +16,12 @@ export const COMPARED = ['metrics', 'extras', 'tls'] as const;
 export type Compared = (typeof COMPARED)[number];
 
 /** Other replicated stores that can be measured beside ours. */
-export const PEER_NAMES = ['redis', 'postgres', 'etcd'] as const;
+export const PEER_NAMES = ['redis', 'postgres', 'etcd', 'couchdb'] as const;
 export type PeerName = (typeof PEER_NAMES)[number];
+
+/** What `--beside` compares with `kv`. `merged` is hearsay with a merged table. */
+export const BESIDE_NAMES = ['merged', ...PEER_NAMES] as const;
+export type BesideName = (typeof BESIDE_NAMES)[number];
 
 export const PIPELINED_SESSIONS = 4;
 
@@ -45,17 +50,25 @@ export interface PlanInit {
   readonly shape: Shape | null;
 }
 
-/** The runs, in their order. Without a shape, updates are measured in both and queries as `single`. */
+/** The runs, in their order. Without a shape, updates run as `single` and `pipelined`, and queries as `single`. */
 export function planRuns({ workloads, inFlight, shape }: PlanInit): Run[] {
   return workloads.flatMap((workload) => {
     const isUpdate = workload === 'updates' || workload === 'forced';
-    const byDefault: readonly Shape[] = isUpdate ? SHAPES : ['single'];
+    const byDefault: readonly Shape[] = isUpdate ? ['single', 'pipelined'] : ['single'];
     const shapes = shape === null ? byDefault : [shape];
     return shapes.flatMap((each) =>
       inFlight.map((count) => ({ workload, shape: each, inFlight: count })),
     );
   });
 }
+
+/** The runs of `--beside` if no flag selects others. All combinations would take too long. */
+export const BESIDE_RUNS: readonly Run[] = [
+  ...planRuns({ workloads: ['updates'], inFlight: [1, 16, 64, 256], shape: 'single' }),
+  { workload: 'updates', shape: 'burst', inFlight: 256 },
+  ...planRuns({ workloads: ['fresh'], inFlight: [1, 64], shape: 'single' }),
+  { workload: 'causal', shape: 'single', inFlight: 64 },
+];
 
 /** Cuts a whole number into `parts` that differ by one at most, the greater ones first. */
 export function share(total: number, parts: number): number[] {

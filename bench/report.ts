@@ -31,7 +31,7 @@ export function header({ machine, options }: Omit<Report, 'runs'>): string[] {
       : 'clusters';
   const place = `on one machine: ${platform(machine)}, ${memoryGiB} GiB, ${date}, load ${loadAverage.toFixed(2)}`;
   const warnings = journalsInMemory
-    ? ['journals lie in memory, where fsync costs nothing: choose --data on a disk']
+    ? ['! journals lie in memory, where fsync costs nothing: choose --data on a disk']
     : [];
   if (options.regions)
     return [`3 regions of 2 replicas, 1 front end and 1 etcd member ${place}`, ...warnings];
@@ -39,12 +39,12 @@ export function header({ machine, options }: Omit<Report, 'runs'>): string[] {
     `${setting} ${place}`,
     `kv, ${KEYS} keys drawn with seed ${options.seed}; ${options.seconds} s a run; gossip log ${options.gossipLog}; ` +
       'an update counts when 2 replicas hold it durably',
-    `sessions: single = one a request in flight, pipelined = ${PIPELINED_SESSIONS} with many under way`,
+    `sessions: single = one a request in flight, pipelined = ${PIPELINED_SESSIONS} with many under way, burst = 1 that does not await its calls`,
     ...warnings,
   ];
 }
 
-const platform = ({ cores, processor, node }: Machine): string =>
+export const platform = ({ cores, processor, node }: Machine): string =>
   `${count(cores, 'core', 'cores')} (${processor}), Node ${node}`;
 
 /** The line below a plot: the command, the machine, and how much others used it. */

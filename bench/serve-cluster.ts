@@ -2,10 +2,8 @@
 
 import { join } from 'node:path';
 import { PartProcess } from '../lab/processes/part-process.js';
-import { findFreePorts } from '../src/launch/ports.js';
+import { freePorts, HOST } from './beside/peer.js';
 import type { BenchProcess } from './figures.js';
-
-const HOST = '127.0.0.1';
 
 interface ServeCluster {
   readonly frontends: readonly string[];
@@ -18,16 +16,14 @@ export async function startServeCluster(
   data: string,
   count: number,
   gossipLog: string,
+  service: string,
 ): Promise<ServeCluster> {
-  const ports = await findFreePorts(
-    HOST,
-    [7100, 7200].map((from) => ({ from, count })),
-  );
-  const [clients = [], peers = []] = ports.map((series) => series.map((port) => `${HOST}:${port}`));
+  const addresses = (await freePorts(2 * count)).map((port) => `${HOST}:${port}`);
+  const [clients, peers] = [addresses.slice(0, count), addresses.slice(count)];
   const machines = peers.map((address, index) => {
     const name = `rm-${index + 1}`;
     const words = [
-      ...['serve', '--name', name, '--service', 'kv', '--data', data, '--gossip-log', gossipLog],
+      ...['serve', '--name', name, '--service', service, '--data', data, '--gossip-log', gossipLog],
       ...['--listen', address, '--client-listen', clients[index] ?? '', '--no-page'],
       ...(index === 0 ? ['--init'] : ['--join', peers.join()]),
     ];

@@ -1,4 +1,4 @@
-/** Rows of text as a table: the first columns to the left, numbers to the right. Pure. */
+/** Formats rows of text as a table, for a terminal or as Markdown. Pure. */
 
 export interface Column<Row> {
   readonly title: string;
@@ -25,3 +25,13 @@ export function tableOf<Row>(columns: readonly Column<Row>[], rows: readonly Row
       .trimEnd(),
   );
 }
+
+/** Rows of cells, titles first. */
+export type Table = readonly (readonly string[])[];
+
+export const markdownOf = ([titles = [], ...rows]: Table, rule = '---'): string[] =>
+  [titles, titles.map(() => rule), ...rows].map((cells) => `| ${cells.join(' | ')} |`);
+
+/** Keeps two digits, because a third one differs between runs. */
+export const rounded = (value: number): string =>
+  value.toLocaleString('en-US', { maximumSignificantDigits: 2 });

@@ -1,4 +1,4 @@
-/** Two sides that take turns under the same load, so that whatever else the machine does strikes both. */
+/** Lets several sides take turns under the same load, so that other load on the machine slows all alike. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type BenchProcess, cpuSecondsOf } from './figures.js';
@@ -22,18 +22,18 @@ export interface TurnsInit {
   readonly say: (line: string) => void;
 }
 
-/** The results of both sides, in the order of the turns. */
+/** Returns the results of each side, in the order of the turns. */
 export async function takeTurns(
   run: Run,
-  [one, other]: readonly [Side, Side],
+  sides: readonly Side[],
   { turns, say }: TurnsInit,
-): Promise<[RunResult[], RunResult[]]> {
-  const results: [RunResult[], RunResult[]] = [[], []];
+): Promise<RunResult[][]> {
+  const results = sides.map((): RunResult[] => []);
+  const order = [...sides.entries()];
   for (let turn = 1; turn <= turns; turn++) {
-    // Who goes first changes, for the second may find a warmer processor.
-    if (turn % 2 === 0) results[1].push(await other.measure(run));
-    results[0].push(await one.measure(run));
-    if (turn % 2 === 1) results[1].push(await other.measure(run));
+    for (const [index, side] of order) results[index]?.push(await side.measure(run));
+    // A later side may find a warmer processor.
+    order.reverse();
     say(`${run.workload}, ${run.inFlight} in flight: ${turn} of ${turns} turns`);
   }
   return results;

@@ -20,7 +20,9 @@ import { HOST, type PeerNodes } from './beside/peer.js';
 import { folderWith, foldersOnPath } from './beside/programs.js';
 import { Servers } from './beside/servers.js';
 import { startBenchCluster } from './cluster.js';
+import { showSpread, spreadOf } from './compare-report.js';
 import { Latencies } from './latencies.js';
+import { markdownOf, rounded, type Table } from './table.js';
 
 const WATCHERS = 1000;
 const WRITERS = 64;
@@ -32,8 +34,6 @@ const CHANGES_A_ROUND = 50;
 const CHANGE_PAUSE_MS = 40;
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
-const median = (values: readonly number[]): number =>
-  values.toSorted((a, b) => a - b)[values.length >> 1] ?? 0;
 
 const connectMany = (url: string, length: number): Promise<Client[]> =>
   Promise.all(Array.from({ length }, (_, index) => connect(url, { user: `user-${index}` })));
@@ -66,7 +66,7 @@ async function whileWatched(url: string, work: () => Promise<number>): Promise<n
   return result;
 }
 
-async function measureIdleWatchers(url: string, rounds: number): Promise<void> {
+async function measureIdleWatchers(url: string, rounds: number): Promise<string[]> {
   const writers = await connectMany(url, WRITERS);
   const turn = async (): Promise<number> => {
     // Opening or closing the watchers must not count for the turn that follows.
@@ -86,8 +86,9 @@ async function measureIdleWatchers(url: string, rounds: number): Promise<void> {
     );
     before = after;
   }
-  print(`median ratio: ${median(ratios).toFixed(2)}`);
   await Promise.all(writers.map((writer) => writer.close()));
+  const title = `updates a second with ${rounded(WATCHERS)} idle watchers, relative to none (quartiles)`;
+  return [title, showSpread(spreadOf(ratios), 2), ''];
 }
 
 interface WatchedStore {
@@ -130,7 +131,7 @@ async function watchEtcd({ primary, replicas: [follower] }: PeerNodes): Promise<
 }
 
 /** The stores take turns, so that both meet the same noise. The first round only warms up. */
-async function measureDelays(stores: readonly WatchedStore[], rounds: number): Promise<void> {
+async function measureDelays(stores: readonly WatchedStore[], rounds: number): Promise<Table> {
   const sides = stores.map((store) => ({ store, delays: new Latencies() }));
   for (let change = -CHANGES_A_ROUND; change < rounds * CHANGES_A_ROUND; change++) {
     for (const { store, delays } of sides) {
@@ -142,18 +143,18 @@ async function measureDelays(stores: readonly WatchedStore[], rounds: number): P
       if (change >= 0) delays.add(atMs - beganMs);
     }
   }
-  for (const { store, delays } of sides) {
-    const [p50, p99] = [0.5, 0.99].map((fraction) => delays.percentile(fraction).toFixed(1));
-    print(
-      `${store.name}, from write to watcher: p50 ${p50} ms, p99 ${p99} ms, of ${delays.total} changes`,
-    );
-    await store.close();
-  }
+  for (const store of stores) await store.close();
+  const cells = (fraction: number): string[] =>
+    sides.map(({ delays }) => `${rounded(delays.percentile(fraction))} ms`);
+  return [
+    ['from a write to a watcher at another front end or member, p50', ...cells(0.5)],
+    [`the same, p99 of ${rounds * CHANGES_A_ROUND} changes`, ...cells(0.99)],
+  ];
 }
 
 const rounds = wholeNumber(1, 1000).parse(process.argv[2] ?? '11', 'ROUNDS');
 const programs = folderWith(etcd.programs, foldersOnPath());
-assert(programs !== null, `etcd is not on PATH: install ${etcd.package}`);
+assert(programs !== null, `etcd is not on PATH: ${etcd.install}`);
 const folder = mkdtempSync(join(tmpdir(), 'hearsay-watch-'));
 const servers = new Servers({ folder, signal: new AbortController().signal });
 const cluster = await startBenchCluster({
@@ -163,14 +164,16 @@ const cluster = await startBenchCluster({
   frontends: 2,
 });
 try {
-  await measureIdleWatchers(cluster.frontends[0] ?? '', rounds);
+  const idle = await measureIdleWatchers(cluster.frontends[0] ?? '', rounds);
   const nodes = await etcd.start({
     folder,
     servers,
     program: (name) => join(programs, name),
     password: '',
   });
-  await measureDelays([await watchHearsay(cluster.frontends), await watchEtcd(nodes)], rounds);
+  const stores = [await watchHearsay(cluster.frontends), await watchEtcd(nodes)];
+  const delays = await measureDelays(stores, rounds);
+  print(markdownOf([['Measure', ...stores.map(({ name }) => name)], idle, ...delays]).join('\n'));
 } catch (error) {
   console.error(error);
   process.exitCode = 1;

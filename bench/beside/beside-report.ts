@@ -30,7 +30,7 @@ export function reportBeside(results: readonly PeerResult[]): string[] {
     'of a side, with its client. Where processors are busy, its line is the one that counts: others disturb it least.',
     'cold: the first requests of a new cluster and a new client, measured once.',
     STEADY,
-    `Others, the side that waits for its turn among them, kept ${showSpread(others, 2)} cores busy.`,
+    `Others, the sides that wait for their turn among them, kept ${showSpread(others, 2)} cores busy.`,
   ];
 }
 
@@ -38,7 +38,7 @@ function reportOne(result: PeerResult): string[] {
   const { peer } = result;
   switch (result.kind) {
     case 'missing':
-      return [`${peer} is not installed: on Debian, apt-get install ${result.package}`];
+      return [`! ${peer} is not installed: ${result.install}`];
     case 'failed':
       return [`! ${peer} was not measured: ${result.message}`];
     case 'measured': {
@@ -54,7 +54,9 @@ function reportOne(result: PeerResult): string[] {
           ],
           comparisons.flatMap((comparison) => FIGURES.map((figure) => rowOf(comparison, figure))),
         ),
-        ...Object.entries(PEERS[peer].about).map(([what, words]) => `${peer}, ${what}: ${words}`),
+        ...Object.entries(peer === 'merged' ? {} : PEERS[peer].about).map(
+          ([what, words]) => `${peer}, ${what}: ${words}`,
+        ),
         ...comparisons.flatMap((comparison) => notesOn(comparison, peer)),
       ];
     }

@@ -12,7 +12,8 @@ interface Etcd {
 export function openEtcd(port: number, connections: number): Etcd {
   const client = openJson(port, connections);
   return {
-    ask: async (method, body) => (await client.post(`/v3/${method}`, body)).body,
+    ask: async (method, body) =>
+      (await client.send({ method: 'POST', path: `/v3/${method}`, body })).body,
     close: () => client.close(),
   };
 }
@@ -20,7 +21,7 @@ export function openEtcd(port: number, connections: number): Etcd {
 const encode = (value: string): string => Buffer.from(value).toString('base64');
 
 export const etcdClient: PeerClient = {
-  mostSessions: { single: 64, pipelined: 1 },
+  mostSessions: 64,
   connect: ({ primary }, replica, shape): Promise<PeerSession> => {
     const connections = connectionsFor(shape);
     const [leader, follower] = [openEtcd(primary, connections), openEtcd(replica, connections)];

@@ -75,10 +75,11 @@ async function start({ folder, servers, program }: PeerInit): Promise<PeerNodes>
 }
 
 export const etcd: PeerServers = {
+  title: 'etcd',
   programs: ['etcd'],
   folders: () => [],
-  server: 'etcd',
-  package: 'etcd-server',
+  version: ({ servers, program }) => servers.run(program('etcd'), ['--version']),
+  install: 'on Debian, apt-get install etcd-server',
   endSignal: 'SIGKILL',
   start,
   about: {

@@ -7,6 +7,7 @@ const CLIENTS: Readonly<Record<PeerName, () => Promise<PeerClient>>> = {
   redis: async () => (await import('./redis-client.js')).redisClient,
   postgres: async () => (await import('./postgres-client.js')).postgresClient,
   etcd: async () => (await import('./etcd-client.js')).etcdClient,
+  couchdb: async () => (await import('./couchdb-client.js')).couchdbClient,
 };
 
 export const loadPeerClient = (name: PeerName): Promise<PeerClient> => CLIENTS[name]();

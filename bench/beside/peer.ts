@@ -30,14 +30,17 @@ export interface PeerInit {
 
 /** How its servers are started: used by the benchmark itself. */
 export interface PeerServers {
+  readonly title: string;
   /** All that have to be in one folder. */
   readonly programs: readonly string[];
   /** Where they may be, besides PATH. */
   readonly folders: () => string[];
-  /** Prints its version when it is asked `--version`. */
-  readonly server: string;
-  /** The Debian package that has them. */
-  readonly package: string;
+  /** Resolves with a text that contains the version. */
+  readonly version: (init: PeerInit) => Promise<string>;
+  /** Tells the user how to get the programs. */
+  readonly install: string;
+  /** Lengthens the turns of a store that would answer too few requests in one. @default 1 */
+  readonly turnFactor?: number;
   /** Ends a server at once, with all that it started. */
   readonly endSignal: NodeJS.Signals;
   /** Resolves when all three are ready to be used. */
@@ -52,8 +55,8 @@ export interface PeerSession extends Requester {
 
 /** How it is used: by the client processes. */
 export interface PeerClient {
-  /** More connections than this make it slower; requests beyond them wait for their turn. */
-  readonly mostSessions: Readonly<Record<Shape, number>>;
+  /** For the shape `single`: more connections make the store slower. The other shapes use one session. */
+  readonly mostSessions: number;
   /** A session at the primary, which reads at this replica where that will do. */
   readonly connect: (nodes: PeerNodes, replica: number, shape: Shape) => Promise<PeerSession>;
 }

@@ -1,14 +1,18 @@
 /** The peers by name, and which of them are installed. */
 
 import { join } from 'node:path';
-import type { PeerName } from '../plan.js';
+import type { BesideName, PeerName } from '../plan.js';
+import { couchdb } from './couchdb.js';
 import { etcd } from './etcd.js';
 import type { PeerServers } from './peer.js';
 import { postgres } from './postgres.js';
 import { folderWith, foldersOnPath } from './programs.js';
 import { redis } from './redis.js';
 
-export const PEERS: Readonly<Record<PeerName, PeerServers>> = { redis, postgres, etcd };
+export const PEERS: Readonly<Record<PeerName, PeerServers>> = { redis, postgres, etcd, couchdb };
+
+export const titleOf = (name: BesideName): string =>
+  name === 'merged' ? 'merged table' : PEERS[name].title;
 
 /** The paths of a peer's programs, by their names; null when it is not installed. */
 export function programsOf(name: PeerName): ((program: string) => string) | null {

@@ -22,7 +22,7 @@ export async function openPostgres(
   shape: Shape,
 ): Promise<pg.Client> {
   const account = { user: USER, password, database: 'postgres' };
-  const client = new pg.Client({ host: HOST, port, ...account, pipeline: shape === 'pipelined' });
+  const client = new pg.Client({ host: HOST, port, ...account, pipeline: shape !== 'single' });
   // Queries reject with the same.
   client.on('error', () => {});
   await client.connect();
@@ -41,7 +41,7 @@ async function read(client: pg.Client, key: string): Promise<string | null> {
 }
 
 export const postgresClient: PeerClient = {
-  mostSessions: { single: 32, pipelined: 1 },
+  mostSessions: 32,
   connect: async ({ primary, password }, replica, shape): Promise<PeerSession> => {
     const [writer, reader] = await Promise.all([
       openPostgres(primary, password, shape),

@@ -127,10 +127,11 @@ async function start(init: PeerInit): Promise<PeerNodes> {
 }
 
 export const postgres: PeerServers = {
+  title: 'PostgreSQL',
   programs: ['initdb', 'postgres', 'pg_basebackup'],
   folders: () => versionFolders('/usr/lib/postgresql'),
-  server: 'postgres',
-  package: 'postgresql',
+  version: ({ servers, program }) => servers.run(program('postgres'), ['--version']),
+  install: 'on Debian, apt-get install postgresql',
   // Ends all processes of the server without writing anything more.
   endSignal: 'SIGQUIT',
   start,

@@ -21,7 +21,7 @@ export async function openRedis(port: number, password: string) {
 }
 
 export const redisClient: PeerClient = {
-  mostSessions: { single: 64, pipelined: 1 },
+  mostSessions: 64,
   connect: async ({ primary, password }, replica, shape): Promise<PeerSession> => {
     const [writer, reader] = await Promise.all([
       openRedis(primary, password),

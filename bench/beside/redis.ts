@@ -53,10 +53,11 @@ async function start({ folder, servers, program, password }: PeerInit): Promise<
 }
 
 export const redis: PeerServers = {
+  title: 'Redis',
   programs: ['redis-server'],
   folders: () => [],
-  server: 'redis-server',
-  package: 'redis-server',
+  version: ({ servers, program }) => servers.run(program('redis-server'), ['--version']),
+  install: 'on Debian, apt-get install redis-server',
   endSignal: 'SIGKILL',
   start,
   about: {

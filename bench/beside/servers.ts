@@ -44,12 +44,18 @@ export class Servers {
     this.#account = account;
   }
 
-  start(name: string, program: string, words: readonly string[]): void {
+  start(
+    name: string,
+    program: string,
+    words: readonly string[],
+    environment: Readonly<Record<string, string>> = {},
+  ): void {
     this.#init.signal.throwIfAborted();
     const { folder } = this.#init;
     const output = openSync(this.#outputOf(name), 'a');
     const stdio: StdioOptions = ['ignore', output, output];
-    const child = spawn(program, words, { cwd: folder, stdio, ...this.#account });
+    const env = { ...process.env, ...environment };
+    const child = spawn(program, words, { cwd: folder, stdio, env, ...this.#account });
     closeSync(output);
     // It has no process then, which `untilReady` sees.
     child.on('error', () => {});

@@ -64,8 +64,8 @@ export function chartOf({ axis, points, restarts }: Growth, source: string): Cha
       {
         title: 'memory, MiB',
         lines: [
-          line('one replica', (point) => memoryOfRole(point, 'replica')),
-          line('front end', (point) => memoryOfRole(point, 'frontend')),
+          line('one replica', (point) => meanMemory(point, 'replica')),
+          line('front end', (point) => meanMemory(point, 'frontend')),
         ],
       },
       ...(restarts.length > 0 ? [start] : []),
@@ -84,7 +84,7 @@ const costOf = ({ run }: GrowthPoint, role: Role): number =>
       .map(({ cpuSecondsPer10000 }) => microseconds(cpuSecondsPer10000)),
   );
 
-const memoryOfRole = ({ run, memory }: GrowthPoint, role: Role): number =>
+export const meanMemory = ({ run, memory }: GrowthPoint, role: Role): number =>
   mean(memory.filter((_, index) => run.processes[index]?.role === role));
 
 const mean = (values: readonly number[]): number =>

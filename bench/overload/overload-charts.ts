@@ -5,7 +5,7 @@ import type { ProcessResult, RunResult } from '../result.js';
 import type { Overload, OverloadPoint } from './overload.js';
 
 /** Told so by the cluster, as against what was not answered in time. */
-const refused = ({ errorCodes }: RunResult): number => errorCodes['OVERLOADED'] ?? 0;
+export const refused = ({ errorCodes }: RunResult): number => errorCodes['OVERLOADED'] ?? 0;
 
 export function chartOf({ capacity, points }: Overload, source: string): Chart {
   const line = (name: string, value: (point: OverloadPoint) => number): Line => ({
@@ -36,9 +36,9 @@ export function chartOf({ capacity, points }: Overload, source: string): Chart {
       {
         title: 'most memory, MiB',
         lines: [
-          line('one replica', (point) => memoryOfRole(point, 'replica')),
-          line('front end', (point) => memoryOfRole(point, 'frontend')),
-          line('client', (point) => memoryOfRole(point, 'client')),
+          line('one replica', (point) => peakMemory(point, 'replica')),
+          line('front end', (point) => peakMemory(point, 'frontend')),
+          line('client', (point) => peakMemory(point, 'client')),
         ],
       },
     ],
@@ -47,5 +47,5 @@ export function chartOf({ capacity, points }: Overload, source: string): Chart {
 }
 
 /** Of the processes with this role, the one that had most. */
-const memoryOfRole = ({ run, memory }: OverloadPoint, role: ProcessResult['role']): number =>
+export const peakMemory = ({ run, memory }: OverloadPoint, role: ProcessResult['role']): number =>
   Math.max(0, ...memory.filter((_, index) => run.processes[index]?.role === role));

@@ -1,6 +1,6 @@
 /** The figures behind plots: as lines for a terminal, and as a page. Pure. */
 
-import { tableOf } from '../table.js';
+import { markdownOf, tableOf } from '../table.js';
 import type { Chart } from './chart.js';
 import { numberText } from './ticks.js';
 
@@ -24,12 +24,11 @@ export function pageOf(charts: readonly Chart[]): string {
     '# Figures of the plots',
     '',
     '`npm run bench` writes this page with the plots; [performance.md](../performance.md) says how it measures.',
-    ...charts.flatMap((chart) => {
-      const [titles = [], ...rows] = cellsOf(chart);
-      const table = [titles, titles.map(() => '---:'), ...rows];
-      const lines = table.map((cells) => `| ${cells.join(' | ')} |`);
-      return ['', `## ${chart.title}`, '', ...lines, '', chart.source];
-    }),
+    ...charts.flatMap((chart) => [
+      ...['', `## ${chart.title}`, ''],
+      ...markdownOf(cellsOf(chart), '---:'),
+      ...['', chart.source],
+    ]),
     '',
   ].join('\n');
 }

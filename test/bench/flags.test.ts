@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { type BenchOptions, helpText, readFlags } from '../../bench/flags.js';
+import { BESIDE_RUNS } from '../../bench/plan.js';
 
 function optionsOf(...words: string[]): BenchOptions {
   const command = readFlags(words);
@@ -11,7 +12,9 @@ function optionsOf(...words: string[]): BenchOptions {
 
 describe('bench flags', () => {
   it('measures everything by default, without a gossip log', () => {
-    expect(optionsOf()).to.deep.equal({
+    const { runs, ...options } = optionsOf();
+    expect(runs).to.have.length(28);
+    expect(options).to.deep.equal({
       seconds: 3,
       inFlight: [1, 16, 64, 256],
       workloads: ['updates', 'forced', 'causal', 'fresh', 'mix'],
@@ -53,10 +56,11 @@ describe('bench flags', () => {
   it('measures less by default beside others, for that takes its time', () => {
     const options = optionsOf('--beside', 'redis,etcd');
     expect(options.beside).to.deep.equal(['redis', 'etcd']);
-    expect(options.inFlight).to.deep.equal([64]);
-    expect(options.workloads).to.deep.equal(['updates', 'causal', 'fresh']);
+    expect(options.runs).to.equal(BESIDE_RUNS);
     expect(options.turns).to.equal(5);
-    expect(optionsOf('--beside', 'redis', '--only', 'mix').workloads).to.deep.equal(['mix']);
+    expect(optionsOf('--beside', 'redis', '--only', 'mix').runs).to.deep.equal([
+      { workload: 'mix', shape: 'single', inFlight: 64 },
+    ]);
   });
 
   it('lets one thing grow, or all, as far as is wanted', () => {
@@ -79,7 +83,9 @@ describe('bench flags', () => {
     ['--micro=yes', /--micro takes no value/],
     ['--compare page', /--compare must be metrics, extras or tls, not "page"/],
     ['--compare metrics --profile x', /takes no --profile/],
-    ['--beside mysql', /--beside must be redis, postgres or etcd, not "mysql"/],
+    ['--beside mysql', /--beside must be merged, redis, postgres, etcd or couchdb, not "mysql"/],
+    ['--beside merged', /--beside merged needs --serve/],
+    ['--beside merged --serve --only forced', /has no forced updates/],
     ['--beside', /--beside needs a value: --beside NAME,…/],
     ['--beside redis --drivers 2', /--beside sets up .* takes no --drivers/],
     ['--beside redis --compare metrics', /choose one of them/],

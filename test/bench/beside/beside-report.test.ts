@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { reportBeside } from '../../../bench/beside/beside-report.js';
 import { type PeerComparison, type PeerResult, statusOf } from '../../../bench/beside/beside.js';
+import { PEERS } from '../../../bench/beside/peers.js';
 import type { RunResult } from '../../../bench/result.js';
 import { result } from '../support.js';
 
@@ -53,7 +54,7 @@ describe('bench beside other stores', () => {
   });
 
   it('names the package of a peer that is not installed, and goes on', () => {
-    const missing = { kind: 'missing', peer: 'etcd', package: 'etcd-server' } as const;
+    const missing = { kind: 'missing', peer: 'etcd', install: PEERS.etcd.install } as const;
     const text = textOf(missing, measured());
     expect(text).to.contain('etcd is not installed: on Debian, apt-get install etcd-server');
     expect(text).to.contain('hearsay beside redis');

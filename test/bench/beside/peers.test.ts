@@ -1,6 +1,7 @@
 /** How other stores are found and set up: a setting that is missing would compare different promises. */
 
 import { expect } from 'chai';
+import { couchConfiguration, erlangArguments } from '../../../bench/beside/couchdb.js';
 import { etcdWords } from '../../../bench/beside/etcd.js';
 import { lastOfEach } from '../../../bench/beside/postgres-client.js';
 import { postgresConfiguration } from '../../../bench/beside/postgres.js';
@@ -58,6 +59,15 @@ describe('bench peers', () => {
     expect(lastOfEach(pairs)).to.deep.equal([
       ['a', 'b'],
       ['3', '2'],
+    ]);
+  });
+
+  it('CouchDB listens on 127.0.0.1 alone, and starts no epmd', () => {
+    const node = { port: 7500, memberPort: 7503, home: '/data', password: 'secret' };
+    expect(couchConfiguration(node)).to.contain('[chttpd]\nbind_address = 127.0.0.1\n');
+    expect(erlangArguments(node).split('\n')).to.include.members([
+      '-start_epmd false',
+      '-kernel inet_dist_use_interface {127,0,0,1}',
     ]);
   });
 
