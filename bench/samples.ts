@@ -1,7 +1,7 @@
 /** Updates, records and messages as they are under load, for the parts of the program by themselves. */
 
 import type { Name, Origin, SessionId } from '../src/base/ids.js';
-import type { AliasRecord, LogRecord } from '../src/log/record.js';
+import type { AliasRecord, LogRecord, UpdateBody } from '../src/log/record.js';
 import { ZERO_BALLOT } from '../src/timestamp/ballot.js';
 import { VectorTimestamp } from '../src/timestamp/vector-timestamp.js';
 import { bodyDigest } from '../src/wire/digest.js';
@@ -39,7 +39,7 @@ export function updateOf(number: number, prev = VectorTimestamp.zero): Update {
   };
 }
 
-export function recordOf(number: number, prev: VectorTimestamp): LogRecord {
+export function recordOf(number: number, prev: VectorTimestamp): LogRecord & { body: UpdateBody } {
   const { session, n, stamp, operation, args, user } = updateOf(number);
   const digest = bodyDigest(operation, args, user, stamp, session);
   const body = { session, n, digest, stamp, operation, args, user };

@@ -14,7 +14,7 @@ import {
   Membership,
   type MembershipChange,
 } from '../../src/log/membership.js';
-import { idOf, numberOf, type TravellingRecord } from '../../src/log/record.js';
+import { isAlias, numberOf, type TravellingRecord, updatesIn } from '../../src/log/record.js';
 import { type Ballot, isLater } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import {
@@ -87,9 +87,12 @@ export class InvariantBook {
   /** I1: a log has stored `record`. */
   storeRecord(record: TravellingRecord): Violation {
     if (!this.names.hasRecord(record)) {
-      const update = numberOf(idOf(record));
       const { origin, seq } = record;
-      this.#recordsByUpdate.set(update, [...this.recordsOf(update), { origin, seq }]);
+      // A record's creator stores the record first, with its body.
+      for (const id of isAlias(record) ? [record.id] : updatesIn(record.body)) {
+        const update = numberOf(id);
+        this.#recordsByUpdate.set(update, [...this.recordsOf(update), { origin, seq }]);
+      }
     }
     return this.names.addRecord(record);
   }

@@ -43,6 +43,13 @@ export class FrontendHost extends Host {
 
 export const frontendAddressOf = (machine: Name): string => `${machine}:7100`;
 
+const withTurnsOf = (turnMs: number, scheduler: Scheduler): Scheduler => ({
+  monotonicMs: () => scheduler.monotonicMs(),
+  wallMs: () => scheduler.wallMs(),
+  after: (delayMs, run) => scheduler.after(delayMs, run),
+  soon: (run) => void scheduler.after(turnMs, run),
+});
+
 /** Builds the front end of a process. The last two arguments are those of `serve`. */
 export function newFrontend(
   surroundings: Surroundings,
@@ -56,7 +63,8 @@ export function newFrontend(
   const transport = surroundings.transportOf(machine, wrap, name);
   return new FrontendDriver(
     {
-      ...{ scheduler, transport, service, outside },
+      ...{ transport, service, outside },
+      scheduler: withTurnsOf(surroundings.frontendTurnMs, scheduler),
       random: random.child(name),
       keepConnected: surroundings.keepConnected(name, transport, scheduler),
       discovery: discoveryOf(name, scheduler),

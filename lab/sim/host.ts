@@ -33,6 +33,7 @@ export interface Surroundings {
   readonly trace: boolean;
   readonly zoneFlagOf: (host: Name) => { readonly zone?: string };
   readonly minZones: 1 | 2;
+  readonly frontendTurnMs: number;
   /** `name` differs from `host` for the front end of `serve`. */
   readonly transportOf: (host: Name, wrap?: WrapTransport, name?: Name) => Transport;
   /** Names of the optional features that have run. */

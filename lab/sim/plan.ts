@@ -24,6 +24,7 @@ export interface Plan {
   readonly serves: boolean;
   /** Most starts of a replica have `--state disk`. The other starts move the state into memory. */
   readonly hasPages: boolean;
+  readonly frontendTurnMs: number;
   readonly clients: number;
   readonly workloads: readonly Workload[];
   readonly faults: readonly FaultKind[];
@@ -93,6 +94,7 @@ export function drawPlan(seed: number): Plan {
     // Clients keep their list of addresses, so one front end must outlast all retirements.
     frontends: serves ? 1 : frontends,
     serves,
+    frontendTurnMs: random.child('turns').pick([0, 0, 5, 20]),
     hasPages: random.child('pages').chance(1, 3),
     clients,
     workloads: someOf(random, fitting, fitting.length),

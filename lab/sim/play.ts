@@ -110,6 +110,7 @@ class Run {
       {
         ...{ seed, service, initialState, members, replicas, frontends, serves: plan.serves },
         ...(plan.hasPages ? { usesPages: () => storage.chance(5, 6) } : {}),
+        frontendTurnMs: plan.frontendTurnMs,
         ...{ network, snapshotEvery, tuning, trace, hasKey, wallStartMs: MIDNIGHT_MS },
         ...(outside === undefined ? {} : { outside }),
         ...(sites === null ? {} : { zoneOf: (host) => zoneOf(sites, host) }),

@@ -74,6 +74,8 @@ export interface WorldInit {
   readonly zoneOf?: (host: Name) => string;
   /** The `--min-zones` of the front ends. @default 1 */
   readonly minZones?: 1 | 2;
+  /** How long a turn of a front end's event loop takes. Long turns put many sessions into one group. @default 0 */
+  readonly frontendTurnMs?: number;
   /** Puts something between a process and the network. */
   readonly wrapTransport?: (host: Name, transport: Transport) => Transport;
 }
@@ -127,7 +129,7 @@ export class World {
   readonly #surroundings: Surroundings;
   readonly #time: WorldTime;
   readonly #audit = new LogAudit();
-  readonly #wire = new WireAudit(this.#audit);
+  readonly #wire = new WireAudit(this.#audit, this.features);
   /** Machines by their names, also those that have left. */
   readonly machines = new Map<string, ReplicaHost>();
   #nextReplica = 1;
@@ -167,6 +169,7 @@ export class World {
       trace: init.trace ?? false,
       zoneFlagOf: (host) => (init.zoneOf === undefined ? {} : { zone: init.zoneOf(host) }),
       minZones: init.minZones ?? 1,
+      frontendTurnMs: init.frontendTurnMs ?? 0,
       transportOf: (...process) => this.#transportOf(...process),
       features: this.features,
       keepConnected: (host, transport, scheduler) =>

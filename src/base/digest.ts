@@ -4,7 +4,7 @@
  */
 
 import { sha256 } from '@noble/hashes/sha2.js';
-import { bytesToHex } from '@noble/hashes/utils.js';
+import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 
 const DIGEST_DIGITS = 32;
 
@@ -18,13 +18,13 @@ interface Running {
 
 /** The part of Node's module that is used here. */
 interface Hashing {
-  hash(algorithm: 'sha256', bytes: Uint8Array, form: 'hex'): string;
+  hash(algorithm: 'sha256', input: Uint8Array | string, form: 'hex'): string;
   createHash(algorithm: 'sha256'): Running;
 }
 
 /** For browsers, whose own SHA-256 answers later. */
 export const IN_JAVASCRIPT: Hashing = {
-  hash: (_, bytes) => bytesToHex(sha256(bytes)),
+  hash: (_, input) => bytesToHex(sha256(typeof input === 'string' ? utf8ToBytes(input) : input)),
   createHash() {
     const running = sha256.create();
     return {
@@ -40,9 +40,9 @@ const { process } = globalThis as {
 
 const hashing = process?.getBuiltinModule?.('node:crypto') ?? IN_JAVASCRIPT;
 
-/** The first 16 bytes of SHA-256 over `bytes`, as 32 hexadecimal digits (rule A6). */
-export const digestOf = (bytes: Uint8Array): string =>
-  hashing.hash('sha256', bytes, 'hex').slice(0, DIGEST_DIGITS);
+/** The first 16 bytes of SHA-256 over bytes or a text, as 32 hexadecimal digits (rule A6). */
+export const digestOf = (input: Uint8Array | string): string =>
+  hashing.hash('sha256', input, 'hex').slice(0, DIGEST_DIGITS);
 
 /** SHA-256 over many pieces, in full: 64 hexadecimal digits. */
 export class RunningHash {

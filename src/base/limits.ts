@@ -27,6 +27,9 @@ export const LIMITS = {
   nesting: 64,
   /** Nesting depth in a frame. An answer may wrap stored arguments a few times, and a frame wraps the answer. */
   frameNesting: 128,
+  /** Causal updates that share one message and one record, and the memory of their arguments. */
+  groupUpdates: 256,
+  groupBytes: 128 * 1024,
   /** Records in one gossip or fetch message: about 100 bytes each. */
   gossipRecords: 2000,
   /** Encoded size at which a gossip message is full, whatever its number of records. */

@@ -34,7 +34,10 @@ function dueAtMs(turn: Turn, pending: Pending): number {
   const { deadlineMs, hedgeAtMs, askAgainAtMs, declined, outstanding } = pending;
   return Math.min(
     deadlineMs,
-    hasCandidate(state, pending) ? hedgeAtMs : Number.POSITIVE_INFINITY,
+    // A slow group may have to split, even if no further replica can be asked.
+    hasCandidate(state, pending) || (pending.kind === 'update' && pending.calls.length > 1)
+      ? hedgeAtMs
+      : Number.POSITIVE_INFINITY,
     declined.size > 0 ? askAgainAtMs : Number.POSITIVE_INFINITY,
     silenceAtMs(state, outstanding.keys(), nowMs),
     pending.kind === 'update' ? recountDueMs(turn, pending) : Number.POSITIVE_INFINITY,

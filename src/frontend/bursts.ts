@@ -7,8 +7,8 @@
 import { ERROR_CODES } from '../base/errors.js';
 import type { ClientUpdate, Declined, Failed } from '../wire/messages.js';
 import { wasSentBack } from './stamps.js';
-import type { LinkId, PendingForced, PendingUpdate, Replica, Restamping } from './state.js';
-import { fail, type Turn } from './turn.js';
+import type { LinkId, PendingUpdate, Replica, Restamping, UpdateCall } from './state.js';
+import { closeCausal, failUpdate, type Turn } from './turn.js';
 
 const OUT_OF_TURN = 'the update could not follow its predecessor; retry it after the predecessor';
 
@@ -20,27 +20,27 @@ function sessionAt({ state }: Turn, client: LinkId, { session }: ClientUpdate): 
   return known.session === session ? known : null;
 }
 
-/** Whether an update may go to these replicas. Otherwise the update has ended, and its client has a reply. */
-export function mayForward(
-  turn: Turn,
-  pending: PendingUpdate | PendingForced,
-  asked: readonly Replica[],
-): boolean {
-  const { follows, requestId, n } = pending.request;
+/** Judges an update before it is first sent. If this returns false, the client has a reply and the update must end. */
+export function mayForward(turn: Turn, call: UpdateCall, kind: 'update' | 'forced'): boolean {
+  const { follows, requestId, n } = call.request;
   const isFollower = follows !== undefined;
-  if (isFollower && !asked.every(({ keepsOrder }) => keepsOrder)) return giveBack(turn, pending);
-  if (pending.wasSent) return true;
-  const known = sessionAt(turn, pending.client, pending.request);
-  if (known === null) return !isFollower || giveBack(turn, pending);
+  const known = sessionAt(turn, call.client, call.request);
+  if (known === null) return !isFollower || giveBack(turn, call);
   // A late copy of a returned follower must never pass, because the session may have changed its stamp.
-  if (isFollower && requestId <= known.lastRequestId) return giveBack(turn, pending);
+  if (isFollower && requestId <= known.lastRequestId) return giveBack(turn, call);
   known.lastRequestId = Math.max(known.lastRequestId, requestId);
   const isEarly = isFollower && follows > known.forwarded;
-  if (isEarly && !known.sentBack.has(follows)) return giveBack(turn, pending);
-  if (wasSentBack(turn, pending, known, isEarly)) return false;
-  if (isEarly) return giveBack(turn, pending);
+  if (isEarly && !known.sentBack.has(follows)) return giveBack(turn, call);
+  if (wasSentBack(turn, call, kind, known, isEarly)) return false;
+  if (isEarly) return giveBack(turn, call);
   known.forwarded = Math.max(known.forwarded, n);
   return true;
+}
+
+/** Returns a follower if one of these replicas would ignore its predecessor, and otherwise true. */
+export function keepsTurnAt(turn: Turn, call: UpdateCall, asked: readonly Replica[]): boolean {
+  if (call.request.follows === undefined) return true;
+  return asked.every(({ keepsOrder }) => keepsOrder) || giveBack(turn, call);
 }
 
 /** Notes that an attempt is returned. Returns true if the connection has never forwarded the update. */
@@ -51,9 +51,9 @@ function noteReturned(turn: Turn, client: LinkId, request: ClientUpdate): boolea
   return request.n > known.forwarded;
 }
 
-function giveBack(turn: Turn, pending: PendingUpdate | PendingForced): false {
-  const definite = noteReturned(turn, pending.client, pending.request);
-  fail(turn, pending, 'UNAVAILABLE', OUT_OF_TURN, definite);
+function giveBack(turn: Turn, call: UpdateCall): false {
+  const definite = noteReturned(turn, call.client, call.request);
+  failUpdate(turn, call, { code: 'UNAVAILABLE', message: OUT_OF_TURN, definite });
   return false;
 }
 
@@ -70,11 +70,18 @@ export function returnFollower(turn: Turn, client: LinkId, request: ClientUpdate
 }
 
 /**
- * Returns a follower that a replica cannot accept yet, and reports whether it did. The other replicas probably lack
- * the predecessor too, and the update must not end with one copy for that reason.
+ * Returns the followers that a replica cannot accept yet. The other replicas probably lack the predecessor too, and an
+ * update must not end with one copy for that reason.
  */
-export function returnIfDeclined(turn: Turn, pending: PendingUpdate, declined: Declined): boolean {
-  if (pending.request.follows === undefined || !ERROR_CODES[declined.code].retriable) return false;
-  fail(turn, pending, declined.code, declined.message, false);
-  return true;
+export function returnDeclined(
+  turn: Turn,
+  pending: PendingUpdate,
+  { code, message }: Declined,
+): void {
+  if (!ERROR_CODES[code].retriable) return;
+  for (const call of pending.calls) {
+    if (call.isOver || call.request.follows === undefined) continue;
+    failUpdate(turn, call, { code, message, definite: false });
+    closeCausal(turn, call);
+  }
 }

@@ -47,7 +47,7 @@ export function startForced(
     wasSent: false,
     unknown: false,
     doubtful: false,
-    ...begin(turn, client, request, startedAtMs),
+    ...begin(turn, 'forced', client, request, startedAtMs),
   };
   nextRequestId(turn, pending);
   advanceForced(turn, pending);

@@ -146,7 +146,7 @@ function open(
     target: null,
     round: 1,
     roundStartedAtMs: turn.nowMs,
-    ...begin(turn, client, query, startedAtMs),
+    ...begin(turn, 'query', client, query, startedAtMs),
   };
   numberRound(turn, pending, requestId);
   return pending;

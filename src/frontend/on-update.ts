@@ -6,26 +6,34 @@
  * A copy is an acknowledgement from a distinct member, labelled with the current epoch (rules C). A member that
  * acknowledged in another epoch still holds the update. The front end asks it again until its epoch matches.
  * Meanwhile the update's outcome is unknown.
+ *
+ * The updates of one turn take these steps in groups (rule A22). If their outcomes differ, the group splits.
  */
 
 import { traceRequest } from '../base/followed-requests.js';
 import { insertSorted } from '../base/insert-sorted.js';
+import { numberOf } from '../log/record.js';
 import { laterStamp } from '../timestamp/stamp.js';
-import type { Acknowledged, ClientUpdate, Declined } from '../wire/messages.js';
+import type { Acknowledged, Declined } from '../wire/messages.js';
 import type { Name } from '../base/ids.js';
-import { returnIfDeclined } from './bursts.js';
+import { returnDeclined } from './bursts.js';
+import { groupsOf, mayDelayOthers } from './groups.js';
 import { noteWait } from './lag.js';
 import {
   ASK_AGAIN_MS,
   awaited,
   candidates,
   forgiveDeclined,
+  hasCandidate,
   isReliable,
   isSilent,
+  UNTRIED,
 } from './routing.js';
-import { sendUpdate } from './send-update.js';
+import { judge, sendUpdate } from './send-update.js';
 import { addToForms, type Copy } from './sharing.js';
 import {
+  type CausalCall,
+  type CheckedUpdate,
   copiesWanted,
   isMember,
   isOfEpoch,
@@ -34,7 +42,12 @@ import {
   type Replica,
 } from './state.js';
 import {
-  begin,
+  closeCausal,
+  newAsking,
+  openCall,
+  stopAsking,
+  updatesOf,
+  isOver,
   type Turn,
   describeReach,
   fail,
@@ -53,15 +66,54 @@ const RECOUNT_MS = 50;
 /** How long to wait for such a member. Adopting a configuration takes one or two disk writes. */
 const RECOUNT_PATIENCE_MS = 2000;
 
+/** Keeps an update until the end of the turn, when its frame would leave anyway. */
 export function startUpdate(
   turn: Turn,
   client: LinkId,
-  request: ClientUpdate,
+  request: CheckedUpdate,
   startedAtMs: number,
 ): void {
+  const { clientRequestId, weight, bytes, deadlineMs } = openCall(
+    turn,
+    'update',
+    client,
+    request,
+    startedAtMs,
+  );
+  const call = {
+    client,
+    clientRequestId,
+    weight,
+    bytes,
+    deadlineMs,
+    request,
+    isOver: false,
+    isJudged: false,
+  };
+  // Groups may leave in another order, but a session's updates must be judged in the order of their arrival.
+  const connected = [...turn.state.replicaByLink.values()];
+  if (hasCandidate(turn.state, UNTRIED) && connected.every(({ keepsOrder }) => keepsOrder))
+    judge(turn, call);
+  turn.state.gathered.push(call);
+}
+
+/** Ends the updates of a client that has gone. Returns true if no update is left. */
+export function dropUpdatesOf(turn: Turn, calls: readonly CausalCall[], client: LinkId): boolean {
+  for (const call of calls) if (call.client === client) closeCausal(turn, call);
+  return calls.every((call) => call.isOver);
+}
+
+/** Sends the updates of this turn. */
+export function sendGathered(turn: Turn): void {
+  const calls = turn.state.gathered.filter((call) => !call.isOver);
+  turn.state.gathered = [];
+  for (const group of groupsOf(turn, calls)) advanceUpdate(turn, open(turn, group));
+}
+
+function open(turn: Turn, calls: readonly CausalCall[]): PendingUpdate {
   const pending: PendingUpdate = {
     kind: 'update',
-    request,
+    calls,
     acknowledged: new Map(),
     fastestMs: Number.POSITIVE_INFINITY,
     recountAtMs: 0,
@@ -69,16 +121,71 @@ export function startUpdate(
     wasSent: false,
     unknown: false,
     doubtful: false,
-    ...begin(turn, client, request, startedAtMs),
+    ...newAsking(turn, Math.min(...calls.map(({ deadlineMs }) => deadlineMs))),
   };
   nextRequestId(turn, pending);
-  advanceUpdate(turn, pending);
+  return pending;
+}
+
+/** All updates of a group want the same copies, so the first speaks for them. */
+const leadOf = ({ calls }: PendingUpdate): CheckedUpdate => (calls[0] as CausalCall).request;
+
+/** Whether some replica has left this update out of its acknowledgement. */
+function isExcepted({ acknowledged }: PendingUpdate, index: number): boolean {
+  for (const { except } of acknowledged.values()) if (except?.includes(index) === true) return true;
+  return false;
+}
+
+/** Whether some updates of a slow group would be answered sooner alone. */
+function isHeldUpByItsSize(turn: Turn, pending: PendingUpdate): boolean {
+  if (pending.calls.some((call, index) => !call.isOver && isExcepted(pending, index))) return true;
+  const requests = updatesOf(pending).map(({ request }) => request);
+  return mayDelayOthers(turn, requests, pending.outstanding.keys());
+}
+
+/** Continues each unanswered update of a group alone, with the acknowledgements that it has so far. */
+function split(turn: Turn, group: PendingUpdate): void {
+  stopAsking(turn, group);
+  for (const [index, call] of group.calls.entries()) {
+    if (call.isOver) continue;
+    const pending = open(turn, [call]);
+    pending.wasSent = group.wasSent;
+    pending.unknown = group.unknown;
+    // A replica may still accept the group after it has rejected the update.
+    pending.doubtful = group.doubtful || group.outstanding.size > 0;
+    const unanswered = new Set(group.outstanding.keys());
+    for (const [name, { except, ...message }] of group.acknowledged) {
+      if (except?.includes(index) === true) unanswered.add(name);
+      else {
+        pending.acknowledged.set(name, message);
+        pending.tried.add(name);
+      }
+    }
+    for (const [name, message] of group.declined) {
+      // The dependencies of another update may have caused a TIMEOUT.
+      if (message.code === 'TIMEOUT' && turn.nowMs < call.deadlineMs) continue;
+      pending.declined.set(name, message);
+      pending.tried.add(name);
+    }
+    const reachable = [...unanswered].flatMap((name) => {
+      const replica = turn.state.replicas.get(name);
+      return replica === undefined || replica.link === null ? [] : [replica];
+    });
+    if (turn.nowMs >= call.deadlineMs) {
+      expire(turn, pending);
+      continue;
+    }
+    if (reachable.length < unanswered.size) pending.doubtful = true;
+    sendUpdate(turn, pending, reachable, 'apart from its group');
+    advanceUpdate(turn, pending);
+  }
 }
 
 /** Answers the client if enough is known. Otherwise ensures that enough replicas are asked. */
 export function advanceUpdate(turn: Turn, pending: PendingUpdate): void {
   const { state, nowMs } = turn;
-  const { durability, minCopies } = pending.request;
+  if (isOver(turn, pending)) return;
+  const { durability, minCopies } = leadOf(pending);
   if (durability === 'two-zones') return advanceAcrossZones(turn, pending);
   const wanted = copiesWanted(state);
   const copies = countCopies(turn, pending);
@@ -87,7 +194,7 @@ export function advanceUpdate(turn: Turn, pending: PendingUpdate): void {
   const hopedFor = nowMs < pending.recountUntilMs ? soonCounted(turn, pending) : 0;
   const expected = copies + hopedFor + awaited(state, pending, nowMs);
   if (expected < wanted) askMore(turn, pending, wanted - expected);
-  if (hopedFor + awaited(state, pending, nowMs) > 0) return;
+  if (isOver(turn, pending) || hopedFor + awaited(state, pending, nowMs) > 0) return;
   // No replica is left to ask.
   if (holders(turn, pending).length >= Math.max(1, minCopies)) succeed(turn, pending);
   else if (pending.acknowledged.size === 0) refuseIfAllDid(turn, pending);
@@ -99,7 +206,7 @@ function advanceAcrossZones(turn: Turn, pending: PendingUpdate): void {
   const held = zonesWithCopy(turn, pending);
   if (held.size >= ZONES_WANTED) return succeed(turn, pending);
   const asked = [...pending.outstanding.keys()].filter((name) => isReliable(state, name, nowMs));
-  const ranked = candidates(state, pending, pending.request.session, nowMs);
+  const ranked = candidates(state, pending, leadOf(pending).session, nowMs);
   sendUpdate(turn, pending, inFurtherZones(ranked, [...held, ...zonesOf(state, asked)]));
   if (pending.acknowledged.size === 0) refuseIfAllDid(turn, pending);
 }
@@ -185,7 +292,9 @@ export function recount(turn: Turn, pending: PendingUpdate): void {
 /** Handles an update's timers: asks more replicas, and asks again those whose acknowledgement did not count. */
 export function tickUpdate(turn: Turn, pending: PendingUpdate): void {
   const { state, nowMs } = turn;
-  if (nowMs >= pending.deadlineMs) return expire(turn, pending);
+  if (nowMs >= pending.deadlineMs)
+    return pending.calls.length > 1 ? split(turn, pending) : expire(turn, pending);
+  if (nowMs >= pending.hedgeAtMs && isHeldUpByItsSize(turn, pending)) return split(turn, pending);
   forgiveDeclined(pending, nowMs);
   if (nowMs >= pending.recountAtMs) {
     const isHoped = nowMs < pending.recountUntilMs;
@@ -202,7 +311,8 @@ export function tickUpdate(turn: Turn, pending: PendingUpdate): void {
 /** Asks up to `count` more replicas. */
 function askMore(turn: Turn, pending: PendingUpdate, count: number): void {
   const { state, nowMs } = turn;
-  const { session, durability } = pending.request;
+  if (isOver(turn, pending)) return;
+  const { session, durability } = leadOf(pending);
   const ranked = candidates(state, pending, session, nowMs);
   const useful =
     durability === 'two-zones' ? inFurtherZones(ranked, zonesWithCopy(turn, pending)) : ranked;
@@ -219,6 +329,7 @@ export function onAcknowledged(
   noteAnswer(turn, pending, replica.name);
   pending.fastestMs = Math.min(pending.fastestMs, lastLatencyMs(turn.state));
   pending.acknowledged.set(replica.name, message);
+  replica.holds = replica.holds.merge(message.timestamp);
   advanceUpdate(turn, pending);
 }
 
@@ -228,9 +339,10 @@ export function onUpdateDeclined(
   replica: Replica,
   message: Declined,
 ): void {
-  if (returnIfDeclined(turn, pending, message)) return;
   noteDeclined(pending, replica.name, message);
-  advanceUpdate(turn, pending);
+  returnDeclined(turn, pending, message);
+  if (pending.calls.every((call) => call.isOver)) conclude(turn, pending);
+  else advanceUpdate(turn, pending);
 }
 
 function succeed(turn: Turn, pending: PendingUpdate): void {
@@ -243,38 +355,49 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
     // Not definite: the update may have succeeded at another replica, and an operator may retry it (A19).
     if (failure !== undefined) return fail(turn, pending, 'REFUSED', failure, false);
   }
-  const [, { timestamp, latest }] = first;
+  const [, { timestamp }] = first;
   const second = copies.find(([, other]) => !other.timestamp.equals(timestamp));
-  if (second !== undefined && !addToForms(turn, pending, first, second)) return;
-  if (pending.outstanding.size > 0)
-    for (const name of pending.outstanding.keys()) noteWait(turn, pending, name);
-  conclude(turn, pending);
   const alternative = second?.[1].timestamp;
-  traceRequest(turn, pending.request, () => ({
-    event: `update ${pending.request.operation} done`,
-    id: `${pending.request.session}:${pending.request.n}`,
-    from: copies.map(([name]) => name).join(' '),
-    before: pending.request.prev,
-    after: timestamp,
-  }));
-  turn.effects.push({
-    kind: 'reply',
-    client: pending.client,
-    message: {
-      kind: 'updated',
-      requestId: pending.clientRequestId,
-      copies: copies.length,
-      timestamp,
-      latest: copies.reduce((stamp, [, other]) => laterStamp(stamp, other.latest), latest),
-      result: null,
-      ...(alternative === undefined ? {} : { alternative }),
-    },
-  });
+  const latest = copies.map(([, copy]) => copy.latest).reduce(laterStamp);
+  let hasExceptions = false;
+  let isHeldBack = false;
+  for (const [index, call] of pending.calls.entries()) {
+    if (call.isOver) continue;
+    if (isExcepted(pending, index)) hasExceptions = true;
+    else if (second !== undefined && !addToForms(turn, pending, call, first, second))
+      isHeldBack = true;
+    else {
+      const { client, clientRequestId: requestId, request } = call;
+      closeCausal(turn, call);
+      traceRequest(turn, request, () => ({
+        event: `update ${request.operation} done`,
+        id: numberOf(request),
+        from: copies.map(([name]) => name).join(' '),
+        before: request.prev,
+        after: timestamp,
+      }));
+      const reply = {
+        kind: 'updated',
+        requestId,
+        copies: copies.length,
+        timestamp,
+        latest,
+        result: null,
+      } as const;
+      const message = alternative === undefined ? reply : { ...reply, alternative };
+      turn.effects.push({ kind: 'reply', client, message });
+    }
+  }
+  // Waiting for all answers keeps the errors of the excepted updates definite.
+  if (hasExceptions && awaited(turn.state, pending, turn.nowMs) === 0) return split(turn, pending);
+  if (hasExceptions || isHeldBack) return;
+  for (const name of pending.outstanding.keys()) noteWait(turn, pending, name);
+  conclude(turn, pending);
 }
 
 /** Ends an update at its deadline. One durable copy is a success, unless the client demanded more. */
 function expire(turn: Turn, pending: PendingUpdate): void {
-  const { minCopies, durability } = pending.request;
+  const { minCopies, durability, attempt } = leadOf(pending);
   const copies = holders(turn, pending).length;
   if (
     durability === 'two-zones' &&
@@ -297,6 +420,6 @@ function expire(turn: Turn, pending: PendingUpdate): void {
   const told = [...pending.declined.values()].find(({ code }) => code !== 'UNAVAILABLE');
   if (told !== undefined) return fail(turn, pending, told.code, told.message, false);
   // Each replica that was sent the update has declined it, or its outcome is unknown.
-  const neverSent = !pending.wasSent && !pending.unknown && pending.request.attempt === 1;
+  const neverSent = !pending.wasSent && !pending.unknown && attempt === 1;
   fail(turn, pending, 'UNAVAILABLE', `no replica accepted the update in time; ${reach}`, neverSent);
 }

@@ -7,27 +7,23 @@
 import { LIMITS } from '../base/limits.js';
 import type { Answer, CallOutcome, QueryCall } from '../wire/messages.js';
 import type { GroupedQuery, LinkId, PendingQuery, QueryRequest } from './state.js';
-import { release, reserve, type Turn } from './turn.js';
+import { openCall, release, type Turn } from './turn.js';
 
 /** The check of a retry often finds the update executed, and a watch needs the tables that its query read. */
 export const mayBeGrouped = ({ level, query, update }: QueryRequest): boolean =>
   level !== 'causal' && query.watch === undefined && (update === null || update.attempt === 1);
 
 /** Keeps a query until the turn ends. It counts towards all limits meanwhile. */
-export function gather({ state }: Turn, request: QueryRequest): void {
-  const { client, query } = request;
-  const { weight, bytes } = reserve(state, client, query);
-  state.newQueries.push({ request, client, weight, bytes, hasLeft: false });
-  state.groupedQueries++;
-  state.paces.query.underWay++;
+export function gather(turn: Turn, request: QueryRequest): void {
+  const { client, query, startedAtMs } = request;
+  const { weight, bytes } = openCall(turn, 'query', client, query, startedAtMs);
+  turn.state.newQueries.push({ request, client, weight, bytes, hasLeft: false });
 }
 
 /** Stops counting a query as part of its group. */
 export function leaveGroup({ state }: Turn, grouped: GroupedQuery): void {
   grouped.hasLeft = true;
-  release(state, grouped);
-  state.groupedQueries--;
-  state.paces.query.underWay--;
+  release(state, 'query', grouped);
 }
 
 /** Removes the queries of a client that has gone. Returns true if no query is left. */

@@ -33,13 +33,20 @@ export function silenceAtMs(
   return atMs;
 }
 
-function mayBeAsked(state: FrontendState, { tried }: Pending, replica: Replica): boolean {
+function mayBeAsked(
+  state: FrontendState,
+  { tried }: Pick<Pending, 'tried'>,
+  replica: Replica,
+): boolean {
   if (replica.link === null || replica.status.value === 'OFFLINE') return false;
   return !tried.has(replica.name) && isMember(state, replica);
 }
 
+/** Stands for a request that no replica has been sent yet. */
+export const UNTRIED: Pick<Pending, 'tried'> = { tried: new Set() };
+
 /** Whether any replica can still be asked in this round. */
-export function hasCandidate(state: FrontendState, pending: Pending): boolean {
+export function hasCandidate(state: FrontendState, pending: Pick<Pending, 'tried'>): boolean {
   for (const replica of state.replicas.values()) {
     if (mayBeAsked(state, pending, replica)) return true;
   }
@@ -49,7 +56,7 @@ export function hasCandidate(state: FrontendState, pending: Pending): boolean {
 /** Members that may be asked in this round, best first. `favourite` and the own replica lead their equals. */
 export function candidates(
   state: FrontendState,
-  pending: Pending,
+  pending: Pick<Pending, 'tried'>,
   session: SessionId,
   nowMs: number,
   favourite: Replica | null = null,

@@ -1,10 +1,12 @@
-/** Sends an update to replicas. Causal and forced updates use the same request. */
+/** Sends updates to replicas. Causal and forced updates use the same request. */
 
 import { traceRequest } from '../base/followed-requests.js';
 import type { Name } from '../base/ids.js';
-import { mayForward } from './bursts.js';
-import type { PendingForced, PendingUpdate, Replica } from './state.js';
-import { isOver, type Turn } from './turn.js';
+import { numberOf } from '../log/record.js';
+import { TimestampBuilder } from '../timestamp/vector-timestamp.js';
+import { keepsTurnAt, mayForward } from './bursts.js';
+import type { CausalCall, CheckedUpdate, PendingForced, PendingUpdate, Replica } from './state.js';
+import { closeCausal, conclude, isOver, type Turn } from './turn.js';
 
 /** Share of the time left that a replica may use, so that its answer still reaches the client. */
 const REPLICA_SHARE = 0.9;
@@ -12,7 +14,7 @@ const REPLICA_SHARE = 0.9;
 export const replicaTimeoutMs = (deadlineMs: number, nowMs: number): number =>
   Math.max(1, Math.floor((deadlineMs - nowMs) * REPLICA_SHARE));
 
-/** Sends an update to these replicas, unless it returns to its client first. `detail` is for the event log. */
+/** Sends a request's updates to these replicas, except those that return to their clients. `detail` is for the event log. */
 export function sendUpdate(
   turn: Turn,
   pending: PendingUpdate | PendingForced,
@@ -20,9 +22,13 @@ export function sendUpdate(
   detail?: string,
 ): void {
   if (asked.length === 0 || isOver(turn, pending)) return;
-  if (!mayForward(turn, pending, asked)) return;
-  const { request } = pending;
+  if (!keepsAnyUpdate(turn, pending, asked)) return conclude(turn, pending);
   const names: Name[] = asked.map(({ name }) => name);
+  const requests = (pending.kind === 'forced' ? [pending] : pending.calls).map(
+    (call) => call.request,
+  );
+  const [request, ...more] = requests as [CheckedUpdate, ...CheckedUpdate[]];
+  const { prev, alternative } = more.length === 0 ? request : mergedDependencies(requests);
   const message = {
     kind: 'update',
     requestId: pending.requestIds[0] as number,
@@ -30,16 +36,17 @@ export function sendUpdate(
     n: request.n,
     answered: request.answered,
     stamp: request.stamp,
-    prev: request.prev,
+    prev,
     operation: request.operation,
     args: request.args,
     user: request.user,
     timeoutMs: replicaTimeoutMs(pending.deadlineMs, turn.nowMs),
     // A forced update has no holders, because the primary distributes its body.
     holders: pending.kind === 'update' ? names : [],
-    ...(request.alternative === undefined ? {} : { alternative: request.alternative }),
+    ...(alternative === undefined ? {} : { alternative }),
     ...(request.repeats === undefined ? {} : { repeats: request.repeats }),
     ...(request.follows === undefined ? {} : { follows: request.follows }),
+    ...(more.length === 0 ? {} : { more }),
   } as const;
   pending.wasSent = true;
   for (const replica of asked) {
@@ -50,11 +57,49 @@ export function sendUpdate(
     pending.outstanding.set(replica.name, { link: replica.link, atMs: turn.nowMs });
     turn.effects.push({ kind: 'send', link: replica.link, message });
   }
-  traceRequest(turn, request, () => ({
-    event: `update ${request.operation}`,
-    id: `${request.session}:${request.n}`,
-    to: names.join(' '),
-    before: request.prev,
-    ...(detail === undefined ? {} : { detail }),
-  }));
+  for (const each of requests) {
+    traceRequest(turn, each, () => ({
+      event: `update ${each.operation}`,
+      id: numberOf(each),
+      to: names.join(' '),
+      before: each.prev,
+      ...(detail === undefined ? {} : { detail }),
+    }));
+  }
+}
+
+/** Returns to their clients the updates that may not go to these replicas. False if no update is left. */
+function keepsAnyUpdate(
+  turn: Turn,
+  pending: PendingUpdate | PendingForced,
+  asked: readonly Replica[],
+): boolean {
+  if (pending.kind === 'forced') return pending.wasSent || mayForward(turn, pending, 'forced');
+  for (const call of pending.calls) {
+    if (!call.isOver && !keepsTurnAt(turn, call, asked)) closeCausal(turn, call);
+    judge(turn, call);
+  }
+  if (!pending.wasSent) pending.calls = pending.calls.filter((call) => !call.isOver);
+  return pending.calls.some((call) => !call.isOver);
+}
+
+/** Checks a causal update's stamp and turn once, and ends the update if it returns to its client. */
+export function judge(turn: Turn, call: CausalCall): void {
+  if (call.isJudged || call.isOver) return;
+  call.isJudged = true;
+  if (!mayForward(turn, call, 'update')) closeCausal(turn, call);
+}
+
+/** Merges each form by itself, so that each stays complete at one replica of the pair (rule A7). */
+function mergedDependencies(
+  requests: readonly CheckedUpdate[],
+): Pick<CheckedUpdate, 'prev' | 'alternative'> {
+  const first = new TimestampBuilder();
+  const second = new TimestampBuilder();
+  for (const { prev, alternative = prev } of requests) {
+    first.mergeIn(prev);
+    second.mergeIn(alternative);
+  }
+  const [prev, alternative] = [first.value(), second.value()];
+  return prev.equals(alternative) ? { prev } : { prev, alternative };
 }

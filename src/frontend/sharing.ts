@@ -17,6 +17,7 @@ import {
   type PendingUpdate,
   type HoldRequest,
   type Replica,
+  type UpdateCall,
 } from './state.js';
 import type { Turn } from './turn.js';
 
@@ -204,10 +205,16 @@ export type Copy = readonly [Name, Acknowledged];
  * Adds two copies to the two forms of a session's past (rule A7), or returns false if the update has to wait. After a
  * change of pair a replica may feed the other form than before, and its earlier records must be shared first.
  */
-export function addToForms(turn: Turn, update: PendingUpdate, first: Copy, second: Copy): boolean {
-  const { prev, alternative = prev } = update.request;
+export function addToForms(
+  turn: Turn,
+  update: PendingUpdate,
+  { client, request }: UpdateCall,
+  first: Copy,
+  second: Copy,
+): boolean {
+  const { prev, alternative = prev } = request;
   // A pipelined update does not carry the replies that were sent since it began.
-  const sent = turn.state.formsByClient.get(update.client);
+  const sent = turn.state.formsByClient.get(client);
   const firstWaits = tiesBothForms(turn, update, first, second, alternative, sent?.alternative);
   const secondWaits = tiesBothForms(turn, update, second, first, prev, sent?.prev);
   if ((firstWaits || secondWaits) && turn.nowMs < update.deadlineMs) return false;

@@ -10,14 +10,8 @@ import { insertSorted } from '../base/insert-sorted.js';
 import { LIMITS } from '../base/limits.js';
 import { compareStamps, laterStamp, type Stamp, UNCONFIRMED_LEAD_MS } from '../timestamp/stamp.js';
 import type { Heartbeat } from '../wire/messages.js';
-import {
-  type FrontendState,
-  isMember,
-  type PendingForced,
-  type PendingUpdate,
-  type Restamping,
-} from './state.js';
-import { conclude, type Turn } from './turn.js';
+import { type FrontendState, isMember, type Restamping, type UpdateCall } from './state.js';
+import type { Turn } from './turn.js';
 
 /** A stamp further than this from the cluster's clock comes from a session that does not know that clock. */
 const STAMP_OFF_MS = 1000;
@@ -88,12 +82,13 @@ export const newRestamping = (): Restamping => ({
  */
 export function wasSentBack(
   turn: Turn,
-  pending: PendingUpdate | PendingForced,
+  call: UpdateCall,
+  kind: 'update' | 'forced',
   known: Restamping,
   followsSentBack: boolean,
 ): boolean {
   const { state } = turn;
-  const { request } = pending;
+  const { request } = call;
   const { n, stamp } = request;
   // A later attempt may be on its way with this stamp: it is part of the update's identity (A6).
   if (request.attempt > 1) return false;
@@ -101,16 +96,13 @@ export function wasSentBack(
   const before = known.sentBack.get(n);
   // An old copy has the rejected stamp. It would be a different update, and must not execute.
   const isOld = before !== undefined && compareStamps(before, stamp) === 0;
-  if (isOld || n <= known.answered) {
-    conclude(turn, pending);
-    return true;
-  }
+  if (isOld || n <= known.answered) return true;
   if (n <= known.lookedAt || known.sentBack.size >= LIMITS.connectionRequests) return false;
   known.lookedAt = n;
-  if (!followsSentBack && !isRefused(turn, pending)) return false;
+  if (!followsSentBack && !isRefused(turn, call, kind)) return false;
   known.sentBack.set(n, stamp);
   state.sentBack++;
-  sendBack(turn, pending);
+  sendBack(turn, call);
   return true;
 }
 
@@ -125,7 +117,7 @@ function forgetAnswered(known: Restamping, answered: number): void {
 }
 
 /** An update is sent back if its stamp would lose or expire, or is far from the cluster's clock. */
-function isRefused({ state, nowMs }: Turn, { kind, request }: PendingUpdate | PendingForced) {
+function isRefused({ state, nowMs }: Turn, { request }: UpdateCall, kind: 'update' | 'forced') {
   const clockMs = clusterClockMs(state, nowMs);
   if (clockMs !== null && isFar(request.stamp, state.latest, clockMs)) return true;
   if (kind === 'update') return compareStamps(request.stamp, state.latest) <= 0;
@@ -133,12 +125,11 @@ function isRefused({ state, nowMs }: Turn, { kind, request }: PendingUpdate | Pe
   return request.stamp.physicalMs < state.latest.physicalMs - LIMITS.stampAheadMs;
 }
 
-function sendBack(turn: Turn, pending: PendingUpdate | PendingForced): void {
+function sendBack(turn: Turn, call: UpdateCall): void {
   const { state, nowMs } = turn;
-  const { client, clientRequestId: requestId, request } = pending;
+  const { client, clientRequestId: requestId, request } = call;
   const { latest } = state;
   const { stamp } = request;
-  conclude(turn, pending);
   traceRequest(turn, request, () => ({
     event: `update ${request.operation} sent back`,
     id: `${request.session}:${request.n}`,

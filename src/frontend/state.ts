@@ -88,7 +88,7 @@ export interface Replica {
   primary: ForcedStanding['primary'];
   /** The replica's wall clock minus this process's monotonic clock, or null if unknown. */
   clockAheadMs: number | null;
-  /** The records that it last reported to hold. */
+  /** The records that it last reported to hold, and those that it has acknowledged since. */
   holds: VectorTimestamp;
   /** The hold request under way for records that only this replica holds, and what the next hold request must cover. */
   holdRequest: HoldRequest | null;
@@ -101,15 +101,21 @@ export interface Asked {
   readonly atMs: number;
 }
 
-export interface PendingBase {
-  /** The request's ids at the replicas. The last id belongs to the current round. */
-  readonly requestIds: number[];
+/** A client's request, as far as the limits and the reply need it. */
+export interface Call {
   readonly client: LinkId;
   readonly clientRequestId: number;
   /** How much the request counts towards its connection's limit. */
   readonly weight: number;
   /** The size of its arguments. */
   readonly bytes: number;
+  readonly deadlineMs: number;
+}
+
+/** The front end's own request to replicas, which serves one or more calls. */
+export interface Asking {
+  /** The request's ids at the replicas. The last id belongs to the current round. */
+  readonly requestIds: number[];
   readonly deadlineMs: number;
   /** When one more replica is asked. */
   hedgeAtMs: number;
@@ -123,11 +129,23 @@ export interface PendingBase {
   readonly declined: Map<Name, Declined>;
 }
 
+export type PendingBase = Call & Asking;
+
 /** An update that has passed its check, has none, or `repeats` an executed update (rule A9). */
 export type CheckedUpdate = ClientUpdate & { readonly repeats?: string };
 
-interface PendingUpdateBase extends PendingBase {
+export interface UpdateCall extends Call {
   readonly request: CheckedUpdate;
+}
+
+/** A causal update. It stays in its group after its reply, because acknowledgements refer to its index. */
+export interface CausalCall extends UpdateCall {
+  isOver: boolean;
+  /** The update's stamp and turn are judged (rules A8, A27). That needs a connected replica. */
+  isJudged: boolean;
+}
+
+interface PendingUpdateBase extends Asking {
   /** The update was sent to a replica, whatever came of that. */
   wasSent: boolean;
   /** The connection to a replica that had the update broke, so refusals by other replicas are not definite. */
@@ -136,9 +154,11 @@ interface PendingUpdateBase extends PendingBase {
   doubtful: boolean;
 }
 
-/** A causal update. It is durable at each replica that has acknowledged it. */
+/** A group of one or more causal updates (rule A22). They are durable at each replica that has acknowledged them. */
 export interface PendingUpdate extends PendingUpdateBase {
   readonly kind: 'update';
+  /** In the order of arrival. Fixed once the group is sent. */
+  calls: readonly CausalCall[];
   /** Replicas that hold the update durably. An acknowledgement counts as a copy if it has the current epoch. */
   readonly acknowledged: Map<Name, Acknowledged>;
   /** The shortest time that a replica took to acknowledge. */
@@ -150,7 +170,7 @@ export interface PendingUpdate extends PendingUpdateBase {
 }
 
 /** A forced update. The primary orders it, and any replica that has executed it may answer. */
-export interface PendingForced extends PendingUpdateBase {
+export interface PendingForced extends PendingUpdateBase, UpdateCall {
   readonly kind: 'forced';
   /** The answer, while it waits until two zones are known to hold the update (rule A21). */
   unconfirmed: {
@@ -229,12 +249,13 @@ export interface FrontendState {
   readonly replicaByLink: Map<LinkId, Replica>;
   /** The open requests, under each of their request ids. */
   readonly pending: TransientMap<number, Pending>;
+  /** The causal updates of this turn, which are grouped and sent at its end. */
+  gathered: CausalCall[];
   /** When each request is next checked, by its first id, and the requests that this step has touched. */
   readonly agenda: TimeSlots;
   readonly touched: Pending[];
-  /** The queries that wait for the end of this turn, and the number of those and of all queries in groups. */
+  /** The queries that wait for the end of this turn. */
   readonly newQueries: GroupedQuery[];
-  groupedQueries: number;
   /** Weights of the requests under way, by connection. */
   readonly pendingByClient: Map<LinkId, number>;
   /** The size of the arguments of all requests under way. */
@@ -273,8 +294,8 @@ export const HEDGE_MIN_MS = 150;
 export const HEDGE_MAX_MS = 1000;
 
 /** The number of requests under way. A group of queries counts as one more. */
-export const openRequests = ({ pending, groupedQueries }: FrontendState): number =>
-  pending.size + groupedQueries;
+export const openRequests = ({ paces }: FrontendState): number =>
+  paces.update.underWay + paces.forced.underWay + paces.query.underWay;
 
 /** w: copies that make an update durable. Before a configuration is known, nothing is enough. */
 export const copiesWanted = ({ known }: FrontendState): number =>
@@ -323,7 +344,7 @@ export function emptyState(self: FrontendIdentity, tuning: FrontendTuning): Fron
     agenda: new TimeSlots(LOOK_LATE_MS),
     touched: [],
     newQueries: [],
-    groupedQueries: 0,
+    gathered: [],
     heldBack: new Set(),
     formsByClient: new Map(),
     pendingByClient: new Map(),

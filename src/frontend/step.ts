@@ -37,8 +37,10 @@ import {
 } from './on-query.js';
 import {
   advanceUpdate,
+  dropUpdatesOf,
   onAcknowledged,
   onUpdateDeclined,
+  sendGathered,
   startUpdate,
   tickUpdate,
 } from './on-update.js';
@@ -124,6 +126,7 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
       break;
     case 'turn-end':
       startGroups(turn);
+      sendGathered(turn);
       break;
     case 'flush':
       sendCancels(turn);
@@ -315,11 +318,18 @@ function onAnswerToPending(
   }
 }
 
+/** Ends a client's share of a request. Returns true if no other client waits for the request. */
+function isAbandoned(turn: Turn, pending: Pending, client: LinkId): boolean {
+  if (pending.kind === 'update') return dropUpdatesOf(turn, pending.calls, client);
+  const group = pending.kind === 'query' ? pending.group : null;
+  return group === null ? pending.client === client : dropQueriesOf(turn, group, client);
+}
+
 function onClientDown(turn: Turn, client: LinkId): void {
   dropQueriesOf(turn, turn.state.newQueries, client);
+  dropUpdatesOf(turn, turn.state.gathered, client);
   for (const pending of distinctPending(turn.state)) {
-    const group = pending.kind === 'query' ? pending.group : null;
-    if (group === null ? pending.client !== client : !dropQueriesOf(turn, group, client)) continue;
+    if (!isAbandoned(turn, pending, client)) continue;
     if (pending.kind === 'query') noteCancelled(turn, pending);
     conclude(turn, pending);
   }

@@ -6,11 +6,15 @@ import { ERROR_CODES } from '../base/errors.js';
 import { traceRequest } from '../base/followed-requests.js';
 import { compareNames, type Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
+import { numberOf } from '../log/record.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { ClientUpdate, Declined } from '../wire/messages.js';
+import type { ClientUpdate, Declined, Failed, Trace } from '../wire/messages.js';
 import type { FrontendEffect } from './events.js';
 import { ASK_AGAIN_MS, isSilent } from './routing.js';
 import {
+  type Asking,
+  type Call,
+  type CausalCall,
   type FrontendState,
   HEDGE_MAX_MS,
   HEDGE_MIN_MS,
@@ -21,6 +25,7 @@ import {
   type PendingBase,
   type PendingForced,
   type PendingUpdate,
+  type UpdateCall,
 } from './state.js';
 
 export interface Turn {
@@ -42,7 +47,6 @@ export function nextRequestId(
   pending: Pending,
   requestId = turn.state.nextRequestId++,
 ): number {
-  if (pending.requestIds.length === 0) turn.state.paces[pending.kind].underWay++;
   pending.requestIds.push(requestId);
   turn.state.pending.set(requestId, pending);
   turn.state.touched.push(pending);
@@ -60,66 +64,89 @@ export const weightOf = (prev: VectorTimestamp): number =>
   1 + Math.floor(prev.size / ENTRIES_A_REQUEST);
 
 /** Removes a request, answered or not. */
-export function conclude({ state, nowMs }: Turn, pending: Pending): void {
+export function conclude(turn: Turn, pending: Pending): void {
+  stopAsking(turn, pending);
+  if (pending.kind !== 'update') closeCall(turn, pending.kind, pending);
+  else for (const call of pending.calls) closeCausal(turn, call);
+}
+
+/** Ignores all further answers of replicas to a request. */
+export function stopAsking({ state }: Turn, pending: Pending): void {
   for (const requestId of pending.requestIds) state.pending.delete(requestId);
   state.heldBack.delete(pending);
   state.agenda.remove(pending.requestIds[0] ?? 0);
-  const pace = state.paces[pending.kind];
-  pace.underWay--;
-  if (nowMs < pending.deadlineMs) pace.answered++;
-  release(state, pending);
 }
 
-/** Counts a request towards the limits of its connection and of the front end. */
-export function reserve(
-  state: FrontendState,
-  client: LinkId,
-  { prev, args }: Pick<ClientUpdate, 'prev' | 'args'>,
-): Pick<PendingBase, 'weight' | 'bytes'> {
-  const bytes = bytesOf(args);
-  const weight = weightOf(prev) + Math.floor(bytes / BYTES_A_REQUEST);
-  state.pendingBytes += bytes;
-  state.pendingByClient.set(client, (state.pendingByClient.get(client) ?? 0) + weight);
-  return { weight, bytes };
+/** Ends one update of a group, unless it has ended before. */
+export function closeCausal(turn: Turn, call: CausalCall): void {
+  if (!call.isOver) closeCall(turn, 'update', call);
+  call.isOver = true;
 }
 
-/** Undoes `reserve`. */
+function closeCall({ state, nowMs }: Turn, kind: Pending['kind'], call: Call): void {
+  if (nowMs < call.deadlineMs) state.paces[kind].answered++;
+  release(state, kind, call);
+}
+
+/** Stops counting a request towards the limits. */
 export function release(
   state: FrontendState,
-  { client, weight, bytes }: Pick<PendingBase, 'client' | 'weight' | 'bytes'>,
+  kind: Pending['kind'],
+  { client, weight, bytes }: Pick<Call, 'client' | 'weight' | 'bytes'>,
 ): void {
+  state.paces[kind].underWay--;
   state.pendingBytes -= bytes;
   const left = (state.pendingByClient.get(client) ?? 0) - weight;
   if (left > 0) state.pendingByClient.set(client, left);
   else state.pendingByClient.delete(client);
 }
 
+/** The updates of a request that still need a reply. */
+export const updatesOf = (pending: PendingUpdate | PendingForced): readonly UpdateCall[] =>
+  pending.kind === 'forced' ? [pending] : pending.calls.filter((call) => !call.isOver);
+
 /** Whether the request was removed earlier in this step. */
 export const isOver = ({ state }: Turn, { requestIds: [id] }: Pending): boolean =>
   id === undefined || !state.pending.has(id);
 
-/** Creates the fields that every request has, and counts the request towards its connection's limit. */
-export function begin(
-  { state, nowMs }: Turn,
+type Requested = Pick<ClientUpdate, 'requestId' | 'prev' | 'args' | 'timeoutMs'>;
+
+/** Counts a client's request towards the limits. */
+export function openCall(
+  { state }: Turn,
+  kind: Pending['kind'],
   client: LinkId,
-  request: Pick<ClientUpdate, 'requestId' | 'prev' | 'args' | 'timeoutMs'>,
+  { requestId, prev, args, timeoutMs }: Requested,
+  startedAtMs: number,
+): Call {
+  const bytes = bytesOf(args);
+  const weight = weightOf(prev) + Math.floor(bytes / BYTES_A_REQUEST);
+  state.paces[kind].underWay++;
+  state.pendingBytes += bytes;
+  state.pendingByClient.set(client, (state.pendingByClient.get(client) ?? 0) + weight);
+  return { client, clientRequestId: requestId, weight, bytes, deadlineMs: startedAtMs + timeoutMs };
+}
+
+export const newAsking = ({ state, nowMs }: Turn, deadlineMs: number): Asking => ({
+  requestIds: [],
+  deadlineMs,
+  hedgeAtMs: nowMs + state.hedgeAfterMs,
+  askAgainAtMs: nowMs + ASK_AGAIN_MS,
+  outstanding: new Map(),
+  tried: new Set(),
+  declined: new Map(),
+});
+
+/** Creates the fields of a request that serves one call. */
+export function begin(
+  turn: Turn,
+  kind: 'query' | 'forced',
+  client: LinkId,
+  request: Requested,
   startedAtMs: number,
 ): PendingBase {
-  const { requestId, timeoutMs } = request;
-  const { weight, bytes } = reserve(state, client, request);
-  return {
-    requestIds: [],
-    client,
-    clientRequestId: requestId,
-    weight,
-    bytes,
-    deadlineMs: startedAtMs + timeoutMs,
-    hedgeAtMs: nowMs + state.hedgeAfterMs,
-    askAgainAtMs: nowMs + ASK_AGAIN_MS,
-    outstanding: new Map(),
-    tried: new Set(),
-    declined: new Map(),
-  };
+  const call = openCall(turn, kind, client, request, startedAtMs);
+  return Object.assign(newAsking(turn, call.deadlineMs), call);
 }
 
 /** Notes that a replica has declined an update. */
@@ -148,20 +175,10 @@ export function refuseIfAllDid(turn: Turn, pending: PendingUpdate | PendingForce
   if (first === undefined || pending.declined.size < pending.tried.size) return;
   const isCertain =
     !pending.doubtful &&
-    pending.request.attempt === 1 &&
+    updatesOf(pending).every(({ request }) => request.attempt === 1) &&
     refusals.every(({ code }) => ERROR_CODES[code].definite);
   fail(turn, pending, first.code, first.message, isCertain);
 }
-
-const kindOf = (pending: Pending): string => {
-  if (pending.kind !== 'query') return `update ${pending.request.operation}`;
-  return pending.update === null ? 'query' : 'check';
-};
-
-const nameOf = (pending: Pending): string =>
-  pending.kind === 'query'
-    ? String(pending.requestIds.at(-1) ?? '?')
-    : `${pending.request.session}:${pending.request.n}`;
 
 /** Whatever the check of a retry says, an earlier attempt may still take effect. */
 const isCheckOfRetry = (pending: Pending): boolean =>
@@ -176,29 +193,45 @@ export function fail(
   definite: boolean = ERROR_CODES[code].definite,
   timestamp?: VectorTimestamp,
 ): void {
+  const failure = {
+    code,
+    message,
+    definite: definite && !isCheckOfRetry(pending),
+    ...(timestamp === undefined ? {} : { timestamp }),
+  };
+  if (pending.kind === 'query') {
+    const id = pending.requestIds.at(-1) ?? 0;
+    const what = pending.update === null ? 'query' : 'check';
+    traceRequest(turn, id, () => traceOf(what, String(id), failure));
+    replyFailed(turn, pending, failure);
+  } else for (const call of updatesOf(pending)) failUpdate(turn, call, failure);
   conclude(turn, pending);
-  traceRequest(
-    turn,
-    pending.kind === 'query' ? (pending.requestIds.at(-1) ?? 0) : pending.request,
-    () => ({
-      event: `${kindOf(pending)} ${code === 'REFUSED' ? 'refused' : 'failed'}`,
-      id: nameOf(pending),
-      detail: `${code}: ${message}`,
-    }),
+}
+
+type Failure = Omit<Failed, 'kind' | 'requestId'>;
+
+/** Sends the client of one update an error. The caller ends the update. */
+export function failUpdate(turn: Turn, call: UpdateCall, failure: Failure): void {
+  const { request } = call;
+  traceRequest(turn, request, () =>
+    traceOf(`update ${request.operation}`, numberOf(request), failure),
   );
-  turn.effects.push({
+  replyFailed(turn, call, failure);
+}
+
+function replyFailed({ effects }: Turn, { client, clientRequestId }: Call, failure: Failure): void {
+  effects.push({
     kind: 'reply',
-    client: pending.client,
-    message: {
-      kind: 'failed',
-      requestId: pending.clientRequestId,
-      code,
-      message,
-      definite: definite && !isCheckOfRetry(pending),
-      ...(timestamp === undefined ? {} : { timestamp }),
-    },
+    client,
+    message: { kind: 'failed', requestId: clientRequestId, ...failure },
   });
 }
+
+const traceOf = (what: string, id: string, { code, message }: Failure): Trace => ({
+  event: `${what} ${code === 'REFUSED' ? 'refused' : 'failed'}`,
+  id,
+  detail: `${code}: ${message}`,
+});
 
 /**
  * Records an answer's latency, which sets the hedge delay. Latency counts from when this replica was asked.

@@ -1,9 +1,11 @@
 /**
  * The records of an update log. An update has two records if two replicas accepted it (Ladin et al., section 2.4).
- * Both records share one body.
+ * Both records share one body. Updates that reach a front end together share their records (rule A22).
  */
 
+import { assert } from '../base/assert.js';
 import { bytesOf } from '../base/bytes.js';
+import { digestOf } from '../base/digest.js';
 import type { Origin, SessionId } from '../base/ids.js';
 import type { Stamp } from '../timestamp/stamp.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
@@ -24,16 +26,53 @@ export interface UpdateBody extends UpdateId {
   readonly user: string;
 }
 
+/** Several updates as the body of one record. Its id has the first update's number, and a digest of all ids. */
+export interface UpdateGroup extends UpdateId {
+  /** In the order of execution. */
+  readonly updates: readonly UpdateBody[];
+  /** The estimated memory of all arguments. */
+  readonly bytes: number;
+}
+
+export type RecordBody = UpdateBody | UpdateGroup;
+
+export const isGroup = (body: RecordBody): body is UpdateGroup => 'updates' in body;
+
+export const updatesIn = (body: RecordBody): readonly UpdateBody[] =>
+  isGroup(body) ? body.updates : [body];
+
+/** Makes the body of a record from one or more updates. A lone update is its own body, which every version reads. */
+export function bodyOfAll(updates: readonly UpdateBody[]): RecordBody {
+  const [first] = updates;
+  assert(first !== undefined, 'a record needs an update');
+  if (updates.length === 1) return first;
+  let ids = '';
+  let bytes = 0;
+  for (const { n, digest, args } of updates) {
+    // An update's digest covers its session.
+    ids += `${n}:${digest} `;
+    bytes += bytesOf(args);
+  }
+  return { session: first.session, n: first.n, digest: digestOf(ids), updates, bytes };
+}
+
+export const bytesOfBody = (body: RecordBody): number =>
+  isGroup(body) ? body.bytes : bytesOf(body.args);
+
+/** The physical part of the earliest stamp in a body. */
+export const oldestStampMs = (body: RecordBody): number =>
+  Math.min(...updatesIn(body).map(({ stamp }) => stamp.physicalMs));
+
 export interface LogRecord {
   /** The start of the replica that made this record, and its count there: 1, 2, 3 … */
   readonly origin: Origin;
   readonly seq: number;
-  /** The update executes once the state covers `prev`. */
+  /** The body executes once the state covers `prev`. */
   readonly prev: VectorTimestamp;
-  readonly body: UpdateBody;
+  readonly body: RecordBody;
 }
 
-/** A second record of an update whose body the receiver is known to have (rule A4). */
+/** A second record of a body that the receiver is known to have (rule A4). */
 export interface AliasRecord {
   readonly origin: Origin;
   readonly seq: number;
@@ -48,12 +87,12 @@ export const isAlias = (record: TravellingRecord): record is AliasRecord => 'id'
 
 /** Estimates the memory of a record's arguments. Bounds on the number of records cover the rest. */
 export const bytesOfRecord = (record: TravellingRecord): number =>
-  isAlias(record) ? 0 : bytesOf(record.body.args);
+  isAlias(record) ? 0 : bytesOfBody(record.body);
 
 export const idOf = (record: TravellingRecord): UpdateId =>
   isAlias(record) ? record.id : record.body;
 
-/** The timestamp of the update by this record: `prev` with the record's own entry (rule A2.4). */
+/** The timestamp of the record's updates: `prev` with the record's own entry (rule A2.4). */
 export const timestampOf = (record: LogRecord): VectorTimestamp =>
   record.prev.with(record.origin, record.seq);
 

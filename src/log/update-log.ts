@@ -6,19 +6,27 @@
  * The durable records are a prefix, and so are the compacted records (A13). A position names the same record for
  * ever, and the first remaining record is at `base`.
  *
- * Invariant: the log keeps a body as long as it keeps a record of that update. A reader of the journal from `base`
+ * Invariant: the log keeps a body as long as it keeps a record with that body. A reader of the journal from `base`
  * on finds the body there or in `keptAt(base).bodies`.
  */
 
 import { assert, InvariantError } from '../base/assert.js';
-import { bytesOf } from '../base/bytes.js';
+import { UTF8_BYTES_MAX } from '../base/bytes.js';
 import type { Origin, SessionId } from '../base/ids.js';
 import {
   type MissingRange,
   type TimestampView,
   VectorTimestamp,
 } from '../timestamp/vector-timestamp.js';
-import type { LogRecord, UpdateBody, UpdateId } from './record.js';
+import {
+  bytesOfBody,
+  isGroup,
+  type LogRecord,
+  type RecordBody,
+  type UpdateBody,
+  type UpdateId,
+  updatesIn,
+} from './record.js';
 
 /** What a snapshot keeps of the compacted part of a log. */
 export interface KeptLog {
@@ -27,7 +35,7 @@ export interface KeptLog {
   /** The number of compacted records of each origin. */
   readonly collected: VectorTimestamp;
   /** The bodies of compacted records that later records share. Their updates are executed. */
-  readonly bodies: readonly UpdateBody[];
+  readonly bodies: readonly RecordBody[];
 }
 
 export const NOTHING_COMPACTED: KeptLog = {
@@ -36,12 +44,12 @@ export const NOTHING_COMPACTED: KeptLog = {
   bodies: [],
 };
 
-/** An update in the log: its body, and the positions of its one or two records. */
-export interface HeldUpdate {
-  readonly body: UpdateBody;
+/** A body in the log, and the positions of its one or two records. */
+export interface HeldBody {
+  readonly body: RecordBody;
   /** The positions of the remaining records, ascending. */
   positions: readonly number[];
-  /** True once one record was executed. Further records do not execute the update again. */
+  /** True once one record was executed. Further records do not execute the body again. */
   executed: boolean;
   /** An upper bound on the encoded size of the body, in bytes. */
   readonly weight: number;
@@ -54,7 +62,7 @@ export interface HeldUpdate {
 
 const NOWHERE = -1;
 
-const NONE: readonly HeldUpdate[] = [];
+const NONE: readonly HeldBody[] = [];
 
 /** The records of one origin. */
 interface OriginRecords {
@@ -73,16 +81,18 @@ export class UpdateLog {
    * again.
    */
   #givenOut = Number.NEGATIVE_INFINITY;
-  /** Both from `#base` on: the record at each position, and its update. */
+  /** Both from `#base` on: the record at each position, and its body. */
   readonly #records: LogRecord[] = [];
-  readonly #held: HeldUpdate[] = [];
+  readonly #held: HeldBody[] = [];
   /** `bytesBefore` of each position from `#base` to `length`. */
   readonly #offsets: number[] = [0];
+  /** The same for the number of updates, in which every record counts. */
+  readonly #counts: number[] = [0];
   readonly #origins = new Map<Origin, OriginRecords>();
-  /** By session and n: nearly always one update, two when a client lied (rule A6). */
-  readonly #updates = new Map<SessionId, Map<number, readonly HeldUpdate[]>>();
-  /** Updates whose records were all compacted when this log began. Null once no further record of them can arrive. */
-  #begunWith: { readonly collected: VectorTimestamp; readonly updates: HeldUpdate[] } | null;
+  /** The bodies with an update, by its session and n. Several if a retry joined another group, or a client lied (A6). */
+  readonly #updates = new Map<SessionId, Map<number, readonly HeldBody[]>>();
+  /** Bodies whose records were all compacted when this log began. Null once no further record of them can arrive. */
+  #begunWith: { readonly collected: VectorTimestamp; readonly updates: HeldBody[] } | null;
 
   constructor({ base, collected, bodies }: KeptLog = NOTHING_COMPACTED) {
     this.#base = base;
@@ -103,9 +113,16 @@ export class UpdateLog {
     return this.#base + this.#records.length;
   }
 
-  /** The number of records that are not compacted. */
+  /** The number of updates in the records that are not compacted. An update with two records counts twice. */
   get size(): number {
-    return this.#records.length;
+    return this.sizeFrom(this.#base);
+  }
+
+  /** The same for the records from a position on, `base` to `length`. */
+  sizeFrom(position: number): number {
+    const before = this.#counts[position - this.#base];
+    assert(before !== undefined, 'the position is outside the log');
+    return (this.#counts.at(-1) as number) - before;
   }
 
   /** The compacted records of the origins that timestamps still name. */
@@ -133,8 +150,8 @@ export class UpdateLog {
     return record;
   }
 
-  /** The update that the record at a position belongs to. */
-  heldAt(position: number): HeldUpdate {
+  /** The body of the record at a position. */
+  heldAt(position: number): HeldBody {
     const held = this.#held[position - this.#base];
     assert(held !== undefined, 'the position is outside the log');
     return held;
@@ -150,15 +167,15 @@ export class UpdateLog {
     return this.#positionOf(origin, seq) !== undefined;
   }
 
-  /** The update that the record with this name belongs to; it must be in the log. */
-  heldBy(origin: Origin, seq: number): HeldUpdate {
+  /** The body of the record with this name, which must be in the log. */
+  heldBy(origin: Origin, seq: number): HeldBody {
     const position = this.#positionOf(origin, seq);
     assert(position !== undefined, 'the record is not in the log');
     return this.heldAt(position);
   }
 
-  /** Appends the next record of its origin, and returns the record's update. */
-  append(record: LogRecord): HeldUpdate {
+  /** Appends the next record of its origin, and returns the record's body. */
+  append(record: LogRecord): HeldBody {
     let records = this.#origins.get(record.origin);
     if (records === undefined) {
       records = { compacted: 0, positions: [], isForgotten: false };
@@ -174,20 +191,27 @@ export class UpdateLog {
     const held = known ?? this.#hold(record.body, { executed: false, position });
     if (held.bodyAt < this.#givenOut) held.bodyAt = position;
     this.#held.push(held);
-    const bytes = known === undefined ? bytesOf(record.body.args) : 0;
+    const bytes = known === undefined ? bytesOfBody(record.body) : 0;
+    this.#counts.push((this.#counts.at(-1) as number) + updatesIn(record.body).length);
     this.#offsets.push(this.bytesBefore(position) + bytes);
     // A second record shares the body of the first: it is kept once.
     this.#records.push(held.body === record.body ? record : { ...record, body: held.body });
     return held;
   }
 
-  /** The update with this id and body, if the log holds a record of it. */
-  find(id: UpdateId): HeldUpdate | undefined {
+  /** The body with this id, if the log holds a record of it. */
+  find(id: UpdateId): HeldBody | undefined {
     return this.withNumber(id.session, id.n).find((held) => held.body.digest === id.digest);
   }
 
-  /** All updates under one number of a session; more than one only when a client lied. */
-  withNumber(session: SessionId, n: number): readonly HeldUpdate[] {
+  /** The bodies that contain exactly this update. */
+  holding(id: UpdateId): readonly HeldBody[] {
+    const bodies = this.withNumber(id.session, id.n);
+    return bodies.filter(({ body }) => numberedIn(body, id)?.digest === id.digest);
+  }
+
+  /** The bodies that contain an update with this number, whatever its digest. */
+  withNumber(session: SessionId, n: number): readonly HeldBody[] {
     return this.#updates.get(session)?.get(n) ?? NONE;
   }
 
@@ -245,6 +269,7 @@ export class UpdateLog {
     }
     this.#records.splice(0, count);
     this.#offsets.splice(0, count);
+    this.#counts.splice(0, count);
     for (const [origin, seq] of ends) {
       const records = this.#origins.get(origin);
       assert(records !== undefined, `no records of ${origin}`);
@@ -254,7 +279,7 @@ export class UpdateLog {
     }
     this.#base = upTo;
     for (const held of this.#held.splice(0, count)) {
-      // An update's records are usually compacted together. Dropping the update twice is harmless.
+      // A body's records are usually compacted together. Dropping the body twice is harmless.
       if ((held.positions.at(-1) ?? upTo) < upTo) this.#drop(held);
       else held.positions = held.positions.filter((position) => position >= upTo);
     }
@@ -294,8 +319,8 @@ export class UpdateLog {
   }
 
   /** Returns the bodies stored below `base` that later records share, or may yet share. */
-  #sharedAt(base: number): UpdateBody[] {
-    const bodies = new Set<UpdateBody>();
+  #sharedAt(base: number): RecordBody[] {
+    const bodies = new Set<RecordBody>();
     for (const { body, positions } of this.#begunWith?.updates ?? []) {
       if (positions.length === 0) bodies.add(body);
     }
@@ -306,14 +331,14 @@ export class UpdateLog {
   }
 
   /** The bodies of all updates that were executed. */
-  executedBodies(): UpdateBody[] {
-    const bodies: UpdateBody[] = [];
+  executedBodies(): RecordBody[] {
+    const bodies = new Set<RecordBody>();
     for (const updates of this.#updates.values()) {
       for (const held of updates.values()) {
-        for (const { body, executed } of held) if (executed) bodies.push(body);
+        for (const { body, executed } of held) if (executed) bodies.add(body);
       }
     }
-    return bodies;
+    return [...bodies];
   }
 
   #positionOf(origin: Origin, seq: number): number | undefined {
@@ -322,41 +347,47 @@ export class UpdateLog {
   }
 
   #hold(
-    body: UpdateBody,
+    body: RecordBody,
     { executed, position }: { executed: boolean; position: number },
-  ): HeldUpdate {
-    const held: HeldUpdate = {
+  ): HeldBody {
+    const held: HeldBody = {
       body,
       positions: position === NOWHERE ? [] : [position],
       executed,
       weight: weightOf(body),
       bodyAt: position,
     };
-    let updates = this.#updates.get(body.session);
-    if (updates === undefined) {
-      updates = new Map<number, readonly HeldUpdate[]>();
-      this.#updates.set(body.session, updates);
+    const alone = [held];
+    for (const { session, n } of updatesIn(body)) {
+      let updates = this.#updates.get(session);
+      if (updates === undefined) {
+        updates = new Map<number, readonly HeldBody[]>();
+        this.#updates.set(session, updates);
+      }
+      const others = updates.get(n);
+      updates.set(n, others === undefined ? alone : withOneMore(others, held));
     }
-    updates.set(body.n, withOneMore(updates.get(body.n) ?? NONE, held));
     return held;
   }
 
-  #drop(held: HeldUpdate): void {
-    const { session, n } = held.body;
-    const updates = this.#updates.get(session);
-    const all = updates?.get(n);
-    if (updates === undefined || all?.includes(held) !== true) return;
-    if (all.length > 1) {
-      updates.set(
-        n,
-        all.filter((other) => other !== held),
-      );
-      return;
+  #drop(held: HeldBody): void {
+    for (const { session, n } of updatesIn(held.body)) {
+      const updates = this.#updates.get(session);
+      const all = updates?.get(n);
+      if (updates === undefined || all?.includes(held) !== true) continue;
+      if (all.length > 1) updates.set(n, all.toSpliced(all.indexOf(held), 1));
+      else updates.delete(n);
+      if (updates.size === 0) this.#updates.delete(session);
     }
-    updates.delete(n);
-    if (updates.size === 0) this.#updates.delete(session);
   }
 }
+
+/** Finds the update with this number in a body. */
+export const numberedIn = (
+  body: RecordBody,
+  { session, n }: Pick<UpdateId, 'session' | 'n'>,
+): UpdateBody | undefined =>
+  updatesIn(body).find((update) => update.n === n && update.session === session);
 
 /** `push` and `...` keep room for sixteen more, and these lists stay for a while. Nearly all have one or two elements. */
 function withOneMore<Item>(list: readonly Item[], item: Item): readonly Item[] {
@@ -382,11 +413,19 @@ const ENTRY_BYTES = 8;
 /** An upper bound on the encoded size of what an update depends on. */
 export const weightOfPast = (prev: VectorTimestamp): number => ENTRY_BYTES * prev.size;
 
-/** An upper bound on the encoded size: a UTF-16 unit takes three bytes at most. */
-export function weightOf(body: UpdateBody): number {
-  let units = body.operation.length + body.user.length + body.session.length;
-  for (const value of Object.values(body.args)) {
+/** An upper bound on the encoded size of a body. */
+export function weightOf(body: RecordBody): number {
+  let weight = 0;
+  for (const { operation, user, session } of updatesIn(body))
+    weight += 64 + UTF8_BYTES_MAX * (operation.length + user.length + session.length);
+  return weight + UTF8_BYTES_MAX * (isGroup(body) ? body.bytes : unitsOf(body.args));
+}
+
+/** A tighter bound than the memory of the arguments, which for one large update could exceed a message. */
+function unitsOf(args: UpdateBody['args']): number {
+  let units = 0;
+  for (const value of Object.values(args)) {
     units += 32 + (typeof value === 'string' ? value.length : (JSON.stringify(value) ?? '').length);
   }
-  return 64 + 3 * units;
+  return units;
 }

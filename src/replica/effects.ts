@@ -14,7 +14,7 @@ import type {
   ReplicaToReplica,
   Trace,
 } from '../wire/messages.js';
-import type { LinkId } from './events.js';
+import type { LinkId, Offer } from './events.js';
 
 /** An answer without its value; all of it is from one instant. */
 export type AnswerBasis = Omit<Answer, 'kind' | 'requestId' | 'outcome'>;
@@ -24,8 +24,8 @@ export type ReplicaEffect =
       readonly kind: 'send';
       readonly link: LinkId;
       readonly message: ReplicaToFrontend | ReplicaToReplica;
-      /** The update that an `acknowledged` is about: only the driver knows whether its `apply` failed. */
-      readonly update?: UpdateBody;
+      /** The updates that an `acknowledged` answers. Only the driver knows whether their `apply` failed. */
+      readonly offers?: readonly (Offer | null)[];
     }
   /** Write the next record of the log; a `durable` event follows. An alias when its body is there. */
   | { readonly kind: 'append'; readonly record: TravellingRecord }

@@ -70,6 +70,13 @@ export interface Objection {
   readonly message: string;
 }
 
+/** An update whose arguments the service has checked, with the digest that this replica has computed. */
+export interface Offer {
+  readonly body: UpdateBody;
+  /** Declines the update, unless the update was accepted before. */
+  readonly objection?: Objection | undefined;
+}
+
 export type ReplicaEvent = {
   /** Monotonic milliseconds: only differences mean anything. */
   readonly nowMs: number;
@@ -77,27 +84,29 @@ export type ReplicaEvent = {
   | { readonly kind: 'link-up'; readonly link: LinkId; readonly counterpart: Counterpart }
   | { readonly kind: 'link-down'; readonly link: LinkId }
   | { readonly kind: 'round-trip'; readonly link: LinkId; readonly roundTripMs: number }
-  | {
+  | (Offer & {
       readonly kind: 'update';
       readonly link: LinkId;
       readonly request: Update;
-      /** The request's body, its arguments checked by the service and its digest computed here. */
-      readonly body: UpdateBody;
       readonly ordering: 'causal' | 'forced';
-      /** Declines the update, unless the update was accepted before. */
-      readonly objection?: Objection | undefined;
       /** This replica's wall clock, for the test of stamps ahead of it (rule A8). */
       readonly wallMs: number;
-    }
-  /** A peer passes a forced update on; checked as above. */
+    })
+  /** Several causal updates in one request (rule A22). An update that the service has rejected is null. */
   | {
+      readonly kind: 'group';
+      readonly link: LinkId;
+      readonly request: Update;
+      readonly offers: readonly (Offer | null)[];
+      readonly wallMs: number;
+    }
+  /** A peer passes a forced update on. */
+  | (Offer & {
       readonly kind: 'forward';
       readonly link: LinkId;
       readonly request: Forward;
-      readonly body: UpdateBody;
-      readonly objection?: Objection | undefined;
       readonly wallMs: number;
-    }
+    })
   | { readonly kind: 'message'; readonly link: LinkId; readonly message: CoreMessage }
   /** The first `length` records are durable, and so are the next `transitions` transitions of the forced log. */
   | { readonly kind: 'durable'; readonly length: number; readonly transitions: number }

@@ -9,6 +9,7 @@ import { NOW } from '../base/operation-description.js';
 import type { ForcedMessage } from '../wire/forced-messages.js';
 import type { Fetched } from '../wire/messages.js';
 import type { ReplicaEvent } from './events.js';
+import { acknowledgeFrom } from './gossip/acknowledge.js';
 import { compactRecords } from './gossip/compaction.js';
 import { updateCounted } from './gossip/counted.js';
 import { retryFetches } from './gossip/fetch.js';
@@ -28,7 +29,7 @@ import { resumeRequest } from './gossip/resume.js';
 import { executeStable, recordsDurable } from './gossip/stability.js';
 import type { Label, Ticket } from './gossip/state.js';
 import { fetchBeforeEarly, fetchForEarly, storeReady } from './gossip/store.js';
-import { acknowledgeFrom, onUpdate } from './gossip/updates.js';
+import { onUpdates } from './gossip/updates.js';
 import { cancelWaiting, expireWaiting } from './gossip/waiting.js';
 import {
   endQuiet,
@@ -91,16 +92,17 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
     case 'update': {
       const { link, request, body, objection, wallMs } = event;
       if (!isTaken(turn, link, request.requestId, 'update')) return;
-      const update = {
-        link,
-        request,
-        body,
-        objection,
-        wallMs,
-        deadlineMs: nowMs + request.timeoutMs,
-      };
-      if (refuseFalseRepeat(turn, update, event.ordering)) return;
-      return event.ordering === 'causal' ? onUpdate(turn, update) : onForcedRequest(turn, update);
+      if (refuseFalseRepeat(turn, event)) return;
+      const deadlineMs = nowMs + request.timeoutMs;
+      if (event.ordering === 'forced')
+        return onForcedRequest(turn, { link, request, body, objection, wallMs, deadlineMs });
+      return onUpdates(turn, { link, request, offers: [{ body, objection }], wallMs, deadlineMs });
+    }
+    case 'group': {
+      const { link, request, offers, wallMs } = event;
+      if (!isTaken(turn, link, request.requestId, 'update')) return;
+      const deadlineMs = nowMs + request.timeoutMs;
+      return onUpdates(turn, { link, request, offers, wallMs, deadlineMs });
     }
     case 'forward': {
       const { link, request, body, objection, wallMs } = event;
@@ -154,6 +156,7 @@ const ABOUT_RECORDS: ReadonlySet<MessageEvent['message']['kind']> = new Set([
 /** Whether an event concerns only the gossip layer, unless a higher layer waits for records. */
 export function isAboutRecords(event: ReplicaEvent): boolean {
   if (event.kind === 'update') return event.ordering === 'causal';
+  if (event.kind === 'group') return true;
   if (event.kind === 'durable') return event.transitions === 0;
   return event.kind === 'message' && ABOUT_RECORDS.has(event.message.kind);
 }

@@ -11,7 +11,7 @@ import type { ReplicaState, ReplicaTurn } from './state.js';
 export const queueLength = (state: ReplicaState): number =>
   state.waitingById.size +
   state.forced.pending.size +
-  (state.log.length - state.durableLength) +
+  state.log.sizeFrom(state.durableLength) +
   state.forced.underWay.length;
 
 /** Whether the replica has work that it should finish before it stops. */

@@ -59,11 +59,12 @@ export function snapshotForJoiner(state: ReplicaState): SnapshotState {
   };
 }
 
-/** Omits the absences (rule D10). A restore discards the members, and earlier builds cannot decode that field. */
+/** Omits the absences (rule D10) and the bodies. A restore discards both, and earlier builds may not decode them. */
 export function snapshotForBackup(state: ReplicaState): SnapshotState {
-  const { membership, forced, ...rest } = snapshotForJoiner(state);
+  const { membership, forced, log, ...rest } = snapshotForJoiner(state);
   return {
     ...rest,
+    log: { ...log, bodies: [] },
     membership: membership && {
       ...membership,
       configuration: withoutAbsences(membership.configuration),

@@ -4,7 +4,15 @@ import type { SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { ForcedEntry, ForcedTransition, MemberNote } from '../log/forced-log.js';
 import type { Configuration, Final, Member, MembershipChange } from '../log/membership.js';
-import { isAlias, type TravellingRecord, type UpdateBody } from '../log/record.js';
+import {
+  bodyOfAll,
+  isAlias,
+  isGroup,
+  type RecordBody,
+  type TravellingRecord,
+  type UpdateBody,
+  type UpdateGroup,
+} from '../log/record.js';
 import type { ForcedOutcome } from '../log/results-table.js';
 import { bodyDigest } from './digest.js';
 import {
@@ -29,7 +37,8 @@ import {
   timestamp,
   whole,
 } from './fields.js';
-import type { FrameReader, FrameWriter } from './frame.js';
+import { FrameReader, FrameWriter } from './frame.js';
+import { packWellFormed } from './msgpack.js';
 import { malformed } from './unpack.js';
 
 const natural = whole();
@@ -54,7 +63,37 @@ function readBody(by: SessionId, n: number, from: FrameReader): UpdateBody {
   return { session: by, n, stamp: at, operation, args: given, user, digest: computed };
 }
 
-export const updateBody: Field<UpdateBody> = {
+/** An update as a front end sends it. It has no digest, because its schema has yet to parse the arguments. */
+export interface OfferedUpdate extends Omit<UpdateBody, 'digest'> {
+  readonly follows?: number;
+}
+
+export const offeredUpdate: Field<OfferedUpdate> = {
+  encode: ({ session: by, n, stamp: at, operation, args: given, user, follows = null }, to) => [
+    by,
+    n,
+    stamp.encode(at, to),
+    operation,
+    given,
+    user,
+    follows,
+  ],
+  read: (from) => {
+    from.fields(7);
+    const update: { -readonly [Key in keyof OfferedUpdate]: OfferedUpdate[Key] } = {
+      session: session.read(from),
+      n: positive.read(from),
+      stamp: stamp.read(from),
+      operation: shortText.read(from),
+      args: args.read(from),
+      user: shortText.read(from),
+    };
+    if (!from.nil()) update.follows = positive.read(from);
+    return update;
+  },
+};
+
+const updateBody: Field<UpdateBody> = {
   encode: (body, to) => withBody([body.session, body.n], body, to),
   read: (from) => {
     from.fields(6);
@@ -62,28 +101,69 @@ export const updateBody: Field<UpdateBody> = {
   },
 };
 
+const groupedBodies = list(updateBody, LIMITS.groupUpdates);
+
+/** A replica encodes a group at most once. The journal and all messages copy those bytes. */
+const encodings = new WeakMap<UpdateGroup, Uint8Array>();
+
+function encodingOf(group: UpdateGroup): Uint8Array {
+  let bytes = encodings.get(group);
+  if (bytes === undefined) {
+    // The copy frees the buffer that frames share.
+    bytes = new Uint8Array(packWellFormed(groupedBodies.encode(group.updates, new FrameWriter())));
+    encodings.set(group, bytes);
+  }
+  return bytes;
+}
+
+function decodeUpdateGroup(bytes: Uint8Array | null): UpdateGroup {
+  if (bytes === null) throw malformed('expected the bytes of a group');
+  const from = new FrameReader(bytes, bytes.length);
+  const updates = groupedBodies.read(from);
+  from.end();
+  if (updates.length < 2) throw malformed('a group has at least two updates');
+  const group = bodyOfAll(updates) as UpdateGroup;
+  encodings.set(group, new Uint8Array(bytes));
+  return group;
+}
+
+/** One update as a list, or a group as bytes. */
+export const recordBody: Field<RecordBody> = {
+  encode: (body, to) => (isGroup(body) ? encodingOf(body) : updateBody.encode(body, to)),
+  read: (from) => {
+    const bytes = from.bytes();
+    return bytes === null ? updateBody.read(from) : decodeUpdateGroup(bytes);
+  },
+};
+
+const GROUP_LENGTH = 4;
 const ALIAS_LENGTH = 6;
 const RECORD_LENGTH = 9;
 
-/** `[origin, seq, prev, session, n, …]`, continued by the body, or by the digest for an alias. */
+/** `[origin, seq, prev, …]`, continued by a group's bytes, by an update's body, or by the id for an alias. */
 export const record: Field<TravellingRecord> = {
   encode: (value, to) => {
     const source = to.indexOfOrigin(value.origin);
     const prev = to.indexOfTimestamp(value.prev);
     if (isAlias(value))
       return [source, value.seq, prev, value.id.session, value.id.n, value.id.digest];
+    if (isGroup(value.body)) return [source, value.seq, prev, encodingOf(value.body)];
     // Not `withBody`, because a literal is much faster than a list that grows.
     const { session: by, n, stamp: at, operation, args: given, user } = value.body;
     return [source, value.seq, prev, by, n, stamp.encode(at, to), operation, given, user];
   },
   read: (from) => {
     const length = from.list('expected a record');
-    if (length !== ALIAS_LENGTH && length !== RECORD_LENGTH) {
-      throw malformed(`a record is a list of ${RECORD_LENGTH} or ${ALIAS_LENGTH} fields`);
+    if (length !== GROUP_LENGTH && length !== ALIAS_LENGTH && length !== RECORD_LENGTH) {
+      throw malformed(
+        `a record is a list of ${RECORD_LENGTH}, ${ALIAS_LENGTH} or ${GROUP_LENGTH} fields`,
+      );
     }
     const source = origin.read(from);
     const seq = positive.read(from);
     const prev = timestamp.read(from);
+    if (length === GROUP_LENGTH)
+      return { origin: source, seq, prev, body: decodeUpdateGroup(from.bytes()) };
     const by = session.read(from);
     const n = positive.read(from);
     return length === ALIAS_LENGTH

@@ -44,7 +44,7 @@ import {
 } from './fields.js';
 import { entries, FORCED_MESSAGES, requestedUpdate, standing, tip } from './forced-messages.js';
 import { HELLO_MESSAGES } from './hello-messages.js';
-import { record } from './log-fields.js';
+import { offeredUpdate, record } from './log-fields.js';
 import { MEMBERSHIP_MESSAGES } from './membership-messages.js';
 import { OVERRUN_MESSAGES } from './overrun-messages.js';
 
@@ -234,6 +234,8 @@ export const MESSAGES = {
     repeats: since(4, optional(text())),
     /** As in `client-update`. */
     follows: since(5, optional(whole(1))),
+    /** The further causal updates of a group. The request's dependencies and timeout hold for all (rule A22). */
+    more: since(5, optional(list(offeredUpdate, LIMITS.groupUpdates - 1))),
   }),
 
   acknowledged: message(31, 'replica > frontend', {
@@ -247,6 +249,8 @@ export const MESSAGES = {
     epoch: whole(),
     /** The replica stored the update, but its `apply` failed with this message (rule A19). */
     failure: since(4, optional(longText)),
+    /** The indexes of a group's updates that are not acknowledged. The front end sends each again, alone (rule A22). */
+    except: since(5, optional(list(whole(), LIMITS.groupUpdates))),
   }),
 
   query: message(32, 'frontend > replica', {

@@ -28,7 +28,7 @@ import {
   final,
   forcedOutcome,
   memberNote,
-  updateBody,
+  recordBody,
 } from './log-fields.js';
 import { malformed } from './unpack.js';
 
@@ -81,7 +81,7 @@ const forced = nullable(
   }),
 );
 
-const log = fields<KeptLog>({ base: whole(), collected: timestamp, bodies: list(updateBody) });
+const log = fields<KeptLog>({ base: whole(), collected: timestamp, bodies: list(recordBody) });
 
 /** `[origins, timestamps, membership, forced log, update log]` */
 export function encodeKept(kept: Kept): Uint8Array {

@@ -86,13 +86,15 @@ export const UNROLLED: {
         shape.holders.encode(message.holders, to),
         to.version >= 4 && shape.repeats.encode(message.repeats, to),
         to.version >= 5 && shape.follows.encode(message.follows, to),
+        to.version >= 5 && shape.more.encode(message.more, to),
       ];
+      if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(12, 14);
+      const count = from.fieldsBetween(12, 15);
       const requestId = shape.requestId.read(from);
       const session = shape.session.read(from);
       const n = shape.n.read(from);
@@ -107,6 +109,7 @@ export const UNROLLED: {
       const holders = shape.holders.read(from);
       const repeats = count > 12 ? shape.repeats.read(from) : undefined;
       const follows = count > 13 ? shape.follows.read(from) : undefined;
+      const more = count > 14 ? shape.more.read(from) : undefined;
       const message: Writable<MessageOf<'update'>> = {
         kind: 'update',
         requestId,
@@ -124,6 +127,7 @@ export const UNROLLED: {
       if (alternative !== undefined) message.alternative = alternative;
       if (repeats !== undefined) message.repeats = repeats;
       if (follows !== undefined) message.follows = follows;
+      if (more !== undefined) message.more = more;
       return message;
     },
   }),
@@ -135,17 +139,20 @@ export const UNROLLED: {
         shape.latest.encode(message.latest, to),
         shape.epoch.encode(message.epoch, to),
         to.version >= 4 && shape.failure.encode(message.failure, to),
+        to.version >= 5 && shape.except.encode(message.except, to),
       ];
+      if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(4, 5);
+      const count = from.fieldsBetween(4, 6);
       const requestId = shape.requestId.read(from);
       const timestamp = shape.timestamp.read(from);
       const latest = shape.latest.read(from);
       const epoch = shape.epoch.read(from);
       const failure = count > 4 ? shape.failure.read(from) : undefined;
+      const except = count > 5 ? shape.except.read(from) : undefined;
       const message: Writable<MessageOf<'acknowledged'>> = {
         kind: 'acknowledged',
         requestId,
@@ -154,6 +161,7 @@ export const UNROLLED: {
         epoch,
       };
       if (failure !== undefined) message.failure = failure;
+      if (except !== undefined) message.except = except;
       return message;
     },
   }),

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { ERROR_CODES } from '../../src/base/errors.js';
 import { isMemberId, isName, isSessionId } from '../../src/base/ids.js';
+import { unpack } from '../../src/wire/msgpack.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { MessageKind } from '../../src/wire/messages.js';
 import { blocks } from './pages.js';
@@ -71,6 +72,17 @@ const change = z.union([
 ]);
 const body = [stamp, text, args, text];
 const recordHead = [whole, count, whole, session, count];
+const grouped = z
+  .array(tuple(session, count, ...body))
+  .min(2)
+  .max(LIMITS.groupUpdates);
+const group = z.instanceof(Uint8Array).refine((bytes) => {
+  try {
+    return grouped.safeParse(unpack(bytes)).success;
+  } catch {
+    return false;
+  }
+});
 const noOp = [count, ballot, whole, whole];
 const entry = z.union([
   tuple(...noOp),
@@ -126,7 +138,12 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   mark: tuple(session, count, digest, whole),
   tip: tuple(ballot, whole),
   standing: tuple(ballot, ballot, whole, whole, flag, tuple(name, ballot).nullable()),
-  record: z.union([tuple(...recordHead, digest), tuple(...recordHead, ...body)]),
+  record: z.union([
+    tuple(...recordHead, digest),
+    tuple(...recordHead, ...body),
+    tuple(whole, count, whole, group),
+  ]),
+  offer: tuple(session, count, ...body, count.nullable()),
   transition: tuple(...transition.map((item) => item.nullable())),
   address: tuple(name, text),
   event: z.looseObject({

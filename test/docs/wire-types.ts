@@ -2,6 +2,7 @@
 
 import { ERROR_CODES } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
+import { pack } from '../../src/wire/msgpack.js';
 
 export interface Samples {
   readonly good: readonly unknown[];
@@ -16,6 +17,7 @@ const texts = (most: number): Samples => ({
 });
 const digest = '0123456789abcdef0123456789abcdef';
 const recordStart = [0, 1, 0, 'V1StGXR8_Z5jdHi6', 1];
+const update = ['V1StGXR8_Z5jdHi6', 1, [0, 0], 'set', {}, ''];
 const noOp = [1, [1, 'rm-1.x7'], 0, 0];
 const body = ['V1StGXR8_Z5jdHi6', 1, 0, [0, 0], 'set', {}, ''];
 const beforeAll = [0, null];
@@ -125,13 +127,22 @@ const NAMED: Readonly<Record<string, Samples>> = {
       null,
     ],
   },
+  offer: {
+    good: [
+      [...update, null],
+      [...update, 1],
+    ],
+    bad: [update, [...update, 0], null],
+  },
   record: {
     good: [
       [...recordStart, [0, 0], 'set', {}, ''],
       [...recordStart, digest],
+      [0, 1, 0, pack([update, update])],
     ],
     bad: [
       recordStart,
+      [0, 1, 0, pack([update])],
       [...recordStart, 'no digest'],
       [0, 0, 0, 'V1StGXR8_Z5jdHi6', 1, digest],
       null,

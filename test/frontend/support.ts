@@ -141,6 +141,7 @@ export class TestFrontend {
   /** The primary that each replica reports. */
   readonly #primaryAsHeard = new Map<number, NonNullable<ForcedStanding['primary']>>();
   #wakeAtMs = Number.POSITIVE_INFINITY;
+  #isInTurn = false;
 
   /** The cluster is formed, and all its members are up unless `up` names fewer. */
   constructor(
@@ -161,8 +162,17 @@ export class TestFrontend {
     for (const number of init.up ?? numbers) this.up(number);
   }
 
+  /** Gives all events of `work` one turn, and returns the effects of its end. */
+  inOneTurn(work: () => void): FrontendEffect[] {
+    this.#isInTurn = true;
+    work();
+    this.#isInTurn = false;
+    return this.step({ kind: 'turn-end' });
+  }
+
   step(event: WithoutTime<FrontendEvent>): FrontendEffect[] {
     const effects = step(this.state, { ...event, nowMs: this.nowMs });
+    if (!this.#isInTurn) effects.push(...step(this.state, { kind: 'turn-end', nowMs: this.nowMs }));
     for (const effect of effects) {
       if (effect.kind === 'wake') this.#wakeAtMs = Math.min(this.#wakeAtMs, effect.atMs);
       if (effect.kind !== 'send' || !('requestId' in effect.message)) continue;
@@ -173,7 +183,9 @@ export class TestFrontend {
 
   /** Delivers events in one turn of the event loop. */
   turn(...events: WithoutTime<FrontendEvent>[]): FrontendEffect[] {
-    return [...events, { kind: 'turn-end' } as const].flatMap((event) => this.step(event));
+    const early: FrontendEffect[] = [];
+    const atEnd = this.inOneTurn(() => early.push(...events.flatMap((event) => this.step(event))));
+    return [...early, ...atEnd];
   }
 
   /** A connection to a replica; each one has a link of its own. */
@@ -244,7 +256,7 @@ export class TestFrontend {
   }
 
   query(fields: Partial<ClientQuery> = {}): FrontendEffect[] {
-    return this.turn({ kind: 'client-query', client: CLIENT, request: clientQuery(fields) });
+    return this.step({ kind: 'client-query', client: CLIENT, request: clientQuery(fields) });
   }
 
   /** A replica answers the request it was last sent, unless `fields` name another one. */
@@ -340,7 +352,7 @@ export class TestFrontend {
     hasPrecondition: boolean,
   ): FrontendEffect[] {
     const request = clientUpdate(fields);
-    return this.turn({ kind: 'client-update', client: CLIENT, request, ordering, hasPrecondition });
+    return this.step({ kind: 'client-update', client: CLIENT, request, ordering, hasPrecondition });
   }
 
   #heartbeat(number: number): FrontendEffect[] {

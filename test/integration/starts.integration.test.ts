@@ -57,8 +57,8 @@ describe('parts that are started in a cluster of hungry', function () {
     expect(before.map(({ clusterVersion }) => clusterVersion)).to.deep.equal([1, 1, 1]);
     expect(await cluster.part('rm-1').end()).to.include({ exitStatus: 0 });
     cluster.part('rm-1').start();
-    await until('version 3 everywhere', async () =>
-      (await reports()).every(({ clusterVersion }) => clusterVersion === 3),
+    await until('the newest version everywhere', async () =>
+      (await reports()).every(({ clusterVersion }) => clusterVersion === 4),
     );
     const after = await cluster.agreed(...NAMES);
     expect(after.map(({ id }) => id)).to.deep.equal(before.map(({ id }) => id));
@@ -92,7 +92,7 @@ describe('parts that are started in a cluster of hungry', function () {
       },
       {
         ...{ key: 'outdated', name: 'rm-7', more: ['--versions', '1,1'], status: 4 },
-        words: /VERSION: the cluster of rm-7 runs version 3, this program 1 to 1/,
+        words: /VERSION: the cluster of rm-7 runs version 4, this program 1 to 1/,
       },
       {
         ...{ key: 'copy', name: 'rm-3', status: 4 },
@@ -131,7 +131,7 @@ describe('parts that are started in a cluster of hungry', function () {
     part.start('--versions', '1,1');
     const { exitStatus, stderr } = await part.ended();
     expect(exitStatus).to.equal(4);
-    expect(stderr).to.match(/VERSION: the cluster of rm-3 runs version 3/);
+    expect(stderr).to.match(/VERSION: the cluster of rm-3 runs version 4/);
     await cluster.start('rm-3');
     await cluster.agreed(...NAMES);
   });

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { InvariantError } from '../../src/base/assert.js';
 import type { Origin } from '../../src/base/ids.js';
-import type { LogRecord, UpdateBody } from '../../src/log/record.js';
+import type { LogRecord, UpdateId } from '../../src/log/record.js';
 import { UpdateLog } from '../../src/log/update-log.js';
 import { type MissingRange, VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { aBody, aRecord, ORIGINS, originAt, session } from './support.js';
@@ -35,7 +35,7 @@ function fill(steps: readonly (readonly [number, number, number, string])[]): {
   return { log, list };
 }
 
-const isSame = (one: UpdateBody, other: UpdateBody): boolean =>
+const isSame = (one: UpdateId, other: UpdateId): boolean =>
   one.session === other.session && one.n === other.n && one.digest === other.digest;
 
 /** All answers of a log that was collected up to `base`, by going through the list of all its records. */

@@ -12,7 +12,7 @@ export const BURST_MUTANTS: readonly Mutant[] = [
     about: 'a replica accepts a follower although it lacks the predecessor',
     wrappers: [
       wrap<typeof followers>('src/replica/gossip/followers.ts', {
-        afterPredecessor: () => (_state, _request, prev) => prev,
+        afterPredecessor: () => (_state, _session, _follows, prev) => prev,
       }),
     ],
     test: { file: 'test/sim/bursts.test.ts', title: 'executes bursts in call order' },

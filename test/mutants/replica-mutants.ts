@@ -1,7 +1,7 @@
 /** Bugs in how a replica takes, stores and executes records (rules A1 to A5). */
 
 import type * as ids from '../../src/base/ids.js';
-import { isAlias, timestampOf, type TravellingRecord } from '../../src/log/record.js';
+import { isAlias, type TravellingRecord } from '../../src/log/record.js';
 import type * as journalWriter from '../../src/server/replica/disk/journal-writer.js';
 import { toldEpoch } from '../../src/replica/gossip/label.js';
 import type * as store from '../../src/replica/gossip/store.js';
@@ -32,9 +32,9 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
         const effects = step(state, event);
         const { unacknowledged, latest } = state;
         const epoch = toldEpoch(state);
-        for (const [position, askers] of unacknowledged) {
-          const timestamp = timestampOf(state.log.at(position));
-          for (const { link, requestId } of askers) {
+        for (const receipts of unacknowledged.values()) {
+          for (const { link, request, timestamp } of receipts) {
+            const { requestId } = request;
             const message = { kind: 'acknowledged', requestId, timestamp, latest, epoch } as const;
             effects.push({ kind: 'send', link, message });
           }

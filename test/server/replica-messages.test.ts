@@ -2,12 +2,9 @@
 
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import type { UpdateBody } from '../../src/log/record.js';
-import { refusalOfMessage, updateEvent } from '../../src/server/replica/messages.js';
-import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { Forward } from '../../src/wire/forced-messages.js';
-import type { Hello, Message, MessageKind, Update } from '../../src/wire/messages.js';
-import { aBody, aNoOp } from '../log/support.js';
+import { refusalOfMessage } from '../../src/server/replica/messages.js';
+import type { Hello, Message, MessageKind } from '../../src/wire/messages.js';
+import { aNoOp } from '../log/support.js';
 import { KINDS } from '../wire/arbitraries.js';
 
 const FROM_FRONTENDS: readonly MessageKind[] = [
@@ -87,68 +84,5 @@ describe('messages to a replica', () => {
     expect(() =>
       refusalOfMessage(message('prepare', { entries: [] }), 'replica', service),
     ).to.throw(TypeError);
-  });
-});
-
-const BODY: UpdateBody = aBody(0, 1);
-
-/** A service in which `put` is forced and `set` is causal; all arguments are right but none. */
-const service = {
-  bodyOf: ({ args }: Update | Forward): UpdateBody => {
-    if (Object.keys(args).length === 0) throw new HearsayError('INVALID', 'key is missing');
-    return BODY;
-  },
-  orderingOf: (operation: string) => (operation === 'put' ? ('forced' as const) : 'causal'),
-};
-
-describe('an update as the core hears of it', () => {
-  const { session, n, stamp, user } = BODY;
-  const common = { session, n, stamp, user, answered: 0, timeoutMs: 1000, args: { key: 'k' } };
-  const past = { prev: VectorTimestamp.zero };
-  const update = (operation: string): Update => ({
-    ...{ kind: 'update', requestId: 1, holders: [] },
-    ...common,
-    ...past,
-    operation,
-  });
-  const forward = (operation: string): Forward => ({
-    ...{ kind: 'forward', wallMs: 1900, hops: 1 },
-    ...common,
-    ...past,
-    operation,
-  });
-  const came = { link: 5, wallMs: 2000, nowMs: 1000 };
-
-  it('has its ordering and its checked body', () => {
-    for (const [operation, ordering] of [
-      ['set', 'causal'],
-      ['put', 'forced'],
-    ] as const) {
-      const request = update(operation);
-      expect(updateEvent(service, { request, ...came })).to.deep.equal({
-        ...{ kind: 'update', request, body: BODY, ordering },
-        ...came,
-      });
-    }
-  });
-
-  it('comes from another replica as a forward, if it is forced', () => {
-    const request = forward('put');
-    expect(updateEvent(service, { request, ...came })).to.deep.equal({
-      ...{ kind: 'forward', request, body: BODY },
-      ...came,
-    });
-    const causal = forward('set');
-    expect(() => updateEvent(service, { request: causal, ...came })).to.throw(
-      HearsayError,
-      'set is not forced',
-    );
-  });
-
-  it('is refused with wrong arguments', () => {
-    for (const request of [update('put'), forward('put')]) {
-      const wrong = { request: { ...request, args: {} }, ...came };
-      expect(() => updateEvent(service, wrong)).to.throw(HearsayError, 'key is missing');
-    }
   });
 });

@@ -82,9 +82,8 @@ describe('ServiceState', () => {
   it('looks at no state, also where the update has a precondition: the front end has asked (A9)', () => {
     const films = new ServiceState(movies, {} as StateDatabase, { tellFault: () => {} });
     const who = { session: session(1), n: 1, stamp: { physicalMs: 5, logical: 0 }, user: '42' };
-    const how = { answered: 0, prev: VectorTimestamp.zero, timeoutMs: 1000, holders: [] };
     const what = { operation: 'create', args: { movieId: 1, rating: 4 } };
-    const body = films.bodies.bodyOf({ kind: 'update', requestId: 1, ...who, ...how, ...what });
+    const body = films.bodies.bodyOf({ ...who, ...what });
     expect(body).to.deep.include(what);
   });
 });

@@ -5,7 +5,7 @@ import { ERROR_CODES, type ErrorCode } from '../../src/base/errors.js';
 import type { MemberId, Name, SessionId } from '../../src/base/ids.js';
 import type { ForcedEntry, ForcedTransition } from '../../src/log/forced-log.js';
 import type { Configuration, Final, MembershipChange } from '../../src/log/membership.js';
-import type { TravellingRecord } from '../../src/log/record.js';
+import { bodyOfAll, type TravellingRecord, type UpdateBody } from '../../src/log/record.js';
 import type { ForcedOutcome, KeptResults, KeptSession } from '../../src/log/results-table.js';
 import { type Ballot, ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { PHYSICAL_MAX_MS, type Stamp } from '../../src/timestamp/stamp.js';
@@ -61,12 +61,19 @@ export const someArguments: fc.Arbitrary<Arguments> = fc.dictionary(key, json, {
   noNullPrototype: true,
 });
 
-const aBody = fc
-  .record({ session, n: positive, stamp: aStamp, operation: text, args: someArguments, user: text })
-  .map((body) => {
-    const { operation, args, user, stamp, session: by } = body;
-    return { ...body, digest: bodyDigest(operation, args, user, stamp, by) };
-  });
+export const anOffer: fc.Arbitrary<Omit<UpdateBody, 'digest'>> = fc.record({
+  session,
+  n: positive,
+  stamp: aStamp,
+  operation: text,
+  args: someArguments,
+  user: text,
+});
+
+const aBody = anOffer.map((body) => {
+  const { operation, args, user, stamp, session: by } = body;
+  return { ...body, digest: bodyDigest(operation, args, user, stamp, by) };
+});
 
 export const digest = fc.string({
   unit: fc.constantFrom(...'0123456789abcdef'.split('')),
@@ -76,7 +83,7 @@ export const digest = fc.string({
 const place = { origin: anOrigin, seq: positive, prev: aTimestamp };
 
 export const aRecord: fc.Arbitrary<TravellingRecord> = fc.oneof(
-  fc.record({ ...place, body: aBody }),
+  fc.record({ ...place, body: fc.array(aBody, { minLength: 1, maxLength: 3 }).map(bodyOfAll) }),
   fc.record({ ...place, id: fc.record({ session, n: positive, digest }) }),
 );
 

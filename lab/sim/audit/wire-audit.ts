@@ -7,12 +7,14 @@
 
 import type { MemberId } from '../../../src/base/ids.js';
 import type { ForcedEntry } from '../../../src/log/forced-log.js';
+import { numberOf } from '../../../src/log/record.js';
 import type { Transport } from '../../../src/ports/transport.js';
 import type { Boot } from '../../../src/wire/membership-messages.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { type Tap, TappedTransport } from '../tapped-transport.js';
-import { hasIdentity } from '../../invariants/book.js';
+import { firstViolation, hasIdentity } from '../../invariants/book.js';
 import { CutCounter } from './cut-counter.js';
+import { GroupFeatures } from './group-features.js';
 import type { LogAudit } from './log-audit.js';
 
 /** What the last start of an identity that told a label has told. */
@@ -30,10 +32,12 @@ export class WireAudit {
   /** Identities whose retirement a primary activated without their report (rule C5). */
   readonly leftUnheard = new Set<MemberId>();
   readonly #disks: LogAudit;
+  readonly #groups: GroupFeatures;
   /** By identity. */
   readonly #told = new Map<MemberId, Told>();
 
-  constructor(disks: LogAudit) {
+  constructor(disks: LogAudit, features: Set<string>) {
+    this.#groups = new GroupFeatures(features);
     this.#disks = disks;
   }
 
@@ -47,36 +51,43 @@ export class WireAudit {
   #tap(reports: Set<string>): Tap {
     let peer: MemberId | null = null;
     let self: { readonly member: MemberId; readonly boot: Boot } | null = null;
-    const updates = new Map<number, string>();
+    const updates = new Map<number, string[]>();
     const countCuts = this.cuts.listener();
     return {
       onReceive: (messages) => {
         for (const message of messages) {
           countCuts(message, false);
+          this.#groups.note(message);
           if (message.kind === 'hello' && message.role === 'replica') peer = message.memberId;
           if (message.kind === 'frozen') reports.add(`${peer} ${message.epoch}`);
           if (message.kind !== 'update') continue;
-          updates.set(message.requestId, `${message.session}:${message.n}`);
+          updates.set(message.requestId, [message, ...(message.more ?? [])].map(numberOf));
         }
         return true;
       },
       onSend: (messages) => {
         for (const message of messages) {
           countCuts(message, true);
+          this.#groups.note(message);
           if (message.kind === 'hello' && message.role === 'replica') {
             self = { member: message.memberId, boot: message.boot };
           }
           if (message.kind === 'prepare') this.#noteUnheard(message.entries, self?.member, reports);
           const epoch = labelOf(message);
           if (self === null || epoch === 0) continue;
-          const update =
-            message.kind === 'acknowledged' ? updates.get(message.requestId) : undefined;
+          const { member } = self;
+          const acknowledged =
+            message.kind === 'acknowledged'
+              ? updates
+                  .get(message.requestId)
+                  ?.filter((_, index) => !message.except?.includes(index))
+              : undefined;
           const trouble =
             this.#labelTrouble(self.member, self.boot, epoch) ??
             this.#voidTrouble(self.member, message) ??
-            (update === undefined
-              ? null
-              : this.#disks.book.acknowledge(update, self.member, epoch));
+            firstViolation(acknowledged ?? [], (update) =>
+              this.#disks.book.acknowledge(update, member, epoch),
+            );
           if (trouble !== null) this.troubles.add(`${trouble} (in ${message.kind})`);
         }
         return true;

@@ -50,8 +50,12 @@ export function withTraps(service: Service): Service {
     ...service,
     operations: [...service.operations, ...traps],
     orderingOf: (operation) => ORDERINGS.get(operation) ?? service.orderingOf(operation),
-    parse: (kind, operation, args, user) =>
-      ORDERINGS.has(operation) ? (args as Arguments) : service.parse(kind, operation, args, user),
+    parse(kind, operation, args, user) {
+      if (!ORDERINGS.has(operation)) return service.parse(kind, operation, args, user);
+      if ('isInvalid' in (args as Arguments))
+        throw new HearsayError('INVALID', 'the arguments are invalid');
+      return args as Arguments;
+    },
     apply(db, operation, args, context) {
       if (ORDERINGS.has(operation)) runTrap(db, operation, args);
       else service.apply(db, operation, args, context);
@@ -78,7 +82,16 @@ export const failingApply: FaultKind = {
     scene.checksAtRest.add(trapProblems);
     scene.note(`${operation} ${key} is sent, and its apply throws`);
     const args = { key, inSql: random.chance(1, 2) };
-    const error = await failureOf(scene, (client) => client.update(operation, args));
+    const error = await failureOf(scene, (client) => {
+      // The trap shares a group with an invalid update, and with two updates that must each run once.
+      const beside = (name: string): void =>
+        void client.update('disarm', { key: `${name}-${key}` }).catch(() => {});
+      beside('before');
+      client.update('disarm', { isInvalid: true }).catch(() => {});
+      const trapped = client.update(operation, args);
+      beside('after');
+      return trapped;
+    });
     if (error === null) throw new Error(`${operation} ${key} failed, and its client saw success`);
     const id = /update (\S+) was rolled back/.exec(error.message)?.[1];
     if (id !== undefined && random.chance(2, 3)) {
@@ -111,7 +124,7 @@ export async function failureOf(
   }
 }
 
-/** At rest, every replica has each causal trap exactly once, run or kept as failed, and no forced trap's write. */
+/** At rest, every replica has each causal trap and `disarm` exactly once, run or kept as failed, and no forced trap's write. */
 function trapProblems({ replicas }: World): string[] {
   const held = replicas.flatMap(({ name, database }) =>
     database === null ? [] : [{ name, traps: trapsIn(database) }],
@@ -129,7 +142,7 @@ function trapProblems({ replicas }: World): string[] {
 
 function trapsIn(database: StateDatabase): string[] {
   const run = database.all<{ trap: string }>(
-    "SELECT operation || ' ' || key AS trap FROM hearsay_traps WHERE operation <> 'disarm'",
+    "SELECT operation || ' ' || key AS trap FROM hearsay_traps",
   );
   const kept = new FailedUpdates(database).page('').updates;
   return [

@@ -84,7 +84,7 @@ function lacksTooMuch({ log, forced, tuning }: GossipState, peer: Peer): boolean
   const position = log.firstUncovered(peer.covered);
   const seq = Math.max(orderedIn(peer.timestamp), forced.log.base);
   return (
-    Math.max(log.length - position, forced.log.lastUpdate - seq) > tuning.logLimit ||
+    Math.max(log.sizeFrom(position), forced.log.lastUpdate - seq) > tuning.logLimit ||
     log.bytesFrom(position) + forced.log.bytesAfter(seq) > tuning.logBytesLimit
   );
 }

@@ -2,6 +2,7 @@
 
 import type { SessionId } from '../../base/ids.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { Objection } from '../events.js';
 import type { GossipState } from './state.js';
 
 /**
@@ -10,15 +11,17 @@ import type { GossipState } from './state.js';
  */
 export function afterPredecessor(
   { log, self, executed, value }: GossipState,
-  { session, follows }: { readonly session: SessionId; readonly follows?: number | undefined },
+  session: SessionId,
+  follows: number,
   prev: VectorTimestamp,
 ): VectorTimestamp | null {
-  if (follows === undefined) return prev;
   // The records of one origin execute in order. A local record is always the first of its update.
   const position = log.withNumber(session, follows)[0]?.positions[0];
   if (position !== undefined && log.at(position).origin === self.origin) return prev;
   return executed.has(session, follows) ? prev.merge(value.value()) : null;
 }
 
-export const lacksPredecessor = ({ self }: GossipState): string =>
-  `${self.name} lacks the update's predecessor; retry the update after the predecessor`;
+export const lacksPredecessor = ({ self }: GossipState): Objection => ({
+  code: 'UNAVAILABLE',
+  message: `${self.name} lacks the update's predecessor; retry the update after the predecessor`,
+});

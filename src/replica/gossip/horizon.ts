@@ -4,6 +4,7 @@
  * below the least floor of all members, so older sessions and tombstones are deleted.
  */
 
+import { oldestStampMs } from '../../log/record.js';
 import { isReservedOrigin } from '../../base/ids.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import type { Heartbeat } from '../../wire/messages.js';
@@ -50,7 +51,7 @@ export function nextFloor({ state, nowMs }: Turn): number | null {
   if (!isMember(state)) floorMs = Math.max(floorMs, leastFloor(state));
   for (let position = state.durableLength; position < state.log.length; position++) {
     const { origin, body } = state.log.at(position);
-    if (origin === state.self.origin) floorMs = Math.min(floorMs, body.stamp.physicalMs);
+    if (origin === state.self.origin) floorMs = Math.min(floorMs, oldestStampMs(body));
   }
   if (floorMs <= forced.log.floorMs) return null;
   compaction.nextFloorMs = nowMs + STEP_MS;

@@ -4,9 +4,11 @@
  */
 
 import type { UpdateId } from '../../log/record.js';
+import { numberedIn } from '../../log/update-log.js';
+import type { ReplicaEvent } from '../events.js';
 import type { GossipState } from './state.js';
 import { send, type Turn } from './turn.js';
-import { sentBefore, type UpdateRequest } from './updates.js';
+import { sentBefore } from './updates.js';
 
 /** Stands for the digest of an executed update whose body is no longer kept. It matches no body. */
 const DIGEST_FORGOTTEN = '';
@@ -19,14 +21,14 @@ export function executedDigest(
   const result = state.forced.results.find(id);
   if (result !== undefined) return result.digest ?? DIGEST_FORGOTTEN;
   if (!state.executed.has(id.session, id.n)) return null;
-  return state.log.withNumber(id.session, id.n)[0]?.body.digest ?? DIGEST_FORGOTTEN;
+  const [held] = state.log.withNumber(id.session, id.n);
+  return (held && numberedIn(held.body, id))?.digest ?? DIGEST_FORGOTTEN;
 }
 
 /** Declines an update that skipped its check and could execute as a new update. Returns true if it did. */
 export function refuseFalseRepeat(
   turn: Turn,
-  { link, request, body }: UpdateRequest,
-  ordering: 'causal' | 'forced',
+  { link, request, body, ordering }: Extract<ReplicaEvent, { kind: 'update' }>,
 ): boolean {
   const { requestId, repeats } = request;
   if (repeats === undefined || repeats === body.digest) return false;

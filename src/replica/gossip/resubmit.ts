@@ -1,7 +1,7 @@
 /** Resubmits the updates that only an earlier identity held. They keep their ids, so each executes once (rule D7). */
 
 import { trace } from '../../base/followed-requests.js';
-import { type LogRecord, numberOf, type UpdateBody } from '../../log/record.js';
+import { type LogRecord, numberOf, type UpdateBody, updatesIn } from '../../log/record.js';
 import { appendOwn } from './store.js';
 import type { Turn } from './turn.js';
 
@@ -9,9 +9,13 @@ export function resubmit(turn: Turn, inherited: readonly LogRecord[]): void {
   const { state } = turn;
   const { received, executed, log, membership, self } = state;
   const tooOld: UpdateBody[] = [];
-  for (const { origin, seq, body } of inherited) {
+  // Each update gets a record of its own, because the new cluster may hold or reject some updates of a group.
+  const updates = inherited.flatMap(({ origin, seq, body: all }) =>
+    updatesIn(all).map((body) => ({ origin, seq, body })),
+  );
+  for (const { origin, seq, body } of updates) {
     if (seq <= received.get(origin)) continue;
-    if (executed.has(body.session, body.n) || log.find(body) !== undefined) continue;
+    if (executed.has(body.session, body.n) || log.holding(body).length > 0) continue;
     // The members have kept all sessions and tombstones that an awaited record can meet (rule D10).
     if (body.stamp.physicalMs < state.forced.log.floorMs && !membership.awaits(origin, seq)) {
       tooOld.push(body);

@@ -3,11 +3,11 @@
 import { onQuery } from './queries.js';
 import type { WaitingRequest } from './state.js';
 import type { Turn } from './turn.js';
-import { onUpdate } from './updates.js';
+import { onUpdates } from './updates.js';
 import { unlist } from './waiting.js';
 
 export function resumeRequest(turn: Turn, waiting: WaitingRequest): void {
   if (!unlist(turn, waiting)) return;
-  if (waiting.kind === 'update') onUpdate(turn, waiting);
+  if (waiting.kind === 'update') onUpdates(turn, waiting);
   else onQuery(turn, waiting.link, waiting.request, waiting.deadlineMs);
 }

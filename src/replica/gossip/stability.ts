@@ -6,8 +6,8 @@
  */
 
 import { traceRequest } from '../../base/followed-requests.js';
-import { type LogRecord, numberOf } from '../../log/record.js';
-import type { HeldUpdate } from '../../log/update-log.js';
+import { type LogRecord, numberOf, type UpdateBody, updatesIn } from '../../log/record.js';
+import type { HeldBody } from '../../log/update-log.js';
 import { laterStamp } from '../../timestamp/stamp.js';
 import type { GossipState, Ticket } from './state.js';
 import { type Turn } from './turn.js';
@@ -46,30 +46,34 @@ export function executeStable(turn: Turn): Ticket[] {
 
 function execute(turn: Turn, record: LogRecord): void {
   const { state } = turn;
-  const { body } = record;
   const held = state.log.heldBy(record.origin, record.seq);
-  const isAlias = held.executed || wasCompacted(state, held);
-  traceRequest(turn, body, () => {
-    const before = state.value.value();
-    return {
-      event: isAlias ? 'merged second record' : `executed ${body.operation}`,
-      id: numberOf(body),
-      from: record.origin,
-      before,
-      // All that the record depends on is in `before`.
-      after: before.with(record.origin, record.seq),
-    };
-  });
+  if (held.executed && !state.tuning.trace) return;
+  for (const body of updatesIn(record.body)) {
+    const isRepeat = held.executed || wasExecuted(state, body);
+    traceRequest(turn, body, () => {
+      const before = state.value.value();
+      return {
+        event: isRepeat ? 'merged second record' : `executed ${body.operation}`,
+        id: numberOf(body),
+        from: record.origin,
+        before,
+        // All that the record depends on is in `before`.
+        after: before.with(record.origin, record.seq),
+      };
+    });
+    if (isRepeat) continue;
+    state.executed.add(body.session, body.n, body.stamp);
+    state.latest = laterStamp(state.latest, body.stamp);
+    turn.effects.push({ kind: 'apply', body });
+  }
   held.executed = true;
-  if (isAlias) return;
-  state.executed.add(body.session, body.n, body.stamp);
-  state.latest = laterStamp(state.latest, body.stamp);
-  turn.effects.push({ kind: 'apply', body });
 }
 
-/** Whether a compacted record has executed the update. Only the executed table remembers that (A5). */
-function wasCompacted({ executed, log }: GossipState, held: HeldUpdate): boolean {
-  const { session, n } = held.body;
+/** Whether an update has executed as part of another body, which may be compacted (rules A5, A22). */
+function wasExecuted({ executed, log }: GossipState, update: UpdateBody): boolean {
+  const { session, n } = update;
+  if (!executed.has(session, n)) return false;
+  const isExecuted = (held: HeldBody): boolean => held.executed;
   // A faulty client may have used the same number for another update that is still in the log (A6).
-  return executed.has(session, n) && !log.withNumber(session, n).some((each) => each.executed);
+  return log.holding(update).some(isExecuted) || !log.withNumber(session, n).some(isExecuted);
 }

@@ -20,7 +20,6 @@ import {
   bytesOfRecord,
   type LogRecord,
   type TravellingRecord,
-  type UpdateBody,
   type UpdateId,
 } from '../../log/record.js';
 import { type KeptLog, UpdateLog } from '../../log/update-log.js';
@@ -29,7 +28,7 @@ import type { Ballot } from '../../timestamp/ballot.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import { TimestampBuilder, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { MemberAddress, Query, Update } from '../../wire/messages.js';
-import type { LinkId, Objection } from '../events.js';
+import type { LinkId, Offer } from '../events.js';
 import type { ReplicaIdentity, ReplicaTuning } from '../identity.js';
 
 /** Another member, whether or not it can be reached now. */
@@ -84,20 +83,36 @@ export interface Peer {
 /** Whether a peer is at another site (rule A20). */
 export const isDistant = ({ roundTripMs }: Peer): boolean => (roundTripMs ?? 0) > NEAR_MS;
 
-/** A request whose dependencies the state does not cover yet. */
-export type WaitingRequest = {
+/** A front end's request with one or more causal updates. */
+export interface UpdateRequest {
   readonly link: LinkId;
+  readonly request: Update;
+  readonly offers: readonly (Offer | null)[];
+  readonly wallMs: number;
   readonly deadlineMs: number;
-} & (
+}
+
+/** The answer to an UpdateRequest, which is due once the records in `timestamp` are durable. */
+export interface Receipt extends Pick<UpdateRequest, 'link' | 'request' | 'offers'> {
+  readonly timestamp: VectorTimestamp;
+  /** The indexes of the updates that this replica has not accepted. */
+  readonly except: readonly number[];
+}
+
+/** A request whose dependencies the state does not cover yet. */
+export type WaitingRequest =
+  | (UpdateRequest & { readonly kind: 'update' })
   | {
-      readonly kind: 'update';
-      readonly request: Update;
-      readonly body: UpdateBody;
-      readonly objection?: Objection | undefined;
-      readonly wallMs: number;
-    }
-  | { readonly kind: 'query'; readonly request: Query }
-);
+      readonly kind: 'query';
+      readonly link: LinkId;
+      readonly request: Query;
+      readonly deadlineMs: number;
+    };
+
+function bytesOfWaiting({ request }: WaitingRequest): number {
+  const more = request.kind === 'update' ? (request.more ?? []) : [];
+  return more.reduce((sum, { args }) => sum + bytesOf(args), bytesOf(request.args));
+}
 
 /** A request's wait for one form of its dependencies. */
 export interface Ticket {
@@ -118,7 +133,7 @@ export interface OutstandingFetch {
 
 /** An alias whose body has not come: the next record of its origin cannot be stored. */
 export interface MissingBody {
-  /** The update, by `keyOf`. */
+  /** The body, by `keyOf`. */
   readonly key: string;
   readonly seq: number;
   readonly sinceMs: number;
@@ -228,7 +243,7 @@ export interface GossipState {
   /** Requests that wait for any next entry of the forced log. */
   readonly awaitingTip: Set<Ticket>;
   /** Front ends to acknowledge once the record at a position is durable. */
-  readonly unacknowledged: Map<number, { readonly link: LinkId; readonly requestId: number }[]>;
+  readonly unacknowledged: Map<number, Receipt[]>;
   readonly frontends: Map<LinkId, MemberAddress>;
   /** The links that get the greatest applied stamp with each heartbeat. */
   readonly stampHearers: Set<LinkId>;
@@ -292,7 +307,7 @@ export function emptyGossipState(
     executed: new ExecutedTable(snapshot.executed),
     latest: snapshot.latest,
     waiting: new WaitIndex(),
-    waitingById: new MeasuredMap(([ticket]) => bytesOf(ticket?.waiting.request.args)),
+    waitingById: new MeasuredMap(([ticket]) => (ticket ? bytesOfWaiting(ticket.waiting) : 0)),
     awaitingTip: new Set(),
     unacknowledged: new Map(),
     frontends: new Map(),

@@ -1,160 +1,165 @@
 /**
  * Accepts causal updates (rule A2). The replica answers a known id directly. Otherwise it fetches missing
  * dependencies and appends a new record. It acknowledges the update once the record is durable and executed.
+ *
+ * A request may carry a group of updates (rule A22). The replica judges each update, and the new updates share one
+ * record.
  */
 
 import { traceRequest } from '../../base/followed-requests.js';
-import type { ErrorCode } from '../../base/errors.js';
+import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import {
+  bodyOfAll,
+  isGroup,
   type LogRecord,
   numberOf,
+  type RecordBody,
   timestampOf,
   type UpdateBody,
   type UpdateId,
+  updatesIn,
 } from '../../log/record.js';
-import type { HeldUpdate } from '../../log/update-log.js';
-import type { Acknowledged, Update } from '../../wire/messages.js';
-import type { LinkId, Objection } from '../events.js';
+import { weightOf } from '../../log/update-log.js';
+import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { Objection, Offer } from '../events.js';
+import { acknowledgeAt } from './acknowledge.js';
 import { trustedTime } from './clocks.js';
 import { whyLogIsFull } from './compaction.js';
 import { afterPredecessor, lacksPredecessor } from './followers.js';
 import { floorAheadMs, stampToExceed } from './horizon.js';
-import { isMember, toldEpoch } from './label.js';
+import { isMember } from './label.js';
+import type { GossipState, UpdateRequest } from './state.js';
 import { appendOwn } from './store.js';
 import { send, type Turn } from './turn.js';
 import { coveredPast, waitFor } from './waiting.js';
 
-export interface UpdateRequest {
-  readonly link: LinkId;
-  readonly request: Update;
-  readonly body: UpdateBody;
-  readonly objection?: Objection | undefined;
-  readonly wallMs: number;
-  readonly deadlineMs: number;
+/** The records that hold a request's updates: their merged timestamp, and a length of the log that includes them. */
+interface Holding {
+  timestamp: VectorTimestamp;
+  length: number;
 }
 
-export function onUpdate(turn: Turn, update: UpdateRequest): void {
+export function onUpdates(turn: Turn, asked: UpdateRequest): void {
   const { state } = turn;
-  const { link, request, body, objection } = update;
-  const known = state.log.withNumber(body.session, body.n);
-  const same = known.find((held) => held.body.digest === body.digest);
-  if (same !== undefined) return answerKnown(turn, update, same);
-  if (known.length > 0) {
-    return decline(turn, update, 'INVALID', sentBefore(body));
+  const { link, request, offers } = asked;
+  let prev = coveredPast(turn, request);
+  const holding: Holding = { timestamp: VectorTimestamp.zero, length: 0 };
+  const accepted: UpdateBody[] = [];
+  const except: number[] = [];
+  const lastAccepted = new Map<SessionId, number>();
+  for (const [index, offer] of offers.entries()) {
+    // A session's numbers must ascend within a record, so that no record has one number twice.
+    const last = offer === null ? 0 : (lastAccepted.get(offer.body.session) ?? 0);
+    if (offer === null || offer.body.n <= last) {
+      except.push(index);
+      continue;
+    }
+    const { body } = offer;
+    const known = addKnown(state, holding, body);
+    if (known === 'same') continue;
+    let objection: Objection | undefined;
+    if (known === 'other-body') objection = { code: 'INVALID', message: sentBefore(body) };
+    else {
+      if (!isMember(state)) return decline(turn, asked, noMember(state));
+      if (prev === null) return waitFor(turn, { kind: 'update', ...asked });
+      const { follows = last } = index === 0 ? request : (request.more?.[index - 1] ?? {});
+      const after: VectorTimestamp | null =
+        follows === last ? prev : afterPredecessor(state, body.session, follows, prev);
+      objection =
+        objectionTo(turn, offer, asked.wallMs) ??
+        (after === null ? lacksPredecessor(state) : undefined);
+      prev = after ?? prev;
+    }
+    if (objection === undefined) {
+      accepted.push(body);
+      lastAccepted.set(body.session, body.n);
+    } else if (offers.length === 1) return decline(turn, asked, objection);
+    else except.push(index);
   }
-  if (state.executed.has(body.session, body.n)) return answerExecuted(turn, update);
-  if (!isMember(state)) {
-    const message = `${state.self.name} is no longer a member and accepts no updates`;
-    return decline(turn, update, 'UNAVAILABLE', message);
+  if (prev !== null && accepted.length > 0) {
+    const full = whyLogIsFull(state, state.log.size);
+    if (full !== null) return decline(turn, asked, { code: 'OVERLOADED', message: full });
+    const body = bodyOfAll(accepted);
+    // A schema may enlarge arguments, and a record that fits into no message would stop all gossip.
+    if (isGroup(body) && weightOf(body) > LIMITS.gossipBytes)
+      return onUpdates(turn, { ...asked, offers: offers.map(() => null) });
+    addRecord(state, holding, append(turn, asked, prev, body));
   }
-  const covered = coveredPast(turn, request);
-  if (covered === null) return waitFor(turn, { kind: 'update', ...update });
-  const ahead = stampAhead(turn, body, update.wallMs);
-  if (ahead !== null) return decline(turn, update, 'INVALID', ahead);
-  const old = stampTooOld(turn, body);
-  if (old !== null) return decline(turn, update, 'EXPIRED', old);
-  if (objection !== undefined) return decline(turn, update, objection.code, objection.message);
-  const full = whyLogIsFull(state, state.log.size);
-  if (full !== null) return decline(turn, update, 'OVERLOADED', full);
-  const prev = afterPredecessor(state, request, covered);
-  if (prev === null) return decline(turn, update, 'UNAVAILABLE', lacksPredecessor(state));
-  const record: LogRecord = {
-    origin: state.self.origin,
-    seq: state.received.get(state.self.origin) + 1,
-    prev,
-    body,
-  };
+  const { timestamp, length } = holding;
+  acknowledgeAt(turn, length, { link, request, offers, timestamp, except });
+}
+
+/** Looks for a retry or a second copy of an update, and adds its first record to `holding`. */
+function addKnown(
+  state: GossipState,
+  holding: Holding,
+  update: UpdateBody,
+): 'new' | 'same' | 'other-body' {
+  const { log, executed, durable } = state;
+  if (log.withNumber(update.session, update.n).length > 0) {
+    const [same] = log.holding(update);
+    if (same === undefined) return 'other-body';
+    // The first record of an update is durable before any other one is.
+    const [position] = same.positions;
+    if (position !== undefined) {
+      addRecord(state, holding, position);
+      return 'same';
+    }
+  } else if (!executed.has(update.session, update.n)) return 'new';
+  // The update's records are compacted. Their timestamps are gone, but this replica's timestamp covers them.
+  holding.timestamp = holding.timestamp.merge(durable.value());
+  return 'same';
+}
+
+function addRecord({ log }: GossipState, holding: Holding, position: number): void {
+  holding.timestamp = holding.timestamp.merge(timestampOf(log.at(position)));
+  holding.length = Math.max(holding.length, position + 1);
+}
+
+function objectionTo(turn: Turn, offer: Offer, wallMs: number): Objection | undefined {
+  const ahead = stampAhead(turn, offer.body, wallMs);
+  if (ahead !== null) return { code: 'INVALID', message: ahead };
+  const old = stampTooOld(turn, offer.body);
+  return old === null ? offer.objection : { code: 'EXPIRED', message: old };
+}
+
+/** Appends the record of a request's new updates, and returns its position. */
+function append(
+  turn: Turn,
+  { link, request, offers }: UpdateRequest,
+  prev: VectorTimestamp,
+  body: RecordBody,
+): number {
+  const { state } = turn;
+  const { origin } = state.self;
+  const record: LogRecord = { origin, seq: state.received.get(origin) + 1, prev, body };
   const position = appendOwn(turn, record);
-  if (request.holders.length > 1 && state.gossip === 'on') {
+  const updates = updatesIn(body);
+  // The other holders make the same body only from the same updates.
+  if (request.holders.length > 1 && updates.length === offers.length && state.gossip === 'on') {
     state.holders.set(position, request.holders);
   }
-  traceRequest(turn, body, () => ({
-    event: `accepted ${body.operation}`,
-    id: numberOf(body),
-    from: state.frontends.get(link)?.name ?? '?',
-    before: record.prev,
-    after: timestampOf(record),
-  }));
-  acknowledgeWhenDurable(turn, position, link, request.requestId);
-}
-
-/** Answers a retry or a second copy of an update, as soon as one of its records is durable here. */
-function answerKnown(turn: Turn, update: UpdateRequest, held: HeldUpdate): void {
-  const { state } = turn;
-  // The first record of an update is durable before any other one is.
-  const [position] = held.positions;
-  if (position === undefined) answerExecuted(turn, update);
-  else if (position < state.durableLength) {
-    acknowledge(turn, position, update.link, update.request.requestId);
-  } else acknowledgeWhenDurable(turn, position, update.link, update.request.requestId);
-}
-
-/**
- * Answers an update whose records are compacted, so all members have them. The update's own timestamp is gone, but
- * this replica's timestamp covers it.
- */
-function answerExecuted(turn: Turn, { link, request, body }: UpdateRequest): void {
-  const { state } = turn;
-  const { requestId } = request;
-  const timestamp = state.durable.value();
-  const epoch = toldEpoch(state);
-  const message: Acknowledged = {
-    kind: 'acknowledged',
-    requestId,
-    timestamp,
-    latest: state.latest,
-    epoch,
-  };
-  turn.effects.push({ kind: 'send', link, message, update: body });
-}
-
-function acknowledgeWhenDurable(
-  turn: Turn,
-  position: number,
-  link: LinkId,
-  requestId: number,
-): void {
-  const { unacknowledged } = turn.state;
-  const asker = { link, requestId };
-  const askers = unacknowledged.get(position);
-  if (askers === undefined) unacknowledged.set(position, [asker]);
-  else askers.push(asker);
-}
-
-/** Acknowledges the records from position `from` on, which have become durable. */
-export function acknowledgeFrom(turn: Turn, from: number): void {
-  const { unacknowledged, durableLength } = turn.state;
-  for (let position = from; position < durableLength; position++) {
-    const askers = unacknowledged.get(position);
-    if (askers === undefined) continue;
-    unacknowledged.delete(position);
-    for (const { link, requestId } of askers) acknowledge(turn, position, link, requestId);
+  for (const update of updates) {
+    traceRequest(turn, update, () => ({
+      event: `accepted ${update.operation}`,
+      id: numberOf(update),
+      from: state.frontends.get(link)?.name ?? '?',
+      before: prev,
+      after: timestampOf(record),
+    }));
   }
+  return position;
 }
 
-/** Tells a front end that the update of the record at `position` is durable and executed here. */
-function acknowledge(turn: Turn, position: number, link: LinkId, requestId: number): void {
-  const { state } = turn;
-  const record = state.log.at(position);
-  const message: Acknowledged = {
-    kind: 'acknowledged',
-    requestId,
-    timestamp: timestampOf(record),
-    latest: state.latest,
-    epoch: toldEpoch(state),
-  };
-  turn.effects.push({ kind: 'send', link, message, update: record.body });
+function decline(turn: Turn, { link, request }: UpdateRequest, { code, message }: Objection): void {
+  send(turn, link, { kind: 'declined', requestId: request.requestId, code, message });
 }
 
-function decline(turn: Turn, update: UpdateRequest, code: ErrorCode, message: string): void {
-  send(turn, update.link, {
-    kind: 'declined',
-    requestId: update.request.requestId,
-    code,
-    message,
-  });
-}
+const noMember = ({ self }: GossipState): Objection => ({
+  code: 'UNAVAILABLE',
+  message: `${self.name} is no longer a member and accepts no updates`,
+});
 
 /** The error for a number that was already used with another body. */
 export const sentBefore = ({ session, n }: Pick<UpdateId, 'session' | 'n'>): string =>

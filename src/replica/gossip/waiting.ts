@@ -93,13 +93,18 @@ export function waitFor(turn: Turn, waiting: WaitingRequest): void {
         : lacking(turn, prev),
     });
   }
-  traceRequest(turn, waiting.kind === 'query' ? waiting.request.requestId : waiting.body, () => ({
-    event: `${waiting.kind} waits`,
-    id: traceIdOf(waiting),
-    from: state.frontends.get(waiting.link)?.name ?? '?',
-    before: state.value.value(),
-    detail: `needs ${describeRanges(prev.missingFrom(state.value))}`,
-  }));
+  const { request } = waiting;
+  const traced =
+    request.kind === 'query' ? [request.requestId] : [request, ...(request.more ?? [])];
+  for (const each of traced) {
+    traceRequest(turn, each, () => ({
+      event: `${waiting.kind} waits`,
+      id: typeof each === 'number' ? String(each) : numberOf(each),
+      from: state.frontends.get(waiting.link)?.name ?? '?',
+      before: state.value.value(),
+      detail: `needs ${describeRanges(prev.missingFrom(state.value))}`,
+    }));
+  }
   // A retry with the same request id replaces the waiting request.
   unlist(turn, waiting);
   const tickets: Ticket[] = [];
@@ -189,9 +194,6 @@ export const allWaiting = (turn: Turn): WaitingRequest[] =>
   [...turn.state.waitingById.values()].flatMap(([ticket]) =>
     ticket === undefined ? [] : [ticket.waiting],
   );
-
-const traceIdOf = (waiting: WaitingRequest): string =>
-  waiting.kind === 'query' ? String(waiting.request.requestId) : numberOf(waiting.body);
 
 export function lacking(turn: Turn, told: VectorTimestamp): string {
   const { self, value, membership } = turn.state;

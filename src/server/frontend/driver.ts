@@ -516,7 +516,8 @@ export class FrontendDriver {
 
   /** Whether requests wait for the end of this turn. */
   get #hasGathered(): boolean {
-    return this.#state.newQueries.length > 0 && !this.#loop.isStopped;
+    const { newQueries, gathered } = this.#state;
+    return newQueries.length + gathered.length > 0 && !this.#loop.isStopped;
   }
 
   #cancelLater(scheduler: Scheduler): void {

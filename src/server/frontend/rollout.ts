@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
+import { updatesOf } from '../../frontend/turn.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { LinkId } from '../../runtime/links.js';
 import type { Service } from '../../service/define.js';
@@ -93,7 +94,9 @@ export class FrontendRollout {
     const isFromEarlier = earlier.some((name) => name === replicaByLink.get(link)?.name);
     if (pending === undefined || !isFromEarlier || !NOT_ACCEPTED.test(declined.message))
       return declined;
-    const request = pending.kind === 'query' ? pending.query : pending.request;
+    // Replicas of an earlier release get no groups.
+    const request = pending.kind === 'query' ? pending.query : updatesOf(pending)[0]?.request;
+    if (request === undefined) return declined;
     const kind = pending.kind === 'query' && pending.update === null ? 'query' : 'update';
     if (!isValid(this.#service, kind, request)) return declined;
     const cause = `not every member can run this ${kind} yet (${declined.message})`;

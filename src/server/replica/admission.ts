@@ -6,28 +6,31 @@
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { UpdateBody } from '../../log/record.js';
-import type { Objection } from '../../replica/events.js';
+import type { Objection, Offer } from '../../replica/events.js';
 import type { LinkId } from '../../runtime/links.js';
 import { RESOLUTIONS, RESOLUTIONS_CLUSTER_VERSION } from '../../wire/failed-updates.js';
 import type { Forward } from '../../wire/forced-messages.js';
 import type { Update } from '../../wire/messages.js';
 import { Probation, schemaOverrun } from '../shared/probation.js';
 import type { ReplicaContext } from './components.js';
-import { updateEvent } from './messages.js';
 import type { Rollout } from './rollout.js';
 import type { Quota } from './state/quota.js';
 import { declined } from './state/service-state.js';
 import type { ServiceWork } from './work/service-work.js';
 import type { DriverPart } from './parts.js';
 
-type UpdateEvent = ReturnType<typeof updateEvent>;
+type Call = Omit<UpdateBody, 'digest'>;
 
 interface Arrival {
   readonly link: LinkId;
   readonly request: Update;
-  /** Null until the update is validated. */
-  outcome: UpdateEvent | HearsayError | null;
+  readonly wallMs: number;
+  /** The request's updates, and the outcomes of those that are validated so far. */
+  readonly calls: readonly Call[];
+  readonly outcomes: (UpdateBody | HearsayError)[];
 }
+
+const nextCall = ({ calls, outcomes }: Arrival): Call | undefined => calls[outcomes.length];
 
 export interface AdmissionInit {
   readonly work: ServiceWork;
@@ -49,19 +52,24 @@ export class Admission implements DriverPart {
 
   onMessage(link: LinkId, request: Update | Forward): void {
     if (request.kind === 'forward') return this.#onForward(link, request);
-    this.#arrivals.push({ link, request, outcome: null });
-    this.#context.loop.flushSoon();
+    const { loop, scheduler } = this.#context;
+    const calls = [request, ...(request.more ?? [])];
+    this.#arrivals.push({ link, request, wallMs: scheduler.wallMs(), calls, outcomes: [] });
+    loop.flushSoon();
   }
 
   /** The forwarding replica has validated the update, so no schema runs. */
   #onForward(link: LinkId, request: Forward): void {
+    const { service, scheduler, loop, links } = this.#context;
     try {
       this.#init.rollout.expectKnown(request);
-      this.#admit(this.#eventOf(link, request));
+      const offer = this.#offerOf(service.bodies.bodyOf(request));
+      const wallMs = scheduler.wallMs();
+      loop.handle({ kind: 'forward', link, request, ...offer, wallMs, nowMs: loop.nowMs() });
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       // The forwarding replica ran the same checks, so it must run another version of the service.
-      this.#context.links.reject(link, error);
+      links.reject(link, error);
     }
   }
 
@@ -69,53 +77,55 @@ export class Admission implements DriverPart {
     this.#arrivals = this.#arrivals.filter((arrival) => arrival.link !== link);
   }
 
-  /** Validates the updates of this turn, and passes them to the core. */
+  /** Validates the updates of this turn, and passes them to the core. After an overrun, the rest waits for a later turn. */
   flush(): void {
     if (this.#arrivals.length === 0) return;
     const arrivals = this.#arrivals;
-    this.#arrivals = arrivals.splice(this.#validateAll(arrivals));
-    for (const { link, request, outcome } of arrivals) {
-      if (outcome instanceof HearsayError)
-        this.#context.links.send(link, declined(request.requestId, outcome));
-      else if (outcome !== null) this.#admit(outcome);
-    }
+    this.#validateAll(arrivals);
+    const unfinished = arrivals.findIndex((arrival) => nextCall(arrival) !== undefined);
+    this.#arrivals = unfinished < 0 ? [] : arrivals.splice(unfinished);
+    for (const arrival of arrivals) this.#admit(arrival);
   }
 
-  /** Returns how many updates have an outcome. The rest wait until the supervisor is ready again. */
-  #validateAll(arrivals: readonly Arrival[]): number {
+  #validateAll(arrivals: readonly Arrival[]): void {
     const { supervisor, operations } = this.#init.work;
-    if (!supervisor.isReady) return 0;
+    if (!supervisor.isReady) return;
     const { loop, service } = this.#context;
     const nowMs = loop.nowMs();
     const validate = (): null => {
-      for (const arrival of arrivals) arrival.outcome = this.#validate(arrival, nowMs);
+      for (const arrival of arrivals) {
+        for (let call = nextCall(arrival); call !== undefined; call = nextCall(arrival))
+          arrival.outcomes.push(this.#validate(call, nowMs));
+      }
       return null;
     };
     // Supervision costs more than parsing a few plain updates.
-    const arePlain = arrivals.every(({ request }) => service.bodies.isPlain(request.operation));
+    const isPlain = ({ operation }: Call): boolean => service.bodies.isPlain(operation);
+    const arePlain = arrivals.every(({ calls }) => calls.every(isPlain));
     const overrun = arePlain ? validate() : supervisor.run(validate);
-    const stopped = overrun === null ? undefined : arrivals.find(({ outcome }) => outcome === null);
-    if (overrun === null || stopped === undefined) return arrivals.length;
-    const { request } = stopped;
-    const message = schemaOverrun(request.operation, supervisor.describe(overrun));
-    this.#probation.onOverrun(request, message, loop.nowMs());
-    operations.onStopped(request.operation, message);
-    stopped.outcome = new HearsayError('TOO_LARGE', message);
-    return arrivals.indexOf(stopped) + 1;
+    if (overrun === null) return;
+    const stopped = arrivals.find((arrival) => nextCall(arrival) !== undefined);
+    const call = stopped && nextCall(stopped);
+    if (stopped === undefined || call === undefined) return;
+    const message = schemaOverrun(call.operation, supervisor.describe(overrun));
+    this.#probation.onOverrun(call, message, loop.nowMs());
+    operations.onStopped(call.operation, message);
+    stopped.outcomes.push(new HearsayError('TOO_LARGE', message));
   }
 
-  #validate({ link, request }: Arrival, nowMs: number): UpdateEvent | HearsayError {
+  #validate(call: Call, nowMs: number): UpdateBody | HearsayError {
     const { work, rollout } = this.#init;
-    const refusal = this.#probation.refusalOf(request, nowMs);
+    const { service, state } = this.#context;
+    const refusal = this.#probation.refusalOf(call, nowMs);
     if (refusal !== undefined) return new HearsayError('TOO_LARGE', refusal);
-    const isOnProbation = this.#probation.applies(request, nowMs);
+    const isOnProbation = this.#probation.applies(call, nowMs);
     work.supervisor.allowQuery(isOnProbation ? LIMITS.probationQueryMs : LIMITS.queryMs);
     try {
       this.#expectNoVerdict();
-      if (RESOLUTIONS.has(request.operation)) this.#expectResolutions();
+      if (RESOLUTIONS.has(call.operation)) this.#expectResolutions();
       return work.supervisor.limit(() => {
-        rollout.expectKnown(request);
-        return this.#eventOf(link, request);
+        rollout.expectKnown(call);
+        return service.bodies.bodyOf(call, state.peers.size > 0);
       });
     } catch (error) {
       if (error instanceof HearsayError) return error;
@@ -123,15 +133,34 @@ export class Admission implements DriverPart {
     }
   }
 
-  #eventOf(link: LinkId, request: Update | Forward): UpdateEvent {
-    const { service, state, scheduler, loop } = this.#context;
-    const came = { link, request, wallMs: scheduler.wallMs(), nowMs: loop.nowMs() };
-    return updateEvent(service.bodies, came, state.peers.size > 0);
+  #admit({ link, request, wallMs, outcomes }: Arrival): void {
+    const { service, loop, links } = this.#context;
+    const orderingOf = ({ operation }: UpdateBody) =>
+      service.bodies.orderingOf(operation) ?? 'causal';
+    const [first] = outcomes;
+    const nowMs = loop.nowMs();
+    if (first === undefined || outcomes.length > 1) {
+      const offers = outcomes.map((each) =>
+        each instanceof HearsayError || orderingOf(each) === 'forced' ? null : this.#offerOf(each),
+      );
+      loop.handle({ kind: 'group', link, request, offers, wallMs, nowMs });
+    } else if (first instanceof HearsayError) links.send(link, declined(request.requestId, first));
+    else {
+      const ordering = orderingOf(first);
+      loop.handle({
+        kind: 'update',
+        link,
+        request,
+        ordering,
+        wallMs,
+        nowMs,
+        ...this.#offerOf(first),
+      });
+    }
   }
 
-  #admit(event: UpdateEvent): void {
-    const objection = this.#objectionTo(event.body);
-    this.#context.loop.handle(objection === undefined ? event : { ...event, objection });
+  #offerOf(body: UpdateBody): Offer {
+    return { body, objection: this.#objectionTo(body) };
   }
 
   #objectionTo(body: UpdateBody): Objection | undefined {

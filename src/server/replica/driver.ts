@@ -48,7 +48,7 @@ import { StatusRequests } from './status-requests.js';
 import { type ReplicaFigures, replicaFigures, replicaReport } from './report.js';
 import { Rejections } from './rejections.js';
 import { Rollout } from './rollout.js';
-import { failureNotice } from './state/failed-updates.js';
+import { withFailures } from './state/failed-updates.js';
 import { Quota } from './state/quota.js';
 import { ServiceState } from './state/service-state.js';
 import { StateComparison } from './state/comparison.js';
@@ -409,7 +409,7 @@ export class ReplicaDriver {
     for (const effect of effects) {
       switch (effect.kind) {
         case 'send':
-          if (effect.update === undefined) this.#links.send(effect.link, effect.message);
+          if (effect.offers === undefined) this.#links.send(effect.link, effect.message);
           else this.#queue(effect);
           break;
         case 'append':
@@ -495,15 +495,11 @@ export class ReplicaDriver {
     );
   }
 
-  /** Sends an acknowledgement, which also reports if the update's `apply` failed (rule A19). */
-  #acknowledge({ link, message, update }: Extract<ReplicaEffect, { kind: 'send' }>): void {
+  /** Sends an acknowledgement, which also reports if an update's `apply` failed (rule A19). */
+  #acknowledge({ link, message, offers }: Extract<ReplicaEffect, { kind: 'send' }>): void {
     const links = this.#links;
-    if (update === undefined || message.kind !== 'acknowledged') return links.send(link, message);
-    const { failed } = this.#service;
-    const error = failed.errorOf(update);
-    if (error === undefined) return links.send(link, message);
-    const failure = { error, isListed: failed.isListed(update) };
-    links.send(link, failureNotice(message, update, failure, links.versionOf(link)));
+    if (offers === undefined || message.kind !== 'acknowledged') return links.send(link, message);
+    links.send(link, withFailures(message, offers, this.#service.failed, links.versionOf(link)));
   }
 
   #forget(beforeMs: number): void {

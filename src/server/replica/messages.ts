@@ -1,14 +1,8 @@
 /** Checks the messages that a replica receives after the handshake. */
 
 import { HearsayError } from '../../base/errors.js';
-import {
-  type CoreMessage,
-  DRIVER_KINDS,
-  type LinkId,
-  type ReplicaEvent,
-} from '../../replica/events.js';
-import type { Forward } from '../../wire/forced-messages.js';
-import { type Hello, kindsSent, type Message, type Update } from '../../wire/messages.js';
+import { type CoreMessage, DRIVER_KINDS } from '../../replica/events.js';
+import { type Hello, kindsSent, type Message } from '../../wire/messages.js';
 import type { UpdateBodies } from './state/update-bodies.js';
 
 const ACCEPTED_FROM = {
@@ -22,27 +16,6 @@ const CORE_KINDS = new Set([...ACCEPTED_FROM.frontend, ...ACCEPTED_FROM.replica]
 for (const kind of DRIVER_KINDS) CORE_KINDS.delete(kind);
 
 export const isForCore = (message: Message): message is CoreMessage => CORE_KINDS.has(message.kind);
-
-/** Checks an update and makes the core's event for it. Throws HearsayError INVALID. */
-export function updateEvent(
-  bodies: Pick<UpdateBodies, 'bodyOf' | 'orderingOf'>,
-  came: {
-    readonly link: LinkId;
-    readonly request: Update | Forward;
-    readonly wallMs: number;
-    readonly nowMs: number;
-  },
-  hasPeers = true,
-): Extract<ReplicaEvent, { kind: 'update' | 'forward' }> {
-  const { link, request, wallMs, nowMs } = came;
-  const body = bodies.bodyOf(request, hasPeers);
-  const ordering = bodies.orderingOf(request.operation) ?? 'causal';
-  if (request.kind === 'update') {
-    return { kind: 'update', link, request, body, ordering, wallMs, nowMs };
-  }
-  if (ordering === 'forced') return { kind: 'forward', link, request, body, wallMs, nowMs };
-  throw new HearsayError('INVALID', `${request.operation} is not forced: no primary orders it`);
-}
 
 /** Returns an error if the role may not send the message or its records are invalid, and null otherwise. */
 export function refusalOfMessage(

@@ -1,5 +1,6 @@
 /** The report of a replica for `hearsay status`, and its figures for /metrics. */
 
+import { oldestStampMs } from '../../log/record.js';
 import { isReservedOrigin, type Name, nameOf } from '../../base/ids.js';
 import { clockAheadMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
 import { logBytes } from '../../replica/gossip/compaction.js';
@@ -157,7 +158,7 @@ function memberLags(state: ReplicaState, wallMs: number): MemberLag[] {
 function stampMsOf({ log, forced }: ReplicaState, { origin, from, to }: MissingRange): number {
   if (!isReservedOrigin(origin)) {
     if (!log.contains(origin, from)) return Number.POSITIVE_INFINITY;
-    return log.heldBy(origin, from).body.stamp.physicalMs;
+    return oldestStampMs(log.heldBy(origin, from).body);
   }
   for (let seq = Math.max(from, forced.log.base + 1); seq <= to; seq++) {
     const entry = forced.log.at(seq);

@@ -6,7 +6,7 @@
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name } from '../../base/ids.js';
 import type { ForcedEntry } from '../../log/forced-log.js';
-import { isAlias, type UpdateBody } from '../../log/record.js';
+import { isAlias, type UpdateBody, updatesIn } from '../../log/record.js';
 import type { AnswerBasis, ReplicaEffect } from '../../replica/effects.js';
 import type { LinkId, Objection } from '../../replica/events.js';
 import type { ReplicaState } from '../../replica/state.js';
@@ -151,7 +151,7 @@ export class Rollout {
     if (sender?.role !== 'replica') return null;
     const what = this.#firstObstacle(sender.signature, () => [
       ...('records' in message ? message.records : []).flatMap((record) =>
-        isAlias(record) ? [] : [record.body],
+        isAlias(record) ? [] : updatesIn(record.body),
       ),
       ...bodiesIn('entries' in message ? message.entries : []),
     ]);

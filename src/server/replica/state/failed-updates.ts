@@ -6,6 +6,7 @@
 import { LIMITS } from '../../../base/limits.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import type { StateDatabase } from '../../../ports/database.js';
+import type { Offer } from '../../../replica/events.js';
 import { stampText } from '../../../timestamp/stamp.js';
 import {
   FAILED_UPDATES_PROTOCOL,
@@ -158,14 +159,25 @@ export class FailedUpdates {
   }
 }
 
-/** Tells a front end that a causal update is stored here, but that its `apply` failed (rule A19). */
-export function failureNotice(
+/**
+ * Tells a front end if a causal update is stored here, but its `apply` failed (rule A19). Of a group, the front end
+ * asks for each such update again.
+ */
+export function withFailures(
   acknowledged: Acknowledged,
-  body: UpdateBody,
-  { error, isListed }: { readonly error: string; readonly isListed: boolean },
+  offers: readonly (Offer | null)[],
+  failed: Pick<FailedUpdates, 'errorOf' | 'isListed'>,
   protocol: number,
 ): Acknowledged | Declined {
-  const fate = isListed
+  const errors = offers.map((offer) => (offer === null ? undefined : failed.errorOf(offer.body)));
+  if (errors.every((each) => each === undefined)) return acknowledged;
+  const [error] = errors;
+  const body = offers[0]?.body;
+  if (offers.length > 1 || body === undefined) {
+    const failures = errors.flatMap((each, index) => (each === undefined ? [] : [index]));
+    return { ...acknowledged, except: [...new Set([...(acknowledged.except ?? []), ...failures])] };
+  }
+  const fate = failed.isListed(body)
     ? 'was rolled back and kept for an operator to retry or discard (hearsay failed)'
     : 'will not run again';
   const failure = `${body.operation} failed: ${error}; update ${numberOf(body)} ${fate}`;

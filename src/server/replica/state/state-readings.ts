@@ -166,6 +166,8 @@ export class CutReading implements Reading {
       return seq <= cut.get(origin);
     };
     return ({ body, isForced }) =>
-      isForced ? ordered.has(keyOf(body)) : log.find(body)?.positions.some(isCovered) === true;
+      isForced
+        ? ordered.has(keyOf(body))
+        : log.holding(body).some(({ positions }) => positions.some(isCovered));
   }
 }

@@ -12,6 +12,7 @@ import {
   type TravellingRecord,
   type UpdateBody,
   type UpdateId,
+  updatesIn,
 } from '../../../log/record.js';
 import type { Service } from '../../../service/define.js';
 import { differingArgument } from '../../../service/generated-values.js';
@@ -20,7 +21,7 @@ import { checkArguments, copyArguments } from '../../../wire/arguments.js';
 import { bodyDigest } from '../../../wire/digest.js';
 import { RESOLUTIONS } from '../../../wire/failed-updates.js';
 import type { Forward } from '../../../wire/forced-messages.js';
-import type { Arguments, QueryCall, Update } from '../../../wire/messages.js';
+import type { Arguments, QueryCall } from '../../../wire/messages.js';
 
 type Call = Omit<UpdateBody, 'digest'>;
 type Ordering = 'causal' | 'forced';
@@ -45,7 +46,7 @@ export class UpdateBodies {
   }
 
   /** Checks an update's arguments and makes its body. Throws HearsayError INVALID. */
-  bodyOf(request: Update | Forward, hasPeers = true): UpdateBody {
+  bodyOf(request: Call & { readonly kind?: 'update' | 'forward' }, hasPeers = true): UpdateBody {
     const { operation, user, stamp, session, n } = request;
     // The forwarding replica has parsed the arguments. A second parse could make another body.
     const args = request.kind === 'forward' ? request.args : this.#judge(request, hasPeers);
@@ -122,8 +123,10 @@ export class UpdateBodies {
   checkRecords(records: readonly TravellingRecord[], isPeerNewer: boolean): void {
     for (const record of records) {
       if (isAlias(record)) continue;
-      const why = this.#objectionTo(record.body, 'causal', isPeerNewer);
-      if (why !== null) throw notExecutable(`record ${record.origin}:${record.seq}`, why);
+      for (const update of updatesIn(record.body)) {
+        const why = this.#objectionTo(update, 'causal', isPeerNewer);
+        if (why !== null) throw notExecutable(`record ${record.origin}:${record.seq}`, why);
+      }
     }
   }
 
