@@ -62,7 +62,7 @@ const TABLE = {
   replica: { may: [...CORE, ...MESSAGES, ...LAYERS] },
   frontend: {
     may: [
-      ...['base', 'timestamp', 'log/forced-log', 'log/membership'],
+      ...['base', 'timestamp', 'log/forced-log', 'log/membership', 'log/record'],
       ...['type:wire/messages', 'type:wire/forced-messages', 'type:wire/membership-messages'],
     ],
   },

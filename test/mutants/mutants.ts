@@ -1,6 +1,7 @@
 /** All mutants. A test or a seed must find each of them (`npm run sim:mutants`). */
 
 import { BURST_MUTANTS } from './burst-mutants.js';
+import { GROUP_MUTANTS } from './group-mutants.js';
 import { CHECKPOINT_MUTANTS } from './checkpoint-mutants.js';
 import { DISTANCE_MUTANTS } from './distance-mutants.js';
 import { EXCHANGE_MUTANTS } from './exchange-mutants.js';
@@ -25,6 +26,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...TABLE_MUTANTS,
   ...CHECKPOINT_MUTANTS,
   ...BURST_MUTANTS,
+  ...GROUP_MUTANTS,
 ];
 
 /** Throws a RangeError where there is none of that name. */

@@ -34,8 +34,14 @@ import { appendOwn } from './store.js';
 import { send, type Turn } from './turn.js';
 import { coveredPast, waitFor } from './waiting.js';
 
-/** The records that hold a request's updates: their merged timestamp, and a length of the log that includes them. */
-interface Holding {
+/** What a replica has decided so far about the updates of one request. */
+interface Draft {
+  /** The dependencies of the new record, or null if the state does not cover them yet. */
+  prev: VectorTimestamp | null;
+  /** The updates of the new record, and the last number of each session among them. */
+  readonly accepted: UpdateBody[];
+  readonly lastAccepted: Map<SessionId, number>;
+  /** The merged timestamp of the records that hold the updates, and a length of the log that includes those records. */
   timestamp: VectorTimestamp;
   length: number;
 }
@@ -43,57 +49,69 @@ interface Holding {
 export function onUpdates(turn: Turn, asked: UpdateRequest): void {
   const { state } = turn;
   const { link, request, offers } = asked;
-  let prev = coveredPast(turn, request);
-  const holding: Holding = { timestamp: VectorTimestamp.zero, length: 0 };
-  const accepted: UpdateBody[] = [];
+  const draft: Draft = {
+    prev: coveredPast(turn, request),
+    accepted: [],
+    lastAccepted: new Map(),
+    timestamp: VectorTimestamp.zero,
+    length: 0,
+  };
   const except: number[] = [];
-  const lastAccepted = new Map<SessionId, number>();
   for (const [index, offer] of offers.entries()) {
-    // A session's numbers must ascend within a record, so that no record has one number twice.
-    const last = offer === null ? 0 : (lastAccepted.get(offer.body.session) ?? 0);
-    if (offer === null || offer.body.n <= last) {
-      except.push(index);
-      continue;
-    }
-    const { body } = offer;
-    const known = addKnown(state, holding, body);
-    if (known === 'same') continue;
-    let objection: Objection | undefined;
-    if (known === 'other-body') objection = { code: 'INVALID', message: sentBefore(body) };
-    else {
-      if (!isMember(state)) return decline(turn, asked, noMember(state));
-      if (prev === null) return waitFor(turn, { kind: 'update', ...asked });
-      const { follows = last } = index === 0 ? request : (request.more?.[index - 1] ?? {});
-      const after: VectorTimestamp | null =
-        follows === last ? prev : afterPredecessor(state, body.session, follows, prev);
-      objection =
-        objectionTo(turn, offer, asked.wallMs) ??
-        (after === null ? lacksPredecessor(state) : undefined);
-      prev = after ?? prev;
-    }
-    if (objection === undefined) {
-      accepted.push(body);
-      lastAccepted.set(body.session, body.n);
-    } else if (offers.length === 1) return decline(turn, asked, objection);
-    else except.push(index);
+    const follows = (index === 0 ? request : request.more?.[index - 1])?.follows;
+    const verdict = offer === null ? 'excepted' : judge(turn, draft, offer, follows, asked.wallMs);
+    if (verdict === 'taken') continue;
+    if (verdict === 'waits') return waitFor(turn, { kind: 'update', ...asked });
+    if (verdict !== 'excepted' && offers.length === 1) return decline(turn, asked, verdict);
+    except.push(index);
   }
-  if (prev !== null && accepted.length > 0) {
+  if (draft.prev !== null && draft.accepted.length > 0) {
     const full = whyLogIsFull(state, state.log.size);
     if (full !== null) return decline(turn, asked, { code: 'OVERLOADED', message: full });
-    const body = bodyOfAll(accepted);
+    const body = bodyOfAll(draft.accepted);
     // A schema may enlarge arguments, and a record that fits into no message would stop all gossip.
     if (isGroup(body) && weightOf(body) > LIMITS.gossipBytes)
       return onUpdates(turn, { ...asked, offers: offers.map(() => null) });
-    addRecord(state, holding, append(turn, asked, prev, body));
+    addRecord(state, draft, append(turn, asked, draft.prev, body));
   }
-  const { timestamp, length } = holding;
+  const { timestamp, length } = draft;
   acknowledgeAt(turn, length, { link, request, offers, timestamp, except });
 }
 
-/** Looks for a retry or a second copy of an update, and adds its first record to `holding`. */
+/** Adds one update to the draft, as a known or a new update, or returns why it cannot. */
+function judge(
+  turn: Turn,
+  draft: Draft,
+  offer: Offer,
+  follows: number | undefined,
+  wallMs: number,
+): 'taken' | 'waits' | 'excepted' | Objection {
+  const { state } = turn;
+  const { body } = offer;
+  const last = draft.lastAccepted.get(body.session) ?? 0;
+  // A session's numbers must ascend within a record, so that no record has one number twice.
+  if (body.n <= last) return 'excepted';
+  const known = addKnown(state, draft, body);
+  if (known === 'same') return 'taken';
+  if (known === 'other-body') return { code: 'INVALID', message: sentBefore(body) };
+  if (!isMember(state)) return noMember(state);
+  if (draft.prev === null) return 'waits';
+  const objection = objectionTo(turn, offer, wallMs);
+  if (objection !== undefined) return objection;
+  if (follows !== undefined && follows !== last) {
+    const prev = afterPredecessor(state, body.session, follows, draft.prev);
+    if (prev === null) return lacksPredecessor(state);
+    draft.prev = prev;
+  }
+  draft.accepted.push(body);
+  draft.lastAccepted.set(body.session, body.n);
+  return 'taken';
+}
+
+/** Looks for a retry or a second copy of an update, and adds its first record to the draft. */
 function addKnown(
   state: GossipState,
-  holding: Holding,
+  draft: Draft,
   update: UpdateBody,
 ): 'new' | 'same' | 'other-body' {
   const { log, executed, durable } = state;
@@ -103,18 +121,18 @@ function addKnown(
     // The first record of an update is durable before any other one is.
     const [position] = same.positions;
     if (position !== undefined) {
-      addRecord(state, holding, position);
+      addRecord(state, draft, position);
       return 'same';
     }
   } else if (!executed.has(update.session, update.n)) return 'new';
   // The update's records are compacted. Their timestamps are gone, but this replica's timestamp covers them.
-  holding.timestamp = holding.timestamp.merge(durable.value());
+  draft.timestamp = draft.timestamp.merge(durable.value());
   return 'same';
 }
 
-function addRecord({ log }: GossipState, holding: Holding, position: number): void {
-  holding.timestamp = holding.timestamp.merge(timestampOf(log.at(position)));
-  holding.length = Math.max(holding.length, position + 1);
+function addRecord({ log }: GossipState, draft: Draft, position: number): void {
+  draft.timestamp = draft.timestamp.merge(timestampOf(log.at(position)));
+  draft.length = Math.max(draft.length, position + 1);
 }
 
 function objectionTo(turn: Turn, offer: Offer, wallMs: number): Objection | undefined {
