@@ -63,6 +63,18 @@ export function databaseContract(name: string, open: () => Promise<StateDatabase
       expect(stored).to.deep.equal(['1', "'5'", "X'0102'", '-2147483648']);
     });
 
+    it('binds any text byte for byte, also after the memory has grown', () => {
+      const hex = (text: string) => db.get('SELECT ?, hex(?) AS hex', [1, text])?.['hex'];
+      expect(['', 'a\0é😀', 'a\ud800'].map(hex)).to.deep.equal([
+        '',
+        '6100C3A9F09F9880',
+        '61EDA080',
+      ]);
+      expect(hex('€'.repeat(30_000))).to.have.length(180_000);
+      db.get('SELECT length(hex(zeroblob(10000000)))');
+      expect(hex('a')).to.equal('61');
+    });
+
     it('answers how many rows a statement changed', () => {
       expect(db.run(insert, [1, 'one', null])).to.equal(1);
       expect(db.run(insert, [2, 'two', null])).to.equal(1);
