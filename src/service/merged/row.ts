@@ -41,7 +41,9 @@ export class MergedRow {
       this.#writes.insertOnlyPut(stamp);
       return this.#setColumns(stamp, values, isPatched === 1);
     }
-    const creates = !this.#table.has(this.#db, this.#key) || stamp < this.#writes.last('create');
+    const followsPut = isLatest && lastPut !== '';
+    const creates =
+      !followsPut && (!this.#table.has(this.#db, this.#key) || stamp < this.#writes.last('create'));
     // A late remove can turn any put into the row's creation, so all puts are remembered.
     this.#writes.append(stamp, 'put');
     if (isLatest) this.#setColumns(stamp, values, isPatched === 1);
