@@ -127,7 +127,11 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     ({ figures }) => figures.stampsAheadMs / 1000,
   ),
   // Gossip and fetches.
-  gauge('hearsay_log_records', 'Records in the update log.', ({ figures }) => figures.logRecords),
+  gauge(
+    'hearsay_log_records',
+    'Updates in the update log, once for each record.',
+    ({ figures }) => figures.logRecords,
+  ),
   gauge(
     'hearsay_log_records_max',
     'Length of the update log at which a member that lacks its records is retired.',
