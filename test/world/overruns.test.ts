@@ -211,7 +211,8 @@ describe('service code that overruns', () => {
     expect(await send('forced', 'job')).to.match(/^TOO_LARGE: .*forced of the service ran longer/);
   });
 
-  it('does not fail an update that a learner has executed', async () => {
+  /** Starts one slow member and a fast learner. */
+  async function startWithLearner() {
     await start(1);
     costOf = (_, replica) => (replica === 'rm-1' ? SLOW : 0);
     const learner = world.addReplica();
@@ -220,8 +221,24 @@ describe('service code that overruns', () => {
     // Its slow disk keeps it a learner.
     learner.diskSpeed = { leastMs: 1000, spreadMs: 1 };
     await world.run(50);
+    return learner;
+  }
+
+  it('does not fail an update that a learner has executed', async () => {
+    const learner = await startWithLearner();
     expect(await send('causal', 'job')).to.equal('done');
     learner.setNormalSpeed();
+    await expectEverywhere(['job 1']);
+  });
+
+  it('waits for a learner that has executed the update while the member restarts', async () => {
+    const learner = await startWithLearner();
+    client.update('causal', { job: 'job' }).catch(() => {});
+    while (!runs.includes('job rm-2')) await world.run(1);
+    await world.until(world.crash('rm-1'));
+    await world.until(world.startReplica('rm-1'));
+    learner.setNormalSpeed();
+    await world.run(2 * SLOW);
     await expectEverywhere(['job 1']);
   });
 

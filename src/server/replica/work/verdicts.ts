@@ -3,11 +3,11 @@
  * from its own slowness, so it asks the other members. The update fails only if no member has executed it.
  */
 
-import type { Name } from '../../../base/ids.js';
+import { type Name, nameOf } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Scheduler } from '../../../ports/scheduler.js';
 import { isMember, isMemberIn } from '../../../replica/gossip/label.js';
-import type { GossipState } from '../../../replica/gossip/state.js';
+import type { ReplicaState } from '../../../replica/state.js';
 import type { LinkId, Links } from '../../../runtime/links.js';
 import {
   type OverrunMessage,
@@ -21,7 +21,7 @@ import type { DriverPart } from '../parts.js';
 const PATIENCE_MS = LIMITS.applyMs + LIMITS.deadPeerMs + LIMITS.reconnectMaxMs;
 
 export interface VerdictsInit {
-  readonly state: GossipState;
+  readonly state: ReplicaState;
   readonly standings: Standings;
   readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
   readonly links: Pick<Links, 'send' | 'versionOf'>;
@@ -129,7 +129,8 @@ export class Verdicts implements DriverPart {
     }
     const votes = members.filter(({ name }) => voters.has(name)).length;
     // A learner executes updates too, and may be faster than every member.
-    const haveAllAnswered = [...state.peerByLink.keys()].every((link) => answered.has(link));
+    const haveAllAnswered =
+      !hasAbsentLearner(state) && [...state.peerByLink.keys()].every((link) => answered.has(link));
     if ((votes === members.length && haveAllAnswered) || (isLate && 2 * votes > members.length))
       this.#decide(update, 'failed');
   }
@@ -163,3 +164,7 @@ export class Verdicts implements DriverPart {
     this.#init.links.send(link, { kind: 'overrun', update, report, stuckAt });
   }
 }
+
+/** Whether a replica has connected once, also to an earlier start, and has neither become a member nor returned. */
+const hasAbsentLearner = ({ forced, membership, peers }: ReplicaState): boolean =>
+  [...forced.log.noted].some((id) => !membership.isRetired(id) && !peers.has(nameOf(id)));
