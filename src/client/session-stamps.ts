@@ -16,15 +16,26 @@ const CLOCK_SET_MS = 1000;
 /** The greatest assumed drift against the local clock: 0.01%. */
 const DRIFT = 0.0001;
 
-/** Records the cluster's clock as a front end reported it. `wayMs` is the round trip time. */
-export function setClock({ state, nowMs }: Now, clockMs: number, wayMs: number): void {
+/**
+ * Records the cluster's clock as a front end reported it. `tookMs` is the round trip of that report, and `wayMs` the
+ * shortest one to that front end.
+ */
+export function setClock(
+  { state, nowMs }: Now,
+  clockMs: number,
+  tookMs: number,
+  wayMs: number = tookMs,
+): void {
   const told = { aheadMs: clockMs - nowMs, toldAtMs: nowMs, wayMs };
   const { clock } = state;
   state.clock = told;
   if (clock === null || Math.abs(clock.aheadMs - told.aheadMs) > CLOCK_SET_MS) return;
   // A delayed report is behind, so the greatest value is the most accurate.
   const knownMs = clock.aheadMs - DRIFT * (nowMs - clock.toldAtMs);
-  if (knownMs > told.aheadMs) state.clock = { ...told, aheadMs: knownMs };
+  // The rest of the round trip was the way there. If nothing is left, the known value is ahead of this front end.
+  const thereMs = tookMs - (knownMs - told.aheadMs);
+  if (knownMs > told.aheadMs && thereMs >= 0)
+    state.clock = { ...told, aheadMs: knownMs, wayMs: Math.min(wayMs, thereMs) };
 }
 
 /**
@@ -76,7 +87,7 @@ export function stampAnew(now: Now, open: OpenRequest, restamp: Restamp): boolea
   if (identity === null || compareStamps(identity.stamp, restamp.stamp) !== 0) return false;
   const tookMs = nowMs - (open.sentAtMs ?? nowMs);
   const wayMs = Math.min(state.clock?.wayMs ?? tookMs, tookMs);
-  if (clockMs !== undefined) setClock(now, clockMs, wayMs);
+  if (clockMs !== undefined) setClock(now, clockMs, tookMs, wayMs);
   const { n } = identity;
   const earlier = stampsBefore(state, n).reduce(laterStamp, laterStamp(state.stamp, latest));
   // Pipelined updates keep the order in which they were called: no open call is older than the longest timeout. The

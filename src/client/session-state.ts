@@ -50,7 +50,7 @@ export interface ClusterClock {
   readonly aheadMs: number;
   /** When it was reported, by the local monotonic clock. */
   readonly toldAtMs: number;
-  /** The shortest round trip to this front end: an upper bound for the one-way delay. */
+  /** An upper bound for the one-way delay to this front end, at most the shortest round trip. */
   readonly wayMs: number;
 }
 

@@ -22,6 +22,9 @@ import { conclude, type Turn } from './turn.js';
 /** A stamp further than this from the cluster's clock comes from a session that does not know that clock. */
 const STAMP_OFF_MS = 1000;
 
+/** A causal update whose stamp is further ahead could complete before that time, and win over later updates. */
+const STAMP_LEAD_MS = 10;
+
 /** A clock may lose this much against this process's between two heartbeats. */
 const DRIFT_MS = 1;
 
@@ -118,7 +121,8 @@ function forgetAnswered(known: Restamping, answered: number): void {
 /** An update is sent back if its stamp would lose or expire, or is far from the cluster's clock. */
 function isRefused({ state, nowMs }: Turn, { kind, request }: PendingUpdate | PendingForced) {
   const clockMs = clusterClockMs(state, nowMs);
-  if (clockMs !== null && isFar(request.stamp, state.latest, clockMs)) return true;
+  const leadMs = kind === 'update' ? STAMP_LEAD_MS : STAMP_OFF_MS;
+  if (clockMs !== null && isFar(request.stamp, state.latest, clockMs, leadMs)) return true;
   if (kind === 'update') return compareStamps(request.stamp, state.latest) <= 0;
   // Forced updates expire by the greatest stamp, even if all clocks are behind it (rule B6).
   return request.stamp.physicalMs < state.latest.physicalMs - LIMITS.stampAheadMs;
@@ -144,7 +148,7 @@ function sendBack(turn: Turn, pending: PendingUpdate | PendingForced): void {
   });
 }
 
-function isFar({ physicalMs }: Stamp, latest: Stamp, clockMs: number): boolean {
+function isFar({ physicalMs }: Stamp, latest: Stamp, clockMs: number, leadMs: number): boolean {
   const isBehind = physicalMs < clockMs - STAMP_OFF_MS;
-  return isBehind || physicalMs > Math.max(clockMs, latest.physicalMs) + STAMP_OFF_MS;
+  return isBehind || physicalMs > Math.max(clockMs, latest.physicalMs) + leadMs;
 }

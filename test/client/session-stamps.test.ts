@@ -71,6 +71,16 @@ describe('the stamps of a session', () => {
     expect(sentUpdate(session.restamp(1, at(0), 5_000_040)).stamp).to.deep.equal(at(5_000_219));
   });
 
+  it('are not ahead after a move from a near front end to a distant one', () => {
+    const session = sessionAt(5_000_000);
+    session.disconnected();
+    session.nowMs += 200;
+    // The hello took 100 ms each way.
+    const clock = { clockMs: 5_000_100, wayMs: 200, wallMs: session.wallMs };
+    session.step({ kind: 'connected', clock });
+    expect(sentUpdate(session.update(1)).stamp).to.deep.equal(at(5_000_300));
+  });
+
   it('may be earlier then, where the clock told at first was wrong', () => {
     const session = sessionAt(9_000_000);
     session.update(1);

@@ -57,6 +57,18 @@ describe('an acknowledged write', function () {
     await writes(world, beside, 'beside again');
     await world.close();
   });
+
+  it('wins over a write whose client overestimated the way to its front end', async () => {
+    const world = await startWorld({ replicas: 2 });
+    const crowd = new Crowd(world, 1);
+    const other = await crowd.caller(['fe-2']);
+    world.network.distanceMs = (from) => (from === 'client-2' ? 400 : 0);
+    const delayed = await crowd.caller(['fe-1']);
+    world.network.distanceMs = () => 0;
+    ended(await world.until(delayed.update('set', { key: 'k', value: 'delayed' })), 'updated');
+    await writes(world, other, 'later');
+    await world.close();
+  });
 });
 
 describe('an edit after a sleep', function () {
