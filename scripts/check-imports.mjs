@@ -172,6 +172,7 @@ const TABLE = {
       'client/session',
       'observe',
       'service',
+      'transport/forwarding-connection',
     ],
     main: ['transport', 'runtime/system', 'node:*', 'client/ui/tty'],
   },
@@ -200,7 +201,7 @@ const TABLE = {
   browser: { may: ['base', 'client', 'client/browser-connect', 'type:wire/messages'] },
   // What is promised, judged by what clients saw: it knows nothing of how it comes about.
   'lab/check': { may: ['base', 'zod'] },
-  'lab/invariants': { may: ['base', 'timestamp', 'log'] },
+  'lab/invariants': { may: ['base', 'timestamp', 'log', 'type:wire/messages'] },
   'lab/faults': { may: ['base'] },
   // Replica cores without drivers: what a step wants done, on plain disks, and what must hold after it.
   'lab/cores': {
@@ -281,7 +282,7 @@ const TABLE = {
         'discovery/dns-name',
       ],
       ...['storage/memory', 'lab/network', 'lab/faults', 'lab/invariants', 'transport/dialer'],
-      ...['storage/pages', 'launch/both-servers', 'zod'],
+      ...['storage/pages', 'launch/both-servers', 'transport/forwarding-connection', 'zod'],
     ],
     main: ['lab/sim', 'lab/sim/components', 'lab/sim/crew', 'node:*'],
   },

@@ -4,13 +4,8 @@
  * given messages. It wraps the network in memory as well as the real one.
  */
 
-import type {
-  CloseReason,
-  Connection,
-  Listener,
-  ListenInit,
-  Transport,
-} from '../../src/ports/transport.js';
+import type { Connection, Listener, ListenInit, Transport } from '../../src/ports/transport.js';
+import { ForwardingConnection } from '../../src/transport/forwarding-connection.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
 import type { Message } from '../../src/wire/messages.js';
 
@@ -60,14 +55,11 @@ export class TappedTransport implements Transport {
   }
 }
 
-class TappedConnection implements Connection {
-  onFrame: (frame: Uint8Array) => void = () => {};
-  onClose: (error: string | null) => void = () => {};
-  readonly #inner: Connection;
+class TappedConnection extends ForwardingConnection {
   readonly #tap: Tap;
 
   constructor(inner: Connection, tap: Tap, onEnded: () => void) {
-    this.#inner = inner;
+    super(inner);
     this.#tap = tap;
     inner.onFrame = (frame) => {
       if (tap.onReceive?.(decodeFrame(frame)) === false) return;
@@ -79,29 +71,13 @@ class TappedConnection implements Connection {
     };
   }
 
-  get remote(): string {
-    return this.#inner.remote;
-  }
-
-  get bufferedBytes(): number {
-    return this.#inner.bufferedBytes;
-  }
-
-  send(frame: Uint8Array): void {
+  override send(frame: Uint8Array): void {
     if (this.#tap.onSend?.(decodeFrame(frame)) === false) return;
-    for (const each of this.#changed(frame)) this.#inner.send(each);
+    for (const each of this.#changed(frame)) this.inner.send(each);
   }
 
   #changed(frame: Uint8Array): readonly Uint8Array[] {
     const { change } = this.#tap;
     return change === undefined ? [frame] : encodeFrames(decodeFrame(frame).map(change));
-  }
-
-  accepted(): void {
-    this.#inner.accepted();
-  }
-
-  close(reason: CloseReason): void {
-    this.#inner.close(reason);
   }
 }

@@ -6,7 +6,8 @@
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import type { CloseReason, Connection, Transport } from '../ports/transport.js';
+import type { Connection, Transport } from '../ports/transport.js';
+import { ForwardingConnection } from '../transport/forwarding-connection.js';
 import { decodeFrame, encodeFrames } from '../wire/codec.js';
 import { type Message, MESSAGES } from '../wire/messages.js';
 
@@ -20,10 +21,7 @@ export const withPings = (inner: Transport, scheduler: Scheduler): Transport => 
   dial: async (address) => new PingedConnection(await inner.dial(address), scheduler),
 });
 
-class PingedConnection implements Connection {
-  onFrame: Connection['onFrame'] = () => {};
-  onClose: Connection['onClose'] = () => {};
-  readonly #inner: Connection;
+class PingedConnection extends ForwardingConnection {
   readonly #scheduler: Scheduler;
   #timer: TimerHandle;
   #ping: Message | null = null;
@@ -31,7 +29,7 @@ class PingedConnection implements Connection {
   #unsentBytes = 0;
 
   constructor(inner: Connection, scheduler: Scheduler) {
-    this.#inner = inner;
+    super(inner);
     this.#scheduler = scheduler;
     this.#timer = scheduler.after(ROUND_MS, () => this.#round());
     inner.onFrame = (frame) => {
@@ -43,26 +41,6 @@ class PingedConnection implements Connection {
       this.#timer.cancel();
       this.onClose(error);
     };
-  }
-
-  get remote(): string {
-    return this.#inner.remote;
-  }
-
-  get bufferedBytes(): number {
-    return this.#inner.bufferedBytes;
-  }
-
-  send(frame: Uint8Array): void {
-    this.#inner.send(frame);
-  }
-
-  accepted(): void {
-    this.#inner.accepted();
-  }
-
-  close(reason: CloseReason): void {
-    this.#inner.close(reason);
   }
 
   #round(): void {
@@ -78,8 +56,8 @@ class PingedConnection implements Connection {
   /** Does not wait for the closing handshake, which a dead link never completes. */
   #abandon(): void {
     const message = `${this.remote} does not answer pings`;
-    this.#inner.onFrame = this.#inner.onClose = () => {};
-    this.#inner.close({ kind: 'going-away', message });
+    this.inner.onFrame = this.inner.onClose = () => {};
+    this.inner.close({ kind: 'going-away', message });
     this.onClose(message);
   }
 }

@@ -14,6 +14,7 @@ import type {
   ListenInit,
   Transport,
 } from '../ports/transport.js';
+import { ForwardingConnection } from './forwarding-connection.js';
 import { describeTimeout, SILENT_PEER_WORDS } from './words.js';
 
 export interface DisturbedTransportInit {
@@ -88,11 +89,8 @@ interface DisturbedConnectionInit {
   readonly onEnd: () => void;
 }
 
-class DisturbedConnection implements Connection {
-  onFrame: (frame: Uint8Array) => void = () => {};
-  onClose: (error: string | null) => void = () => {};
+class DisturbedConnection extends ForwardingConnection {
   readonly address: string;
-  readonly #inner: Connection;
   readonly #init: DisturbedConnectionInit;
   readonly #out: Line;
   readonly #in: Line;
@@ -101,9 +99,9 @@ class DisturbedConnection implements Connection {
   #isOver = false;
 
   constructor(inner: Connection, init: DisturbedConnectionInit) {
+    super(inner);
     const { address, scheduler, delayMs } = init;
     this.address = address;
-    this.#inner = inner;
     this.#init = init;
     this.#out = new Line(scheduler, delayMs);
     this.#in = new Line(scheduler, delayMs);
@@ -121,32 +119,20 @@ class DisturbedConnection implements Connection {
     this.#in.isHeld = isCut;
   }
 
-  get remote(): string {
-    return this.#inner.remote;
+  override get bufferedBytes(): number {
+    return this.inner.bufferedBytes + this.#out.bytes;
   }
 
-  get proxyHost(): string | null {
-    return this.#inner.proxyHost ?? null;
+  override send(frame: Uint8Array): void {
+    this.#out.pass(frame.length, () => this.inner.send(frame));
   }
 
-  get bufferedBytes(): number {
-    return this.#inner.bufferedBytes + this.#out.bytes;
-  }
-
-  send(frame: Uint8Array): void {
-    this.#out.pass(frame.length, () => this.#inner.send(frame));
-  }
-
-  accepted(): void {
-    this.#inner.accepted();
-  }
-
-  close(reason: CloseReason): void {
-    this.#out.pass(0, () => this.#inner.close(reason));
+  override close(reason: CloseReason): void {
+    this.#out.pass(0, () => this.inner.close(reason));
   }
 
   #giveUp(): void {
-    this.#inner.close({ kind: 'going-away', message: SILENT_PEER_WORDS });
+    this.inner.close({ kind: 'going-away', message: SILENT_PEER_WORDS });
     this.#end(SILENT_PEER_WORDS);
   }
 

@@ -1,6 +1,7 @@
 /** Records the frames between replicas, except hellos, and delivers them again on the pair's current connection. */
 
 import type { Connection, Listener, ListenInit, Transport } from '../../src/ports/transport.js';
+import { ForwardingConnection } from '../../src/transport/forwarding-connection.js';
 
 export interface WrittenFrame {
   readonly from: string;
@@ -40,15 +41,12 @@ export class ReplayingNetwork {
   }
 }
 
-class ListeningConnection implements Connection {
-  onFrame: (frame: Uint8Array) => void = () => {};
-  onClose: (error: string | null) => void = () => {};
-  readonly #inner: Connection;
+class ListeningConnection extends ForwardingConnection {
   #isGreeted = false;
   #isOpen = true;
 
   constructor(inner: Connection, onFrame: (frame: Uint8Array) => void) {
-    this.#inner = inner;
+    super(inner);
     inner.onFrame = (frame) => {
       if (this.#isGreeted) onFrame(frame);
       this.#isGreeted = true;
@@ -60,29 +58,9 @@ class ListeningConnection implements Connection {
     };
   }
 
-  get remote(): string {
-    return this.#inner.remote;
-  }
-
-  get bufferedBytes(): number {
-    return this.#inner.bufferedBytes;
-  }
-
   deliver(frame: Uint8Array): boolean {
     if (!this.#isOpen || !this.#isGreeted) return false;
     this.onFrame(frame);
     return true;
-  }
-
-  send(frame: Uint8Array): void {
-    this.#inner.send(frame);
-  }
-
-  accepted(): void {
-    this.#inner.accepted();
-  }
-
-  close(reason: Parameters<Connection['close']>[0]): void {
-    this.#inner.close(reason);
   }
 }

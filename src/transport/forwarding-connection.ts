@@ -1,0 +1,36 @@
+import type { CloseReason, Connection } from '../ports/transport.js';
+
+/** Forwards every call to an inner connection. A subclass sets the inner handlers, and overrides what it changes. */
+export abstract class ForwardingConnection implements Connection {
+  onFrame: Connection['onFrame'] = () => {};
+  onClose: Connection['onClose'] = () => {};
+  protected readonly inner: Connection;
+
+  constructor(inner: Connection) {
+    this.inner = inner;
+  }
+
+  get remote(): string {
+    return this.inner.remote;
+  }
+
+  get proxyHost(): string | null {
+    return this.inner.proxyHost ?? null;
+  }
+
+  get bufferedBytes(): number {
+    return this.inner.bufferedBytes;
+  }
+
+  send(frame: Uint8Array): void {
+    this.inner.send(frame);
+  }
+
+  accepted(): void {
+    this.inner.accepted();
+  }
+
+  close(reason: CloseReason): void {
+    this.inner.close(reason);
+  }
+}
