@@ -5,6 +5,7 @@
 
 import type { MemberId, Name } from '../../src/base/ids.js';
 import { majorityIn } from '../../src/log/membership.js';
+import { epochOf, needsClaim } from '../invariants/epochs.js';
 import type { Disk } from './disk.js';
 import type { Travelling } from './greeting.js';
 
@@ -33,6 +34,7 @@ export class EpochAudit {
 
   /** Returns the violations in a message. */
   faultsOf({ configurations }: Disk, message: Travelling): string[] {
+    if (message.kind === 'greeting') return [];
     const epoch = epochOf(message);
     if (epoch === 0) return [];
     const greatest = this.#greatest;
@@ -43,28 +45,11 @@ export class EpochAudit {
     if (configuration === undefined) {
       return [`I25: ${what}, which its disk does not know to be committed`];
     }
-    if (message.kind === 'configuration' || message.kind === 'frozen') return [];
+    if (!needsClaim(message)) return [];
     if (!configuration.members.some(({ id }) => id === this.#id)) {
       return [`I25: ${what}, and is no member of it`];
     }
     const grants = configuration.members.filter(({ name }) => this.#granted.has(name)).length;
     return grants >= majorityIn(configuration) ? [] : [`I25: ${what}, and is not claimed`];
-  }
-}
-
-function epochOf(message: Travelling): number {
-  switch (message.kind) {
-    case 'acknowledged':
-    case 'answer':
-    case 'collected':
-    case 'heartbeat':
-    case 'gossip':
-    case 'fetched':
-    case 'frozen':
-      return message.epoch;
-    case 'configuration':
-      return message.configuration.epoch;
-    default:
-      return 0;
   }
 }

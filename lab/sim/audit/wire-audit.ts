@@ -12,6 +12,7 @@ import type { Boot } from '../../../src/wire/membership-messages.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { type Tap, TappedTransport } from '../tapped-transport.js';
 import { hasIdentity } from '../../invariants/book.js';
+import { epochOf, needsClaim } from '../../invariants/epochs.js';
 import { CutCounter } from './cut-counter.js';
 import type { LogAudit } from './log-audit.js';
 
@@ -67,12 +68,12 @@ export class WireAudit {
             self = { member: message.memberId, boot: message.boot };
           }
           if (message.kind === 'prepare') this.#noteUnheard(message.entries, self?.member, reports);
-          const epoch = labelOf(message);
+          const epoch = epochOf(message);
           if (self === null || epoch === 0) continue;
           const update =
             message.kind === 'acknowledged' ? updates.get(message.requestId) : undefined;
           const trouble =
-            this.#labelTrouble(self.member, self.boot, epoch) ??
+            this.#epochTrouble(self.member, self.boot, message) ??
             this.#voidTrouble(self.member, message) ??
             (update === undefined
               ? null
@@ -105,11 +106,13 @@ export class WireAudit {
     return this.#disks.checkAnswer(member, message.valueTimestamp);
   }
 
-  #labelTrouble(member: MemberId, boot: Boot, epoch: number): string | null {
+  #epochTrouble(member: MemberId, boot: Boot, message: Message): string | null {
+    const epoch = epochOf(message);
     const configuration = this.#disks.book.configurations.get(epoch);
     if (configuration === undefined) {
       return `I25: ${member} tells epoch ${epoch}, which nobody knows to be committed`;
     }
+    if (!needsClaim(message)) return null;
     if (!configuration.members.some((each) => hasIdentity(each, member))) {
       return `I25: ${member} tells epoch ${epoch}, of which it is no member`;
     }
@@ -127,20 +130,5 @@ export class WireAudit {
     // What is said at one instant goes out by several connections, one after the other.
     told.epoch = isOther ? epoch : Math.max(told.epoch, epoch);
     return null;
-  }
-}
-
-/** The label in a message; 0 where there is none. */
-function labelOf(message: Message): number {
-  switch (message.kind) {
-    case 'acknowledged':
-    case 'answer':
-    case 'collected':
-    case 'heartbeat':
-    case 'gossip':
-    case 'fetched':
-      return message.epoch;
-    default:
-      return 0;
   }
 }
