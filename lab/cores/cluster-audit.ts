@@ -14,15 +14,14 @@ import type { Update } from '../../src/wire/messages.js';
 import { type CountHolders, InvariantBook } from '../invariants/book.js';
 import { describeEntry, isSameEntry, type Violation } from '../invariants/names.js';
 import type { Travelling } from './greeting.js';
-import type { Node } from './node.js';
+import type { Directory, Node } from './node.js';
 import { faultsOfTimestamps } from './replica-checks.js';
 import { resultToldBy } from './message-checks.js';
 
 export class ClusterAudit {
   readonly book = new InvariantBook();
-  /** Disks that were lost or damaged. Each may have held any entry. */
-  lostDisks = 0;
   readonly #nodes: readonly Node[];
+  readonly #lostDirectories: Directory[] = [];
   readonly #lastSeen = new Map<Node, { commit: number; role: Role }>();
   readonly #updatesByRequest = new Map<number, string>();
   readonly #resultsByUpdate = new Map<string, string>();
@@ -48,6 +47,11 @@ export class ClusterAudit {
 
   started(node: Node): void {
     this.#lastSeen.set(node, { commit: node.state?.forced.log.base ?? 0, role: 'backup' });
+  }
+
+  /** Call before a node loses its directory. The entries that the directory held still count for I13. */
+  losing({ directory }: Node): void {
+    if (directory !== null) this.#lostDirectories.push(directory);
   }
 
   /** Checks a core after one step. */
@@ -129,14 +133,11 @@ export class ClusterAudit {
   }
 
   readonly #countHolders: CountHolders = (entry, members) => {
-    if (this.book.mayLose) return members.length;
-    const holders = this.#nodes.filter(
-      ({ directory }) =>
-        directory !== null &&
-        members.some(({ id }) => id === directory.member) &&
-        holds(directory.disk.forced, entry),
+    const present = this.#nodes.flatMap(({ directory }) => directory ?? []);
+    const holders = [...present, ...this.#lostDirectories].filter(({ disk }) =>
+      holds(disk.forced, entry),
     );
-    return holders.length + this.lostDisks;
+    return members.filter(({ id }) => holders.some(({ member }) => member === id)).length;
   };
 }
 

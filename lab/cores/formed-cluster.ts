@@ -46,8 +46,8 @@ export class FormedCluster extends Cluster {
     const { directory } = node;
     assert(node.state === null && directory !== null, `${name} runs`);
     assert(kept < directory.disk.synced, `${name} holds no more than ${kept} items`);
+    this.audit.losing(node);
     node.directory = copyOf(node.name, directory, kept);
-    this.audit.lostDisks++;
   }
 
   protected onEnd({ place }: Node, { kind, message }: Ending): void {

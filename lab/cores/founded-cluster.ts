@@ -133,9 +133,9 @@ export class FoundedCluster extends Cluster {
   loseDisk(place: string): void {
     const node = this.node(place);
     assert(node.state === null, `${place} runs`);
+    this.audit.losing(node);
     node.directory = null;
     node.takenOver = [];
-    this.audit.lostDisks++;
   }
 
   /** Copies a directory for `putBack` or `clone`. */
@@ -148,8 +148,8 @@ export class FoundedCluster extends Cluster {
   putBack(place: string, directory: Directory): void {
     const node = this.node(place);
     assert(node.state === null, `${place} runs`);
+    this.audit.losing(node);
     node.directory = copyOf(node.name, directory);
-    this.audit.lostDisks++;
   }
 
   /** A second process on a copy of a directory. */
@@ -207,8 +207,8 @@ export class FoundedCluster extends Cluster {
     node.ended = reason;
     if (end.kind === 'halt' || reason === 'removed' || state === null || directory === null) return;
     node.takenOver = [...node.takenOver, ...ownAbove(state, directory, end.finals)];
+    this.audit.losing(node);
     node.directory = null;
-    this.audit.lostDisks++;
     node.wants = isNamed === true ? 'replace' : 'add';
     this.#takeSnapshot(node);
   }

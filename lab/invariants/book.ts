@@ -58,10 +58,8 @@ export class InvariantBook {
   readonly cuts = new Map<number, VectorTimestamp>();
   /** For each update (`session:n`), the first epoch in which enough members acknowledged it. */
   readonly durable = new Map<string, number>();
-  /** An operator has accepted the loss of acknowledged updates (rules F). */
-  mayLose = false;
-  /** Whether a cut may lack this acknowledged update. */
-  isWaived = (_update: string): boolean => this.mayLose;
+  /** Whether a cut may lack this acknowledged update, under the exemption `declared lost`. */
+  isWaived = (_update: string): boolean => false;
   #membership: Membership | null = null;
   readonly #recordsByUpdate = new Map<string, RecordName[]>();
   readonly #holders = new MemberSets();
@@ -283,7 +281,6 @@ export class InvariantBook {
         this.counts.dropped += change.origins.length;
         return null;
       case 'recover':
-        this.mayLose = true;
         this.configurations.set(change.configuration.epoch, change.configuration);
         return this.#activate(change.configuration.epoch, change.cut);
     }

@@ -111,7 +111,7 @@ export function readFresh(cluster: FoundedCluster, onDone: (done: boolean) => vo
         const target = left.reduce((sum, id) => sum.merge(held.get(id) ?? sum), cut);
         for (const id of acknowledged) {
           assert(
-            audit.book.mayLose || audit.book.isCovered(id, target),
+            audit.book.isCovered(id, target),
             `I8: a fresh read under ${epoch} by ${left.join(' ')} misses ${id}, acknowledged under ${audit.book.durable.get(id)}`,
           );
         }

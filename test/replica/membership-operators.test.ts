@@ -20,7 +20,6 @@ describe('an operator', () => {
     // Of those that would be left without it, two of four answer.
     const blocked = cluster.retire('rm-3');
     cluster.run(2000);
-    cluster.audit.book.mayLose = true;
     const other = cluster.retire('rm-4', true);
     cluster.answer(other, 'members-changed');
     // Now it can be done.
@@ -68,13 +67,11 @@ describe('an operator', () => {
 
   it('who says force at once is believed when the change is committed', () => {
     const cluster = halfGone();
-    cluster.audit.book.mayLose = true;
     cluster.answer(cluster.retire('rm-5', true), 'members-changed');
   });
 
   it('may say it again with force, of one that has left and waits to be settled', () => {
     const cluster = halfGone();
-    cluster.audit.book.mayLose = true;
     const first = cluster.retire('rm-5');
     cluster.run(5000);
     expect(cluster.answerTo(first)).to.equal(null);

@@ -240,7 +240,6 @@ describe('members that come and go', () => {
     cluster.run(10_000);
     expect(cluster.answerTo(asked)).to.equal(null);
     expect(cluster.core(others[2] ?? '').membership.isActivated).to.equal(false);
-    cluster.audit.book.mayLose = true;
     const forced = cluster.retire(other, true);
     cluster.answer(asked, 'members-changed');
     cluster.answer(forced, 'members-changed');

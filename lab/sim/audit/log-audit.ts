@@ -31,10 +31,6 @@ export class LogAudit {
   /** The acknowledged updates that a cut lacks because of `acceptLoss`. */
   readonly declaredLost = new Set<string>();
 
-  constructor() {
-    this.book.isWaived = () => false;
-  }
-
   /** Starts to audit a new disk. */
   watch(disk: MemoryDisk, member: MemberId): void {
     if (this.#watched.has(disk)) return;
