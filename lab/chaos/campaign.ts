@@ -155,6 +155,7 @@ export class Campaign {
     await this.#quiet.serveEverybody();
     await this.#rest('after everybody was served');
     await this.#quiet.readEverything();
+    await this.#scene.diskLosses.forgetSurvivors(this.#cluster.entrance);
     await this.#recoveries.stop();
     await this.#cluster.end();
   }

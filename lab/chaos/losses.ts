@@ -1,42 +1,58 @@
-/** Finds the updates that a deleted or rolled-back disk may have taken from a cluster of real processes. */
+/** Finds the updates whose records were only on a deleted or rolled-back disk of a real process. */
 
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { MemorySpool } from '../../src/base/byte-source.js';
+import { connectForCommand } from '../../src/client/connect.js';
+import { takeBackup } from '../../src/launch/backups.js';
+import { Membership } from '../../src/log/membership.js';
+import { idOf, type TravellingRecord } from '../../src/log/record.js';
+import { RealScheduler } from '../../src/runtime/system.js';
+import { decodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
+import { openLevelJournal } from '../../src/storage/journal/level-journal.js';
+import { decodeGroup } from '../../src/wire/journal-group.js';
 import { markLosses } from '../check/exemptions.js';
 import type { History } from '../check/history.js';
 import type { Entrance } from '../processes/cluster.js';
 import type { HistoryRecorder } from '../sim/recorder.js';
-import { Observer } from './observer.js';
 
 export class DiskLosses {
-  readonly #losses: {
-    name: string;
-    atMs: number;
-    isHeld: (origin: string, count: number) => boolean;
-  }[] = [];
+  /** The records that replicas had created on the lost disks. */
+  #records: TravellingRecord[] = [];
 
-  /** Call when the replica is dead and about to lose its disk. Asks its peers which records they hold. */
-  async note(name: string, entrance: Entrance): Promise<void> {
-    const atMs = performance.now();
-    const observer = new Observer(entrance);
-    const peers = (await observer.members({ hash: false }))?.filter((each) => each.name !== name);
-    await observer.close();
-    const isHeld = (origin: string, count: number): boolean =>
-      peers?.some(({ replicaTS }) => (replicaTS?.[origin] ?? 0) >= count) === true;
-    this.#losses.push({ name, atMs, isHeld });
+  /** Reads the journal of a dead replica that is about to lose its disk. */
+  async note(name: string, directory: string): Promise<void> {
+    // A replica that was killed early has no directory yet.
+    if (!existsSync(join(directory, 'hearsay.json'))) return;
+    const journal = await openLevelJournal({ folder: join(directory, 'journal'), create: false });
+    for await (const { bytes } of journal.groups()) {
+      const { records } = decodeGroup(bytes);
+      this.#records.push(...records.filter(({ origin }) => origin.startsWith(`${name}.`)));
+    }
+    await journal.close();
   }
 
-  mark(history: History, { atRisk }: HistoryRecorder): History {
-    return markLosses(history, ({ called, calledMs }) => {
-      const timestamp = atRisk.get(called);
-      if (timestamp === undefined) return undefined;
-      const isLost = this.#losses.some(({ name, atMs, isHeld }) => {
-        const isOnlyThere = ([origin, count]: [string, number]): boolean =>
-          origin.startsWith(`${name}.`) && !isHeld(origin, count);
-        // Any replica may have held an unanswered update alone.
-        return (
-          calledMs < atMs && (timestamp === null || Object.entries(timestamp).some(isOnlyThere))
-        );
-      });
-      return isLost ? 'lost disk' : undefined;
-    });
+  /** Forgets the records that survived, according to a backup. The cluster must be idle. */
+  async forgetSurvivors({ urls, options }: Entrance): Promise<void> {
+    if (this.#records.length === 0) return;
+    const client = await connectForCommand(urls, options);
+    const transfer = { newSpool: () => new MemorySpool(), progressOf: () => () => {}, warn() {} };
+    try {
+      const { snapshot } = await takeBackup(client, new RealScheduler(), transfer);
+      const { membership, valueTimestamp } = decodeSnapshot(snapshot).state;
+      const closed = membership && new Membership(membership);
+      this.#records = this.#records.filter(
+        ({ origin, seq }) => seq > (closed?.finalOf(origin) ?? valueTimestamp.get(origin)),
+      );
+    } finally {
+      await client.close();
+    }
+  }
+
+  mark(history: History, { sessionNames }: HistoryRecorder): History {
+    const ids = this.#records
+      .map(idOf)
+      .map(({ session, n }) => `${sessionNames.get(session)}:${n}`);
+    return markLosses(history, new Map(ids.map((id) => [id, 'lost disk'])));
   }
 }

@@ -8,6 +8,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
+import { SessionClient } from '../../src/client/driver.js';
 import type { Entrance } from '../processes/cluster.js';
 import type { HistoryRecorder, RecordingClient } from '../sim/recorder.js';
 import { userOf } from '../sim/workloads/movies.js';
@@ -97,6 +98,7 @@ export class ChaosPlayer {
     const { recorder, number } = this.#init;
     const session = `c${number}${this.#lives === 1 ? '' : `.${this.#lives}`}`;
     const caller = recorder.recording(client, session);
+    if (client instanceof SessionClient) recorder.sessionNames.set(client.sessionId, session);
     this.#caller = caller;
     return caller;
   }

@@ -134,7 +134,7 @@ export class ChaosScene implements Scene {
     this.#lastToLoseDisk = replica;
     recoveries.expectLoss(replica);
     await replica.kill();
-    await this.diskLosses.note(name, this.cluster.entrance);
+    await this.diskLosses.note(name, this.cluster.dataDirectoryOf(replica));
     this.cluster.loseDisk(replica);
     return true;
   }

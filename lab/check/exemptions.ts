@@ -30,18 +30,25 @@ export const countExemptions = (applied: readonly Exemption[]): ExemptionCounts 
     Object.keys(EXEMPTIONS).map((name) => [name, applied.filter((each) => each === name).length]),
   );
 
-/** Marks the updates that a fault may have taken. An update with two copies is never marked. */
-export function markLosses(
-  history: History,
-  lossOf: (update: HistoryOperation) => Loss | undefined,
-): History {
+/** Marks the updates whose records a fault has destroyed, given by `session:n`. An update with two copies is never marked. */
+export function markLosses(history: History, losses: ReadonlyMap<string, Loss>): History {
+  const numbers = new Map<string, readonly [least: number, most: number]>();
   const operations = history.operations.map((operation) => {
-    const { kind, outcome } = operation;
+    const { kind, outcome, session } = operation;
+    if (kind !== 'update') return operation;
+    // A failed update may have got no number, so only bounds are known for the later ones.
+    const [leastBefore, mostBefore] = numbers.get(session) ?? [0, 0];
+    const [least, most] = [leastBefore + Number(outcome.kind !== 'failed'), mostBefore + 1];
+    numbers.set(session, [least, most]);
     const isAtRisk =
       outcome.kind === 'unknown' ||
       (outcome.kind === 'updated' && outcome.copies < 2 && outcome.order === undefined);
-    const mayBeLost = kind === 'update' && isAtRisk ? lossOf(operation) : undefined;
-    return mayBeLost === undefined ? operation : { ...operation, mayBeLost };
+    if (!isAtRisk) return operation;
+    for (let n = least; n <= most; n++) {
+      const mayBeLost = losses.get(`${session}:${n}`);
+      if (mayBeLost !== undefined) return { ...operation, mayBeLost };
+    }
+    return operation;
   });
   return { ...history, operations };
 }

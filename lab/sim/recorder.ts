@@ -67,8 +67,8 @@ export class HistoryRecorder {
   /** Returns the greatest difference so far among the members' clocks and real time. */
   clockSkewMs = (): number => 0;
 
-  /** The causal updates without two copies, by `called`. The timestamp is null until the acknowledgement. */
-  readonly atRisk = new Map<number, Readonly<Record<string, number>> | null>();
+  /** The history's name for each session id of a real client. */
+  readonly sessionNames = new Map<string, string>();
 
   /** Requests that ended later than they had to, in words. */
   readonly overdue: string[] = [];
@@ -108,22 +108,14 @@ export class HistoryRecorder {
           return answered(await client.query(operation, args, options));
         }),
       update: (operation, args, options) =>
-        this.#record(
-          client,
-          { session, kind: 'update', operation, args },
-          options,
-          async (called) => {
-            const isCausal = !isForced(client, operation);
-            if (isCausal) this.atRisk.set(called, null);
-            const done = await client.update(operation, args, options);
-            const { copies, result, timestamp } = done;
-            if (isCausal && copies < 2) this.atRisk.set(called, timestamp);
-            else this.atRisk.delete(called);
-            if (done.repeated === true) return REPEATED;
-            if (isCausal) return { kind: 'updated', copies };
-            return { kind: 'updated', copies, result, ...placeIn(timestamp) };
-          },
-        ),
+        this.#record(client, { session, kind: 'update', operation, args }, options, async () => {
+          const isCausal = !isForced(client, operation);
+          const done = await client.update(operation, args, options);
+          const { copies, result, timestamp } = done;
+          if (done.repeated === true) return REPEATED;
+          if (isCausal) return { kind: 'updated', copies };
+          return { kind: 'updated', copies, result, ...placeIn(timestamp) };
+        }),
     };
   }
 
@@ -163,7 +155,7 @@ export class HistoryRecorder {
     client: Client,
     request: Pick<HistoryOperation, 'session' | 'kind' | 'operation' | 'args'>,
     options: { readonly timeoutMs?: number } | undefined,
-    send: (called: number) => Promise<HistoryOutcome>,
+    send: () => Promise<HistoryOutcome>,
   ): Promise<HistoryOutcome> {
     const operation: Writable<HistoryOperation> = {
       ...request,
@@ -184,7 +176,7 @@ export class HistoryRecorder {
     });
     const frozenMs = (): number => this.#frozenMs.get(request.session)?.() ?? 0;
     const frozenBeforeMs = frozenMs();
-    const outcome = await send(operation.called).catch(outcomeOf);
+    const outcome = await send().catch(outcomeOf);
     endWatch();
     operation.answeredBy = client.frontend;
     operation.returned = this.#place++;

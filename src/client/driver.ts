@@ -157,6 +157,11 @@ export class SessionClient implements PageClient, BackupClient {
     return this.#state.prev.toJSON();
   }
 
+  /** The id under which replicas store this session's updates. */
+  get sessionId(): SessionId {
+    return this.#state.session;
+  }
+
   get service(): string {
     return this.#connection.frontend?.cluster.service ?? '';
   }

@@ -1,10 +1,12 @@
 /** Shared by directed tests: clients that make load and record a history, cut links, and the final checks. */
 
 import { expect } from 'chai';
+import type { MemberId } from '../../src/base/ids.js';
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import { checkHistory } from '../../lab/check/check-history.js';
 import type { HistoryOperation, HistoryOutcome } from '../../lab/check/history.js';
 import { converge } from '../../lab/sim/liveness.js';
+import { withLosses } from '../../lab/sim/losses.js';
 import type { ClientHost } from '../../lab/sim/client-host.js';
 import { HistoryRecorder, type RecordingClient } from '../../lab/sim/recorder.js';
 import { WORKLOADS } from '../../lab/sim/workloads/all.js';
@@ -68,16 +70,18 @@ interface Worker {
 
 export class Crowd {
   readonly recorder: HistoryRecorder;
-  readonly isCareful: boolean;
+  /** The identities whose disks the test has deleted or rolled back. */
+  readonly lostDisks = new Set<MemberId | null>();
+  readonly #isCareful: boolean;
   readonly #world: World;
   readonly #random: Random;
   readonly #plays: readonly Play[];
   readonly #workers: Worker[] = [];
 
-  /** A careful crowd requires two copies of most updates, so that a lost disk loses none of those. */
+  /** A careful crowd requires two copies of most updates. */
   constructor(world: World, seed: number, { isCareful = false, workers = 0 } = {}) {
     this.#world = world;
-    this.isCareful = isCareful;
+    this.#isCareful = isCareful;
     this.#random = new SeededRandom(seed).child('crowd');
     this.recorder = new HistoryRecorder('kv', () => world.scheduler.monotonicMs());
     this.recorder.clockSkewMs = () => world.clockSkewMs;
@@ -128,7 +132,7 @@ export class Crowd {
   }
 
   /** Reads all keys and checks the history. With fewer updates than `leastAcknowledged`, the run proves nothing. */
-  async expectPromisesKept(leastAcknowledged: number, { leastCopies = 1 } = {}): Promise<void> {
+  async expectPromisesKept(leastAcknowledged: number): Promise<void> {
     this.recorder.markFinal();
     const before = this.recorder.operations.length;
     const { host, player } = this.#newWorker([]);
@@ -137,11 +141,8 @@ export class Crowd {
     for (const { outcome } of this.recorder.operations.slice(before)) {
       expect(ended(outcome, 'answered').guarantee).to.equal('fresh');
     }
-    const history = this.recorder.history({
-      leastCopies,
-      takesBack: leastCopies > 1,
-      finalHashes: this.#world.stateHashes(),
-    });
+    const recorded = this.recorder.history({ finalHashes: this.#world.stateHashes() });
+    const history = withLosses(recorded, this.#world, this.lostDisks);
     expect(checkHistory(history).violations).to.deep.equal([]);
     expect(this.#world.brokenRules()).to.deep.equal([]);
     expect(this.#world.halted).to.deep.equal([]);
@@ -157,7 +158,7 @@ export class Crowd {
       caller: this.recorder.recording(host.client, host.name),
       random: this.#random.child(host.name),
       timeoutMs: TIMEOUT_MS,
-      isCareful: this.isCareful,
+      isCareful: this.#isCareful,
       newValue: () => `${number}-${++values}`,
     };
     return { host, player };

@@ -143,9 +143,7 @@ export class ForcedScene {
     for (const { outcome } of recorder.operations.slice(before)) {
       expect(outcome).to.include({ kind: 'answered', guarantee: 'fresh' });
     }
-    const { violations } = checkHistory(
-      recorder.history({ leastCopies: 1, finalHashes: world.stateHashes() }),
-    );
+    const { violations } = checkHistory(recorder.history({ finalHashes: world.stateHashes() }));
     expect(violations).to.deep.equal([]);
     expect(world.halted).to.deep.equal([]);
   }

@@ -13,13 +13,14 @@ function copyOf(host: ReplicaHost) {
 describe('identities', function () {
   this.timeout(60_000);
 
-  it('scenario 5: change, and no update is lost, if all three disks are lost in turn', () =>
+  it('scenario 5: change, and no update with two copies is lost, if all three disks are lost in turn', () =>
     inScenes([1, 2], 3, {}, async (scene) => {
       const { world, crowd } = scene;
       const before = world.replicas.map(({ memberId }) => memberId);
       const lose = async (): Promise<void> => {
         for (const host of world.replicas) {
           await world.pause(300);
+          crowd.lostDisks.add(host.memberId);
           await host.crash();
           host.loseDisk();
           await scene.rejoin(host);
@@ -38,6 +39,7 @@ describe('identities', function () {
       const copy = copyOf(host);
       // Peers store within a second what they know of the replica.
       await world.until(crowd.work(1500));
+      crowd.lostDisks.add(host.memberId);
       await world.until(host.crash());
       await world.run(1500);
       host.putBack(copy);

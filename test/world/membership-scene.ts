@@ -13,7 +13,7 @@ const CHANGE_MS = 20_000;
 const REST_MS = 20_000;
 
 type SceneInit = Partial<WorldInit> & {
-  /** The workers require two copies, as they must if the test loses a disk. @default true */
+  /** The workers require two copies of most updates. @default true */
   readonly isCareful?: boolean;
   /** Cluster versions that the replicas can run. */
   readonly versions?: readonly [number, number];
@@ -73,7 +73,7 @@ export const inScenes = (
     const scene = new MembershipScene(world, seed, isCareful);
     await test(scene, seed);
     await expectRest(world, REST_MS);
-    await scene.crowd.expectPromisesKept(20, { leastCopies: isCareful ? 2 : 1 });
+    await scene.crowd.expectPromisesKept(20);
     expect((await world.until(shrinks(world))).trouble).to.equal(null);
     await world.close();
   });

@@ -121,6 +121,7 @@ export async function runChanging(
     await quiet.serveEverybody();
     await rest('after everybody was served');
     await quiet.readEverything();
+    await losses.forgetSurvivors(cluster.entrance);
     await cluster.processes.end();
   } catch (error) {
     onProblem(error instanceof Error ? (error.stack ?? error.message) : String(error));

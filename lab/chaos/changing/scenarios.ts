@@ -1,5 +1,6 @@
 /** What happens to the members of a founded cluster while clients are at work. */
 
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../../src/base/random.js';
 import type { ProcessCluster } from '../../processes/cluster.js';
@@ -71,7 +72,7 @@ const disks: Scenario = {
     for (const [name, part] of cluster.replicas) {
       await sleep(PAUSE_MS);
       await part.kill();
-      await scene.losses.note(name, cluster.entrance);
+      await scene.losses.note(name, join(cluster.processes.dataDir, name));
       cluster.processes.loseDisk(name);
       await timed(scene, `${name} comes back without its disk`, async () => {
         part.start();
@@ -99,7 +100,7 @@ const whileDown =
     const part = cluster.replicas.get(name);
     note(`${name} is killed; ${what}`);
     await part?.kill();
-    if (losesData) await scene.losses.note(name, cluster.entrance);
+    if (losesData) await scene.losses.note(name, join(cluster.processes.dataDir, name));
     act(cluster.processes, name);
     await sleep(random.below(1500));
     part?.start();
