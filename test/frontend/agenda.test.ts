@@ -2,18 +2,18 @@ import { expect } from 'chai';
 import { TestFrontend } from './support.js';
 
 describe('the agenda of a front end', () => {
-  it('looks only at requests for which it is time, however many are under way', () => {
+  it('schedules no work for requests that are not due', () => {
     const frontend = new TestFrontend();
     for (let n = 0; n < 100; n++) frontend.update({ timeoutMs: 60_000 });
     frontend.wait(1500);
     const { agenda, pending } = frontend.state;
     expect(pending.size).to.equal(100);
-    // All replicas were asked: until one falls silent, or the time is up, nothing is to be done.
+    // All replicas have the requests, so nothing is due until a replica falls silent or a deadline passes.
     expect(agenda.nextMs - frontend.nowMs).to.be.greaterThan(400);
     expect(agenda.size).to.equal(100);
   });
 
-  it('is empty when no request is under way', () => {
+  it('is empty if no request is pending', () => {
     const frontend = new TestFrontend();
     frontend.update();
     frontend.query();

@@ -1,7 +1,7 @@
 /**
- * An update at the front end of a cluster that changes, whatever happens: one reply; all copies of it are
- * of members of one epoch, with one label, or there is one and it is anybody's; and no change makes it
- * fail before its time.
+ * An update gets one reply, however the members change. Its copies are at members of one epoch, except
+ * that a single copy may be at any replica. No membership change makes the update fail before its
+ * deadline.
  */
 
 import { expect } from 'chai';
@@ -25,20 +25,20 @@ const action = fc.oneof(
     fc.record({
       kind: fc.constant('acknowledges' as const),
       number: fc.constantFrom(...REPLICAS),
-      /** The replica's label: so many epochs behind that of the front end, or ahead of it. */
+      /** How many epochs the replica is behind the front end. A negative number means ahead. */
       behind: fc.constantFrom(0, 0, 0, 1, -1, 9),
     }),
   ),
 );
 
-/** One update, and what the replicas did about it. */
+/** One update, and the replicas' answers to it. */
 class Run {
   readonly frontend = new TestFrontend({ isConfigured: false, up: REPLICAS });
   readonly #up = new Set<number>(REPLICAS);
   readonly #disks = new Map<number, number>();
-  /** Replicas that were sent it and have not answered. */
+  /** The replicas that have received the update and not answered. */
   readonly #open = new Set<number>();
-  /** `replica on disk` and the labels under which it has acknowledged. */
+  /** The epochs of the acknowledgements, by replica and disk. */
   readonly #acknowledged = new Map<string, Set<number>>();
   #epoch = 1;
   #members = new Map<number, string>([1, 2, 3].map((number) => [number, this.#diskOf(number)]));
@@ -86,7 +86,7 @@ class Run {
     for (const reply of replies(effects)) {
       this.replied++;
       if (reply.kind !== 'updated') {
-        expect(this.frontend.nowMs, 'it fails at its deadline only').to.be.at.least(4000);
+        expect(this.frontend.nowMs, 'the update fails only at its deadline').to.be.at.least(4000);
         continue;
       }
       const holders = [...this.#members].filter(([number, disk]) =>
@@ -109,8 +109,8 @@ class Run {
   }
 }
 
-describe('an update while the cluster changes, whatever happens', () => {
-  it('is replied to once, with copies of one epoch, and fails at its deadline only', () => {
+describe('an update during any membership changes', () => {
+  it('gets one reply, with copies of one epoch, and fails only at its deadline', () => {
     fc.assert(
       fc.property(fc.array(action, { maxLength: 30, size: 'max' }), (actions) => {
         const run = new Run();

@@ -1,4 +1,4 @@
-/** Updates at a front end whose cluster changes (rules C): labels, strangers, and waiting for members. */
+/** Updates at a front end whose cluster changes (rules C): epochs, non-members, and waiting for members. */
 
 import { expect } from 'chai';
 import type { SessionId } from '../../src/base/ids.js';
@@ -22,7 +22,7 @@ function founded(members = 3, up = members): TestFrontend {
   return frontend;
 }
 
-/** An update is under way; `first` and `second` were sent it, `third` is the other of 3. */
+/** Starts an update, which goes to `first` and `second` but not to `third`. */
 function updating(frontend = founded(), fields: Parameters<TestFrontend['update']>[0] = {}) {
   const [first, second] = pairOf(asked(frontend.update(fields), 'update'));
   const [third] = others(3, first, second) as [number];
@@ -37,7 +37,7 @@ describe('a front end that knows no member yet', () => {
     'a fresh query': (frontend: TestFrontend) => frontend.query({ consistency: 'fresh' }),
   };
   for (const [what, send] of Object.entries(begin)) {
-    it(`keeps ${what} until a replica comes and tells who the members are`, () => {
+    it(`holds ${what} until a replica reports the members`, () => {
       const frontend = new TestFrontend({ isConfigured: false, up: [] });
       expect(replies([...send(frontend), ...frontend.wait(2000)])).to.deep.equal([]);
       expect(sends(frontend.up(2), 'update')).to.deep.equal([]);
@@ -47,7 +47,7 @@ describe('a front end that knows no member yet', () => {
     });
   }
 
-  it('says so when the time is up, and that an update certainly had no effect', () => {
+  it('fails an update definitely at the deadline, and names the cause', () => {
     const frontend = new TestFrontend({ isConfigured: false, up: [] });
     frontend.update({ timeoutMs: 500 });
     const failed = reply(frontend.wait(600), 'failed');
@@ -55,7 +55,7 @@ describe('a front end that knows no member yet', () => {
     expect(failed.message).to.match(/no replica has reported the members yet/);
   });
 
-  it('names the members that it cannot reach in their order', () => {
+  it('lists the unreachable members in sorted order', () => {
     const frontend = new TestFrontend({ isConfigured: false, up: [3] });
     frontend.configured(1, [10, 3, 2]);
     frontend.query({ consistency: 'fresh', timeoutMs: 500 });
@@ -63,14 +63,14 @@ describe('a front end that knows no member yet', () => {
     expect(failed.message).to.contain('not rm-2, rm-10');
   });
 
-  it('takes more copies than it knows members', () => {
+  it('accepts a request for more copies than it knows members', () => {
     const frontend = new TestFrontend({ isConfigured: false, up: [] });
     expect(replies(frontend.update({ minCopies: 2 }))).to.deep.equal([]);
   });
 });
 
-describe('labels of acknowledgements', () => {
-  it('are not mixed: the older one is asked for again, and counts when it is the same', () => {
+describe('acknowledgements', () => {
+  it('count together only within one epoch, and an older one is requested again', () => {
     const { frontend, first, second } = updating();
     frontend.configured(2, [1, 2, 3]);
     frontend.acknowledges(first, { epoch: 2 });
@@ -80,7 +80,7 @@ describe('labels of acknowledgements', () => {
     expect(updated.copies).to.equal(2);
   });
 
-  it('are asked for again each moment while they are old, and no reply is given meanwhile', () => {
+  it('of an old epoch are requested again and again, and delay the reply', () => {
     const { frontend, first, second, third } = updating();
     frontend.down(third);
     frontend.configured(2, [1, 2, 3]);
@@ -93,7 +93,7 @@ describe('labels of acknowledgements', () => {
     }
   });
 
-  it('count again under a new configuration only when they are said again', () => {
+  it('count under a new configuration only if the replica repeats them', () => {
     const { frontend, first, second, third } = updating();
     frontend.acknowledges(first, { epoch: 1 });
     expect(replies(frontend.configured(2, [1, 2, 3]))).to.deep.equal([]);
@@ -103,39 +103,39 @@ describe('labels of acknowledgements', () => {
     expect(third).to.be.a('number');
   });
 
-  it('newer than the configuration known are held until it comes', () => {
+  it('of a future epoch wait for its configuration', () => {
     const { frontend, first, second } = updating();
     frontend.acknowledges(first, { epoch: 2 });
     expect(replies(frontend.acknowledges(second, { epoch: 2 }))).to.deep.equal([]);
     expect(reply(frontend.configured(2, [1, 2, 3]), 'updated').copies).to.equal(2);
   });
 
-  it('of a start that is not confirmed never count, and others are asked', () => {
+  it('of an unclaimed start never count, so the front end tries other replicas', () => {
     const { frontend, first, second, third } = updating();
     frontend.acknowledges(first, { epoch: 0 });
     expect(replies(frontend.acknowledges(second, { epoch: 0 }))).to.deep.equal([]);
     expect(asked(frontend.wait(200), 'update')).to.include(third);
   });
 
-  it('that never count are one copy in the end: it is durable there', () => {
+  it('that never count yield one copy at the deadline', () => {
     const { frontend, first, second, third } = updating(founded(), { timeoutMs: 4000 });
     for (const number of [first, second]) frontend.acknowledges(number, { epoch: 0 });
     expect(asked(frontend.wait(200), 'update')).to.include(third);
-    // Asked again, they refuse: so may one whose clock is behind by then.
+    // The replicas reject the retry, as they may if their clocks are behind.
     for (const number of [first, second, third]) {
       expect(replies(frontend.declines(number, 'INVALID'))).to.deep.equal([]);
     }
     expect(reply(frontend.wait(4100), 'updated').copies).to.equal(1);
   });
 
-  it('that never count are no two copies, and the outcome is unknown where two were asked for', () => {
+  it('that never count leave the outcome unknown if two copies are required', () => {
     const { frontend, first, second } = updating(founded(), { timeoutMs: 1000, minCopies: 2 });
     for (const number of [first, second]) frontend.acknowledges(number, { epoch: 0 });
     const failed = reply(frontend.wait(1100), 'failed');
     expect(failed).to.deep.include({ code: 'UNAVAILABLE', definite: false });
   });
 
-  it('that stay old are not waited for without end: one copy is an answer then', () => {
+  it('that stay in an old epoch yield one copy after a limited wait', () => {
     const { frontend, first, second, third } = updating(founded(), { timeoutMs: 10_000 });
     frontend.down(third);
     frontend.configured(2, [1, 2, 3]);
@@ -152,15 +152,15 @@ describe('labels of acknowledgements', () => {
   });
 });
 
-describe('copies of an update', () => {
-  it('are those of members in person: another disk under a member’s name is none', () => {
+describe('the copies of an update', () => {
+  it('exclude another disk with the name of a member', () => {
     const { frontend, first, second } = updating();
     frontend.configured(2, [1, 2, 3], undefined, { [second]: 'd2' });
     frontend.acknowledges(first, { epoch: 2 });
     expect(replies(frontend.acknowledges(second, { epoch: 2 }))).to.deep.equal([]);
   });
 
-  it('are as many as the present configuration wants', () => {
+  it('are as many as the current configuration requires', () => {
     const frontend = founded(1, 2);
     expect(asked(frontend.update(), 'update')).to.deep.equal([1]);
     expect(reply(frontend.acknowledges(1), 'updated').copies).to.equal(1);
@@ -170,7 +170,7 @@ describe('copies of an update', () => {
     expect(reply(frontend.acknowledges(2, { epoch: 2 }), 'updated').copies).to.equal(2);
   });
 
-  it('grow with the configuration while the update is under way', () => {
+  it('grow with the configuration while the update is pending', () => {
     const frontend = founded(1, 2);
     frontend.update();
     expect(asked(frontend.configured(2, [1, 2]), 'update')).to.deep.equal([2]);
@@ -178,7 +178,7 @@ describe('copies of an update', () => {
     expect(reply(frontend.acknowledges(2, { epoch: 2 }), 'updated').copies).to.equal(2);
   });
 
-  it('are enough with one where the other member has left', () => {
+  it('shrink to one if the other member has left', () => {
     const frontend = founded(2);
     frontend.update();
     frontend.acknowledges(1, { epoch: 2 });
@@ -186,8 +186,8 @@ describe('copies of an update', () => {
   });
 });
 
-describe('a replica that is no member any more', () => {
-  it('is not waited for: who was asked there is asked elsewhere', () => {
+describe('a retired replica', () => {
+  it('is replaced by another replica in a pending update', () => {
     const { frontend, first, second, third } = updating();
     const effects = frontend.configured(2, [second, third]);
     expect(asked(effects, 'update')).to.deep.equal([third]);
@@ -196,7 +196,7 @@ describe('a replica that is no member any more', () => {
     expect(reply(frontend.acknowledges(third, { epoch: 2 }), 'updated').copies).to.equal(2);
   });
 
-  it('may have executed it: a refusal of the others is not definite', () => {
+  it('may have executed a pending update, so a rejection by its peers is not definite', () => {
     const { frontend, first, second, third } = updating(founded(), { timeoutMs: 1000 });
     frontend.configured(2, [second, third]);
     frontend.down(first);
@@ -206,7 +206,7 @@ describe('a replica that is no member any more', () => {
     expect(reply(frontend.wait(1100), 'failed').definite).to.equal(false);
   });
 
-  it('is not asked any more', () => {
+  it('gets no further requests', () => {
     const frontend = founded();
     frontend.configured(2, [1, 2]);
     for (let n = 1; n <= 20; n++) {
@@ -215,7 +215,7 @@ describe('a replica that is no member any more', () => {
     }
   });
 
-  it('is waited for again when it is back as a member', () => {
+  it('gets requests again after it has rejoined', () => {
     const frontend = founded(2);
     frontend.configured(2, [1]);
     frontend.down(2);
@@ -224,7 +224,7 @@ describe('a replica that is no member any more', () => {
     expect(asked(frontend.update(), 'update')).to.have.members([1, 2]);
   });
 
-  it('does not take the place of a member of its name that is here', () => {
+  it('does not displace a connected member with the same name', () => {
     const frontend = founded();
     const memberId = memberOf(1, 'other');
     frontend.step({ kind: 'replica-up', link: 99, name: nameOf(1), memberId });
@@ -233,7 +233,7 @@ describe('a replica that is no member any more', () => {
 });
 
 describe('a forced update while the members change', () => {
-  it('goes to a member in the place of one that left', () => {
+  it('goes to another member in place of a retired one', () => {
     const frontend = founded();
     for (const number of [1, 2, 3]) frontend.hears(number, 1);
     const effects = frontend.forced();
@@ -245,8 +245,8 @@ describe('a forced update while the members change', () => {
   });
 });
 
-describe('configurations that are told', () => {
-  it('are taken when they are newer', () => {
+describe('reported configurations', () => {
+  it('are adopted only if they are newer', () => {
     const frontend = founded();
     frontend.configured(3, [1, 2]);
     frontend.configured(2, [1, 2, 3]);
@@ -260,7 +260,7 @@ describe('configurations that are told', () => {
     expect(asked(frontend.update(), 'update')).to.have.length(1);
   });
 
-  it('list members that are not connected, and forget those that are neither', () => {
+  it('remove a replica that is neither a member nor connected', () => {
     const frontend = founded(3, 2);
     frontend.configured(2, [1, 2, 4]);
     frontend.configured(3, [1, 2]);

@@ -1,9 +1,9 @@
-/** Forced updates that get no result: what is certain then, and what the client is told. */
+/** Forced updates that get no result: whether the failure is definite, and which error the client receives. */
 
 import { expect } from 'chai';
 import { asked, others, pairOf, replies, reply, TestFrontend } from './support.js';
 
-/** A front end with a forced update under way; `first` and `second` were sent it, `third` is the other. */
+/** Starts a forced update, which goes to `first` and `second` but not to `third`. */
 function forcing(fields: Parameters<TestFrontend['forced']>[0] = {}) {
   const frontend = new TestFrontend();
   const [first, second] = pairOf(asked(frontend.forced(fields), 'update'));
@@ -11,8 +11,8 @@ function forcing(fields: Parameters<TestFrontend['forced']>[0] = {}) {
   return { frontend, first, second, third };
 }
 
-describe('a forced update that replicas refuse', () => {
-  it('is without effect for certain when all that were sent it refused', () => {
+describe('a forced update that replicas reject', () => {
+  it('fails definitely if every replica that received it has rejected it', () => {
     const { frontend, first, second, third } = forcing();
     expect(asked(frontend.declines(first, 'INVALID', 'no such item'), 'update')).to.deep.equal([
       third,
@@ -23,14 +23,14 @@ describe('a forced update that replicas refuse', () => {
     expect(failed).not.to.have.property('timestamp');
   });
 
-  it('is not certain on a later attempt', () => {
+  it('does not fail definitely on a later attempt', () => {
     const { frontend, first, second, third } = forcing({ attempt: 2 });
     for (const number of [first, second]) frontend.declines(number, 'INVALID');
     const failed = reply(frontend.declines(third, 'INVALID'), 'failed');
     expect(failed).to.deep.include({ code: 'INVALID', definite: false });
   });
 
-  it('is not certain when one did not tell for certain, or said so before', () => {
+  it('does not fail definitely if a replica gave an indefinite answer earlier', () => {
     const { frontend, first, second, third } = forcing();
     frontend.declines(first, 'EXPIRED');
     frontend.down(first);
@@ -40,14 +40,14 @@ describe('a forced update that replicas refuse', () => {
     expect(failed).to.deep.include({ code: 'INVALID', definite: false });
   });
 
-  it('succeeds with the one that has not refused', () => {
+  it('succeeds if the remaining replica executes it', () => {
     const { frontend, first, second, third } = forcing();
     frontend.declines(first, 'INVALID');
     frontend.declines(third, 'INVALID');
     reply(frontend.executed(second), 'updated');
   });
 
-  it('waits for the deadline when a connection broke: it may have been ordered there', () => {
+  it('waits for the deadline if a connection broke, since that replica may have ordered it', () => {
     const { frontend, first, second, third } = forcing({ timeoutMs: 1000 });
     frontend.down(first);
     frontend.declines(second, 'INVALID');
@@ -61,7 +61,7 @@ describe('a forced update that replicas refuse', () => {
     });
   });
 
-  it('waits for one that fell silent before it answered', () => {
+  it('waits for a replica that fell silent before it answered', () => {
     const { frontend, first, second, third } = forcing({ timeoutMs: 20_000 });
     frontend.declines(first, 'INVALID');
     frontend.hushed.add(third);
@@ -70,7 +70,7 @@ describe('a forced update that replicas refuse', () => {
     reply(frontend.executed(third), 'updated');
   });
 
-  it('waits for one that was asked anew, whatever it said before', () => {
+  it('waits for a replica that received it again, whatever its earlier answer', () => {
     const { frontend, first, second, third } = forcing({ timeoutMs: 20_000 });
     frontend.declines(first, 'INVALID');
     frontend.down(first);
@@ -82,7 +82,7 @@ describe('a forced update that replicas refuse', () => {
     reply(frontend.executed(first), 'updated');
   });
 
-  it('is not certain when one of them could not take it just then', () => {
+  it('does not fail definitely if a replica was unavailable', () => {
     const { frontend, first, second, third } = forcing();
     frontend.declines(first, 'INVALID');
     frontend.declines(second, 'UNAVAILABLE');
@@ -97,7 +97,7 @@ describe('a forced update without a result at the deadline', () => {
     [4, 3, [1, 2]],
     [5, 3, [4, 5]],
   ] as const) {
-    it(`tells that ${majority} of ${members} replicas are needed, and who is away`, () => {
+    it(`reports that it needs ${majority} of ${members} replicas, and names the unreachable ones`, () => {
       const frontend = new TestFrontend({ members, up });
       frontend.forced({ timeoutMs: 1000 });
       expect(replies(frontend.wait(990))).to.deep.equal([]);
@@ -111,7 +111,7 @@ describe('a forced update without a result at the deadline', () => {
     });
   }
 
-  it('passes on what a replica says is lacking', () => {
+  it('returns the error in which a replica names missing dependencies', () => {
     const { frontend, first, second } = forcing({ timeoutMs: 1000 });
     frontend.declines(first, 'UNAVAILABLE');
     frontend.declines(second, 'TIMEOUT', 'rm-9.x7~1:5 did not come');
@@ -123,7 +123,7 @@ describe('a forced update without a result at the deadline', () => {
     });
   });
 
-  it('was certainly not ordered if it was sent to nobody, on the first attempt', () => {
+  it('fails definitely if the first attempt went to no replica', () => {
     for (const attempt of [1, 2]) {
       const frontend = new TestFrontend();
       for (const number of [1, 2, 3]) frontend.status(number, 'OFFLINE');
@@ -134,7 +134,7 @@ describe('a forced update without a result at the deadline', () => {
     }
   });
 
-  it('may have been ordered where it was sent before the connection broke', () => {
+  it('does not fail definitely if it was sent before the connection broke', () => {
     const frontend = new TestFrontend({ members: 1 });
     frontend.forced({ timeoutMs: 1000 });
     frontend.status(1, 'OFFLINE');

@@ -1,11 +1,11 @@
-/** Forced updates at the front end (rule B5): whom they go to, and what their answers become. */
+/** Forced updates at the front end (rule B5): which replicas receive them, and how answers become replies. */
 
 import { expect } from 'chai';
 import { asked, pairOf, place, replies, reply, sends, TestFrontend, ts } from './support.js';
 
 type Fields = Parameters<TestFrontend['forced']>[0];
 
-/** In which order the session asks, best first, as long as it knows of no primary. */
+/** Returns the replicas in the order in which the session tries them while no primary is known. */
 function orderOf(members: number): number[] {
   const frontend = new TestFrontend({ members });
   const order: number[] = [];
@@ -21,14 +21,14 @@ function orderOf(members: number): number[] {
 const [A, B, C, D, E] = orderOf(5) as [number, number, number, number, number];
 const [first, second, third] = orderOf(3) as [number, number, number];
 
-/** A front end of three replicas with a forced update under way; `first` and `second` were sent it. */
+/** Starts a forced update among three replicas, which goes to `first` and `second`. */
 function forcing(fields: Fields = {}): TestFrontend {
   const frontend = new TestFrontend();
   expect(asked(frontend.forced(fields), 'update')).to.deep.equal([first, second]);
   return frontend;
 }
 
-/** A front end of five replicas; the primary is the one that the session would ask last. */
+/** Returns a front end with five replicas. The primary is the replica that the session would try last. */
 function withPrimary(): TestFrontend {
   const frontend = new TestFrontend({ members: 5 });
   frontend.hears(B, E);
@@ -36,7 +36,7 @@ function withPrimary(): TestFrontend {
 }
 
 describe('a forced update at the front end', () => {
-  it('goes to the primary first and to one more, the same to both', () => {
+  it('goes unchanged to the primary and to one more replica', () => {
     const prev = ts({ 3: 7 });
     const fields = { n: 4, answered: 3, prev, alternative: ts({ 2: 1 }), timeoutMs: 1000 };
     const sent = sends(withPrimary().forced(fields), 'update');
@@ -66,7 +66,7 @@ describe('a forced update at the front end', () => {
     expect(asked(frontend.forced(), 'update')).to.deep.equal([A, B]);
   });
 
-  it('goes to the primary of the latest view that a replica speaks of', () => {
+  it('goes to the primary of the latest view that a replica reports', () => {
     const frontend = new TestFrontend({ members: 5 });
     frontend.hears(A, C, 3);
     frontend.hears(B, D, 4);
@@ -74,7 +74,7 @@ describe('a forced update at the front end', () => {
     expect(asked(frontend.forced(), 'update')).to.deep.equal([D, A]);
   });
 
-  it('does not believe for longer than 2 s what a replica said of the primary', () => {
+  it('ignores a report of the primary that is older than 2 s', () => {
     const frontend = new TestFrontend({ members: 5 });
     frontend.hears(C, E);
     frontend.hushed.add(C);
@@ -84,7 +84,7 @@ describe('a forced update at the front end', () => {
     expect(asked(frontend.forced(), 'update')).to.deep.equal([A, B]);
   });
 
-  it('does not go to a primary that is away, OFFLINE, or silent, and asks nobody in its place', () => {
+  it('skips a primary that is down, OFFLINE or silent, and goes to two replicas only', () => {
     const gone = withPrimary();
     gone.down(E);
     expect(asked(gone.forced(), 'update')).to.deep.equal([A, B]);
@@ -104,11 +104,13 @@ describe('a forced update at the front end', () => {
     frontend.forced();
     expect(asked(frontend.hears(A, D, 2), 'update')).to.deep.equal([D]);
     expect(asked(frontend.hears(C, D, 2), 'update')).to.deep.equal([]);
-    expect(asked(frontend.hears(C, B, 1), 'update'), 'an earlier one').to.deep.equal([]);
-    expect(asked(frontend.hears(C, A, 3), 'update'), 'who was asked').to.deep.equal([]);
+    expect(asked(frontend.hears(C, B, 1), 'update'), 'an earlier view').to.deep.equal([]);
+    expect(asked(frontend.hears(C, A, 3), 'update'), 'a replica that has the update').to.deep.equal(
+      [],
+    );
   });
 
-  it('goes to the first primary that is known, though two were asked', () => {
+  it('goes to a newly reported primary, although two replicas have the update', () => {
     const frontend = forcing();
     expect(asked(frontend.hears(first, third), 'update')).to.deep.equal([third]);
   });
@@ -127,7 +129,7 @@ describe('a forced update at the front end', () => {
     expect(asked(frontend.declines(B, 'OVERLOADED'), 'update')).to.deep.equal([D]);
   });
 
-  it('goes to one more after 150 ms without an answer, then each second, until all are asked', () => {
+  it('goes to one more replica after 150 ms without an answer, then to another each second', () => {
     const frontend = new TestFrontend({ members: 5 });
     frontend.forced({ timeoutMs: 20_000 });
     expect(asked(frontend.wait(140), 'update')).to.deep.equal([]);
@@ -138,7 +140,7 @@ describe('a forced update at the front end', () => {
     expect(asked(frontend.wait(3000), 'update')).to.deep.equal([]);
   });
 
-  it('goes again to those that declined for the time being, a second later', () => {
+  it('goes again after a second to replicas that were unavailable', () => {
     const frontend = new TestFrontend({ members: 2 });
     const pair = pairOf(asked(frontend.forced(), 'update'));
     for (const number of pair) frontend.declines(number, 'UNAVAILABLE');
@@ -147,7 +149,7 @@ describe('a forced update at the front end', () => {
     expect(reply(frontend.executed(pair[0]), 'updated').copies).to.equal(2);
   });
 
-  it('does not count a silent replica as one that is asked', () => {
+  it('goes to another replica in place of a silent one', () => {
     const frontend = forcing({ timeoutMs: 20_000 });
     frontend.wait(200);
     frontend.down(third);
@@ -158,7 +160,7 @@ describe('a forced update at the front end', () => {
 });
 
 describe('the answer to a forced update', () => {
-  it('is the first that comes, with its place in the order; later ones are no news', () => {
+  it('is the first answer of a replica, with its position in the order', () => {
     const frontend = forcing({ requestId: 9 });
     const answer = { timestamp: place(7), copies: 3, latest: { physicalMs: 7777, logical: 1 } };
     const outcome = { kind: 'value', value: { left: 3 } } as const;
@@ -174,7 +176,7 @@ describe('the answer to a forced update', () => {
     expect(frontend.state.pendingByClient.size).to.equal(0);
   });
 
-  it('may be a refusal: certain, and at a place in the order that the session is told', () => {
+  it('may be a definite refusal, with its position in the order', () => {
     const frontend = forcing({ requestId: 9, attempt: 3 });
     const outcome = { kind: 'refused', message: 'only 3 left' } as const;
     const effects = frontend.executed(first, { outcome, timestamp: place(7) });
@@ -189,12 +191,12 @@ describe('the answer to a forced update', () => {
     expect(frontend.executed(second)).to.deep.equal([]);
   });
 
-  it('may be that it was done, and its result freed since', () => {
+  it('may be `repeated` if the result was freed', () => {
     const updated = reply(forcing().executed(first, { outcome: { kind: 'repeated' } }), 'updated');
     expect(updated).to.deep.include({ result: null, repeated: true });
   });
 
-  it('may be that it is too old to know: never a certain refusal', () => {
+  it('may be EXPIRED, which is never definite', () => {
     const frontend = forcing();
     const failed = reply(frontend.executed(first, { outcome: { kind: 'expired' } }), 'failed');
     expect(failed).to.deep.include({ code: 'EXPIRED', definite: false });
@@ -202,7 +204,7 @@ describe('the answer to a forced update', () => {
     expect(failed.message).to.contain('too old to know');
   });
 
-  it('has at least as many copies as are asked for; more than there are members are refused', () => {
+  it('has the requested copies, or is INVALID if the cluster has too few members', () => {
     const alone = new TestFrontend({ members: 1 });
     const effects = alone.forced({ minCopies: 2 });
     expect(asked(effects, 'update')).to.deep.equal([]);
@@ -213,7 +215,7 @@ describe('the answer to a forced update', () => {
     expect(reply(frontend.executed(first, { copies: 2 }), 'updated').copies).to.equal(2);
   });
 
-  it('is no acknowledgement of a record, and that of a causal update is no result', () => {
+  it('is never confused with the acknowledgement of a causal update', () => {
     const forced = forcing();
     expect(forced.acknowledges(first)).to.deep.equal([]);
     expect(forced.acknowledges(second)).to.deep.equal([]);
@@ -225,7 +227,7 @@ describe('the answer to a forced update', () => {
     reply(causal.acknowledges(second), 'updated');
   });
 
-  it('goes to nobody once the client has gone away', () => {
+  it('is dropped if the client has disconnected', () => {
     const frontend = forcing({ timeoutMs: 1000 });
     frontend.step({ kind: 'client-down', client: 1 });
     expect(frontend.state.pending.size).to.equal(0);
@@ -236,7 +238,7 @@ describe('the answer to a forced update', () => {
 const HOLDS = { outcome: { kind: 'holds' } } as const;
 
 describe('a forced update with a precondition', () => {
-  /** A front end that asks `first` and `second` for the precondition; the primary is `third`. */
+  /** Returns a front end that checks the precondition at `first` and `second`. The primary is `third`. */
   function checking(fields: Fields = {}): TestFrontend {
     const frontend = new TestFrontend();
     frontend.hears(first, third);
@@ -246,7 +248,7 @@ describe('a forced update with a precondition', () => {
     return frontend;
   }
 
-  it('goes to the primary and one more when the precondition holds', () => {
+  it('goes to the primary and one more replica if the precondition holds', () => {
     const frontend = checking({ requestId: 9, timeoutMs: 1000 });
     frontend.wait(100);
     frontend.answers(first, HOLDS);
@@ -258,13 +260,13 @@ describe('a forced update with a precondition', () => {
     expect(frontend.state.pendingByClient.size).to.equal(0);
   });
 
-  it('goes there too when a replica has executed it already', () => {
+  it('goes to the same replicas if a replica has executed it already', () => {
     const frontend = checking();
     const executed = { outcome: { kind: 'executed' } } as const;
     expect(asked(frontend.answers(second, executed), 'update')).to.deep.equal([third, first]);
   });
 
-  it('is refused without a place in the order when the precondition is', () => {
+  it('is refused without a position in the order if the precondition fails', () => {
     const frontend = checking();
     const refused = { outcome: { kind: 'refused', message: 'it is closed' } } as const;
     frontend.answers(first, refused);

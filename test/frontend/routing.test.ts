@@ -1,4 +1,4 @@
-/** Which replicas a request goes to: a session keeps its pair, and trouble is avoided where it can be. */
+/** Which replicas receive a request. A session keeps its pair, and avoids troubled replicas if it can. */
 
 import { expect } from 'chai';
 import type { SessionId } from '../../src/base/ids.js';
@@ -11,7 +11,7 @@ const pairAt = (frontend: TestFrontend, session?: SessionId): [number, number] =
   pairOf(asked(frontend.update(session === undefined ? {} : { session }), 'update'));
 
 describe('routing at the front end', () => {
-  it('keeps a session at its pair: for updates, queries, and at any front end', () => {
+  it('keeps a session at one pair of replicas, for updates and queries, at any front end', () => {
     for (let number = 1; number <= 20; number++) {
       const session = sessionOf(number);
       const frontend = new TestFrontend({ members: 5 });
@@ -63,7 +63,7 @@ describe('routing at the front end', () => {
     expect(pairsBeside('rm-2', frontend)).to.deep.equal([usual]);
   });
 
-  it('moves only the sessions of a replica that is away, and back again', () => {
+  it('moves only the sessions of a replica that is down, and moves them back later', () => {
     const frontend = new TestFrontend({ members: 5 });
     const sessions = Array.from({ length: 50 }, (_, i) => sessionOf(i));
     const before = sessions.map((session) => pairAt(frontend, session));
@@ -109,7 +109,7 @@ describe('routing at the front end', () => {
     expect(pairAt(frontend)).to.deep.equal([second, third]);
   });
 
-  it('asks a silent replica where nothing else is left, and at once when it speaks again', () => {
+  it('asks a silent replica only as a last resort, until the replica is heard again', () => {
     const frontend = new TestFrontend({ members: 1 });
     frontend.hushed.add(1);
     frontend.wait(3000);
@@ -136,7 +136,7 @@ describe('routing at the front end', () => {
     expect(asked(later, 'update')).to.not.include(second);
   });
 
-  it('asks elsewhere at once when a replica that was asked goes OFFLINE, and takes its answer all the same', () => {
+  it('asks another replica at once if one goes OFFLINE, and still accepts the first answer', () => {
     const frontend = new TestFrontend();
     const [first, second] = pairAt(frontend);
     const third = others(3, first, second);
@@ -146,7 +146,7 @@ describe('routing at the front end', () => {
     expect(reply(frontend.acknowledges(second), 'updated').copies).to.equal(2);
   });
 
-  it('asks a replica again at once that declined while it was OFFLINE', () => {
+  it('retries at once when a replica that declined becomes ACTIVE again', () => {
     const frontend = new TestFrontend({ members: 1 });
     frontend.update();
     expect(asked(frontend.declines(1, 'UNAVAILABLE'), 'update')).to.deep.equal([]);
@@ -160,7 +160,7 @@ describe('routing at the front end', () => {
     expect(asked(frontend.up(2), 'query')).to.deep.equal([2]);
   });
 
-  it('takes a new connection for the end of the one before', () => {
+  it('treats a new connection as the end of the previous one', () => {
     const frontend = new TestFrontend({ members: 1 });
     frontend.update();
     expect(asked(frontend.up(1), 'update')).to.deep.equal([1]);

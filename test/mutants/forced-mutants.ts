@@ -123,7 +123,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/forced-views.test.ts',
-      title: 'what only the old primary held is replaced',
+      title: 'an entry that only the old primary held is replaced, and its retry is executed once',
     },
   },
   {
@@ -147,7 +147,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/forced-discarded.test.ts',
-      title: 'is no proof of what a view between them may commit',
+      title: 'commits nothing in a view between those two (N=5)',
     },
   },
   // 5
@@ -168,7 +168,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/forced-rules.test.ts',
-      title: 'a backup fetches the past of an entry before it takes it',
+      title: 'a backup fetches the dependencies of an entry before it stores the entry (F1)',
     },
   },
   // 6
@@ -189,7 +189,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/forced-rules.test.ts',
-      title: 'lets a request whose past is missing wait alone',
+      title: 'missing dependencies delay only their own request, and the error names them (I19)',
     },
   },
   {
@@ -273,7 +273,7 @@ export const FORCED_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/forced-election.test.ts',
-      title: 'begins no view with votes for its own',
+      title: 'starts no view with earlier votes after it adopts the log of a later view',
     },
   },
   {

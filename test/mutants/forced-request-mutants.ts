@@ -121,7 +121,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/forced-rules.test.ts',
-      title: 'or for the first entry of a later view, where the entry was discarded',
+      title: 'an answer waits for the first entry of a later view if that entry was discarded',
     },
   },
   // 8
@@ -234,7 +234,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/frontend/forced-doubts.test.ts',
-      title: 'succeeds with the one that has not refused',
+      title: 'succeeds if the remaining replica executes it',
     },
   },
   {

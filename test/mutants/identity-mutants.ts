@@ -162,7 +162,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-mutants.test.ts',
-      title: 'is no member while it lacks what is collected',
+      title: 'becomes no member while it lacks compacted records',
     },
   },
   // †
@@ -185,7 +185,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-mutants.test.ts',
-      title: 'lacks nothing that its donor had not executed',
+      title: 'regards only the records that its donor executed as compacted',
     },
   },
   // 22
@@ -196,7 +196,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     wrappers: [donating((donation) => ({ ...donation, executed: [] }))],
     test: {
       file: 'test/replica/membership-mutants.test.ts',
-      title: 'a retry is not executed again',
+      title: 'does not execute the retry of a compacted update again',
     },
   },
   // 22
@@ -212,7 +212,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-mutants.test.ts',
-      title: 'binds it to nothing',
+      title: 'inherits no promises from its donor',
     },
   },
   // 14
@@ -223,7 +223,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     wrappers: [granting((reason) => reason !== 'duplicate')],
     test: {
       file: 'test/replica/membership-scenes.test.ts',
-      title: 'a disk that was put back is noticed',
+      title: 'a replica on a rolled-back disk rejoins with a new identity',
     },
   },
   // 14
@@ -242,7 +242,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-claim.test.ts',
-      title: 'whose disk has forgotten records, promises',
+      title: 'refuses it if the disk has lost records, promises or its latest start',
     },
   },
   {
@@ -257,7 +257,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-claim.test.ts',
-      title: 'whose disk has forgotten records, promises',
+      title: 'refuses it if the disk has lost records, promises or its latest start',
     },
   },
   {
@@ -267,7 +267,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     wrappers: [granting((reason) => reason === 'duplicate')],
     test: {
       file: 'test/replica/membership-claim.test.ts',
-      title: 'not another one while the first is heard',
+      title: 'grants it to another process only after the first has fallen silent',
     },
   },
   // 19
@@ -283,7 +283,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-recovery.test.ts',
-      title: 'a name of its own',
+      title: 'gives the forced order a new origin, so entries of lost replicas are void',
     },
   },
   // 19
@@ -306,7 +306,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-recovery.test.ts',
-      title: 'may have been answered',
+      title: 'keeps the uncommitted entries, whose results clients may have received',
     },
   },
   // 19
@@ -326,7 +326,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-recovery.test.ts',
-      title: 'once all survivors stand still',
+      title: 'begins once all survivors have paused and reported their logs',
     },
   },
   {

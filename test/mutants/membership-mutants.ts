@@ -65,7 +65,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/frontend/configuration.test.ts',
-      title: 'the older one is asked for again, and counts when it is the same',
+      title: 'count together only within one epoch, and an older one is requested again',
     },
   },
   // 9
@@ -76,7 +76,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     wrappers: [wrap<typeof advance>('src/replica/members/advance.ts', { raiseLabel: beforeSync })],
     test: {
       file: 'test/replica/membership-mutants.test.ts',
-      title: 'it remembers after a crash',
+      title: 'a member remembers after a crash the epoch that it has sent',
     },
   },
   {
@@ -91,7 +91,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-mutants.test.ts',
-      title: 'while its log has a configuration that may be in force',
+      title: 'a replica counts for no fresh query while its log has an undecided configuration',
     },
   },
   // 10
@@ -111,7 +111,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-mutants.test.ts',
-      title: 'by a majority of its members alone',
+      title: 'a majority of the new members alone does not commit a configuration',
     },
   },
   {
@@ -140,7 +140,10 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
         return step(state, event);
       }),
     ],
-    test: { file: 'test/replica/membership-scenes.test.ts', title: 'a start that is not claimed' },
+    test: {
+      file: 'test/replica/membership-scenes.test.ts',
+      title: 'an unclaimed start counts for no quorum',
+    },
   },
   {
     id: 'next-before-in-force',
@@ -178,7 +181,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-mutants.test.ts',
-      title: 'is no member while it lacks what is collected',
+      title: 'becomes no member while it lacks compacted records',
     },
   },
   // 11
@@ -195,7 +198,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-mutants.test.ts',
-      title: 'reports of a majority do not settle',
+      title: 'reports of a bare majority do not settle the records of a retired member',
     },
   },
   {
@@ -227,7 +230,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-scenes.test.ts',
-      title: 'stays until who is away has its records',
+      title: 'a retired member stays until an absent member has its records, which a joiner lacks',
     },
   },
   // †
@@ -245,7 +248,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-mutants.test.ts',
-      title: 'contain the cut before',
+      title: 'contain the previous cut, even if no reporting member holds all of it',
     },
   },
   // †
@@ -289,7 +292,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-mutants.test.ts',
-      title: 'whose client has seen what is void',
+      title: 'become dependencies of an update whose client has seen void records',
     },
   },
   // 12
@@ -305,7 +308,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-claim.test.ts',
-      title: 'are taken from who has frozen it too',
+      title: 'are accepted only from peers that froze the origin, until the origin is settled',
     },
   },
   // 12
@@ -321,7 +324,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-claim.test.ts',
-      title: 'are taken from who has frozen it too',
+      title: 'are accepted only from peers that froze the origin, until the origin is settled',
     },
   },
   // 13
@@ -338,7 +341,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     ],
     test: {
       file: 'test/replica/membership-scenes.test.ts',
-      title: 'what a client saw of a lost disk is void',
+      title: 'a session that saw records of a lost disk is served once they are void',
     },
   },
   // 13

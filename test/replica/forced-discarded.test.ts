@@ -3,8 +3,8 @@ import { FormedCluster } from '../../lab/cores/formed-cluster.js';
 import { pairsOf } from './cluster-support.js';
 import { ts } from './support.js';
 
-describe('what an earlier view ordered and a later one committed', () => {
-  it('is no proof of what a view between them may commit (N=5)', () => {
+describe('an entry that one view ordered and a later view committed', () => {
+  it('commits nothing in a view between those two (N=5)', () => {
     const cluster = new FormedCluster({ members: 5 });
     const first = cluster.elect();
     cluster.answer(cluster.ask(first), 'forced-answered');
@@ -15,7 +15,7 @@ describe('what an earlier view ordered and a later one committed', () => {
     cluster.links.only([]);
     cluster.run(100);
     cluster.ask(first, { n: 2, timeoutMs: 1000 });
-    cluster.until('it steps down', () => cluster.primary === null);
+    cluster.until('the primary steps down', () => cluster.primary === null);
     // Three other members begin a view. One of them votes, and then hears nothing of that view.
     cluster.links.only(pairsOf([a, b, c]));
     const leads = (name: string) =>
@@ -41,7 +41,7 @@ describe('what an earlier view ordered and a later one committed', () => {
     cluster.query(between, { prev: ts({ '!0': 3 }) });
     cluster.run(1000);
     cluster.links.heal();
-    cluster.until('all have the same log', () =>
+    cluster.until('all logs are equal', () =>
       cluster.nodes.every(({ state }) => state?.forced.executed === cluster.audit.committed),
     );
   });

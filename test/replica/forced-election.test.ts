@@ -36,7 +36,7 @@ function candidate(): TestReplica {
   return replica;
 }
 
-/** Its promise is on the disk: what it sends to each of the others. */
+/** Syncs the candidate's promise, and returns the vote request that it then sends to each peer. */
 function asksForVotes(replica: TestReplica): Vote {
   const votes = sends(replica.durable(), 'vote');
   expect(votes).to.have.length(4);
@@ -44,7 +44,7 @@ function asksForVotes(replica: TestReplica): Vote {
 }
 
 describe('a candidate', () => {
-  it('that takes over the log of a later view begins no view with votes for its own', () => {
+  it('starts no view with earlier votes after it adopts the log of a later view', () => {
     const replica = candidate();
     const { round, view } = asksForVotes(replica);
     const later = { n: 3, owner: memberOf('rm-5') };
@@ -68,8 +68,8 @@ describe('a candidate', () => {
   });
 });
 
-describe('a committed entry that is not in the log of a view', () => {
-  it('of an earlier view ends what this view could commit', () => {
+describe('a primary', () => {
+  it('commits nothing more if its log lacks a committed entry of an earlier view', () => {
     // rm-1 leads view 2 and has begun it; view 3 has committed what rm-2 ordered in view 1.
     const replica = candidate();
     const { round, view } = asksForVotes(replica);

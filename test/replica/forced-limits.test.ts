@@ -1,4 +1,4 @@
-/** What bounds forced updates at a replica: at the bound all is well, one more is turned away or waits. */
+/** The limits on forced updates at a replica. An update beyond a limit is rejected, or waits. */
 
 import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
@@ -13,25 +13,25 @@ import { requestOf, WALL_MS } from '../../lab/cores/requests.js';
 import { allExecuted, othersThan } from './cluster-support.js';
 import { ts } from './support.js';
 
-/** What nobody has: whoever depends on it waits until its deadline. */
+/** No replica holds these records, so a dependent update waits until its deadline. */
 const MISSING = ts({ 'rm-9': 5 });
 
-/** Ticks come and go, and all that waits is looked at again: so many have been answered, no more. */
+/** Expects this number of answers, also after some ticks have checked the waiting updates again. */
 function expectAnswered(cluster: FormedCluster, count: number): void {
   expect(cluster.answers.size).to.equal(count);
   cluster.run(400);
   expect(cluster.answers.size, 'after some ticks').to.equal(count);
 }
 
-describe('forced updates that a replica was asked for', () => {
-  /** A replica that reaches nobody: it passes nothing on. */
+describe('forced updates that are pending at a replica', () => {
+  /** Isolates `rm-1`, so that it cannot forward updates. */
   function alone(): FormedCluster {
     const cluster = new FormedCluster({ tuning: { trace: false } });
     cluster.links.isolate('rm-1');
     return cluster;
   }
 
-  it('wait up to the limit, one more is OVERLOADED, and a retry of one of them is not', () => {
+  it('are OVERLOADED beyond the limit, except for retries', () => {
     const cluster = alone();
     for (let n = 1; n <= LIMITS.pendingForced; n++) cluster.ask('rm-1', { n });
     expectAnswered(cluster, 0);
@@ -46,7 +46,7 @@ describe('forced updates that a replica was asked for', () => {
     expect(cluster.core('rm-1').forced.pending.size).to.equal(LIMITS.pendingForced);
   });
 
-  it('make room when they end', () => {
+  it('free their slots when they time out', () => {
     const cluster = alone();
     for (let n = 1; n <= LIMITS.pendingForced; n++) cluster.ask('rm-1', { n, timeoutMs: 500 });
     cluster.run(600);
@@ -55,7 +55,7 @@ describe('forced updates that a replica was asked for', () => {
   });
 });
 
-describe('forced updates that wait at a primary for what they depend on', () => {
+describe('forced updates that wait at a primary for their dependencies', () => {
   /** A primary at which `count` updates wait. */
   function waiting(count: number) {
     const cluster = new FormedCluster({ tuning: { trace: false } });
@@ -66,12 +66,12 @@ describe('forced updates that wait at a primary for what they depend on', () => 
     return { cluster, primary };
   }
 
-  it('do so up to the limit, and no tick turns one away', () => {
+  it('wait up to the limit, also across ticks', () => {
     const { cluster } = waiting(LIMITS.parkedForced);
     expectAnswered(cluster, 0);
   });
 
-  it('are OVERLOADED beyond it, and others are ordered all the same', () => {
+  it('are OVERLOADED beyond the limit, and block no other update', () => {
     const { cluster, primary } = waiting(LIMITS.parkedForced);
     const fields = { session: 'session-2', n: LIMITS.parkedForced + 1, prev: MISSING };
     const declined = cluster.answer(cluster.ask(primary, fields), 'declined');
@@ -81,7 +81,7 @@ describe('forced updates that wait at a primary for what they depend on', () => 
     expectAnswered(cluster, 2);
   });
 
-  it('make room when they end', () => {
+  it('free their slots when they time out', () => {
     const { cluster, primary } = waiting(LIMITS.parkedForced - 1);
     cluster.ask(primary, { session: 'session-3', prev: MISSING, timeoutMs: 200 });
     cluster.run(300);
@@ -90,7 +90,7 @@ describe('forced updates that wait at a primary for what they depend on', () => 
   });
 });
 
-/** Updates of a certain weight, one after the other, at one core. */
+/** Sends updates of a given size to one core. */
 class Heavy {
   readonly #cluster: FormedCluster;
   #n = 0;
@@ -99,7 +99,7 @@ class Heavy {
     this.#cluster = cluster;
   }
 
-  /** Asks for an update of about so many bytes; answers the request's number. */
+  /** Sends an update of about `bytes`, and returns the request's id. */
   ask(name: string, bytes: number): number {
     const n = ++this.#n;
     const requestId = 1_000_000 + n;
@@ -113,7 +113,7 @@ class Heavy {
   }
 }
 
-/** The body with an argument that makes it weigh so much, or up to two bytes less. */
+/** Pads the body to `bytes`, or up to two bytes less. */
 function padded(body: UpdateBody, bytes: number): UpdateBody {
   const withPadding = (padding: string): UpdateBody => ({
     ...body,
@@ -124,11 +124,11 @@ function padded(body: UpdateBody, bytes: number): UpdateBody {
 }
 
 describe('forced updates that are ordered and not committed', () => {
-  /** A cluster whose primary commits nothing until it is let go. */
+  /** Returns a cluster whose primary commits nothing until `letGo` is called. */
   function holding(members = 3) {
     const cluster = new FormedCluster({ members, tuning: { trace: false } });
     const primary = cluster.elect();
-    cluster.until('the first view is told', () => allExecuted(cluster));
+    cluster.until('all replicas have executed the log', () => allExecuted(cluster));
     const backups = othersThan(cluster, primary);
     for (const backup of backups) cluster.network.block(backup, primary);
     const letGo = (): void => {
@@ -138,7 +138,7 @@ describe('forced updates that are ordered and not committed', () => {
     return { cluster, primary, backups, letGo, uncommitted: () => log.op - log.commit };
   }
 
-  it('are as many as the limit says; one more waits before the log', () => {
+  it('are limited in number, and the next update waits outside the log', () => {
     const { cluster, primary, letGo, uncommitted } = holding();
     const requests: number[] = [];
     for (let n = 1; n <= LIMITS.uncommittedEntries; n++) requests.push(cluster.ask(primary, { n }));
@@ -150,7 +150,7 @@ describe('forced updates that are ordered and not committed', () => {
     for (const request of requests) cluster.answer(request, 'forced-answered');
   });
 
-  it('weigh as much as the limit says; one more waits before the log', () => {
+  it('are limited in bytes, and the next update waits outside the log', () => {
     const { cluster, primary, letGo, uncommitted } = holding();
     const heavy = new Heavy(cluster);
     const quarter = LIMITS.uncommittedBytes / 4;
@@ -158,12 +158,12 @@ describe('forced updates that are ordered and not committed', () => {
     expect(uncommitted()).to.equal(4);
     requests.push(heavy.ask(primary, 0));
     expectAnswered(cluster, 0);
-    expect(uncommitted(), 'even a light one').to.equal(4);
+    expect(uncommitted(), 'even a small update waits').to.equal(4);
     letGo();
     for (const request of requests) cluster.answer(request, 'forced-answered');
   });
 
-  it('may be a single one that weighs more; two such wait for each other', () => {
+  it('may exceed the byte limit only one at a time', () => {
     const { cluster, primary, letGo, uncommitted } = holding();
     const heavy = new Heavy(cluster);
     const requests = [1, 2].map(() => heavy.ask(primary, LIMITS.uncommittedBytes + 3000));
@@ -175,11 +175,11 @@ describe('forced updates that are ordered and not committed', () => {
   });
 
   for (const [what, bytes] of [
-    ['many light ones', 300],
-    ['a few heavy ones', 60_000],
-    ['a single one', 400_000],
+    ['many small updates', 300],
+    ['a few large updates', 60_000],
+    ['one very large update', 400_000],
   ] as const) {
-    it(`fit into one message, for whoever lacks them in the next view (${what})`, () => {
+    it(`fit into one message for a replica that lacks them in the next view (${what})`, () => {
       const { cluster, primary, backups } = holding();
       const [holder, behind] = backups as [Name, Name];
       cluster.links.isolate(behind);
@@ -187,7 +187,10 @@ describe('forced updates that are ordered and not committed', () => {
       const { log } = cluster.core(primary).forced;
       for (let asked = 0; asked < LIMITS.uncommittedEntries + 1; asked++) heavy.ask(primary, bytes);
       const { op, commit } = log;
-      cluster.until('a backup has them', () => cluster.core(holder).forced.durable.op === op);
+      cluster.until(
+        'a backup holds the entries',
+        () => cluster.core(holder).forced.durable.op === op,
+      );
       cluster.crash(primary);
       const states: ReplicaToReplica[] = [];
       const send = cluster.network.send.bind(cluster.network);
@@ -197,7 +200,7 @@ describe('forced updates that are ordered and not committed', () => {
       };
       cluster.links.heal();
       const { durable } = cluster.core(behind).forced;
-      cluster.until('the other one has them', () => durable.op > op);
+      cluster.until('the lagging replica holds the entries', () => durable.op > op);
       expect(states).not.to.deep.equal([]);
       for (const state of states) expect(encodeFrames([state])).to.have.length(1);
       const tails = states.map((state) => (state.kind === 'state' ? state.entries.length : 0));

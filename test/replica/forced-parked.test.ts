@@ -5,8 +5,8 @@ import { ts } from './support.js';
 
 const MISSING = ts({ 'rm-9': 5 });
 
-describe('forced updates that wait at a primary, with two forms of their past', () => {
-  it('count once each, and no tick turns one away', () => {
+describe('forced updates that wait at a primary with two forms of their dependencies', () => {
+  it('count once each toward the limit, also across ticks', () => {
     const cluster = new FormedCluster({ tuning: { trace: false } });
     const primary = cluster.elect();
     const alternative = ts({ 'rm-8': 5 });
@@ -18,7 +18,7 @@ describe('forced updates that wait at a primary, with two forms of their past', 
     cluster.run(500);
     expect(cluster.answers.size, 'after some ticks').to.equal(0);
   });
-  it('an accepted one is not turned away by a tick', () => {
+  it('are not rejected by a tick once they are accepted', () => {
     const cluster = new FormedCluster({ tuning: { trace: false } });
     const primary = cluster.elect();
     const alternative = ts({ 'rm-8': 5 });

@@ -7,24 +7,24 @@ import { allExecuted, othersThan } from './cluster-support.js';
 import { ts } from './support.js';
 
 describe('the normal case of forced updates (B)', () => {
-  it('orders, commits, executes everywhere, and answers with the result', () => {
+  it('the primary orders and commits an update, returns its result, and all replicas execute it', () => {
     const cluster = new FormedCluster();
     const primary = cluster.elect();
     const answer = cluster.answer(cluster.ask(primary, { amount: 5 }), 'forced-answered');
     expect(answer.outcome).to.deep.equal({ kind: 'value', value: 15 });
     expect(answer.copies).to.equal(2);
-    cluster.until('all executed it', () => allExecuted(cluster), 1000);
+    cluster.until('all replicas have executed the log', () => allExecuted(cluster), 1000);
     for (const { service } of cluster.nodes) expect(service.stock).to.equal(15);
   });
 
-  it('a replica that is not the primary passes a request on, and answers', () => {
+  it('a backup forwards a request to the primary, and returns the result', () => {
     const cluster = new FormedCluster();
     const [backup] = othersThan(cluster, cluster.elect());
     const answer = cluster.answer(cluster.ask(backup as Name, { amount: 2 }), 'forced-answered');
     expect(answer.outcome).to.deep.equal({ kind: 'value', value: 12 });
   });
 
-  it('a bridge passes a request on to a primary that its sender does not hear', () => {
+  it('a third replica forwards a request if the sender cannot reach the primary', () => {
     const cluster = new FormedCluster();
     const primary = cluster.elect();
     const [bridge, far] = othersThan(cluster, primary) as [Name, Name];
@@ -38,7 +38,7 @@ describe('the normal case of forced updates (B)', () => {
     expect(cluster.primary).to.equal(primary);
   });
 
-  it('gives a retry elsewhere the same result, a refusal too, and executes it once', () => {
+  it('a retry at any replica returns the first result, even a refusal, and has no effect', () => {
     const cluster = new FormedCluster();
     const primary = cluster.elect();
     const first = cluster.answer(
@@ -56,7 +56,7 @@ describe('the normal case of forced updates (B)', () => {
     expect(cluster.node(primary).service.done).to.have.length(2);
   });
 
-  it('orders an update once if its retry arrives before the commit', () => {
+  it('the primary orders an update once if its retry arrives before the commit', () => {
     const cluster = new FormedCluster({ networkMs: () => 20 });
     const primary = cluster.elect();
     const first = cluster.ask(primary);
@@ -66,7 +66,7 @@ describe('the normal case of forced updates (B)', () => {
     expect(cluster.audit.order.filter((entry) => entry.includes('session-1:1:'))).to.have.length(1);
   });
 
-  it('says only that it was done once the client has freed the result', () => {
+  it('a retry returns `repeated` after the client has freed the result', () => {
     const cluster = new FormedCluster();
     const primary = cluster.elect();
     cluster.answer(cluster.ask(primary), 'forced-answered');
@@ -75,7 +75,7 @@ describe('the normal case of forced updates (B)', () => {
     expect(again.outcome).to.deep.equal({ kind: 'repeated' });
   });
 
-  it('refuses another body under the same number', () => {
+  it('the primary rejects another body with the same number', () => {
     const cluster = new FormedCluster();
     const primary = cluster.elect();
     cluster.answer(cluster.ask(primary, { amount: 1 }), 'forced-answered');
@@ -83,7 +83,7 @@ describe('the normal case of forced updates (B)', () => {
     expect(lie.code).to.equal('INVALID');
   });
 
-  it('lets a request whose past is missing wait alone, and names what it lacks (I19)', () => {
+  it('missing dependencies delay only their own request, and the error names them (I19)', () => {
     const cluster = new FormedCluster();
     const primary = cluster.elect();
     const prev = ts({ 'rm-9': 5 });
@@ -95,7 +95,7 @@ describe('the normal case of forced updates (B)', () => {
     expect(cluster.audit.order.join()).not.to.contain('session-2');
   });
 
-  it('a backup fetches the past of an entry before it takes it (F1)', () => {
+  it('a backup fetches the dependencies of an entry before it stores the entry (F1)', () => {
     const cluster = new FormedCluster({ tuning: { gossip: 'off' } });
     const primary = cluster.elect();
     const past = cluster.ask(primary, { session: 'session-2', operation: 'set' });
@@ -103,11 +103,11 @@ describe('the normal case of forced updates (B)', () => {
     const [backup] = othersThan(cluster, primary) as [Name];
     expect(timestamp.leq(cluster.core(backup).received)).to.equal(false);
     cluster.answer(cluster.ask(primary, { prev: timestamp }), 'forced-answered');
-    cluster.until('all executed it', () => allExecuted(cluster));
+    cluster.until('all replicas have executed the log', () => allExecuted(cluster));
     expect(timestamp.leq(cluster.core(backup).value)).to.equal(true);
   });
 
-  it('refuses a stamp ahead of its clock before it is ordered', () => {
+  it('the primary rejects a write time that is ahead of its clock', () => {
     const cluster = new FormedCluster();
     const primary = cluster.elect();
     const stampMs = WALL_MS + cluster.time.nowMs + LIMITS.stampAheadMs + 5000;
@@ -116,7 +116,7 @@ describe('the normal case of forced updates (B)', () => {
     expect(declined.message).to.contain('ahead');
   });
 
-  it('answers EXPIRED to what is too old, and orders nothing', () => {
+  it('the primary answers EXPIRED to an old update, and orders nothing', () => {
     const cluster = new FormedCluster({ tuning: { resultTtlMs: 10_000 } });
     const primary = cluster.elect();
     cluster.answer(cluster.ask(primary), 'forced-answered');
@@ -128,7 +128,7 @@ describe('the normal case of forced updates (B)', () => {
     expect(cluster.audit.committed).to.equal(before);
   });
 
-  it('orders no more than fits into one message before some of it is committed', () => {
+  it('the uncommitted entries always fit into one message', () => {
     const cluster = new FormedCluster();
     const primary = cluster.elect();
     const count = LIMITS.uncommittedEntries + 20;
@@ -140,7 +140,7 @@ describe('the normal case of forced updates (B)', () => {
     expect(cluster.node(primary).service.done).to.have.length(count);
   });
 
-  it('works alone (N=1)', () => {
+  it('a single replica commits alone (N=1)', () => {
     const cluster = new FormedCluster({ members: 1 });
     const primary = cluster.elect(2000);
     expect(cluster.answer(cluster.ask(primary), 'forced-answered').copies).to.equal(1);
@@ -161,7 +161,7 @@ describe('fresh queries and the forced log (B)', () => {
     expect(placeOf(cluster.answer(query, 'answer').valueTimestamp)).to.equal(2);
   });
 
-  it('or for the first entry of a later view, where the entry was discarded', () => {
+  it('an answer waits for the first entry of a later view if that entry was discarded', () => {
     const cluster = new FormedCluster();
     const first = cluster.elect();
     cluster.links.isolate(first);
@@ -176,7 +176,7 @@ describe('fresh queries and the forced log (B)', () => {
     expect(answer.executedView.n).to.be.greaterThan(tip.view.n);
   });
 
-  it('one that cannot be known ends as TIMEOUT', () => {
+  it('a query ends with TIMEOUT if the replica cannot learn the outcome of that entry', () => {
     const cluster = new FormedCluster();
     const first = cluster.elect();
     const [backup] = othersThan(cluster, first) as [Name];

@@ -7,13 +7,13 @@ const viewOf = (cluster: FormedCluster, name: string): number =>
   cluster.core(name).forced.log.view.n;
 
 describe('views and their primaries (B)', () => {
-  it('a new primary has what was committed, and what a majority held', () => {
+  it('a new primary keeps the committed entries, and the entries that a majority held', () => {
     const cluster = new FormedCluster({ members: 3 });
     const first = cluster.elect();
     cluster.answer(cluster.ask(first), 'forced-answered');
     cluster.ask(first, { n: 2 });
-    // The backups have it on their disks when the primary dies; nobody has told them more.
-    cluster.until('a backup holds it', () =>
+    // A backup has stored the entry when the primary dies, but has not learned of a commit.
+    cluster.until('a backup holds the entry', () =>
       othersThan(cluster, first).some((name) => cluster.core(name).forced.durable.op >= 3),
     );
     cluster.crash(first);
@@ -27,7 +27,7 @@ describe('views and their primaries (B)', () => {
     expect(cluster.node(second).service.done).to.have.length(2);
   });
 
-  it('what only the old primary held is replaced, and the retry is executed once', () => {
+  it('an entry that only the old primary held is replaced, and its retry is executed once', () => {
     const cluster = new FormedCluster();
     const first = cluster.elect();
     cluster.links.isolate(first);
@@ -39,7 +39,7 @@ describe('views and their primaries (B)', () => {
     cluster.answer(cluster.ask(second, { session: 'session-2' }), 'forced-answered');
     cluster.links.heal();
     expect(cluster.answer(lost, 'forced-answered').outcome.kind).to.equal('value');
-    cluster.until('all executed it', () => allExecuted(cluster));
+    cluster.until('all replicas have executed the log', () => allExecuted(cluster));
     const done = cluster.node(first).service.done.filter((id) => id === 'session-1:1');
     expect(done).to.have.length(1);
   });
@@ -57,7 +57,7 @@ describe('views and their primaries (B)', () => {
     expect(cluster.answer(request, 'declined').code).to.equal('UNAVAILABLE');
   });
 
-  it('nobody who comes back disturbs a primary that works', () => {
+  it('a returning replica does not depose a working primary', () => {
     const cluster = new FormedCluster({ members: 5 });
     const primary = cluster.elect();
     const [away] = othersThan(cluster, primary) as [Name];
@@ -70,7 +70,7 @@ describe('views and their primaries (B)', () => {
     expect(viewOf(cluster, primary)).to.equal(view);
   });
 
-  it('one who hears the primary by way of a bridge only disturbs nobody either', () => {
+  it('a replica that reaches the primary only through a third does not depose it', () => {
     const cluster = new FormedCluster();
     const primary = cluster.elect();
     const [bridge, far] = othersThan(cluster, primary) as [Name, Name];
@@ -81,7 +81,7 @@ describe('views and their primaries (B)', () => {
     cluster.answer(cluster.ask(primary), 'forced-answered');
     cluster.run(20_000);
     expect(cluster.primary).to.equal(primary);
-    cluster.until('it has executed what was committed', () => allExecuted(cluster));
+    cluster.until('all replicas have executed the log', () => allExecuted(cluster));
   });
 
   it('a primary that can send and not receive steps down', () => {
@@ -91,7 +91,7 @@ describe('views and their primaries (B)', () => {
     cluster.until('another primary', () => cluster.primary !== first && cluster.primary !== null);
   });
 
-  it('who can send and not receive changes nothing', () => {
+  it('a backup that can send but not receive causes no view change', () => {
     const cluster = new FormedCluster({ members: 3 });
     const primary = cluster.elect();
     const [deaf] = othersThan(cluster, primary) as [Name];
@@ -102,13 +102,13 @@ describe('views and their primaries (B)', () => {
     expect(viewOf(cluster, primary)).to.equal(view);
   });
 
-  it('a star whose centre is behind takes the better log over (N=5)', () => {
+  it('a lagging replica at the centre of a star adopts the better log (N=5)', () => {
     const cluster = new FormedCluster({ members: 5 });
     const first = cluster.elect();
     const [centre, ...leaves] = othersThan(cluster, first) as [Name, ...Name[]];
     cluster.links.isolate(centre);
     cluster.answer(cluster.ask(first), 'forced-answered');
-    cluster.until('the others hold it', () =>
+    cluster.until('the leaves hold the entry', () =>
       leaves.every((name) => cluster.core(name).forced.durable.op === 2),
     );
     cluster.links.only([...leaves, first].map((leaf) => [centre, leaf]));
@@ -117,18 +117,18 @@ describe('views and their primaries (B)', () => {
     expect(cluster.core(centre).forced.log.at(2)?.kind).to.equal('update');
   });
 
-  it('a view that was promised and never begun is passed over (N=3, one more down)', () => {
+  it('a view that was promised but never started is skipped (N=3, one more down)', () => {
     const cluster = new FormedCluster({ networkMs: () => 10 });
     const first = cluster.elect();
     const [candidate, voter] = othersThan(cluster, first) as [Name, Name];
     cluster.links.only([[candidate, voter]]);
-    cluster.until('somebody votes', () =>
+    cluster.until('both replicas have promised the view', () =>
       [candidate, voter].every((name) => {
         const { view, isNormal } = cluster.core(name).forced.log;
         return view.n === 2 && !isNormal;
       }),
     );
-    // Whoever stands dies at once: the other one has promised a view that nobody leads.
+    // The candidate dies at once, so the voter has promised a view without a primary.
     const stands = [candidate, voter].find(
       (name) => cluster.core(name).forced.log.view.owner === cluster.core(name).self.memberId,
     ) as Name;
@@ -142,7 +142,7 @@ describe('views and their primaries (B)', () => {
     expect(viewOf(cluster, left)).to.be.greaterThan(2);
   });
 
-  it('when the process of the primary is gone another one leads in less than a second', () => {
+  it('a new primary leads within a second after the old primary dies', () => {
     const cluster = new FormedCluster();
     const first = cluster.elect();
     cluster.run(1000);
@@ -150,7 +150,7 @@ describe('views and their primaries (B)', () => {
     expect(cluster.elect(1000)).not.to.equal(first);
   });
 
-  it('all that stop and start again go on where they were', () => {
+  it('the state and the results survive a restart of all replicas', () => {
     const cluster = new FormedCluster();
     cluster.answer(cluster.ask(cluster.elect(), { amount: 4 }), 'forced-answered');
     cluster.save('rm-1');
@@ -165,7 +165,7 @@ describe('views and their primaries (B)', () => {
     ).to.deep.equal({ kind: 'value', value: 14 });
   });
 
-  it('a pause of the primary’s own process is not taken for silence of the others', () => {
+  it('a paused primary does not mistake its pause for silence of the backups', () => {
     const cluster = new FormedCluster();
     const primary = cluster.elect();
     cluster.run(1000);
@@ -174,7 +174,7 @@ describe('views and their primaries (B)', () => {
     expect(cluster.primary).to.equal(primary);
   });
 
-  it('a partition of four lets the side with three go on', () => {
+  it('the three replicas on one side of a partition continue (N=4)', () => {
     const cluster = new FormedCluster({ members: 4 });
     const first = cluster.elect();
     const rest = othersThan(cluster, first);
@@ -184,8 +184,8 @@ describe('views and their primaries (B)', () => {
   });
 });
 
-describe('a replica that has forgotten (B)', () => {
-  it('does not vote after damage took a part of its log until it has it again', () => {
+describe('a replica with a damaged log (B)', () => {
+  it('does not vote until it has recovered the lost entries', () => {
     const cluster = new FormedCluster({ members: 3 });
     const first = cluster.elect();
     const [damaged, other] = othersThan(cluster, first) as [Name, Name];
@@ -205,7 +205,7 @@ describe('a replica that has forgotten (B)', () => {
     cluster.start(first);
     cluster.links.mend(first, other);
     cluster.elect();
-    cluster.until('all executed it', () => allExecuted(cluster));
+    cluster.until('all replicas have executed the log', () => allExecuted(cluster));
     expect(cluster.audit.order[1]).to.contain('session-1:1:');
   });
 });

@@ -20,7 +20,7 @@ function three(): FoundedCluster {
   return cluster;
 }
 
-/** How `rm-1` says hello now; with other words in places. */
+/** Returns the current hello of `rm-1`, with some fields replaced. */
 function helloOf(
   cluster: FoundedCluster,
   other: Partial<ReplicaCounterpart> = {},
@@ -36,7 +36,7 @@ function helloOf(
   };
 }
 
-/** What `rm-2` does on a connection that begins with such a hello. */
+/** Returns the effects of this hello at `rm-2`. */
 function greet(cluster: FoundedCluster, counterpart: ReplicaCounterpart): ReplicaEffect[] {
   const event = { kind: 'link-up', link: 100_000, counterpart } as const;
   return step(cluster.core('rm-2'), { ...event, nowMs: cluster.time.nowMs });
@@ -50,7 +50,7 @@ const reasonIn = (effects: readonly ReplicaEffect[]): string | null => {
   return null;
 };
 
-/** `rm-1` has crashed, and `rm-2` has noticed. */
+/** Returns a cluster in which `rm-1` has created five records. */
 function withoutFirst(): FoundedCluster {
   const cluster = three();
   for (let n = 1; n <= 5; n++) cluster.ask('rm-1', { operation: 'set', n });
@@ -61,13 +61,13 @@ function withoutFirst(): FoundedCluster {
 /** The next start on the directory of `rm-1`. */
 const restarted = { boot: { number: 2, nonce: 'other' }, origin: 'rm-1.d1~s99' as never };
 
-describe('whose start is granted', () => {
-  it('the same process, on another connection', () => {
+describe('a replica that receives a claim', () => {
+  it('grants it to the same process on another connection', () => {
     const cluster = withoutFirst();
     expect(reasonIn(greet(cluster, helloOf(cluster)))).to.equal(null);
   });
 
-  it('the same process, though its records were faster by way of another replica than its hello', () => {
+  it('grants it to the same process if gossip has overtaken the hello', () => {
     const cluster = withoutFirst();
     const { origin } = cluster.core('rm-1').self;
     expect(cluster.core('rm-2').received.get(origin)).to.equal(5);
@@ -75,7 +75,7 @@ describe('whose start is granted', () => {
     expect(reasonIn(greet(cluster, helloOf(cluster, { replicaTimestamp })))).to.equal(null);
   });
 
-  it('not another one while the first is heard, and that one later', () => {
+  it('grants it to another process only after the first has fallen silent', () => {
     const cluster = withoutFirst();
     const hello = helloOf(cluster, restarted);
     expect(reasonIn(greet(cluster, hello))).to.equal('duplicate');
@@ -84,7 +84,7 @@ describe('whose start is granted', () => {
     expect(reasonIn(greet(cluster, hello))).to.equal(null);
   });
 
-  it('not one whose disk has forgotten records, promises or its start', () => {
+  it('refuses it if the disk has lost records, promises or its latest start', () => {
     const cluster = withoutFirst();
     const { origin } = cluster.core('rm-1').self;
     const hello = helloOf(cluster, restarted);
@@ -98,7 +98,7 @@ describe('whose start is granted', () => {
     expect(reasonIn(greet(cluster, { ...hello, boot: again }))).not.to.equal(null);
   });
 
-  it('who is claimed already takes it for slowness that another process of it is still heard', () => {
+  it('keeps running if its own granted claim is later refused as a duplicate', () => {
     const cluster = three();
     const refusal = { kind: 'claim-refused', reason: 'duplicate', detail: '' } as const;
     const event = {
@@ -113,10 +113,10 @@ describe('whose start is granted', () => {
   });
 });
 
-describe('records of a member that leaves', () => {
-  it('are taken from who has frozen it too, and from nobody else, until it is settled', () => {
+describe('the records of a leaving member', () => {
+  it('are accepted only from peers that froze the origin, until the origin is settled', () => {
     const cluster = three();
-    // Of four, three must report: the one that is cut off is waited for.
+    // Three of four members must report, so the primary waits for the restarted member.
     cluster.join('rm-4');
     cluster.settleAt('rm-1', 'rm-2', 'rm-3', 'rm-4');
     const place = cluster.primary?.place ?? '';
@@ -126,7 +126,7 @@ describe('records of a member that leaves', () => {
     const { origin } = cluster.core(gone).self;
     cluster.ask(gone, { operation: 'set' });
     cluster.run(500);
-    // It makes two more, which go their own ways.
+    // The leaving member creates two more records, which no peer has received.
     const late = [2, 3].map((seq) => ({
       ...{ origin, seq, prev: VectorTimestamp.zero, body: body(seq) },
     }));
@@ -137,11 +137,11 @@ describe('records of a member that leaves', () => {
     cluster.start(silent);
     cluster.retire(gone);
     const core = cluster.core(place);
-    cluster.until('it is frozen', () => core.membership.isFrozen(origin));
+    cluster.until('the origin is frozen', () => core.membership.isFrozen(origin));
     const other = [...core.peers.values()].find(({ name }) => name !== gone && name !== silent);
     expect(other).not.to.equal(undefined);
     if (other === undefined) return;
-    /** Whether `to` takes this record of the member that leaves from `from`, which speaks under this label. */
+    /** Whether `to` accepts the leaving member's record `seq` from `from` in this epoch. */
     const isTaken = (to: string, from: string, epoch: number, seq: number): boolean => {
       const { peers, received } = cluster.core(to);
       const { link = null, timestamp = VectorTimestamp.zero } = peers.get(from as Name) ?? {};
@@ -157,12 +157,14 @@ describe('records of a member that leaves', () => {
     const { epoch } = core.membership.configuration;
     const taken = [0, epoch - 1, epoch].map((label) => isTaken(place, other.name, label, 2));
     expect(taken).to.deep.equal([false, false, true]);
-    cluster.until('it is settled', () => core.membership.isActivated);
-    expect(core.membership.finalOf(origin), 'what was taken counts').to.equal(2);
-    expect(isTaken(place, other.name, epoch, 3), 'what is void from nobody').to.equal(false);
+    cluster.until('the origin is settled', () => core.membership.isActivated);
+    expect(core.membership.finalOf(origin), 'the accepted record is valid').to.equal(2);
+    expect(isTaken(place, other.name, epoch, 3), 'a void record is never accepted').to.equal(false);
     const last = cluster.core(other.name);
-    cluster.until('the other one knows', () => last.membership.finalOf(origin) === 2);
-    expect(last.received.get(origin), 'it lacks the last one').to.equal(1);
-    expect(isTaken(other.name, place, 0, 2), 'what counts is taken from all').to.equal(true);
+    cluster.until('the peer knows the final', () => last.membership.finalOf(origin) === 2);
+    expect(last.received.get(origin), 'the peer lacks the last record').to.equal(1);
+    expect(isTaken(other.name, place, 0, 2), 'a valid record is accepted in any epoch').to.equal(
+      true,
+    );
   });
 });

@@ -1,4 +1,4 @@
-/** What rules of PROTOCOL C to F are there for: scenes that go wrong without one of them (part J). */
+/** Scenarios that fail without one of the rules C to F. The mutants of those rules name these tests. */
 
 import { expect } from 'chai';
 import { snapshotForJoiner } from '../../src/replica/snapshots.js';
@@ -16,7 +16,7 @@ function roles(cluster: FoundedCluster): { readonly first: string; readonly othe
 }
 
 describe('epochs and configurations', () => {
-  it('what a member has said under an epoch it remembers after a crash', () => {
+  it('a member remembers after a crash the epoch that it has sent', () => {
     for (const name of ['rm-1', 'rm-2', 'rm-3']) {
       const cluster = clusterOf(3, { diskMs: () => 4 });
       const before = cluster.epoch;
@@ -27,7 +27,7 @@ describe('epochs and configurations', () => {
         cluster.time.after(0, () => cluster.crash(name));
       };
       cluster.join('rm-4');
-      cluster.until('it speaks under the next epoch', () => told > before);
+      cluster.until('the member sends the next epoch', () => told > before);
       cluster.run(1);
       cluster.links.isolate(name);
       cluster.start(name);
@@ -35,7 +35,7 @@ describe('epochs and configurations', () => {
     }
   }).timeout(60_000);
 
-  it('is not counted for fresh queries while its log has a configuration that may be in force', () => {
+  it('a replica counts for no fresh query while its log has an undecided configuration', () => {
     const cluster = clusterOf(3);
     const asked: number[] = [];
     cluster.onStep = ({ place, state }) => {
@@ -53,12 +53,12 @@ describe('epochs and configurations', () => {
     }
   });
 
-  it('a configuration is not committed by a majority of its members alone', () => {
+  it('a majority of the new members alone does not commit a configuration', () => {
     const cluster = clusterOf(2);
     const before = cluster.epoch;
     const { others } = roles(cluster);
     const [old = ''] = others;
-    // The other member of the two is cut off as soon as it is proposed that there be three.
+    // Cut off the backup as soon as the primary proposes a third member.
     let isProposed = false;
     cluster.onStep = ({ state }) => {
       if (isProposed || state === null || state.membership.proposed === null) return;
@@ -66,14 +66,14 @@ describe('epochs and configurations', () => {
       cluster.links.isolate(old);
     };
     cluster.join('rm-3');
-    cluster.until('it is proposed', () => isProposed);
+    cluster.until('the configuration is proposed', () => isProposed);
     cluster.run(8000);
     expect(cluster.epoch).to.equal(before);
     cluster.links.heal();
     cluster.settleAt('rm-1', 'rm-2', 'rm-3');
   });
 
-  it('a second change waits until the one before is in force', () => {
+  it('a second change waits until the first is in force', () => {
     const cluster = clusterOf(5);
     const { others } = roles(cluster);
     const [one = '', other = '', third = ''] = others;
@@ -83,18 +83,18 @@ describe('epochs and configurations', () => {
     const { epoch } = cluster;
     cluster.retire(one);
     cluster.run(3000);
-    // Of five, four have to report; three are there.
+    // Four of five members must report, and only three are running.
     expect(cluster.core(third).membership.isActivated).to.equal(false);
     cluster.retire(other);
     cluster.run(3000);
     expect(cluster.epoch).to.equal(epoch + 1);
   }).timeout(60_000);
 
-  it('reports of a majority do not settle what a member made that left', () => {
+  it('reports of a bare majority do not settle the records of a retired member', () => {
     const cluster = clusterOf(5);
     const { others } = roles(cluster);
     const [gone = '', away = ''] = others;
-    // Two hold it, which is enough to be acknowledged; then one is gone, and the other one away.
+    // Two replicas acknowledge the update. Then one crashes while the other is cut off.
     cluster.links.isolate(gone, away);
     cluster.until('they reach each other', () => cluster.network.areConnected(gone, away));
     const asked = [gone, away].map((place) => cluster.ask(place, { operation: 'set' }));
@@ -104,7 +104,7 @@ describe('epochs and configurations', () => {
     cluster.retire(gone);
     cluster.run(8000);
     cluster.links.heal();
-    cluster.until('it is settled', () => cluster.core(away).membership.isActivated);
+    cluster.until('the origin is settled', () => cluster.core(away).membership.isActivated);
     atRest(cluster);
     expect([...cluster.audit.book.durable.keys()]).to.deep.equal(['session-1:1']);
     expect([...cluster.node(others[2] ?? '').service.applied]).to.deep.equal(['session-1:1']);
@@ -112,7 +112,7 @@ describe('epochs and configurations', () => {
 });
 
 describe('cuts', () => {
-  it('contain the cut before, though nobody who reports holds all of it', () => {
+  it('contain the previous cut, even if no reporting member holds all of it', () => {
     const cluster = clusterOf(3);
     cluster.answer(cluster.ask('rm-1', { operation: 'set' }), 'acknowledged');
     cluster.run(500);
@@ -141,7 +141,7 @@ describe('cuts', () => {
     expect(cut.leq(cuts[0] ?? VectorTimestamp.zero)).to.equal(true);
   });
 
-  it('are in the past of an update whose client has seen what is void', () => {
+  it('become dependencies of an update whose client has seen void records', () => {
     const cluster = clusterOf(3);
     const kept = cluster.answer(cluster.ask('rm-1', { operation: 'set', n: 1 }), 'acknowledged');
     const other = { operation: 'set', session: 'session-2' } as const;
@@ -160,16 +160,18 @@ describe('cuts', () => {
     expect(membership.normalise(seen).isVoided).to.equal(true);
     const next = cluster.ask('rm-1', { operation: 'set', n: 3, prev: seen });
     const { timestamp } = cluster.answer(next, 'acknowledged');
-    expect(cut.leq(timestamp), 'another replica would execute it before the cut').to.equal(true);
+    expect(cut.leq(timestamp), 'another replica would execute the update before the cut').to.equal(
+      true,
+    );
   });
 });
 
-describe('what a joiner begins with', () => {
-  it('knows what was executed: a retry is not executed again, though its body is collected', () => {
+describe('a joining replica', () => {
+  it('does not execute the retry of a compacted update again', () => {
     const cluster = clusterOf(2);
     const request = { operation: 'set', stampMs: 1_700_000_000_000 } as const;
     cluster.answer(cluster.ask('rm-1', request), 'acknowledged');
-    cluster.until('it is collected', () => {
+    cluster.until('the record is compacted', () => {
       for (const place of ['rm-1', 'rm-2']) cluster.save(place);
       return ['rm-1', 'rm-2'].every((place) => cluster.core(place).log.base > 0);
     });
@@ -180,7 +182,7 @@ describe('what a joiner begins with', () => {
     expect(cluster.core('rm-3').log.size).to.equal(0);
   });
 
-  it('lacks nothing that its donor had not executed', () => {
+  it('regards only the records that its donor executed as compacted', () => {
     const cluster = clusterOf(1, { diskMs: () => 40, donationMs: () => 1 });
     for (let n = 1; n <= 3; n++) cluster.ask('rm-1', { operation: 'set', n });
     const { valueTimestamp, log } = snapshotForJoiner(cluster.core('rm-1'));
@@ -188,7 +190,7 @@ describe('what a joiner begins with', () => {
     expect(cluster.core('rm-1').received.value().leq(valueTimestamp)).to.equal(false);
   });
 
-  it('is no member while it lacks what is collected', () => {
+  it('becomes no member while it lacks compacted records', () => {
     const cluster = clusterOf(1, { donationMs: () => 3000 });
     cluster.join('rm-2');
     cluster.run(200);
@@ -203,14 +205,14 @@ describe('what a joiner begins with', () => {
     atRest(cluster);
   });
 
-  it('binds it to nothing that its donor has promised', () => {
+  it('inherits no promises from its donor', () => {
     const cluster = clusterOf(3);
     const { first } = roles(cluster);
     cluster.links.isolate(first);
     cluster.ask(first, { operation: 'put' });
     const state = cluster.core(first);
     const { op, commit, promises } = state.forced.log;
-    expect(op, 'it has an entry that is not committed').to.equal(commit + 1);
+    expect(op, 'the log has an uncommitted entry').to.equal(commit + 1);
     expect(promises).to.be.above(0);
     const { forced } = snapshotForJoiner(state);
     expect(forced).to.deep.include({ commit, promises: 0, notes: [], halted: '' });

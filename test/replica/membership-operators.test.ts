@@ -1,11 +1,11 @@
-/** What operators ask of the members, one beside the other: what is done, given up, and said. */
+/** Concurrent requests of operators to change the members: which succeed, which are cancelled, and their answers. */
 
 import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
 import { FRONTEND_LINK } from '../../lab/cores/network.js';
 import { clusterOf, type FoundedCluster } from '../../lab/cores/founded-cluster.js';
 
-/** Of five the first, which leads; two that are there, and two that are gone. */
+/** Returns five members, of which `rm-1` is the primary and the last two have crashed. */
 function halfGone(): FoundedCluster {
   const cluster = clusterOf(5);
   expect(cluster.primary?.place).to.equal('rm-1');
@@ -14,21 +14,21 @@ function halfGone(): FoundedCluster {
   return cluster;
 }
 
-describe('an operator', () => {
-  it('whose wish cannot be done holds up nobody else’s', () => {
+describe('a request to retire a member', () => {
+  it('blocks no other request while it cannot proceed', () => {
     const cluster = halfGone();
-    // Of those that would be left without it, two of four answer.
+    // Only two of the four remaining members answer.
     const blocked = cluster.retire('rm-3');
     cluster.run(2000);
     const other = cluster.retire('rm-4', true);
     cluster.answer(other, 'members-changed');
-    // Now it can be done.
+    // With rm-5 back, the first request can proceed.
     cluster.start('rm-5');
     cluster.answer(blocked, 'members-changed');
     cluster.settleAt('rm-1', 'rm-2', 'rm-5');
   });
 
-  it('is told in time for whom it waited, and nothing is done later', () => {
+  it('names the missing members when it times out, and has no later effect', () => {
     const cluster = halfGone();
     const asked = cluster.retire('rm-3');
     cluster.run(54_000);
@@ -45,7 +45,7 @@ describe('an operator', () => {
     expect(cluster.members).to.include('rm-3');
   });
 
-  it('is told what is on its way, and whom it waits for', () => {
+  it('reports the change in progress, and the members that have not reported', () => {
     const cluster = halfGone();
     const asked = cluster.retire('rm-5');
     cluster.run(3000);
@@ -65,12 +65,12 @@ describe('an operator', () => {
     cluster.settleAt('rm-1', 'rm-2', 'rm-3', 'rm-4');
   });
 
-  it('who says force at once is believed when the change is committed', () => {
+  it('succeeds with force although too few members report', () => {
     const cluster = halfGone();
     cluster.answer(cluster.retire('rm-5', true), 'members-changed');
   });
 
-  it('may say it again with force, of one that has left and waits to be settled', () => {
+  it('can be repeated with force while the retirement waits for reports', () => {
     const cluster = halfGone();
     const first = cluster.retire('rm-5');
     cluster.run(5000);
@@ -79,7 +79,7 @@ describe('an operator', () => {
     cluster.answer(first, 'members-changed');
   });
 
-  it('may ask again for what has been done', () => {
+  it('returns the same answer if it is repeated after the retirement', () => {
     const cluster = clusterOf(3);
     const first = cluster.answer(cluster.retire('rm-2'), 'members-changed');
     const again = cluster.answer(cluster.retire('rm-2'), 'members-changed');
@@ -87,7 +87,7 @@ describe('an operator', () => {
     expect([again.epoch, again.message]).to.deep.equal([first.epoch, first.message]);
   });
 
-  it('is told the members in their order', () => {
+  it('lists the members in sorted order', () => {
     const cluster = clusterOf(3);
     cluster.answer(cluster.retire('rm-2'), 'members-changed');
     cluster.join('rm-2');

@@ -19,7 +19,7 @@ function busy(): {
   return { cluster, clients };
 }
 
-/** The primary crashes so long after the change began, and comes back. */
+/** Crashes the primary `ms` after the change began, and restarts it. */
 function crashAfter(ms: number, change: (cluster: FoundedCluster) => void): FoundedCluster {
   const { cluster, clients } = busy();
   change(cluster);
@@ -39,15 +39,15 @@ function crashAfter(ms: number, change: (cluster: FoundedCluster) => void): Foun
   return cluster;
 }
 
-describe('a primary that crashes at any point of a change of the members', () => {
-  it('while one joins: it is a member in the end', () => {
+describe('if the primary crashes at any point of a membership change', () => {
+  it('a joining replica still becomes a member', () => {
     for (let ms = 60; ms <= 1200; ms += 19) {
       const cluster = crashAfter(ms, (each) => each.join('rm-4'));
       expect(cluster.members).to.deep.equal(['rm-1', 'rm-2', 'rm-3', 'rm-4']);
     }
   }).timeout(300_000);
 
-  it('while one is retired: it is gone, or nothing has happened', () => {
+  it('a retirement either completes or has no effect', () => {
     let gone = 0;
     for (let ms = 0; ms <= 60; ms += 2) {
       const retired = (each: FoundedCluster): string =>
@@ -61,7 +61,7 @@ describe('a primary that crashes at any point of a change of the members', () =>
     expect(gone).to.be.within(5, 30);
   }).timeout(300_000);
 
-  it('while a dead one is replaced: it is', () => {
+  it('a dead member is still replaced', () => {
     for (let ms = 60; ms <= 800; ms += 31) {
       const cluster = crashAfter(ms, (each) => {
         const place = each.primary?.place === 'rm-3' ? 'rm-2' : 'rm-3';

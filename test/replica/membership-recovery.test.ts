@@ -1,4 +1,4 @@
-/** Going on without a majority (PROTOCOL F): what a survivor takes over, under which names, and when. */
+/** Recovery without a majority (rules F): which entries a survivor keeps, under which origin, and when. */
 
 import { expect } from 'chai';
 import type { Name, Origin } from '../../src/base/ids.js';
@@ -27,7 +27,7 @@ function entry(seq: number): ForcedEntry {
     : { kind: 'update', ...place, body: body(seq), answered: 0 };
 }
 
-/** `rm-1` of so many members with these entries on its disk. */
+/** Returns `rm-1` of a cluster of `members`, with those entries on its disk. */
 function survivor(members: number): TestReplica {
   const replica = new TestReplica({
     members,
@@ -46,12 +46,12 @@ function recover(replica: TestReplica, survivors: readonly string[]): ReplicaEff
   });
 }
 
-/** All is written, and what follows of it. */
+/** Completes all disk writes, and returns their effects. */
 const settle = (replica: TestReplica): ReplicaEffect[] =>
   Array.from({ length: 20 }, () => replica.durable()).flat();
 
 describe('a recovery', () => {
-  it('keeps what was ordered and may have been answered', () => {
+  it('keeps the uncommitted entries, whose results clients may have received', () => {
     const replica = survivor(3);
     const effects = [...recover(replica, ['rm-1']), ...settle(replica)];
     const executed = effectsOf(effects, 'execute').map((effect) => effect.body.n);
@@ -59,22 +59,22 @@ describe('a recovery', () => {
     expect(sends(effects, 'members-changed')).to.have.length(1);
   });
 
-  it('gives the order a name of its own: what the lost may have ordered is not meant by it', () => {
+  it('gives the forced order a new origin, so entries of lost replicas are void', () => {
     const replica = survivor(3);
     recover(replica, ['rm-1']);
     settle(replica);
     const { membership, value } = replica.state;
     const lost = VectorTimestamp.of([['!0' as Origin, 9]]);
     const { timestamp, isVoided } = membership.normalise(lost);
-    expect(isVoided, 'of the earlier order two entries are left').to.equal(true);
+    expect(isVoided, 'two entries of the earlier order remain').to.equal(true);
     expect(timestamp.get('!0' as Origin)).to.equal(2);
     expect(timestamp.leq(value)).to.equal(true);
     expect(value.get('!1' as Origin)).to.be.above(2);
     const own = VectorTimestamp.of([[membership.order, value.get(membership.order)]]);
-    expect(membership.normalise(own).isVoided, 'all of the new one counts').to.equal(false);
+    expect(membership.normalise(own).isVoided, 'the whole new order is valid').to.equal(false);
   });
 
-  it('begins once all survivors stand still and what they hold is here', () => {
+  it('begins once all survivors have paused and reported their logs', () => {
     const replica = survivor(5);
     replica.peer(2);
     const effects = [...recover(replica, ['rm-1', 'rm-2']), ...settle(replica)];
@@ -91,7 +91,7 @@ describe('a recovery', () => {
     expect(replica.state.forced.log.halted).to.equal('');
   });
 
-  it('asked for again when it is done is answered as if it had just been done', () => {
+  it('returns the same answer if it is repeated after its end', () => {
     const replica = survivor(3);
     const [first] = sends([...recover(replica, ['rm-1']), ...settle(replica)], 'members-changed');
     const [again] = sends([...recover(replica, ['rm-1']), ...settle(replica)], 'members-changed');
@@ -102,7 +102,7 @@ describe('a recovery', () => {
     expect(sends(told, 'declined').map(({ code }) => code)).to.deep.equal(['INVALID']);
   });
 
-  it('makes no record of an update that waited when it began, once what is here was told', () => {
+  it('creates no record of a waiting update after the survivor has reported its log', () => {
     const replica = survivor(5);
     replica.peer(2);
     replica.update(body(9), { prev: ts({ 'rm-2': 1 }) }, FRONTEND);
@@ -114,7 +114,7 @@ describe('a recovery', () => {
     expect(replica.records.map((each) => each.origin)).to.deep.equal([origin('rm-2')]);
   });
 
-  /** `rm-1` of two, whose disks are in one hand; `rm-2` stands there with an empty one. */
+  /** Returns `rm-1` of a pair that recovers by itself. `rm-2` connects with an empty disk. */
   function pair(transitions: readonly ForcedTransition[]): TestReplica {
     const tuning = { recoversPair: true } as const;
     const replica = new TestReplica({
@@ -128,7 +128,7 @@ describe('a recovery', () => {
     return replica;
   }
 
-  it('of two happens without hands, but not while a third may be a member and know more', () => {
+  it('is automatic in a pair, unless a third replica may be a member', () => {
     expect(pair([]).state.membership.generation).to.equal(1);
     const place = { seq: 1, born: VIEW, committed: 0, prev: VectorTimestamp.zero };
     const members = ['rm-1', 'rm-2', 'rm-3'].map((name) => ({

@@ -1,4 +1,4 @@
-/** The end of a recovery that was not completed (PROTOCOL F1): nobody stands still for ever. */
+/** Aborts unfinished recoveries (rule F1), after which no replica may stay paused. */
 
 import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
@@ -8,10 +8,10 @@ import { FoundedCluster } from '../../lab/cores/founded-cluster.js';
 const ALL = ['rm-1', 'rm-2', 'rm-3', 'rm-4', 'rm-5'];
 const LOST = ['rm-3', 'rm-4', 'rm-5'];
 
-describe('a recovery that is ended', () => {
+describe('aborting a recovery', () => {
   let cluster: FoundedCluster;
 
-  /** Of five, `rm-1` and `rm-2` are left; disks take their time. */
+  /** Only `rm-1` and `rm-2` of five members survive, and their disks are slow. */
   beforeEach(() => {
     cluster = new FoundedCluster({ diskMs: () => 40 });
     cluster.found('rm-1');
@@ -31,20 +31,20 @@ describe('a recovery that is ended', () => {
   }
   const halted = (): string[] => cluster.running.map(({ state }) => state?.forced.log.halted ?? '');
   const bothStandStill = (plan: string): void =>
-    cluster.until('both stand still', () => halted().every((each) => each === plan), 100);
+    cluster.until('both survivors are paused', () => halted().every((each) => each === plan), 100);
 
-  /** All are there again, and serve. */
+  /** Restarts the lost replicas, and expects the whole cluster to serve. */
   function goesOn(): void {
     for (const name of LOST) cluster.start(name);
     cluster.until('a primary', () => cluster.primary !== null);
     cluster.answer(cluster.ask('rm-2', { operation: 'put' }), 'forced-answered');
-    cluster.until('all count', () =>
+    cluster.until('all members are in sync', () =>
       ALL.every((name) => cluster.core(name).toldEpoch === cluster.epoch),
     );
     expect(cluster.ends).to.deep.equal([]);
   }
 
-  it('lets a survivor go on that was not connected when it was given up', () => {
+  it('resumes a survivor that was disconnected at the time', () => {
     ask('rm-1', 'plan', 900, false);
     bothStandStill('plan');
     cluster.links.sever('rm-1', 'rm-2');
@@ -58,10 +58,10 @@ describe('a recovery that is ended', () => {
   });
 
   for (const at of ['rm-1', 'rm-2']) {
-    it(`whose coordinator has forgotten it, by a word to ${at}`, () => {
+    it(`works at ${at} if the coordinator has forgotten the plan`, () => {
       ask('rm-1', 'plan', 900, false);
-      cluster.until('rm-2 stands still', () => halted()[1] === 'plan', 100);
-      // What rm-1 has not written is gone.
+      cluster.until('rm-2 is paused', () => halted()[1] === 'plan', 100);
+      // The crash loses the unsynced writes of rm-1.
       cluster.crash('rm-1');
       cluster.start('rm-1');
       cluster.run(60_000);
@@ -79,7 +79,7 @@ describe('a recovery that is ended', () => {
     });
   }
 
-  it('whose coordinator stands still and has forgotten the rest, by a word to the other one', () => {
+  it('works at the other survivor if the coordinator has restarted while paused', () => {
     ask('rm-1', 'plan', 900, false);
     bothStandStill('plan');
     cluster.crash('rm-1', (unwritten) => unwritten);
@@ -92,7 +92,7 @@ describe('a recovery that is ended', () => {
     goesOn();
   });
 
-  it('is told to who asked for it; and begins no more', () => {
+  it('fails the original request, and the same plan cannot start again', () => {
     ask('rm-1', 'plan', 900, false);
     bothStandStill('plan');
     ask('rm-2', 'plan', 901, true);
@@ -105,7 +105,7 @@ describe('a recovery that is ended', () => {
     cluster.answer(903, 'members-changed');
   });
 
-  it('is not said to be, where nobody stands still for it', () => {
+  it('fails if no replica is paused for the plan', () => {
     ask('rm-1', 'unknown', 900, true);
     expect(cluster.answer(900, 'declined')).to.include({
       code: 'INVALID',

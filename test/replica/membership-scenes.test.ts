@@ -13,15 +13,15 @@ const stop = (clients: readonly MembershipClient[]): void => {
   for (const client of clients) client.isStopped = true;
 };
 
-/** An update that two replicas have acknowledged; its timestamp. */
+/** Waits until these replicas have acknowledged an update, and returns its timestamp. */
 function setAt(cluster: FoundedCluster, n: number, ...places: readonly string[]): VectorTimestamp {
   const asked = places.map((place) => cluster.ask(place, { operation: 'set', n }));
   const [first] = asked.map((each) => cluster.answer(each, 'acknowledged'));
   return first?.timestamp ?? VectorTimestamp.zero;
 }
 
-describe('members that come and go', () => {
-  it('one joins a founder, whenever it comes and however slowly it answers: its primary leads on', () => {
+describe('membership changes', () => {
+  it('the founder stays primary, whenever a replica joins and however slowly it answers', () => {
     for (let ms = 0; ms < 300; ms += 7) {
       const cluster = new FoundedCluster({ networkMs: () => 1 + (ms % 5) * 9, diskMs: () => 4 });
       cluster.found('rm-1');
@@ -33,7 +33,7 @@ describe('members that come and go', () => {
     }
   });
 
-  it('1, 2, 3, and 2 again', () => {
+  it('a cluster grows to three members, and shrinks to two', () => {
     const cluster = clusterOf(3);
     expect(cluster.epoch).to.be.at.least(3);
     const asked = cluster.retire('rm-3');
@@ -44,7 +44,7 @@ describe('members that come and go', () => {
     atRest(cluster);
   });
 
-  it('one is added, and one removed, under load', () => {
+  it('a replica joins and another is retired under load', () => {
     const cluster = clusterOf(3);
     const clients = clientsOf(cluster);
     let fresh = 0;
@@ -65,7 +65,7 @@ describe('members that come and go', () => {
     expect(fresh).to.be.above(20);
   });
 
-  it('two want to join at once: one after the other', () => {
+  it('two replicas that start together both join', () => {
     const cluster = clusterOf(1);
     cluster.join('rm-2');
     cluster.join('rm-3');
@@ -81,18 +81,18 @@ describe('members that come and go', () => {
     const place = primary?.place ?? '';
     cluster.retire(place);
     cluster.run(2000);
-    // It has handed over: the next primary takes it.
+    // The old primary has handed over, so its successor gets the request.
     cluster.until('a primary', () => cluster.primary !== null);
     cluster.answer(cluster.retire(place), 'members-changed');
-    cluster.until('it ends', () => cluster.node(place).ended === 'removed');
+    cluster.until('the old primary stops', () => cluster.node(place).ended === 'removed');
     cluster.settleAt(...['rm-1', 'rm-2', 'rm-3'].filter((each) => each !== place));
     cluster.run(500);
     stop(clients);
     atRest(cluster);
   });
 
-  // Seed 8701 of the simulator: who had left was the last that could have given them to it.
-  it('one that leaves stays until who is away has its records, where another began with a snapshot', () => {
+  // The retired member may be the last replica that can send those records.
+  it('a retired member stays until an absent member has its records, which a joiner lacks', () => {
     const cluster = clusterOf(3);
     cluster.crash('rm-2');
     setAt(cluster, 1, 'rm-1', 'rm-3');
@@ -102,7 +102,7 @@ describe('members that come and go', () => {
     cluster.answer(cluster.retire('rm-3'), 'members-changed');
     cluster.run(3000);
     expect(cluster.node('rm-3').ended).to.equal(null);
-    // Whoever it dials again still lets it in: nobody else could give rm-2 what it lacks.
+    // Peers still accept the retired member, because no other replica could supply rm-2.
     cluster.links.isolate('rm-3');
     cluster.run(3000);
     cluster.links.heal();
@@ -118,7 +118,7 @@ describe('members that come and go', () => {
     atRest(cluster);
   });
 
-  it('a dead member is replaced by one of its name', () => {
+  it('a replica with the same name replaces a dead member', () => {
     const cluster = clusterOf(3);
     const clients = clientsOf(cluster);
     cluster.run(1000);
@@ -133,7 +133,7 @@ describe('members that come and go', () => {
     atRest(cluster);
   });
 
-  it('a dead member is retired, comes back, and joins again as another one', () => {
+  it('a member that was retired while dead rejoins with a new identity', () => {
     const cluster = clusterOf(3);
     cluster.links.isolate('rm-3');
     const [only] = [cluster.ask('rm-3', { operation: 'set', n: 1 })];
@@ -147,10 +147,12 @@ describe('members that come and go', () => {
     cluster.settleAt('rm-1', 'rm-2', 'rm-3');
     expect(cluster.ends.map(({ reason }) => reason)).to.deep.equal(['retired']);
     atRest(cluster);
-    expect([...cluster.node('rm-1').service.applied], 'what only it had').to.include('session-1:1');
+    expect([...cluster.node('rm-1').service.applied], 'the update that only rm-3 held').to.include(
+      'session-1:1',
+    );
   });
 
-  it('origins of earlier starts are closed and dropped; who names them is served', () => {
+  it('origins of earlier starts are dropped, and a session that names them is served', () => {
     const cluster = clusterOf(3);
     let prev = setAt(cluster, 1, 'rm-1', 'rm-2');
     for (let round = 0; round < 3; round++) {
@@ -173,7 +175,7 @@ describe('members that come and go', () => {
     expect(cluster.audit.book.counts.dropped).to.be.at.least(5);
   });
 
-  it('nothing is dropped because another identity under the name of a member holds it', () => {
+  it('an origin is not dropped because another identity with the name of a member holds it', () => {
     const cluster = clusterOf(3);
     atRest(cluster);
     const place = cluster.primary?.place ?? '';
@@ -211,7 +213,7 @@ describe('members that come and go', () => {
     expect(isDropped()).to.equal(true);
   });
 
-  it('a start that is not claimed is counted for nothing', () => {
+  it('an unclaimed start counts for no quorum', () => {
     const cluster = clusterOf(3);
     for (const place of ['rm-1', 'rm-2']) cluster.crash(place);
     cluster.crash('rm-3');
@@ -250,8 +252,8 @@ describe('members that come and go', () => {
   });
 });
 
-describe('disks that are lost, put back, or copied', () => {
-  it('what a client saw of a lost disk is void: it is served once that is settled', () => {
+describe('lost, rolled-back and cloned disks', () => {
+  it('a session that saw records of a lost disk is served once they are void', () => {
     const cluster = clusterOf(3);
     const kept = setAt(cluster, 1, 'rm-1', 'rm-2');
     cluster.run(500);
@@ -262,7 +264,7 @@ describe('disks that are lost, put back, or copied', () => {
     cluster.links.heal();
     const early = cluster.query('rm-1', { prev: seen, timeoutMs: 60_000 });
     cluster.run(3000);
-    expect(cluster.answerTo(early), 'before the settlement it waits').to.equal(null);
+    expect(cluster.answerTo(early), 'the query waits for the settlement').to.equal(null);
     cluster.join('rm-3', 'replace');
     cluster.settleAt('rm-1', 'rm-2', 'rm-3');
     cluster.answer(early, 'answer', 2000);
@@ -272,7 +274,7 @@ describe('disks that are lost, put back, or copied', () => {
     atRest(cluster);
   });
 
-  it('a disk that was put back is noticed, and begins anew', () => {
+  it('a replica on a rolled-back disk rejoins with a new identity', () => {
     const cluster = clusterOf(3);
     const clients = clientsOf(cluster);
     cluster.run(500);
@@ -281,7 +283,7 @@ describe('disks that are lost, put back, or copied', () => {
     cluster.crash('rm-2');
     cluster.putBack('rm-2', old);
     cluster.start('rm-2');
-    cluster.until('it is noticed', () => cluster.ends.length > 0);
+    cluster.until('the rollback is detected', () => cluster.ends.length > 0);
     expect(cluster.ends[0]?.reason).to.equal('rolled-back');
     cluster.settleAt('rm-1', 'rm-2', 'rm-3');
     cluster.run(500);
@@ -289,12 +291,12 @@ describe('disks that are lost, put back, or copied', () => {
     atRest(cluster);
   });
 
-  it('a copy that is started beside the original is refused; the original goes on', () => {
+  it('a clone that starts beside the original stops, and the original continues', () => {
     const cluster = clusterOf(3);
     const clients = clientsOf(cluster);
     cluster.run(1000);
     const copy = cluster.clone('rm-2', cluster.backUp('rm-2'));
-    cluster.until('it ends', () => copy.ended !== null, 20_000);
+    cluster.until('the clone stops', () => copy.ended !== null, 20_000);
     cluster.run(500);
     expect(copy.ended).to.be.oneOf(['halt', 'duplicate name']);
     expect(cluster.node('rm-2').ended).to.equal(null);
@@ -303,7 +305,7 @@ describe('disks that are lost, put back, or copied', () => {
     atRest(cluster);
   });
 
-  it('two copies are started at once: one at most is claimed', () => {
+  it('at most one of two simultaneous clones is claimed', () => {
     const cluster = clusterOf(3);
     cluster.run(1000);
     cluster.crash('rm-2');
