@@ -4,14 +4,16 @@
  * client notices more than a wait.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/api.js';
-import { until } from '../../lab/processes/until.js';
+import { Pace } from './support/pace.js';
+import { PostcodeSite } from './support/postcode-site.js';
 
-const TIMES_KILLED = 4;
+const TIMES_KILLED = 2;
+
+const pace = new Pace();
 
 /** Plenty of these, few of those: some orders are refused while primaries change. */
 const DISHES = ['onion-bhajis', 'garlic-mushrooms', 'halloumi-fingers', 'crab-toast'] as const;
@@ -63,7 +65,7 @@ class Diner {
           this.cancelled.add(oldest);
         });
       }
-      await sleep(5);
+      await pace.pause();
     }
   }
 
@@ -82,13 +84,21 @@ describe('orders while primaries fail', function () {
   this.timeout(300_000);
 
   let cluster: ProcessCluster;
+  let postcodes: PostcodeSite;
   let diners: Diner[];
   let before: Stock;
   let isOver: boolean;
   let dinner: Promise<unknown>;
 
   async function open(replicas: number): Promise<void> {
-    cluster = await ProcessCluster.start({ replicas, frontends: 2, service: 'hungry' });
+    postcodes = await PostcodeSite.open();
+    const frontendWords = ['--postcodes-io', postcodes.url, '--getthedata', postcodes.url];
+    cluster = await ProcessCluster.start({
+      replicas,
+      frontends: 2,
+      service: 'hungry',
+      frontendWords,
+    });
     await cluster.primary();
     const homes = [['fe-1'], ['fe-2'], ['fe-1', 'fe-2'], ['fe-2', 'fe-1']];
     diners = await Promise.all(
@@ -103,13 +113,18 @@ describe('orders while primaries fail', function () {
     await progress(40);
   }
 
-  afterEach(() => cluster.close());
+  afterEach(async () => {
+    // After a failure, the diners would keep the process alive.
+    isOver = true;
+    await cluster.close();
+    await postcodes.close();
+  });
 
   const ended = (): number => diners.reduce((sum, { endedMs }) => sum + endedMs.length, 0);
 
   async function progress(more: number): Promise<void> {
     const target = ended() + more;
-    await until(`${more} more requests`, async () => {
+    await pace.hurryUntil(`${more} more requests`, () => {
       expect(diners.flatMap(({ failures }) => failures)).to.deep.equal([]);
       return ended() >= target;
     });

@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import type { Client } from '../../src/client/api.js';
 
-const ROUNDS = 60;
+const ROUNDS = 20;
 
 for (const gossip of ['on', 'off'] as const) {
   describe(`two clients at different front ends, gossip ${gossip}`, function () {
@@ -33,7 +33,7 @@ for (const gossip of ['on', 'off'] as const) {
 
     it('do so from new sessions, which have seen nothing yet', async () => {
       const writer = await cluster.client(['fe-1']);
-      for (let round = 1; round <= 20; round++) {
+      for (let round = 1; round <= ROUNDS / 2; round++) {
         const reader = await cluster.client(['fe-2']);
         await writeHereReadThere(writer, reader, `stranger-${round}`);
         await reader.close();

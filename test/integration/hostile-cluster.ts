@@ -6,7 +6,7 @@
 import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import type { PartProcess } from '../../lab/processes/part-process.js';
-import { until } from '../../lab/processes/until.js';
+import { Pace } from './support/pace.js';
 import type { Client } from '../../src/client/api.js';
 
 /** A process that serves takes about 100 MB; what hostile input may add to that is bounded. */
@@ -78,6 +78,7 @@ export class HostileCluster {
 class Witness {
   readonly #client: Client;
   readonly #key: string;
+  readonly #pace = new Pace();
   readonly #running: Promise<void>;
   #isStopped = false;
   #rounds = 0;
@@ -91,7 +92,7 @@ class Witness {
 
   async isServed(): Promise<void> {
     const target = this.#rounds + 2;
-    await until('the other client to be served', async () => {
+    await this.#pace.hurryUntil('the other client to be served', () => {
       if (this.#error !== null) throw this.#error;
       return this.#rounds >= target;
     });
@@ -118,6 +119,6 @@ class Witness {
     const read = await this.#client.query('get', { key: this.#key }, options);
     expect(read.value).to.equal(value);
     this.#rounds += 1;
-    await new Promise((resolve) => setTimeout(resolve, 5));
+    await this.#pace.pause();
   }
 }

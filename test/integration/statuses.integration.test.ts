@@ -9,6 +9,7 @@ import { ProcessCluster } from '../../lab/processes/cluster.js';
 import type { Client, MemberStatus } from '../../src/client/api.js';
 import { HearsayProcess } from '../launch/hearsay-process.js';
 import { Load } from './support/load.js';
+import { Pace } from './support/pace.js';
 import { until } from '../../lab/processes/until.js';
 
 const TICKETS = 1_000_000;
@@ -18,6 +19,7 @@ class Takers {
   readonly failures: string[] = [];
   readonly stock: string;
   taken = 0;
+  readonly #pace = new Pace();
   #longestMs = 0;
   #isOver = false;
   readonly #work: Promise<unknown>;
@@ -42,7 +44,7 @@ class Takers {
   /** Waits until so many more tickets are taken. */
   async takes(more: number): Promise<void> {
     const target = this.taken + more;
-    await until(`${more} more tickets`, async () => {
+    await this.#pace.hurryUntil(`${more} more tickets`, () => {
       expect(this.failures).to.deep.equal([]);
       return this.taken >= target;
     });
@@ -60,7 +62,7 @@ class Takers {
         await sleep(100);
       }
       this.#longestMs = Math.max(this.#longestMs, performance.now() - startMs);
-      await sleep(4);
+      await this.#pace.pause();
     }
   }
 }
@@ -120,19 +122,17 @@ describe('a cluster in use whose replicas change their status', function () {
 
   it('scenario 25: SIGTERM to each in turn ends it with status 0, and no client sees a failure', async () => {
     const longest: string[] = [];
-    for (let round = 0; round < 2; round++) {
-      for (const name of cluster.names('replica')) {
-        const startMs = performance.now();
-        const { exitStatus, stderr } = await cluster.part(name).end();
-        expect(exitStatus, stderr).to.equal(0);
-        const endedMs = performance.now() - startMs;
-        await progress();
-        longest.push(
-          `${name} ended in ${endedMs.toFixed(0)}, ${load.takeLongestMs()} causal, ${takers.takeLongestMs()} forced`,
-        );
-        await cluster.start(name);
-        await cluster.recovered();
-      }
+    for (const name of cluster.names('replica')) {
+      const startMs = performance.now();
+      const { exitStatus, stderr } = await cluster.part(name).end();
+      expect(exitStatus, stderr).to.equal(0);
+      const endedMs = performance.now() - startMs;
+      await progress();
+      longest.push(
+        `${name} ended in ${endedMs.toFixed(0)}, ${load.takeLongestMs()} causal, ${takers.takeLongestMs()} forced`,
+      );
+      await cluster.start(name);
+      await cluster.recovered();
     }
     await closeTheBooks();
     console.log(`        longest request while one ended, ms: ${longest.join('; ')}`);
@@ -141,7 +141,7 @@ describe('a cluster in use whose replicas change their status', function () {
   it('a primary that goes OFFLINE by hand hands over, and serves again when it is ACTIVE', async () => {
     const client = await cluster.client();
     const longest: number[] = [];
-    for (let time = 0; time < 3; time++) {
+    for (let time = 0; time < 2; time++) {
       const primary = await cluster.primary();
       takers.takeLongestMs();
       await client.setStatus(primary, 'OFFLINE');

@@ -15,12 +15,14 @@ import { WebSocketTransport } from '../../src/transport/ws-transport.js';
 import { encodeFrames } from '../../src/wire/codec.js';
 import { HearsayProcess } from './hearsay-process.js';
 import { CLIENT_HELLO, impostorHello, replicaHelloAt } from '../integration/hostile-peer.js';
+import { Pace } from '../integration/support/pace.js';
 
 let loads = 0;
 
 /** Writers of fresh keys: what none of them was told does not count. */
 class Load {
   readonly #id = ++loads;
+  readonly #pace = new Pace();
   readonly acknowledged: string[] = [];
   #error: Error | null = null;
   #isStopped = false;
@@ -35,6 +37,7 @@ class Load {
           try {
             await client.update('set', { key, value }, { timeoutMs: 30_000 });
             this.acknowledged.push(key);
+            await this.#pace.pause();
           } catch (error) {
             if (!this.#isStopped) this.#error = error as Error;
             return;
@@ -47,7 +50,7 @@ class Load {
   /** Waits for so many more acknowledgements. */
   async goesOn(more = 50): Promise<void> {
     const target = this.acknowledged.length + more;
-    await until(`${more} more updates`, async () => {
+    await this.#pace.hurryUntil(`${more} more updates`, () => {
       if (this.#error !== null) throw this.#error;
       return this.acknowledged.length >= target;
     });
@@ -227,11 +230,12 @@ describe('a cluster whose launcher ends', function () {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  for (const [what, end] of [
-    ['a crash', (up: HearsayProcess) => up.kill('SIGKILL')],
-    ['a closed terminal', (up: HearsayProcess) => up.killGroup('SIGHUP')],
-    ['Ctrl-C', (up: HearsayProcess) => up.killGroup('SIGINT')],
-    ['kill -9 of everything', (up: HearsayProcess) => up.killGroup('SIGKILL')],
+  for (const [what, status, end] of [
+    ['a crash', null, (up: HearsayProcess) => up.kill('SIGKILL')],
+    ['a closed terminal', 0, (up: HearsayProcess) => up.killGroup('SIGHUP')],
+    ['Ctrl-C', 0, (up: HearsayProcess) => up.killGroup('SIGINT')],
+    ['SIGTERM to everything', 0, (up: HearsayProcess) => up.killGroup('SIGTERM')],
+    ['kill -9 of everything', null, (up: HearsayProcess) => up.killGroup('SIGKILL')],
   ] as const) {
     it(`by ${what}: no process is left, and all that was acknowledged is there`, async () => {
       const words = ['up', '1', '2', '--service', 'kv', '--data', folder, '--no-client'];
@@ -244,7 +248,7 @@ describe('a cluster whose launcher ends', function () {
       await load.goesOn(100);
       load.stop();
       end(up);
-      await up.ended;
+      expect((await up.ended).status, up.stderr).to.equal(status);
       await up.untilAllEnded();
       await Promise.all(clients.map((client) => client.close()));
       await load.stopped();

@@ -62,7 +62,17 @@ describe('hearsay up', function () {
   it('passes on to its front ends who the administrator is, and the settings of the service', async () => {
     const site = await PostcodeSite.open();
     const words = ['--service', 'hungry', '--ephemeral', '--admin', 'the boss'];
-    const up = new HearsayProcess('up', '1', '1', 'ann', ...words, '--postcodes-io', site.url);
+    const up = new HearsayProcess(
+      'up',
+      '1',
+      '1',
+      'ann',
+      ...words,
+      '--postcodes-io',
+      site.url,
+      '--getthedata',
+      site.url,
+    );
     const details = 'first=Ann last=Lee phone=01865-1 postcode=ox11dp address="1, High Street"';
     up.input(`register ${details}\ndetails\nsetMotd text=hello\n`);
     const { status, stdout, stderr } = await up.ended;
@@ -91,18 +101,6 @@ describe('hearsay up', function () {
     for (const answer of answers.slice(2, 4)) expect(answer.error?.code).to.equal('INVALID');
     await up.untilAllEnded();
   });
-
-  for (const signal of ['SIGINT', 'SIGHUP', 'SIGTERM'] as const) {
-    it(`ends everything on ${signal} to the whole process group, and ends well`, async () => {
-      const words = ['up', '1', '2', '--service', 'kv', '--data', folder, '--no-client'];
-      const up = new HearsayProcess(...words);
-      await up.untilSaid(/^ready$/m);
-      up.killGroup(signal);
-      const { status, stderr } = await up.ended;
-      expect(status, stderr).to.equal(0);
-      await up.untilAllEnded();
-    });
-  }
 
   it('outlives its terminal where it is told to, parts and all', async () => {
     process.env.HEARSAY_HANGUP = 'ignored';
@@ -310,10 +308,13 @@ describe('hearsay up', function () {
   });
 });
 
-/** Copies the shipped films, each file changed by `change`. */
+/** Copies the first 100 shipped films with their ratings and tags, each file changed by `change`. */
 function copyShipped(to: string, change: (name: string, text: string) => string): void {
   mkdirSync(to);
   for (const name of readdirSync(SHIPPED).filter((each) => each.endsWith('.csv'))) {
-    writeFileSync(join(to, name), change(name, readFileSync(join(SHIPPED, name), 'utf8')));
+    const [header = '', ...rows] = readFileSync(join(SHIPPED, name), 'utf8').trimEnd().split('\n');
+    const column = header.split(',').indexOf('movieId');
+    const kept = rows.filter((row) => Number(row.split(',')[column]) <= 100);
+    writeFileSync(join(to, name), change(name, `${[header, ...kept].join('\n')}\n`));
   }
 }

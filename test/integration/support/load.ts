@@ -3,16 +3,12 @@
  * is in it, acknowledged or not. Keys are fresh: hot keys hide lost writes.
  */
 
-import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import type { Client } from '../../../src/client/api.js';
-import { until } from '../../../lab/processes/until.js';
+import { Pace } from './pace.js';
 
 /** Several, one after the other, may use one cluster: each has keys of its own. */
 let loads = 0;
-
-/** Between two requests of one client: a load that leaves the machine some air. */
-const PAUSE_MS = 4;
 
 const READS = ['causal', 'auto', 'fresh'] as const;
 
@@ -21,6 +17,7 @@ const READ_AT_ONCE = 256;
 
 export class Load {
   readonly #id = ++loads;
+  readonly #pace = new Pace();
   readonly #counter = `load-${this.#id}-counter`;
   readonly #clients: readonly Client[];
   /** Keys whose writing was acknowledged. */
@@ -60,7 +57,7 @@ export class Load {
   /** Waits until this many more requests were answered: a fault that hits no load proves nothing. */
   async answers(more: number): Promise<void> {
     const target = this.#answered + more;
-    await until(`${more} more answers`, async () => {
+    await this.#pace.hurryUntil(`${more} more answers`, () => {
       if (this.failures.length > 0) throw new Error(this.failures.join('; '));
       return this.#answered >= target;
     });
@@ -117,6 +114,6 @@ export class Load {
       this.failures.push(`${what}: ${String(error)}`);
     }
     this.#longestMs = Math.max(this.#longestMs, performance.now() - startMs);
-    await sleep(PAUSE_MS);
+    await this.#pace.pause();
   }
 }
