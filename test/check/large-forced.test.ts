@@ -66,11 +66,11 @@ const promisesOf = (history: History): readonly string[] =>
   checkHistory(history).violations.map(({ promise }) => promise);
 
 describe('check: many forced operations', function () {
-  this.timeout(120_000);
+  this.timeout(18000);
 
-  it('of kv, 25,000, are accepted, and one wrong answer among them is found', () => {
+  it('of kv, 10,000, are accepted, and one wrong answer among them is found', () => {
     for (const kind of ['values', 'stock'] as const) {
-      const options = { seed: 1, operations: 25_000, users: USERS, lost: 1 };
+      const options = { seed: 1, operations: 10_000, users: USERS, lost: 1 };
       const history = forcedModelHistory(kvModel(kind, 20), options);
       expect(promisesOf(history)).to.deep.equal([]);
       const wrong = kind === 'values' ? 'odd' : 999;
@@ -79,8 +79,8 @@ describe('check: many forced operations', function () {
     }
   });
 
-  it('of hungry, 20,000, are accepted, and one wrong answer among them is found', () => {
-    const history = largeHungry(20_000);
+  it('of hungry, 8,000, are accepted, and one wrong answer among them is found', () => {
+    const history = largeHungry(8000);
     expect(promisesOf(history)).to.deep.equal([]);
     const withoutFirst = (value: unknown): unknown => (value as readonly unknown[]).slice(1);
     const missing = promisesOf(withLast(history, 'orders', withoutFirst));

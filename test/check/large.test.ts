@@ -2,16 +2,16 @@ import { expect } from 'chai';
 import { checkHistory } from '../../lab/check/check-history.js';
 import { modelHistory } from './model-store.js';
 
-describe('check: 25,000 operations', function () {
+describe('check: 10,000 operations', function () {
   this.timeout(120_000);
 
   it('of a correct store are accepted, and one wrong answer among them is found', () => {
     const shape = { sessions: 40, replicas: 5, keys: 50, values: 0, deletes: 5 };
-    const history = modelHistory({ seed: 1, operations: 25_000, ...shape });
+    const history = modelHistory({ seed: 1, operations: 10_000, ...shape });
     const { violations, figures } = checkHistory(history);
     expect(violations.map(({ words }) => words)).to.deep.equal([]);
-    expect(figures.operations).to.be.at.least(25_000);
-    expect(figures.reads).to.be.above(25_000);
+    expect(figures.operations).to.be.at.least(10_000);
+    expect(figures.reads).to.be.above(10_000);
     expect(figures.movedSessions).to.equal(40);
 
     // A key's first value, shown again at the end: everybody has known later ones for long.

@@ -14,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { expect } from 'chai';
 import { FatalError } from '../../src/base/errors.js';
 import { keepEarlierData } from '../../src/launch/default-data.js';
@@ -141,7 +141,11 @@ describe("data in a package's folder", function () {
     for (const path of [modules, home, join(source, 'dist'), join(source, 'scripts')]) {
       mkdirSync(path, { recursive: true });
     }
-    cpSync(join(PROJECT, 'dist/src'), join(source, 'dist/src'), { recursive: true });
+    // The install script needs none of the large files, and npm is slow to pack them.
+    cpSync(join(PROJECT, 'dist/src/program'), join(source, 'dist/src/program'), {
+      recursive: true,
+      filter: (path) => !/^(command|worker)-|\.map$/.test(basename(path)),
+    });
     cpSync(join(PROJECT, 'scripts/keep-data.mjs'), join(source, 'scripts/keep-data.mjs'));
     // What it needs stands beside it, so that npm asks no registry.
     for (const name of readdirSync(join(PROJECT, 'node_modules'))) {

@@ -9,7 +9,7 @@ import { optionsOf, refusalOf } from './command-line.js';
 import { hearsay, HearsayProcess } from './hearsay-process.js';
 
 const boardWith = (onConflict: string): string => `
-  import { defineService } from '${new URL('../../src/index.js', import.meta.url).href}';
+  import { defineService } from '${new URL('../../src/library/index.js', import.meta.url).href}';
   import { z } from '${import.meta.resolve('zod')}';
   const LIST = 'SELECT title, votes FROM tasks ORDER BY title';
   export default defineService({

@@ -11,7 +11,7 @@ import { hearsay, HearsayProcess } from './hearsay-process.js';
 import { tickets } from './tickets-service.js';
 
 const FILE = fileURLToPath(new URL('tickets-service.js', import.meta.url));
-const LIBRARY = new URL('../../src/index.js', import.meta.url).href;
+const LIBRARY = new URL('../../src/library/index.js', import.meta.url).href;
 
 describe('a service of one’s own', function () {
   this.timeout(120_000);

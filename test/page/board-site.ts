@@ -50,7 +50,7 @@ export class BoardSite {
     }
     await this.#run('npm', 'run', 'build');
     await this.#run(process.execPath, HEARSAY, 'key', 'make', 'tokens.key');
-    const wanted = { from: 21_300, count: PROCESSES.length };
+    const wanted = { from: 30_300, count: PROCESSES.length };
     this.#ports = (await findFreePorts('127.0.0.1', [wanted])).flat();
   }
 

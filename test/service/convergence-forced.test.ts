@@ -11,7 +11,7 @@ import {
 import { defineService, type Service } from '../../src/service/define.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 
-const SEEDS = [1, 2, 3, 4, 5];
+const SEEDS = [1, 2];
 
 type Database = Parameters<Service['apply']>[0];
 

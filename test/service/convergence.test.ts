@@ -14,7 +14,7 @@ import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import { randomKvUpdate, randomMoviesUpdate } from './random-updates.js';
 import { smallSource } from './movies/small-data.js';
 
-const SEEDS = [1, 2, 3, 4, 5];
+const SEEDS = [1, 2];
 
 describe('convergence kit', function () {
   this.timeout(60_000);

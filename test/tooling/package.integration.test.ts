@@ -150,8 +150,12 @@ interface PackedFile {
   readonly size: number;
 }
 
+let listing: Promise<readonly PackedFile[]> | undefined;
+
 /** The files that a user gets. */
-async function packed(): Promise<readonly PackedFile[]> {
+const packed = (): Promise<readonly PackedFile[]> => (listing ??= listPacked());
+
+async function listPacked(): Promise<readonly PackedFile[]> {
   const words = ['pack', '--dry-run', '--json', '--ignore-scripts'];
   const { stdout } = await promisify(execFile)('npm', words, { cwd: PROJECT });
   const [made] = JSON.parse(stdout) as readonly { readonly files: readonly PackedFile[] }[];

@@ -30,9 +30,8 @@ describe('build and test scripts', () => {
   afterEach(() => project.remove());
 
   it('add up both suites, and leave the sum for CI', async () => {
-    project.write('test/one.test.ts', PASSES);
-    project.write('test/deep/er/two.integration.test.ts', `${PASSES}${PASSES}`);
-    expect((await build()).status).to.equal(0);
+    project.write('dist/test/one.test.js', PASSES);
+    project.write('dist/test/deep/er/two.integration.test.js', `${PASSES}${PASSES}`);
     const both = await test();
     expect(both.status, both.stdout).to.equal(0);
     expect(lastLineOf(both)).to.equal('3 passed, 0 failed');
@@ -44,9 +43,8 @@ describe('build and test scripts', () => {
 
   it('divide the tests into the quick suite and the rest, and record the time of each file', async () => {
     for (const name of ['a', 'b', 'c.integration', 'd.integration'])
-      project.write(`test/${name}.test.ts`, PASSES);
+      project.write(`dist/test/${name}.test.js`, PASSES);
     project.write('test/quick-suite.txt', '# A comment\n- b\n+ c\n');
-    await build();
     const timedFiles = async (suite: string): Promise<string[] | null> => {
       expect((await test(suite)).status).to.equal(0);
       const times = readFileSync(project.path(`dist/test-results/${suite}/times.txt`), 'utf8');
@@ -60,8 +58,7 @@ describe('build and test scripts', () => {
 
   it('fail for a skipped suite only if asked to', async () => {
     const skips = `describe('tool', () => { before(function () { this.skip(); }); describe('inner', () => { ${PASSES} }); });`;
-    project.write('test/one.test.ts', `${PASSES}${skips}`);
-    await build();
+    project.write('dist/test/one.test.js', `${PASSES}${skips}`);
     expect(lastLineOf(await test())).to.equal('1 passed, 1 failed');
     const lenient = await project.run(process.execPath, ['scripts/test.mjs'], {
       env: { TEST_SKIPS: '' },
@@ -86,30 +83,26 @@ describe('build and test scripts', () => {
   });
 
   it('run the second suite even if the first fails, and fail', async () => {
-    project.write('test/one.test.ts', `${FAILS}${PASSES}`);
-    project.write('test/two.integration.test.ts', PASSES);
-    await build();
+    project.write('dist/test/one.test.js', `${FAILS}${PASSES}`);
+    project.write('dist/test/two.integration.test.js', PASSES);
     const both = await test();
     expect(both.status).to.equal(1);
     expect(lastLineOf(both)).to.equal('2 passed, 1 failed');
   });
 
   it('count a suite that does not load, and one that dies, as a failure', async () => {
-    project.write('test/one.test.ts', PASSES);
-    project.write('test/two.integration.test.ts', "throw new Error('while loading');\n");
-    await build();
+    project.write('dist/test/one.test.js', PASSES);
+    project.write('dist/test/two.integration.test.js', "throw new Error('while loading');\n");
     expect(lastLineOf(await test())).to.equal('1 passed, 1 failed');
-    project.write('test/one.test.ts', "it('dies', () => process.exit(0));\n");
-    project.write('test/two.integration.test.ts', PASSES);
-    await build();
+    project.write('dist/test/one.test.js', "it('dies', () => process.exit(0));\n");
+    project.write('dist/test/two.integration.test.js', PASSES);
     const died = await test();
     expect(died.status).to.equal(1);
     expect(lastLineOf(died)).to.equal('1 passed, 1 failed');
   });
 
   it('end tests that leave something running, and count that as a failure', async () => {
-    project.write('test/one.test.ts', `${PASSES}setInterval(() => undefined, 1000);\n`);
-    await build();
+    project.write('dist/test/one.test.js', `${PASSES}setInterval(() => undefined, 1000);\n`);
     const finished = await test('unit');
     expect(finished.status).to.equal(1);
     expect(finished.stdout).to.include('left something that kept their process from ending');
@@ -118,8 +111,7 @@ describe('build and test scripts', () => {
 
   it('fail when there is no test, and for a left-over .only in CI', async () => {
     expect((await test()).status).to.equal(1);
-    project.write('test/one.test.ts', PASSES.replace('it(', 'it.only('));
-    await build();
+    project.write('dist/test/one.test.js', PASSES.replace('it(', 'it.only('));
     const finished = await test('unit');
     expect(finished.status).to.equal(1);
     expect(lastLineOf(finished)).to.equal('0 passed, 1 failed');

@@ -1,4 +1,7 @@
-/** 10,000 connections that say nothing, held by other processes, and one client that is served. */
+/**
+ * Connections that say nothing, held by other processes, and one client that is served.
+ * test/integration/hostile-crowd sends 10,000 against the real limit, and checks the memory.
+ */
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -10,20 +13,11 @@ import { CROWD_MODES, type CrowdReport } from './silent-crowd.js';
 import { bytes, eventually } from './support.js';
 
 const CROWD = fileURLToPath(new URL('./silent-crowd.js', import.meta.url));
-const CROWD_SIZE = 10_000;
+const CROWD_SIZE = 1000;
 
-/** Files that this process may open; sockets count. Infinite where the system sets no bound. */
-function openFilesLimit(): number {
-  const report = process.report.getReport() as {
-    userLimits?: { open_files?: { soft: number | 'unlimited' } };
-  };
-  const limit = Number(report.userLimits?.open_files?.soft ?? 'unlimited');
-  return Number.isNaN(limit) ? Number.POSITIVE_INFINITY : limit;
-}
-
-describe('10,000 connections that say nothing', function () {
+describe('1,000 connections that say nothing', function () {
   this.timeout(120_000);
-  const connections = Math.min(LIMITS.connections, Math.floor(openFilesLimit() / 2));
+  const connections = 400;
   let children: ChildProcess[];
   let reports: CrowdReport[];
   let listener: Listener;
@@ -103,15 +97,13 @@ describe('10,000 connections that say nothing', function () {
   for (const mode of Object.keys(CROWD_MODES) as (keyof typeof CROWD_MODES)[]) {
     it(`make room for each other, never for more than the bound: ${mode}`, async () => {
       await listen(600_000);
-      const before = process.memoryUsage().rss;
-      for (let i = 0; i < 4; i++) sendCrowd(mode, CROWD_SIZE / 4);
+      sendCrowd(mode, CROWD_SIZE);
       while (sum('connected') < CROWD_SIZE) await isServed();
       const held = connections - 1; // the client has the other place
       await eventually(() => sum('ended') === CROWD_SIZE - held, 'all but the youngest are ended');
       await newcomersAreServed();
       expect(sum('ended')).to.be.within(CROWD_SIZE - held, CROWD_SIZE - held + 2);
       expect(clientEnds).to.deep.equal([]);
-      expect(process.memoryUsage().rss - before).to.be.lessThan(400_000_000);
       expect(nuisances.length).to.be.within(1, 200);
       expect(nuisances[0]).to.contain('the oldest without hello, was closed');
     });

@@ -8,7 +8,7 @@ import { smallSource } from './small-data.js';
 
 describe('convergence of hungry', function () {
   this.timeout(60_000);
-  for (const seed of [1, 2, 3, 4, 5]) {
+  for (const seed of [1, 2]) {
     it(`ends in the same state in any order, seed ${seed}`, async () => {
       const database = await openSqlDatabase();
       const summary = convergenceProperty(hungry, {

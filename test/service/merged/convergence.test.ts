@@ -66,31 +66,51 @@ function execute(open: OpenService, updates: Write[][], order: number[], positio
   open.service.forget(open.db, stampOf(Math.min(999, ...later)));
 }
 
-const permutations = (numbers: number[]): number[][] =>
-  numbers.length === 0
-    ? [[]]
-    : numbers.flatMap((first, index) =>
-        permutations(numbers.toSpliced(index, 1)).map((rest) => [first, ...rest]),
-      );
-
 function randomOrder(random: Random, length: number): number[] {
   const order: number[] = [];
   for (let number = 0; number < length; number++) order.splice(random.below(number + 1), 0, number);
   return order;
 }
 
+/** Executes the update at `position` of an order, and checks the state. */
+function expectStep(
+  open: OpenService,
+  updates: Write[][],
+  order: number[],
+  position: number,
+): void {
+  execute(open, updates, order, position);
+  const arrived = updates.filter((_, number) => order.indexOf(number) <= position).flat();
+  expect(FIRST.visibleState(open.db), JSON.stringify({ updates, order, position })).to.deep.equal([
+    specified('tasks', arrived),
+    specified('notes', arrived),
+  ]);
+}
+
+function expectForgotten(open: OpenService): void {
+  expect(open.db.all('SELECT * FROM hearsay_writes')).to.deep.equal([]);
+}
+
 /** Checks the state after every update of an order, and empties the tables. */
 function expectSpecified(open: OpenService, updates: Write[][], order: number[]): void {
-  for (const position of order.keys()) {
-    execute(open, updates, order, position);
-    const arrived = updates.filter((_, number) => order.indexOf(number) <= position).flat();
-    expect(FIRST.visibleState(open.db), JSON.stringify({ updates, order })).to.deep.equal([
-      specified('tasks', arrived),
-      specified('notes', arrived),
-    ]);
-  }
-  expect(open.db.all('SELECT * FROM hearsay_writes')).to.deep.equal([]);
+  for (const position of order.keys()) expectStep(open, updates, order, position);
+  expectForgotten(open);
   for (const table of ['tasks', 'notes']) open.db.run(`DELETE FROM ${table}`);
+}
+
+/** Returns a function that puts the current rows back. */
+function saveRows(db: StateDatabase): () => void {
+  const tables = ['tasks', 'notes', 'hearsay_writes'].map((name) => ({
+    name,
+    rows: db.all(`SELECT * FROM ${name}`).map((row) => Object.values(row)),
+  }));
+  return () => {
+    for (const { name, rows } of tables) {
+      db.run(`DELETE FROM ${name}`);
+      for (const row of rows)
+        db.run(`INSERT INTO ${name} VALUES (${row.map(() => '?').join()})`, row);
+    }
+  };
 }
 
 function opened(db: StateDatabase): OpenService {
@@ -117,13 +137,22 @@ describe('merged tables converge', function () {
       [['add', 'tasks', key, { likes: 10 ** n }]],
       ['tasks', 'notes'].map((table): Write => ['remove', table, key]),
     ];
-    const numbers = [0, 1, 2, 3];
-    let histories: Write[][][] = [[]];
-    for (const n of numbers)
-      histories = histories.flatMap((start) => choices(n).map((writes) => [...start, writes]));
-    for (const updates of histories) {
-      for (const order of permutations(numbers)) expectSpecified(open, updates, order);
-    }
+    const updates: Write[][] = [[], [], [], []];
+    // Histories that begin alike execute that beginning only once.
+    const tryEach = (done: readonly number[], left: readonly number[]): void => {
+      if (left.length === 0) return expectForgotten(open);
+      const restore = saveRows(open.db);
+      for (const number of left) {
+        const later = left.filter((other) => other !== number);
+        for (const writes of choices(number)) {
+          restore();
+          updates[number] = writes;
+          expectStep(open, updates, [...done, number, ...later], done.length);
+          tryEach([...done, number], later);
+        }
+      }
+    };
+    tryEach([], [...updates.keys()]);
     open.db.close();
   });
 
