@@ -18,15 +18,38 @@ const tests = join(root, 'dist/test');
 
 const QUICK_LIST = 'test/quick-suite.txt';
 const ERROR_LENGTH = 3000;
-const UNIT_TIMEOUT_MS = 10_000;
+/** Only a hanging test may reach this, even on a busy machine. */
+const UNIT_TIMEOUT_MS = 60_000;
 /** Mocha exits by itself after its tests, unless a test has left a timer or a socket open. */
 const LINGER_MS = 10_000;
 /** Most integration tests start several processes of their own. */
 const DEFAULT_JOBS = Math.min(availableParallelism(), 4);
 
 /** These integration tests choose their own ports, or need none. The rest may use those of `hearsay up`. */
-const OWN_PORTS =
-  /^(chaos|discovery|integration|server|storage|tooling|transport)\/|^launch\/sim\./;
+const OWN_PORTS = [
+  ...[
+    'chaos/',
+    'deploy/',
+    'discovery/',
+    'integration/',
+    'server/',
+    'storage/',
+    'tooling/',
+    'transport/',
+  ],
+  ...['access/cluster-key.', 'access/login.', 'page/board.'],
+  ...['launch/default-data.', 'launch/runaway.', 'launch/sim.'],
+];
+/** These jobs take longest. They start first, so that no core is idle for long at the end. */
+const LONG_JOBS = [
+  'deploy/',
+  'sim/seeds.',
+  'world/',
+  'chaos/run.',
+  'page/board.',
+  'service/',
+  'integration/',
+];
 /** These tests skip without the right to create namespaces, which no installed program can give. */
 const NEEDS_PRIVILEGES = /^(integration\/namespaces|storage\/journal-process)\./;
 
@@ -66,12 +89,14 @@ function jobsOf(chosen) {
   for (const file of chosen) {
     const isUnit = !isIntegration(file);
     const name = isUnit && isQuick(file) ? `${dirname(file)}/` : file;
-    const usesDefaultPorts = !isUnit && !OWN_PORTS.test(file);
+    const usesDefaultPorts = !isUnit && !OWN_PORTS.some((prefix) => file.startsWith(prefix));
     if (!jobs.has(name)) jobs.set(name, { name, isUnit, usesDefaultPorts, files: [] });
     jobs.get(name).files.push(file);
   }
-  // Large jobs go first, so that no core is idle for long at the end.
-  return [...jobs.values()].toSorted((a, b) => b.files.length - a.files.length);
+  const rankOf = ({ name }) => [...LONG_JOBS, ''].findIndex((prefix) => name.startsWith(prefix));
+  return [...jobs.values()].toSorted(
+    (a, b) => rankOf(a) - rankOf(b) || b.files.length - a.files.length,
+  );
 }
 
 /** Runs one job, prints its output in one piece, and returns its report. */
@@ -144,6 +169,9 @@ function timesOf(reports) {
     .map(([file, ms]) => `${(ms / 1000).toFixed(1).padStart(7)}  ${nameOf(file)}\n`)
     .join('');
 }
+
+// Tests reach no outside host, and each of their many Node processes would parse these certificates at its start.
+delete process.env.NODE_EXTRA_CA_CERTS;
 
 const mochaOptions = process.argv.slice(2);
 const suite = Object.hasOwn(SUITES, mochaOptions[0]) ? mochaOptions.shift() : 'all';
