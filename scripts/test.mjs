@@ -27,29 +27,13 @@ const DEFAULT_JOBS = Math.min(availableParallelism(), 4);
 
 /** These integration tests choose their own ports, or need none. The rest may use those of `hearsay up`. */
 const OWN_PORTS = [
-  ...[
-    'chaos/',
-    'deploy/',
-    'discovery/',
-    'integration/',
-    'server/',
-    'storage/',
-    'tooling/',
-    'transport/',
-  ],
-  ...['access/cluster-key.', 'access/login.', 'page/board.'],
-  ...['launch/default-data.', 'launch/runaway.', 'launch/sim.'],
+  /^(chaos|deploy|discovery|storage|tooling|transport)\//,
+  // The exceptions call `startCluster`.
+  /^(integration|server)\/(?!(generated-values|proxy|quota)\.)/,
+  /^(access\/cluster-key|launch\/(default-data|runaway|sim))\./,
 ];
 /** These jobs take longest. They start first, so that no core is idle for long at the end. */
-const LONG_JOBS = [
-  'deploy/',
-  'sim/seeds.',
-  'world/',
-  'chaos/run.',
-  'page/board.',
-  'service/',
-  'integration/',
-];
+const LONG_JOBS = ['deploy/', 'sim/seeds.', 'world/', 'chaos/run.', 'service/', 'integration/'];
 /** These tests skip without the right to create namespaces, which no installed program can give. */
 const NEEDS_PRIVILEGES = /^(integration\/namespaces|storage\/journal-process)\./;
 
@@ -89,7 +73,7 @@ function jobsOf(chosen) {
   for (const file of chosen) {
     const isUnit = !isIntegration(file);
     const name = isUnit && isQuick(file) ? `${dirname(file)}/` : file;
-    const usesDefaultPorts = !isUnit && !OWN_PORTS.some((prefix) => file.startsWith(prefix));
+    const usesDefaultPorts = !isUnit && !OWN_PORTS.some((pattern) => pattern.test(file));
     if (!jobs.has(name)) jobs.set(name, { name, isUnit, usesDefaultPorts, files: [] });
     jobs.get(name).files.push(file);
   }
