@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import type { Database } from '../../src/ports/database.js';
 import type { Ordering } from '../../src/service/contract.js';
-import { defineService, definitionOf, type Service } from '../../src/service/define.js';
+import { defineService, inputOfService, type Service } from '../../src/service/define.js';
 import { withTraps } from './faults/failing-apply.js';
 import { spend } from './simulated-watchdog.js';
 import type { World } from './world.js';
@@ -32,7 +32,7 @@ export const withMarks = (plain: Service): MarkedService => ({
 });
 
 function versionOf(plain: Service, isNext: boolean): Service {
-  const base = definitionOf(plain);
+  const base = inputOfService(plain);
   const version = base.version + Number(isNext);
   const column = 'note TEXT';
   const schemaOf = (ordering: Ordering): string =>

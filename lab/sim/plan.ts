@@ -47,27 +47,30 @@ export interface Plan {
   readonly network: MemoryNetworkInit;
   /** Null for one site without zones. */
   readonly sites: Sites | null;
+  /** The `--min-zones` of the front ends. */
+  readonly minZones: 1 | 2;
   /** Kills one replica after the faults, and requires progress of the rest. */
   readonly healsInTwoSteps: boolean;
 }
 
-/** Sizes that cost much are drawn less often. */
-const REPLICAS = [1, 2, 2, 3, 3, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7, 8, 9];
-/** Of clusters whose members change, at the beginning. */
-const FOUNDED = [1, 1, 2, 2, 3, 3, 3, 3, 3, 4, 4, 5, 5, 6, 7];
+/** The replicas at the start. A large cluster costs three times as much as a small one. */
+const SMALL_SIZES = [1, 2, 2, 3, 3, 3, 3, 3];
+const LARGE_SIZES = { founded: [4, 4, 4, 5, 5, 5, 6, 7], listed: [4, 4, 5, 5, 5, 6, 7, 8, 9] };
+const LARGE_ONE_IN = 6;
 /** kv shows most, and costs least. */
 const SERVICES = ['movies', 'hungry', 'hungry', 'kv', 'kv', 'kv', 'kv'] as const;
 const CLIENTS_MOST = 20;
 const FRONTENDS_MOST = 5;
 
 /** What one client alone thinks at most between two steps; with many, each thinks longer. */
-const THINK_MS = [10, 25, 60];
+const THINK_MS = { small: [40, 25, 60, 10, 40, 60], large: [25, 40, 60] };
 
 export function drawPlan(seed: number): Plan {
   const random = new SeededRandom(seed).child('plan');
   const forming = random.child('forming');
   const members = random.chance(2, 3) ? 'founded' : 'listed';
-  const replicas = random.pick(members === 'founded' ? FOUNDED : REPLICAS);
+  const size = random.child('large').chance(1, LARGE_ONE_IN) ? 'large' : 'small';
+  const replicas = random.pick(size === 'large' ? LARGE_SIZES[members] : SMALL_SIZES);
   const builtIn = random.pick(SERVICES);
   // No seed that a test names draws boards or watches from these streams.
   const service = random.child('boards-419').chance(1, 5) ? 'boards' : builtIn;
@@ -81,8 +84,9 @@ export function drawPlan(seed: number): Plan {
   const hasSites = replicas > 1 && geography.chance(1, 4);
   const frontends = 1 + smaller(random, FRONTENDS_MOST);
   const serves = replicas <= FRONTENDS_MOST && random.child('serve').chance(1, 3);
-  return {
+  const plan: Plan = {
     seed,
+    minZones: 1,
     sites: hasSites ? drawSites(geography, replicas) : null,
     service,
     members,
@@ -100,7 +104,7 @@ export function drawPlan(seed: number): Plan {
     faultsAtOnce: 1 + random.below(3),
     calmMs: random.pick([100, 300, 800]),
     loadMs: 2000 + random.below(2500),
-    thinkMs: clients * random.pick(THINK_MS),
+    thinkMs: clients * random.pick(THINK_MS[size]),
     timeoutMs: random.pick([1500, 3000, 6000]),
     gossipIntervalMs: random.pick([200, 1000]),
     snapshotEvery: random.pick([5, 30, 50_000]),
@@ -112,7 +116,12 @@ export function drawPlan(seed: number): Plan {
     network: { minDelayMs, maxDelayMs: minDelayMs + random.pick([0, 2, 15]) },
     healsInTwoSteps: replicas >= 3 && random.chance(1, 4),
   };
+  return keepsTwoZones(plan) && geography.chance(1, 2) ? { ...plan, minZones: 2 } : plan;
 }
+
+/** Whether replicas of two zones run whenever the run requires an update to succeed. */
+const keepsTwoZones = ({ sites, healsInTwoSteps, faults }: Plan): boolean =>
+  sites !== null && !healsInTwoSteps && !faults.some((kind) => kind.changesMembers === true);
 
 /** Where members change, one kind of change at least. */
 function drawFaults(
@@ -142,9 +151,10 @@ export function describePlan(plan: Plan): string {
   const { members, replicas, frontends, clients, service, workloads, faults } = plan;
   const values = plan.hasLargeValues ? ' with large values' : '';
   const sites = plan.sites === null ? '' : ` at ${plan.sites.length} sites`;
+  const zones = plan.minZones === 2 ? ' with --min-zones 2' : '';
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}`;
   return (
-    `${replicas} replicas (${members})${sites}, ${frontends} front ends, ${clients} clients of ${service}${values}: ` +
+    `${replicas} replicas (${members})${sites}, ${frontends} front ends${zones}, ${clients} clients of ${service}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms${hosts}`

@@ -91,7 +91,7 @@ class Run {
   constructor(plan: Plan, components: PlayComponents, { trace, hasKey = false }: PlayOptions) {
     const { service, initialState, outside } = components.services[plan.service];
     const { seed, members, replicas, frontends, network, snapshotEvery } = plan;
-    const { gossipIntervalMs, logLimit, sites } = plan;
+    const { gossipIntervalMs, logLimit, sites, minZones } = plan;
     const tuning = {
       gossipIntervalMs,
       ...(members === 'listed' ? { formingMs: plan.formingMs } : {}),
@@ -106,12 +106,13 @@ class Run {
         ...(plan.hasPages ? { usesPages: () => storage.chance(5, 6) } : {}),
         ...{ network, snapshotEvery, tuning, trace, hasKey, wallStartMs: MIDNIGHT_MS },
         ...(outside === undefined ? {} : { outside }),
-        ...(sites === null ? {} : { zoneOf: (host) => zoneOf(sites, host) }),
+        ...(sites === null ? {} : { zoneOf: (host) => zoneOf(sites, host), minZones }),
       },
       components,
     );
     if (sites !== null) this.#world.network.distanceMs = (from, to) => distanceMs(sites, from, to);
     if (sites !== null) this.#world.features.add('sites');
+    if (minZones === 2) this.#world.features.add('--min-zones');
     if (plan.service === 'boards') this.#world.features.add('merged tables');
     this.#random = new SeededRandom(seed).child('play');
     this.#recorder = new HistoryRecorder(
@@ -348,9 +349,8 @@ class Run {
 
   /** Comes last, because the recorded sessions may lose updates with the site. */
   async #loseSite(): Promise<void> {
-    const { sites, service } = this.#plan;
-    if (sites === null || this.#problems.length > 0) return;
-    const losing = loseSite(this.#world, service, this.#random.child('site loss'));
+    if (this.#plan.sites === null || this.#problems.length > 0) return;
+    const losing = loseSite(this.#world, this.#plan, this.#random.child('site loss'));
     this.#problems.push(...(await this.#world.until(losing)));
   }
 

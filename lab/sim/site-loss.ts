@@ -5,11 +5,12 @@
 
 import { HearsayError } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
-import type { Client } from '../../src/client/api.js';
+import type { Client, ClientOptions } from '../../src/client/api.js';
 import { between } from '../faults/partitions.js';
 import { drawMs } from '../faults/scene.js';
 import type { FrontendHost } from './frontend-host.js';
 import { converge } from './liveness.js';
+import type { Plan } from './plan.js';
 import type { ServiceName } from './workloads/workload.js';
 import type { World } from './world.js';
 
@@ -52,7 +53,7 @@ const COUNTERS: Partial<Record<ServiceName, Counters>> = {
 /** Returns the broken promises. A cluster within one zone, or a service without counters, is left alone. */
 export async function loseSite(
   world: World,
-  service: ServiceName,
+  { service, minZones }: Pick<Plan, 'service' | 'minZones'>,
   random: Random,
 ): Promise<string[]> {
   const counters = COUNTERS[service];
@@ -75,7 +76,11 @@ export async function loseSite(
     await counters.addOne(client, counter);
     acknowledged.push(counter);
   };
-  const writing = world.frontends.map((host) => write(world, host, addOne, () => isDestroyed));
+  // Either the flag of the front ends or the option of the clients asks for two zones.
+  const options: ClientOptions = minZones === 2 ? {} : { minZones: 2 };
+  const writing = world.frontends.map((host) =>
+    write(world, host, options, addOne, () => isDestroyed),
+  );
   await world.pause(drawMs(random, 1000, 1500));
   // Otherwise gossip would rescue nearly all updates with too few copies.
   for (const [from, to] of between(lost, survivors))
@@ -114,16 +119,17 @@ export async function loseSite(
 const isForming = ({ replicas }: World): boolean =>
   replicas.some(({ driver }) => driver?.report(false)['epoch'] === 1);
 
-/** Sends one update after another through a front end, each with `minZones: 2`. */
+/** Sends one update after another through a front end. */
 async function write(
   world: World,
   { name }: FrontendHost,
+  options: ClientOptions,
   update: (client: Client) => Promise<void>,
   isOver: () => boolean,
 ): Promise<void> {
   const host = world.newClient(
     [name],
-    { user: 'writer', minZones: 2, timeoutMs: 2000 },
+    { user: 'writer', timeoutMs: 2000, ...options },
     `writer-at-${name}`,
   );
   await host.client.ready();

@@ -95,4 +95,4 @@ const counts = (
   Object.entries(figures)
     .sort(([one], [other]) => (one < other ? -1 : 1))
     .map(([name, count]) => `${name} ${format(count)}`)
-    .join(', ');
+    .join(', ') || 'none';

@@ -367,7 +367,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
 const definitions = new WeakMap<Service, ServiceInput<Schemas, Schemas>>();
 
 /** Returns the argument of `defineService`. The simulator derives further versions from it. */
-export function definitionOf(service: Service): ServiceInput<Schemas, Schemas> {
+export function inputOfService(service: Service): ServiceInput<Schemas, Schemas> {
   const definition = definitions.get(service);
   assert(definition !== undefined, `${service.name} does not come from defineService`);
   return definition;

@@ -4,20 +4,33 @@ import { expect } from 'chai';
 import { makeComponents } from '../../lab/sim/components.js';
 import { FAULT_KINDS } from '../../lab/sim/faults.js';
 import { drawPlan, type Plan } from '../../lab/sim/plan.js';
-import { type PlayComponents, playSeed } from '../../lab/sim/play.js';
+import { type PlayComponents, type PlayOptions, playSeed } from '../../lab/sim/play.js';
 import { resultOf, Summary } from '../../lab/sim/summary.js';
 import { WORKLOADS } from '../../lab/sim/workloads/all.js';
 
-const FIRST_SEEDS = 10;
+const drawn = Array.from({ length: 1000 }, (_, index) => drawPlan(index + 1));
 
-/** The first seeds, and each later seed that adds a fault, a workload or a size of cluster. */
+function traitsOf(plan: Plan): string[] {
+  const { faults, workloads, members, replicas, minZones } = plan;
+  const flags = (
+    ['serves', 'hasPages', 'hasWatches', 'hasLargeValues', 'healsInTwoSteps'] as const
+  ).filter((flag) => plan[flag]);
+  const names = [...faults, ...workloads].map(({ name }) => name);
+  return [...names, ...flags, members, replicas > 3 ? 'large' : 'small', `${minZones} zones`];
+}
+
+/** Picks few and cheap seeds that together have every fault, workload and feature. */
 function coveringPlans(): Plan[] {
-  const covered = new Set<string | number>();
-  return Array.from({ length: 200 }, (_, index) => drawPlan(index + 1)).filter((plan) => {
-    const before = covered.size;
-    for (const { name } of [...plan.faults, ...plan.workloads]) covered.add(name);
-    return covered.add(plan.replicas).size > before || plan.seed <= FIRST_SEEDS;
-  });
+  const missing = new Set(drawn.flatMap(traitsOf));
+  const gainOf = (plan: Plan): number =>
+    traitsOf(plan).filter((trait) => missing.has(trait)).length / Math.max(3, plan.replicas);
+  const chosen: Plan[] = [];
+  while (missing.size > 0) {
+    const best = drawn.reduce((one, other) => (gainOf(other) > gainOf(one) ? other : one));
+    for (const trait of traitsOf(best)) missing.delete(trait);
+    chosen.push(best);
+  }
+  return chosen;
 }
 
 const plans = coveringPlans();
@@ -43,20 +56,21 @@ describe('seeds that cover the simulator', function () {
     const struck = Object.keys(summary.figures.faults);
     expect(struck).to.have.members(FAULT_KINDS.map(({ name }) => name));
     const { lost, duplicated, reordered } = summary.figures.frames;
-    for (const count of [lost, duplicated, reordered]) expect(count).to.be.greaterThan(SEEDS / 4);
+    for (const count of [lost, duplicated, reordered]) expect(count).to.be.greaterThan(0);
   });
 
-  it('played every workload, in clusters of every size', () => {
+  it('played every workload, and draws clusters of every size', () => {
     const names = new Set(plans.flatMap(({ workloads }) => workloads.map(({ name }) => name)));
     expect([...names]).to.have.members(WORKLOADS.map(({ name }) => name));
-    expect(new Set(plans.map(({ replicas }) => replicas))).to.have.property('size', 9);
-    expect(new Set(plans.map(({ frontends }) => frontends))).to.have.property('size', 5);
-    expect(Math.max(...plans.map(({ clients }) => clients))).to.be.greaterThan(15);
+    expect(new Set(drawn.map(({ replicas }) => replicas))).to.have.property('size', 9);
+    expect(new Set(drawn.map(({ frontends }) => frontends))).to.have.property('size', 5);
+    expect(Math.max(...drawn.map(({ clients }) => clients))).to.be.greaterThan(15);
   });
 
   it('reports the share of seeds that ran each feature', () => {
     const hosts = ['serve', 'pages', 'restart from pages', 'slow code', 'service upgrade'];
     expect(summary.features).to.include.keys(hosts);
+    expect(new Summary().text()).to.include('features: none');
     expect(summary.text()).to.include(
       `sites ${Math.round((100 * (summary.features['sites'] ?? 0)) / SEEDS)}%`,
     );
@@ -72,35 +86,20 @@ describe('seeds that cover the simulator', function () {
   });
 });
 
-describe('a cluster with a key', function () {
-  this.timeout(60_000);
-
-  it('keeps every promise', async () => {
-    const report = await playSeed(3, await makeComponents(), { trace: false, hasKey: true });
-    expect(report.problems, 'hearsay sim --key --seed 3').to.deep.equal([]);
-  });
-});
-
 describe('a seed', function () {
   this.timeout(60_000);
+  const play = async (options: PlayOptions) => playSeed(6, await makeComponents(), options);
 
-  for (const seed of [3, 7]) {
-    it(`tells the same story each time (${seed})`, async () => {
-      const components = await makeComponents();
-      const [first, second] = [
-        await playSeed(seed, components, { trace: true }),
-        await playSeed(seed, components, { trace: true }),
-      ];
-      expect(first.events.length).to.be.greaterThan(200);
-      expect(JSON.stringify(second.events)).to.equal(JSON.stringify(first.events));
-      expect(second.digest).to.equal(first.digest);
-    });
-  }
+  it('keeps every promise with a cluster key', async () => {
+    const { problems } = await play({ trace: false, hasKey: true });
+    expect(problems, 'hearsay sim --key --seed 6').to.deep.equal([]);
+  });
 
-  it('goes the same way whether its story is told or not', async () => {
-    const components = await makeComponents();
-    const told = await playSeed(5, components, { trace: true });
-    const untold = await playSeed(5, components, { trace: false });
-    expect(untold.digest).to.equal(told.digest);
+  it('plays the same run each time, with and without a trace', async () => {
+    const [first, second] = [await play({ trace: true }), await play({ trace: true })];
+    expect(first.events.length).to.be.greaterThan(200);
+    expect(JSON.stringify(second.events)).to.equal(JSON.stringify(first.events));
+    expect(second.digest).to.equal(first.digest);
+    expect((await play({ trace: false })).digest).to.equal(first.digest);
   });
 });

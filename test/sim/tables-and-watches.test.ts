@@ -12,7 +12,7 @@ import { hotKeys } from '../../lab/sim/workloads/kv.js';
 const BUSY: Partial<Plan> = {
   ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false },
   ...{ clients: 20, thinkMs: 20, loadMs: 1500, network: { minDelayMs: 1, maxDelayMs: 30 } },
-  ...{ faults: [isolatedReplica], healsInTwoSteps: false, hasLargeValues: false },
+  ...{ faults: [isolatedReplica], healsInTwoSteps: false, hasLargeValues: false, minZones: 1 },
 };
 
 async function expectRun(plan: Partial<Plan>, feature: string): Promise<void> {

@@ -24,7 +24,8 @@ const siteCutOff: FaultKind = {
     const site = pickSite(scene);
     const others = processNames(scene).filter((name) => !site.includes(name));
     scene.note(`the site of ${site.join(' ')} is cut off`);
-    await scene.cut(between(site, others), random.pick([drawMs(random, 500, 5000), LONG_CUT_MS]));
+    const forMs = random.chance(1, 3) ? LONG_CUT_MS : drawMs(random, 500, 5000);
+    await scene.cut(between(site, others), forMs);
     return true;
   },
 };
