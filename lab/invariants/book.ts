@@ -14,12 +14,13 @@ import {
   Membership,
   type MembershipChange,
 } from '../../src/log/membership.js';
-import { isAlias, numberOf, type TravellingRecord, updatesIn } from '../../src/log/record.js';
+import { numberOf, type TravellingRecord } from '../../src/log/record.js';
 import { type Ballot, isLater } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import {
   describeEntry,
   describeTimestamp,
+  idsIn,
   isSameEntry,
   nameOfEntry,
   nameOfView,
@@ -58,10 +59,8 @@ export class InvariantBook {
   readonly cuts = new Map<number, VectorTimestamp>();
   /** For each update (`session:n`), the first epoch in which enough members acknowledged it. */
   readonly durable = new Map<string, number>();
-  /** An operator has accepted the loss of acknowledged updates (rules F). */
-  mayLose = false;
-  /** Whether a cut may lack this acknowledged update. */
-  isWaived = (_update: string): boolean => this.mayLose;
+  /** Whether a cut may lack this acknowledged update, under the exemption `declared lost`. */
+  isWaived = (_update: string): boolean => false;
   #membership: Membership | null = null;
   readonly #recordsByUpdate = new Map<string, RecordName[]>();
   readonly #holders = new MemberSets();
@@ -88,8 +87,7 @@ export class InvariantBook {
   storeRecord(record: TravellingRecord): Violation {
     if (!this.names.hasRecord(record)) {
       const { origin, seq } = record;
-      // A record's creator stores the record first, with its body.
-      for (const id of isAlias(record) ? [record.id] : updatesIn(record.body)) {
+      for (const id of idsIn(record)) {
         const update = numberOf(id);
         this.#recordsByUpdate.set(update, [...this.recordsOf(update), { origin, seq }]);
       }
@@ -286,7 +284,6 @@ export class InvariantBook {
         this.counts.dropped += change.origins.length;
         return null;
       case 'recover':
-        this.mayLose = true;
         this.configurations.set(change.configuration.epoch, change.configuration);
         return this.#activate(change.configuration.epoch, change.cut);
     }

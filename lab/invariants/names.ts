@@ -1,7 +1,14 @@
 /** Checks that (origin, seq) names one record (I1) and (seq, born) one forced entry (I21), for ever. */
 
 import type { ForcedEntry } from '../../src/log/forced-log.js';
-import { idOf, keyOf, type TravellingRecord } from '../../src/log/record.js';
+import {
+  idOf,
+  isAlias,
+  keyOf,
+  type TravellingRecord,
+  type UpdateId,
+  updatesIn,
+} from '../../src/log/record.js';
 import type { Ballot } from '../../src/timestamp/ballot.js';
 import type { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 
@@ -31,6 +38,10 @@ export class Names {
     return known === meaning ? null : `${key} is ${known}, and ${meaning}`;
   }
 }
+
+/** The updates of a record, as its creator stores it. A creator stores a group with its body. */
+export const idsIn = (record: TravellingRecord): readonly UpdateId[] =>
+  isAlias(record) ? [record.id] : updatesIn(record.body);
 
 const keyOfRecord = ({ origin, seq }: TravellingRecord): string => `I1: ${origin}:${seq}`;
 

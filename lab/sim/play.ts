@@ -97,7 +97,7 @@ class Run {
     this.#bursts = plan.hasBursts && plan.service === 'kv' ? new BurstAudit() : null;
     const service = this.#bursts?.observe(plain) ?? plain;
     const { seed, members, replicas, frontends, network, snapshotEvery } = plan;
-    const { gossipIntervalMs, logLimit, sites } = plan;
+    const { gossipIntervalMs, logLimit, sites, minZones } = plan;
     const tuning = {
       gossipIntervalMs,
       ...(members === 'listed' ? { formingMs: plan.formingMs } : {}),
@@ -113,12 +113,13 @@ class Run {
         frontendTurnMs: plan.frontendTurnMs,
         ...{ network, snapshotEvery, tuning, trace, hasKey, wallStartMs: MIDNIGHT_MS },
         ...(outside === undefined ? {} : { outside }),
-        ...(sites === null ? {} : { zoneOf: (host) => zoneOf(sites, host) }),
+        ...(sites === null ? {} : { zoneOf: (host) => zoneOf(sites, host), minZones }),
       },
       components,
     );
     if (sites !== null) this.#world.network.distanceMs = (from, to) => distanceMs(sites, from, to);
     if (sites !== null) this.#world.features.add('sites');
+    if (minZones === 2) this.#world.features.add('--min-zones');
     if (plan.service === 'boards') this.#world.features.add('merged tables');
     this.#random = new SeededRandom(seed).child('play');
     this.#recorder = new HistoryRecorder(
@@ -366,9 +367,8 @@ class Run {
 
   /** Comes last, because the recorded sessions may lose updates with the site. */
   async #loseSite(): Promise<void> {
-    const { sites, service } = this.#plan;
-    if (sites === null || this.#problems.length > 0) return;
-    const losing = loseSite(this.#world, service, this.#random.child('site loss'));
+    if (this.#plan.sites === null || this.#problems.length > 0) return;
+    const losing = loseSite(this.#world, this.#plan, this.#random.child('site loss'));
     this.#problems.push(...(await this.#world.until(losing)));
   }
 
