@@ -126,8 +126,12 @@ export function keepStampOrder(
   open: OpenRequest,
   predecessor: OpenRequest | undefined,
 ): void {
+  const { state } = now;
   const { identity } = open;
-  const earlier = laterStamp(now.state.stamp, predecessor?.identity?.stamp ?? ZERO_STAMP);
-  if (identity === null || compareStamps(identity.stamp, earlier) > 0) return;
+  if (identity === null) return;
+  const earlier = laterStamp(state.stamp, predecessor?.identity?.stamp ?? ZERO_STAMP);
+  // The restamp of the last update may have lowered `given` below the stamps of earlier updates.
+  state.given = laterStamp(state.given, laterStamp(earlier, identity.stamp));
+  if (compareStamps(identity.stamp, earlier) > 0) return;
   open.identity = { ...identity, stamp: giveStamp(now, open.wallMs) };
 }

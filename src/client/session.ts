@@ -235,9 +235,9 @@ function onFailed(turn: Turn, open: OpenRequest, message: Failed): void {
   if (code === 'OVERLOADED' && open.sentAtMs !== null) {
     turn.state.backlogs[open.call.kind].noteOverload(open.sentAtMs, turn.nowMs);
   }
-  if (ERROR_CODES[code].retriable) {
+  if (ERROR_CODES[code].retriable && retryLater(turn, open, error)) {
     if (isDefinite) recallFollowers(turn.state, open);
-    if (retryLater(turn, open, error)) return;
+    return;
   }
   // A retried lookup may time out only because little time was left. The earlier error is more useful.
   const isCutShort = isLookup(open) && code === 'TIMEOUT';

@@ -80,6 +80,14 @@ describe('a burst (A27)', () => {
     expect(stamps.toSorted(compareStamps)).to.deep.equal(stamps);
   });
 
+  it('orders its stamps although a restamp has overtaken another', () => {
+    session.restamp(1, { ...FAR_AHEAD, physicalMs: 3_000_000 });
+    session.restamp(3, FAR_AHEAD);
+    session.disconnected();
+    const stamps = sentUpdates(connect()).map(({ stamp }) => stamp);
+    expect(stamps).to.have.length(3).and.to.deep.equal(stamps.toSorted(compareStamps));
+  });
+
   it('sends each restamped update at once, and then the calls that came meanwhile', () => {
     expect(sent([...session.restamp(1, FAR_AHEAD), ...session.update(4, PLAIN)])).to.deep.equal([
       '1',
