@@ -1,7 +1,4 @@
-/**
- * One WebSocket connection with binary frames. All frames sent in one turn of the event loop leave in one system
- * call. `onClose` runs exactly once, with the first reason.
- */
+/** One WebSocket connection with binary frames. `onClose` runs exactly once, with the first reason. */
 
 import type { Socket } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
@@ -24,7 +21,7 @@ import {
 
 export interface WebSocketConnectionComponents {
   readonly webSocket: WebSocket;
-  /** The socket below the WebSocket: to count and to batch. */
+  /** The socket below the WebSocket, which counts bytes and reports errors. */
   readonly socket: Socket;
   readonly remote: string;
   readonly proxyHost?: string | null;
@@ -43,7 +40,6 @@ export class WebSocketConnection implements Connection, Pulse {
   readonly #parts: WebSocketConnectionComponents;
   readonly #webSocket: WebSocket;
   readonly #socket: Socket;
-  #corked = false;
   /** The argument for `onClose` if this side closed first; undefined until then. */
   #verdict: string | null | undefined;
   #socketError: string | null = null;
@@ -88,7 +84,6 @@ export class WebSocketConnection implements Connection, Pulse {
     const { frameBytes, bufferedBytes } = this.#parts.limits;
     expectFits(frame, frameBytes);
     if (!this.isOpen) return;
-    this.#cork();
     this.#webSocket.send(frame);
     if (this.#webSocket.bufferedAmount > bufferedBytes) {
       const what = `it has left more than ${bufferedBytes} bytes unread`;
@@ -161,22 +156,7 @@ export class WebSocketConnection implements Connection, Pulse {
   /** Ends the connection at once. */
   #cut(verdict: string): void {
     if (this.#verdict === undefined) this.#verdict = verdict;
-    this.#uncork();
     this.#webSocket.terminate();
-  }
-
-  /** Holds back what is written until this turn of the event loop is over: one call for many frames. */
-  #cork(): void {
-    if (this.#corked) return;
-    this.#corked = true;
-    this.#socket.cork();
-    process.nextTick(() => this.#uncork());
-  }
-
-  #uncork(): void {
-    if (!this.#corked) return;
-    this.#corked = false;
-    this.#socket.uncork();
   }
 }
 

@@ -201,9 +201,12 @@ export function transportContract(
 
     it('counts what has not left yet, and nothing once all has', async () => {
       const [client, server] = await connect();
-      for (let i = 0; i < 4; i++) client.connection.send(new Uint8Array(FRAME_BYTES));
+      // The operating system takes the first frames at once.
+      let sent = 0;
+      for (; sent < 100 && client.connection.bufferedBytes < 4 * FRAME_BYTES; sent++)
+        client.connection.send(new Uint8Array(FRAME_BYTES));
       expect(client.connection.bufferedBytes).to.be.at.least(4 * FRAME_BYTES);
-      await world.until(() => server.frames.length === 4, 'all frames arrive');
+      await world.until(() => server.frames.length === sent, 'all frames arrive');
       await world.until(() => client.connection.bufferedBytes === 0, 'nothing is buffered');
     });
 
