@@ -1,4 +1,4 @@
-/** Notes which cases of groups (rule A22) a run has had. Without them, the run proves little about groups. */
+/** Notes which cases of groups (rules A10, A22) a run has had. Without them, the run proves little about groups. */
 
 import { numberOf } from '../../../src/log/record.js';
 import type { Message } from '../../../src/wire/messages.js';
@@ -15,6 +15,7 @@ export class GroupFeatures {
   note(message: Message): void {
     if (message.kind === 'acknowledged' && message.except !== undefined)
       this.#features.add('failures in groups');
+    if (message.kind === 'query' && message.calls !== undefined) this.#features.add('query groups');
     if (message.kind !== 'update' || message.more === undefined) return;
     if (message.more.some(({ session }) => session !== message.session))
       this.#features.add('groups');
