@@ -24,6 +24,9 @@ import type { Turn } from './turn.js';
 /** A live replica whose records reach no other member for this long is cut off from its peers. */
 const SHARING_PATIENCE_MS = 1000;
 
+/** A replica with new records sends several heartbeats a second, so a longer gap suggests that it has died. */
+const RECENTLY_HEARD_MS = 500;
+
 /** An unanswered hold request is sent again after this long. */
 const HOLD_REQUEST_AGAIN_MS = 500;
 
@@ -190,12 +193,19 @@ export function pickAnswer(
   return 'wait';
 }
 
-/** Picks an answer for a query that cannot wait: a shared one, else that of the replica heard last. */
+/**
+ * Picks an answer for a query that cannot wait: a shared one, else that of the replica heard last. If that replica may
+ * have died, its records would block the session, so the query waits until its deadline.
+ */
 export function pickAnswerNow(turn: Turn, query: PendingQuery): Given | null {
+  const { state, nowMs } = turn;
   const picked = pickAnswer(turn, query, query.answers);
   if (picked !== 'wait') return picked;
-  const heardMs = ([name]: Given): number => turn.state.replicas.get(name)?.lastHeardMs ?? 0;
-  return [...query.answers].reduce((best, each) => (heardMs(each) > heardMs(best) ? each : best));
+  const heardMs = ([name]: Given): number => state.replicas.get(name)?.lastHeardMs ?? 0;
+  const last = [...query.answers].reduce((best, each) =>
+    heardMs(each) > heardMs(best) ? each : best,
+  );
+  return nowMs - heardMs(last) <= RECENTLY_HEARD_MS || nowMs >= query.deadlineMs ? last : null;
 }
 
 /** A replica's acknowledgement, which goes into one form of the session's past. */

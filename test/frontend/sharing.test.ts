@@ -8,7 +8,7 @@ const alone = (number: number, count = 1) => {
   return { valueTimestamp: records, unshared: records };
 };
 
-function heldBack(consistency: 'causal' | 'fresh' = 'causal') {
+function heldBack(consistency: 'causal' | 'fresh' | 'auto' = 'causal') {
   const frontend = new TestFrontend();
   const [holder, second] = pairOf(asked(frontend.query({ consistency }), 'query'));
   const requestId = frontend.lastRequest(holder);
@@ -45,6 +45,14 @@ describe('an answer that shows records of one replica only', () => {
     frontend.hushed.add(holder);
     expect(replies(frontend.wait(3000))).to.deep.equal([]);
   });
+
+  for (const level of ['causal', 'auto'] as const) {
+    it(`is no fallback while its replica may have died unnoticed (${level})`, () => {
+      const { frontend, holder } = heldBack(level);
+      frontend.hushed.add(holder);
+      expect(replies(frontend.wait(3000))).to.deep.equal([]);
+    });
+  }
 
   it('is returned after a second if its replica lives and reaches no peer', () => {
     const { frontend } = heldBack('fresh');
