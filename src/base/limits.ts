@@ -30,7 +30,7 @@ export const LIMITS = {
   /** Causal updates that share one message and one record, and the memory of their arguments. */
   groupUpdates: 256,
   groupBytes: 128 * 1024,
-  /** Records in one gossip or fetch message: about 100 bytes each. */
+  /** Records in one gossip or fetch message. */
   gossipRecords: 2000,
   /** Encoded size at which a gossip message is full, whatever its number of records. */
   gossipBytes: 512 * 1024,
@@ -39,7 +39,7 @@ export const LIMITS = {
   /** Out-of-order records that wait in memory. Further records are dropped, and fetched later. */
   earlyRecords: 20_000,
   /**
-   * Records in the update log, about 600 bytes each. Beyond this, the primary retires the members that lack the
+   * Updates in the update log, once for each record. Beyond this, the primary retires the members that lack the
    * oldest records. At twice as many, the replica rejects new updates as OVERLOADED.
    */
   logRecords: 250_000,

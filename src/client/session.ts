@@ -179,8 +179,9 @@ function onMessage(turn: Turn, message: SessionMessage): void {
     case 'looked-up':
       return onLookedUp(turn, open, message);
     case 'updated':
-      // If the result was freed long ago, so was its position in the order.
-      if (message.repeated !== true) forgetClosed(state, open, message.timestamp);
+      // The answer to a retry may come from an earlier attempt, which had fewer dependencies.
+      if (message.repeated !== true && open.unknownAttempts === 0)
+        forgetClosed(state, open, message.timestamp);
       learn(state, message.timestamp, message.alternative);
       outcome = { kind: 'updated', call, message };
       break;

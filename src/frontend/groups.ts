@@ -47,7 +47,7 @@ export function groupsOf(turn: Turn, calls: readonly CausalCall[]): (readonly Ca
     const bytes = call.bytes + request.operation.length + request.user.length;
     const key = keyOf(request, pair, rank);
     let group = open.get(key);
-    if (group === undefined || !hasRoom(group, request, bytes)) {
+    if (group === undefined || !mayJoin(group, request, bytes)) {
       group = { calls: [], rank, bytes: 0 };
       groups.push(group);
       open.set(key, group);
@@ -73,26 +73,38 @@ function rankOf(request: CheckedUpdate, { replicas }: Pair, held: VectorTimestam
   return prev.leq(held) && alternative.leq(held) ? AT_SOME_MEMBER : UNKNOWN;
 }
 
-/** Unknown dependencies may be lost or forged, so they delay only their own session. */
+/** Updates with equal keys accept the same acknowledgements. Unknown dependencies are compared within a session. */
 function keyOf(request: CheckedUpdate, pair: Pair, rank: number): string {
   const { minCopies, durability, session } = request;
   return `${pair.key}/${rank}/${minCopies}/${durability}/${rank === UNKNOWN ? session : ''}`;
 }
 
-/** An update that has skipped its check travels alone, because only a whole request names the digest to repeat (A9). */
-const hasRoom = ({ calls, bytes }: Group, request: CheckedUpdate, moreBytes: number): boolean =>
-  request.repeats === undefined &&
-  calls[0]?.request.repeats === undefined &&
-  calls.length < LIMITS.groupUpdates &&
-  bytes + moreBytes <= LIMITS.groupBytes;
+function mayJoin(
+  { calls, bytes, rank }: Group,
+  request: CheckedUpdate,
+  moreBytes: number,
+): boolean {
+  const first = (calls[0] as CausalCall).request;
+  // An update that has skipped its check travels alone, because only a whole request names the digest to repeat (A9).
+  if (request.repeats !== undefined || first.repeats !== undefined) return false;
+  // Unknown dependencies may be lost or forged, and several HTTP clients share a session.
+  if (rank === UNKNOWN && !haveSameDependencies(first, request)) return false;
+  return calls.length < LIMITS.groupUpdates && bytes + moreBytes <= LIMITS.groupBytes;
+}
 
-/** Whether a group's replicas may be waiting for a dependency that only some of its sessions have. */
+const haveSameDependencies = (one: CheckedUpdate, other: CheckedUpdate): boolean =>
+  one.prev.equals(other.prev) &&
+  (one.alternative ?? one.prev).equals(other.alternative ?? other.prev);
+
+/** Whether a group's replicas may be waiting for a dependency that only some of its updates have. */
 export function mayDelayOthers(
   { state }: Turn,
   requests: readonly CheckedUpdate[],
   asked: Iterable<Replica['name']>,
 ): boolean {
-  if (requests.every(({ session }) => session === requests[0]?.session)) return false;
+  const [first] = requests;
+  if (first === undefined || requests.every((each) => haveSameDependencies(first, each)))
+    return false;
   return [...asked].some((name) => {
     const holds = state.replicas.get(name)?.holds ?? VectorTimestamp.zero;
     const hasFirst = requests.every(({ prev }) => prev.leq(holds));

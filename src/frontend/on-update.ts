@@ -143,42 +143,53 @@ function isHeldUpByItsSize(turn: Turn, pending: PendingUpdate): boolean {
   return mayDelayOthers(turn, requests, pending.outstanding.keys());
 }
 
-/** Continues each unanswered update of a group alone, with the acknowledgements that it has so far. */
+/** Continues each unanswered update of a group alone. */
 function split(turn: Turn, group: PendingUpdate): void {
   stopAsking(turn, group);
   for (const [index, call] of group.calls.entries()) {
     if (call.isOver) continue;
-    const pending = open(turn, [call]);
-    pending.wasSent = group.wasSent;
-    pending.unknown = group.unknown;
-    // A replica may still accept the group after it has rejected the update.
-    pending.doubtful = group.doubtful || group.outstanding.size > 0;
-    const unanswered = new Set(group.outstanding.keys());
-    for (const [name, { except, ...message }] of group.acknowledged) {
-      if (except?.includes(index) === true) unanswered.add(name);
-      else {
-        pending.acknowledged.set(name, message);
-        pending.tried.add(name);
-      }
+    const pending = detach(turn, group, index);
+    // Another update's dependencies may have caused a TIMEOUT.
+    for (const [name, { code }] of pending.declined) {
+      if (code === 'TIMEOUT') pending.declined.delete(name);
     }
-    for (const [name, message] of group.declined) {
-      // The dependencies of another update may have caused a TIMEOUT.
-      if (message.code === 'TIMEOUT' && turn.nowMs < call.deadlineMs) continue;
-      pending.declined.set(name, message);
+    for (const name of [...pending.acknowledged.keys(), ...pending.declined.keys()])
       pending.tried.add(name);
-    }
-    const reachable = [...unanswered].flatMap((name) => {
-      const replica = turn.state.replicas.get(name);
-      return replica === undefined || replica.link === null ? [] : [replica];
-    });
-    if (turn.nowMs >= call.deadlineMs) {
-      expire(turn, pending);
-      continue;
-    }
-    if (reachable.length < unanswered.size) pending.doubtful = true;
+    const unanswered = [...group.outstanding.keys(), ...group.acknowledged.keys()].filter(
+      (name) => !pending.acknowledged.has(name),
+    );
+    const reachable = [...turn.state.replicaByLink.values()].filter(({ name }) =>
+      unanswered.includes(name),
+    );
+    if (reachable.length < new Set(unanswered).size) pending.doubtful = true;
     sendUpdate(turn, pending, reachable, 'apart from its group');
     advanceUpdate(turn, pending);
   }
+}
+
+/** Makes a request of one update, with the answers that its group has so far. */
+function detach(turn: Turn, group: PendingUpdate, index: number): PendingUpdate {
+  const pending = open(turn, group.calls.slice(index, index + 1));
+  pending.wasSent = group.wasSent;
+  pending.unknown = group.unknown;
+  // A replica may still accept the group after it has rejected the update.
+  pending.doubtful = group.doubtful || group.outstanding.size > 0;
+  for (const [name, { except, ...message }] of group.acknowledged) {
+    if (except?.includes(index) !== true) pending.acknowledged.set(name, message);
+  }
+  for (const [name, message] of group.declined) pending.declined.set(name, message);
+  return pending;
+}
+
+/** Ends the updates that have reached their deadlines. The other updates stay together, and are not sent again. */
+function expireDue(turn: Turn, group: PendingUpdate): void {
+  if (group.calls.length === 1) return expire(turn, group);
+  for (const [index, { isOver: hasEnded, deadlineMs }] of group.calls.entries()) {
+    if (!hasEnded && turn.nowMs >= deadlineMs) expire(turn, detach(turn, group, index));
+  }
+  const left = updatesOf(group);
+  if (left.length === 0) conclude(turn, group);
+  else group.deadlineMs = Math.min(...left.map(({ deadlineMs }) => deadlineMs));
 }
 
 /** Answers the client if enough is known. Otherwise ensures that enough replicas are asked. */
@@ -292,8 +303,8 @@ export function recount(turn: Turn, pending: PendingUpdate): void {
 /** Handles an update's timers: asks more replicas, and asks again those whose acknowledgement did not count. */
 export function tickUpdate(turn: Turn, pending: PendingUpdate): void {
   const { state, nowMs } = turn;
-  if (nowMs >= pending.deadlineMs)
-    return pending.calls.length > 1 ? split(turn, pending) : expire(turn, pending);
+  if (nowMs >= pending.deadlineMs) expireDue(turn, pending);
+  if (isOver(turn, pending)) return;
   if (nowMs >= pending.hedgeAtMs && isHeldUpByItsSize(turn, pending)) return split(turn, pending);
   forgiveDeclined(pending, nowMs);
   if (nowMs >= pending.recountAtMs) {

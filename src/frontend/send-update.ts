@@ -24,9 +24,8 @@ export function sendUpdate(
   if (asked.length === 0 || isOver(turn, pending)) return;
   if (!keepsAnyUpdate(turn, pending, asked)) return conclude(turn, pending);
   const names: Name[] = asked.map(({ name }) => name);
-  const requests = (pending.kind === 'forced' ? [pending] : pending.calls).map(
-    (call) => call.request,
-  );
+  const calls = pending.kind === 'forced' ? [pending] : pending.calls;
+  const requests = calls.map((call) => call.request);
   const [request, ...more] = requests as [CheckedUpdate, ...CheckedUpdate[]];
   const { prev, alternative } = more.length === 0 ? request : mergedDependencies(requests);
   const message = {
@@ -40,7 +39,7 @@ export function sendUpdate(
     operation: request.operation,
     args: request.args,
     user: request.user,
-    timeoutMs: replicaTimeoutMs(pending.deadlineMs, turn.nowMs),
+    timeoutMs: replicaTimeoutMs(Math.max(...calls.map((call) => call.deadlineMs)), turn.nowMs),
     // A forced update has no holders, because the primary distributes its body.
     holders: pending.kind === 'update' ? names : [],
     ...(alternative === undefined ? {} : { alternative }),
@@ -52,6 +51,8 @@ export function sendUpdate(
   for (const replica of asked) {
     if (replica.link === null) continue;
     pending.tried.add(replica.name);
+    // A replica that was started with an earlier release would acknowledge a group after it has stored one update.
+    if (more.length > 0 && !replica.keepsOrder) continue;
     // The replica is asked again after reconnecting, so its earlier refusal does not count.
     pending.declined.delete(replica.name);
     pending.outstanding.set(replica.name, { link: replica.link, atMs: turn.nowMs });

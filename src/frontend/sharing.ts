@@ -218,7 +218,7 @@ export type Copy = readonly [Name, Acknowledged];
 export function addToForms(
   turn: Turn,
   update: PendingUpdate,
-  { client, request }: UpdateCall,
+  { client, request, deadlineMs }: UpdateCall,
   first: Copy,
   second: Copy,
 ): boolean {
@@ -227,7 +227,7 @@ export function addToForms(
   const sent = turn.state.formsByClient.get(client);
   const firstWaits = tiesBothForms(turn, update, first, second, alternative, sent?.alternative);
   const secondWaits = tiesBothForms(turn, update, second, first, prev, sent?.prev);
-  if ((firstWaits || secondWaits) && turn.nowMs < update.deadlineMs) return false;
+  if ((firstWaits || secondWaits) && turn.nowMs < deadlineMs) return false;
   sent?.prev.mergeIn(first[1].timestamp);
   sent?.alternative.mergeIn(second[1].timestamp);
   return true;

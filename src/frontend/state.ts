@@ -68,7 +68,7 @@ export interface Replica {
   memberId: MemberId | null;
   /** The zone in the replica's latest hello. */
   zone: string | null;
-  /** The replica's protocol has `follows` (rule A27). */
+  /** The replica's protocol has `follows` and `more` (rules A22, A27). */
   keepsOrder: boolean;
   /** Null until it is measured. An earlier release answers no pings. */
   roundTripMs: number | null;
@@ -116,7 +116,8 @@ export interface Call {
 export interface Asking {
   /** The request's ids at the replicas. The last id belongs to the current round. */
   readonly requestIds: number[];
-  readonly deadlineMs: number;
+  /** The earliest deadline of the calls. */
+  deadlineMs: number;
   /** When one more replica is asked. */
   hedgeAtMs: number;
   /** When replicas that declined with a retriable error may be asked again. */

@@ -103,15 +103,15 @@ const updateBody: Field<UpdateBody> = {
 
 const groupedBodies = list(updateBody, LIMITS.groupUpdates);
 
-/** A replica encodes a group at most once. The journal and all messages copy those bytes. */
-const encodings = new WeakMap<UpdateGroup, Uint8Array>();
+/** The journal and all messages copy one encoding of a group. It is held weakly, because a log keeps groups for long. */
+const encodings = new WeakMap<UpdateGroup, WeakRef<Uint8Array>>();
 
 function encodingOf(group: UpdateGroup): Uint8Array {
-  let bytes = encodings.get(group);
+  let bytes = encodings.get(group)?.deref();
   if (bytes === undefined) {
     // The copy frees the buffer that frames share.
     bytes = new Uint8Array(packWellFormed(groupedBodies.encode(group.updates, new FrameWriter())));
-    encodings.set(group, bytes);
+    encodings.set(group, new WeakRef(bytes));
   }
   return bytes;
 }
@@ -123,7 +123,7 @@ function decodeUpdateGroup(bytes: Uint8Array | null): UpdateGroup {
   from.end();
   if (updates.length < 2) throw malformed('a group has at least two updates');
   const group = bodyOfAll(updates) as UpdateGroup;
-  encodings.set(group, new Uint8Array(bytes));
+  encodings.set(group, new WeakRef(new Uint8Array(bytes)));
   return group;
 }
 

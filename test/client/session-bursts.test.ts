@@ -46,6 +46,15 @@ describe('a burst (A27)', () => {
     expect(sent(session.updated(4))).to.deep.equal(['5', '6>5']);
   });
 
+  it('keeps what a query has seen, although a retry is answered by its first attempt', () => {
+    const asked = session.query(4).find((effect) => effect.kind === 'send');
+    session.answered(asked?.message.requestId ?? 0, { timestamp: ts({ 3: 7 }) });
+    session.step({ kind: 'disconnected' });
+    const [retry] = sentUpdates(connect());
+    session.updated(retry?.requestId ?? 0, { timestamp: ts({ 1: 1 }) });
+    expect(session.state.prev.equals(ts({ 1: 1, 3: 7 }))).to.equal(true);
+  });
+
   it('reports outcomes in call order, but none after its timeout', () => {
     expect(ended([...session.updated(3), ...session.failed(2, 'INVALID', true)])).to.deep.equal([]);
     session.update(4, { ...PLAIN, timeoutMs: 100 });

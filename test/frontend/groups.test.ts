@@ -70,6 +70,17 @@ describe('a group of updates at a front end (A22)', () => {
     expect(groupsTo(2, effects)).to.deep.equal(['14', '25', '0', '3']);
   });
 
+  it('keeps different unknown dependencies of one session apart, as HTTP clients have them', () => {
+    const lane = (count: number) => ({ session: 'session-9' as SessionId, prev: ts({ 1: count }) });
+    expect(groupsTo(1, inOneTurn(lane(7), lane(7), lane(8)))).to.deep.equal(['99', '9']);
+  });
+
+  it('never goes to a member that was started with an earlier release', () => {
+    frontend.up(1, 'd1', false);
+    const effects = inOneTurn({}, {});
+    expect([groupsTo(1, effects), groupsTo(2, effects)]).to.deep.equal([[], ['01']]);
+  });
+
   it('splits if a replica does not get the dependencies of some sessions', () => {
     frontend.update();
     frontend.acknowledges(1, { timestamp: ts({ 1: 2 }) });
@@ -114,7 +125,9 @@ describe('a group of updates at a front end (A22)', () => {
 
   it('gives each update its own deadline', () => {
     inOneTurn({ timeoutMs: 100 }, {});
-    expect(outcomes(frontend.wait(200))).to.deep.equal(['0 UNAVAILABLE false']);
+    const effects = frontend.wait(200);
+    expect(outcomes(effects)).to.deep.equal(['0 UNAVAILABLE false']);
+    expect(sends(effects, 'update')).to.deep.equal([]);
     frontend.acknowledges(1);
     expect(outcomes(frontend.acknowledges(2))).to.deep.equal(['1 updated']);
   });

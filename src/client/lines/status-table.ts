@@ -126,7 +126,7 @@ function waits(members: readonly MemberStatus[]): string[] {
   return lines.length === 0 ? [] : ['', ...lines];
 }
 
-/** Counts by member, over all its starts: how many updates of each are applied. */
+/** Counts by member, over all its starts: how many records of each are applied. */
 function shortTimestamp(timestamp: PlainTimestamp): string {
   const counts = new Map<string, number>();
   for (const [origin, count] of Object.entries(timestamp)) {

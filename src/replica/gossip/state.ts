@@ -110,7 +110,8 @@ export type WaitingRequest =
     };
 
 function bytesOfWaiting({ request }: WaitingRequest): number {
-  const more = request.kind === 'update' ? (request.more ?? []) : [];
+  const more: readonly Pick<Query, 'args'>[] =
+    (request.kind === 'update' ? request.more : request.calls) ?? [];
   return more.reduce((sum, { args }) => sum + bytesOf(args), bytesOf(request.args));
 }
 

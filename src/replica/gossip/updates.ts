@@ -66,12 +66,19 @@ export function onUpdates(turn: Turn, asked: UpdateRequest): void {
     except.push(index);
   }
   if (draft.prev !== null && draft.accepted.length > 0) {
+    const { accepted } = draft;
+    const body = bodyOfAll(accepted);
     const full = whyLogIsFull(state, state.log.size);
-    if (full !== null) return decline(turn, asked, { code: 'OVERLOADED', message: full });
-    const body = bodyOfAll(draft.accepted);
+    const hasKnown = accepted.length + except.length < offers.length;
+    if (full !== null && !hasKnown)
+      return decline(turn, asked, { code: 'OVERLOADED', message: full });
     // A schema may enlarge arguments, and a record that fits into no message would stop all gossip.
-    if (isGroup(body) && weightOf(body) > LIMITS.gossipBytes)
-      return onUpdates(turn, { ...asked, offers: offers.map(() => null) });
+    if (full !== null || (isGroup(body) && weightOf(body) > LIMITS.gossipBytes)) {
+      const known = offers.map((offer) =>
+        offer !== null && accepted.includes(offer.body) ? null : offer,
+      );
+      return onUpdates(turn, { ...asked, offers: known });
+    }
     addRecord(state, draft, append(turn, asked, draft.prev, body));
   }
   const { timestamp, length } = draft;

@@ -137,9 +137,9 @@ export class Admission implements DriverPart {
     const { service, loop, links } = this.#context;
     const orderingOf = ({ operation }: UpdateBody) =>
       service.bodies.orderingOf(operation) ?? 'causal';
-    const [first] = outcomes;
+    const first = outcomes[0] as UpdateBody | HearsayError;
     const nowMs = loop.nowMs();
-    if (first === undefined || outcomes.length > 1) {
+    if (outcomes.length > 1) {
       const offers = outcomes.map((each) =>
         each instanceof HearsayError || orderingOf(each) === 'forced' ? null : this.#offerOf(each),
       );

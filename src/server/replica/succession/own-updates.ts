@@ -22,7 +22,7 @@ export function identityEnd(
 
 /**
  * Returns this replica's records beyond the end offsets, and its peers' records from a position on. An unlisted
- * origin has offset 0. The result has one record for each update, in log order.
+ * origin has offset 0. The result has one record for each body, in log order.
  */
 export function unsharedUpdates(
   { log, self }: Pick<ReplicaState, 'log' | 'self'>,
