@@ -3,6 +3,8 @@
  * JavaScript, which costs as much as a small statement.
  */
 
+/* oxlint-disable no-underscore-dangle -- the names of the exports of sql.js */
+
 import { UTF8_BYTES_MAX } from '../base/bytes.js';
 import type { SqlValue } from '../ports/database.js';
 import { overwriteInteger } from './sql-internals.js';
@@ -30,22 +32,9 @@ export class SqlJsBinder {
   #scratch = new Uint8Array(0);
 
   constructor(sqlJs: object, memory: Memory) {
-    const {
-      _malloc,
-      _sqlite3_bind_blob,
-      _sqlite3_bind_double,
-      _sqlite3_bind_int,
-      _sqlite3_bind_text,
-    } = sqlJs as Functions;
-    this.#functions = {
-      _malloc,
-      _sqlite3_bind_blob,
-      _sqlite3_bind_double,
-      _sqlite3_bind_int,
-      _sqlite3_bind_text,
-    };
+    this.#functions = sqlJs as Functions;
     this.#memory = memory;
-    this.#at = _malloc(SCRATCH_BYTES);
+    this.#at = this.#functions._malloc(SCRATCH_BYTES);
   }
 
   /** Binds numbers, nulls and ordinary text. Returns false for other values and for errors, which sql.js handles. */
