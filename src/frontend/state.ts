@@ -173,6 +173,7 @@ export interface PendingUpdate extends PendingUpdateBase {
 /** A forced update. The primary orders it, and any replica that has executed it may answer. */
 export interface PendingForced extends PendingUpdateBase, UpdateCall {
   readonly kind: 'forced';
+  readonly deadlineMs: number;
   /** The answer, while it waits until two zones are known to hold the update (rule A21). */
   unconfirmed: {
     readonly from: Name;
