@@ -9,10 +9,12 @@ const isOfBurst = ({ key }: Readonly<Record<string, unknown>>): boolean =>
   String(key).startsWith(BURST_PREFIX);
 
 /** No two updates write the same value, so a value names its update. */
+const valueOf = ({ value }: Readonly<Record<string, unknown>>): string => String(value);
+
 export class BurstAudit {
   /** The values that each state has executed, in the order of their first execution. */
-  readonly #executed = new Map<Database, Set<unknown>>();
-  readonly #stamps = new Map<unknown, string>();
+  readonly #executed = new Map<Database, Set<string>>();
+  readonly #stamps = new Map<string, string>();
   readonly #troubles = new Set<string>();
 
   /** Returns the service with an `apply` that reports to this audit. */
@@ -22,28 +24,28 @@ export class BurstAudit {
       ...(service.next && { next: this.observe(service.next) }),
       apply: (db, operation, args, context) => {
         service.apply(db, operation, args, context);
-        if (isOfBurst(args)) this.#note(db, args['value'], context.stamp);
+        if (isOfBurst(args)) this.#note(db, valueOf(args), context.stamp);
       },
     };
   }
 
-  #note(db: Database, value: unknown, stamp: string): void {
-    this.#executed.set(db, (this.#executed.get(db) ?? new Set()).add(value));
+  #note(db: Database, value: string, stamp: string): void {
+    this.#executed.set(db, (this.#executed.get(db) ?? new Set<string>()).add(value));
     if ((this.#stamps.get(value) ?? stamp) !== stamp)
       this.#troubles.add(`bursts: the update ${value} was executed with two stamps`);
     this.#stamps.set(value, stamp);
   }
 
   problems({ operations }: History): string[] {
-    const acknowledged = new Map<unknown, HistoryOperation>();
+    const acknowledged = new Map<string, HistoryOperation>();
     for (const update of operations) {
       const { kind, args, outcome, mayBeLost } = update;
       if (kind !== 'update' || !isOfBurst(args)) continue;
       if (outcome.kind === 'updated' && mayBeLost === undefined)
-        acknowledged.set(args['value'], update);
-      if (outcome.kind === 'failed' && this.#stamps.has(args['value']))
+        acknowledged.set(valueOf(args), update);
+      if (outcome.kind === 'failed' && this.#stamps.has(valueOf(args)))
         this.#troubles.add(
-          `bursts: the update ${args['value']} failed definitely, but was executed`,
+          `bursts: the update ${valueOf(args)} failed definitely, but was executed`,
         );
     }
     for (const values of this.#executed.values()) {
@@ -58,7 +60,7 @@ export class BurstAudit {
       const last = lastOfSession.get(update.session);
       lastOfSession.set(update.session, update);
       if (last === undefined) continue;
-      const [before, after] = [last.args['value'], update.args['value']];
+      const [before, after] = [valueOf(last.args), valueOf(update.args)];
       if (last.called > update.called)
         this.#troubles.add(`bursts: a replica executed ${before} before the earlier call ${after}`);
       else if ((this.#stamps.get(before) ?? '') >= (this.#stamps.get(after) ?? ''))

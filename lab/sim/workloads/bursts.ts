@@ -18,7 +18,8 @@ const fire: Step = async (player) => {
     // An unknown argument makes the update invalid, which must not stop the later updates.
     calls.push(caller.update('set', random.chance(1, 15) ? { ...args, odd: 1 } : args, options));
     // A query changes the dependencies, and a wait lets the next updates join a burst that is under way.
-    if (random.chance(1, 12)) await caller.query('get', { key }, queryOptions(player));
+    const reads = random.chance(1, 12);
+    if (reads) await caller.query('get', { key }, queryOptions(player));
     else if (random.chance(1, 12)) await random.pick(calls);
   }
   await Promise.all(calls);
