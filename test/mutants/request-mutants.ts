@@ -12,7 +12,7 @@ import type * as serviceState from '../../src/server/replica/state/service-state
 import type * as past from '../../src/frontend/past.js';
 import { nextStamp, ZERO_STAMP } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { ClientUpdate, Query } from '../../src/wire/messages.js';
+import type { ClientUpdate } from '../../src/wire/messages.js';
 import type { Mutant, Wrapper } from './mutant.js';
 import { aroundFrontend, aroundReplica, aroundSession, wrap } from './wrappers.js';
 
@@ -209,7 +209,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
               super(...given);
               const bodyOf = this.bodies.bodyOf.bind(this.bodies);
               this.bodies.bodyOf = (update) => {
-                const outcome = this.read({ ...update, precondition: update } as unknown as Query);
+                const outcome = this.read({ ...update, precondition: update });
                 if (outcome.kind === 'refused') throw new HearsayError('REFUSED', outcome.message);
                 return bodyOf(update);
               };
