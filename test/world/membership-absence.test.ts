@@ -1,8 +1,9 @@
 /** Scenario 20: a replica is retired in its absence. It rejoins by itself, and resubmits the updates that only it held. */
 
 import { expect } from 'chai';
-import { between, cut } from './crowd.js';
+import { between, cut, mend } from './crowd.js';
 import { inScenes } from './membership-scene.js';
+import { inWorlds } from './world.js';
 
 describe('an absent replica', function () {
   this.timeout(60_000);
@@ -35,5 +36,42 @@ describe('an absent replica', function () {
       await world.until(crowd.work(500));
       const query = caller.query('get', { key: 'alone' }, { consistency: 'fresh' });
       expect(await world.until(query)).to.include({ kind: 'answered', value: 1 });
+    }));
+
+  it('is not retired while it may hold the last copy of what another retired replica has reported', () =>
+    inWorlds([1], { replicas: 5, tuning: { gossip: 'off' } }, async (world) => {
+      const primary = world.replicas.find(
+        ({ driver }) => driver?.report(false)['role'] === 'primary',
+      );
+      const [first, second, ...rest] = world.replicas
+        .filter((host) => host !== primary)
+        .map(({ name }) => name) as string[];
+      const near = [primary?.name, ...rest] as string[];
+      const [writer, operator] = [await world.client(['fe-1']), await world.client(['fe-2'])];
+      cut(world, between([first, second, 'fe-1'] as string[], [...near, 'fe-2']), 0);
+      expect(await world.until(writer.update('set', { key: 'k', value: 1 }))).to.include({
+        copies: 2,
+      });
+      await world.crash(second as string);
+      const retired = operator.retire(first as string);
+      await world.until(world.pause(2000));
+      const waiting = operator.retire(second as string).catch((error: Error) => error.message);
+      const { activations } = world.membershipCounts;
+      mend(world, between([first as string], near));
+      await world.until(
+        world.becomes(
+          'the activation',
+          20_000,
+          () => world.membershipCounts.activations > activations,
+        ),
+      );
+      await world.crash(first as string);
+      await world.until(retired);
+      expect(await world.until(waiting)).to.match(/only absent replicas may hold.*--force/);
+      world.network.mendAll();
+      await world.until(world.startReplica(second as string));
+      await world.until(operator.retire(second as string));
+      const query = operator.query('get', { key: 'k' }, { consistency: 'fresh' });
+      expect(await world.until(query)).to.include({ value: 1 });
     }));
 });

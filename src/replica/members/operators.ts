@@ -8,10 +8,10 @@ import { compareNames } from '../../base/ids.js';
 import { readQuorumIn, type Configuration } from '../../log/membership.js';
 import type { ChangeMembers } from '../../wire/membership-messages.js';
 import type { LinkId } from '../events.js';
-import { send, wakeBy } from '../gossip/turn.js';
+import { describeRanges, send, wakeBy } from '../gossip/turn.js';
 import { describeForming } from './forming.js';
 import { lostMajority } from './lost-majority.js';
-import { silentIn, without } from './propose.js';
+import { missingOfCut, silentIn, without } from './propose.js';
 import type { MembersTurn, Operator } from './state.js';
 
 /** Less than a client's timeout of one minute, so that the client learns what the change waited for. */
@@ -88,8 +88,12 @@ function tooLate(turn: MembersTurn, { name, id }: Operator): string {
     return `${name} is being retired, which is not in force yet; it waits for ${what}. The retirement continues: repeat the command, or add --force`;
   }
   const silent = silentIn(turn, without(state, id)).join(', ');
+  const missing = missingOfCut(state);
   const what =
-    waited ?? `a majority of the remaining members to answer: not ${silent || 'in time'}`;
+    waited ??
+    (silent === '' && missing.length > 0
+      ? `${describeRanges(missing)}, which only absent replicas may hold; start those replicas, or add --force`
+      : `a majority of the remaining members to answer: not ${silent || 'in time'}`);
   return `${name} was not retired in time; the primary waited for ${what}. The request is cancelled and will have no effect`;
 }
 

@@ -11,7 +11,9 @@ import {
   type Origin,
 } from '../../base/ids.js';
 import { type Configuration, copiesIn, majorityIn, type Member } from '../../log/membership.js';
+import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import { absentLaggard } from '../gossip/compaction.js';
+import { fetchMissing } from '../gossip/fetch.js';
 import { wakeBy } from '../gossip/turn.js';
 import { handOver } from '../order/handover.js';
 import { mayOrderChange, orderChange } from '../order/order.js';
@@ -40,7 +42,28 @@ export function propose(turn: MembersTurn): void {
     ifAnswered(turn, withNewAddresses(state)) ??
     ifAnswered(turn, upgraded(state)) ??
     closing(turn);
-  if (next !== null) orderChange(turn, { kind: 'configure', configuration: next });
+  if (next === null || awaitsCut(turn, next)) return;
+  orderChange(turn, { kind: 'configure', configuration: next });
+}
+
+/** The records of the cut in force that this replica lacks. */
+export const missingOfCut = ({ membership, received }: MembersState): readonly MissingRange[] =>
+  membership.normalise(membership.cut).timestamp.missingFrom(received);
+
+/**
+ * Delays a removal while this replica fetches the cut (rule C5). The only holders of an acknowledged update may be the
+ * member that has just left and the member that leaves next, and the next activation may hear neither.
+ */
+function awaitsCut(turn: MembersTurn, next: Configuration): boolean {
+  const { state, nowMs } = turn;
+  const missing = next.leaving.length === 0 ? [] : missingOfCut(state);
+  if (missing.length === 0 || state.proposals.operators.some(({ force }) => force)) return false;
+  fetchMissing(turn, missing, nowMs + RECENT_MS);
+  if (missing.some(({ origin, to }) => isHeldByAnyone(state, origin, to))) return true;
+  // A silent member may hold the records, unless a new disk replaces that member.
+  const { configuration } = state.membership;
+  const silent = silentIn(turn, configuration);
+  return silent.some((name) => !next.members.some((member) => member.name === name));
 }
 
 /** Allows a change only if a majority of the new members answers. A change that cannot commit blocks the log. */
