@@ -125,7 +125,11 @@ describe('hostile requests', function () {
 
     it('of a replica itself, ahead of what it has written', async () => {
       const prev = VectorTimestamp.of([[replica.origin, 1_000_000_000]]);
-      await expectFailure({ ...QUERY, prev, timeoutMs: 500 }, 'TIMEOUT', /still lacks rm-2:/);
+      await expectFailure(
+        { ...QUERY, prev, timeoutMs: TIMEOUT_MS },
+        'TIMEOUT',
+        /still lacks rm-2:/,
+      );
     });
 
     it('with 1,025 entries: refused at the door', async () => {

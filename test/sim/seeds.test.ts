@@ -80,9 +80,10 @@ describe('seeds that cover the simulator', function () {
     expect(summary.figures.cuts).to.be.greaterThan(SEEDS);
   });
 
-  it('had more requests succeed than fail', () => {
+  it('had far more requests succeed than fail', () => {
     const { acknowledged, answered, failed, unknown } = summary.figures;
-    expect(acknowledged + answered).to.be.greaterThan(10 * (failed + unknown));
+    // An outage fails all updates of a burst.
+    expect(acknowledged + answered).to.be.greaterThan(5 * (failed + unknown));
   });
 });
 

@@ -102,7 +102,10 @@ function expectSpecified(open: OpenService, updates: Write[][], order: number[])
 function saveRows(db: StateDatabase): () => void {
   const tables = ['tasks', 'notes', 'hearsay_writes'].map((name) => ({
     name,
-    rows: db.all(`SELECT * FROM ${name}`).map((row) => Object.values(row)),
+    // The last column of the side table is generated.
+    rows: db
+      .all(`SELECT * FROM ${name}`)
+      .map((row) => Object.values(row).slice(0, name === 'hearsay_writes' ? -1 : undefined)),
   }));
   return () => {
     for (const { name, rows } of tables) {
