@@ -9,7 +9,7 @@ import { UpdateBodies } from '../../src/server/replica/state/update-bodies.js';
 import type { Update as Definition } from '../../src/service/contract.js';
 import { defineService, type Service } from '../../src/service/define.js';
 import type { Forward } from '../../src/wire/forced-messages.js';
-import type { Arguments, Query, Update } from '../../src/wire/messages.js';
+import type { Arguments, Query } from '../../src/wire/messages.js';
 import { aRecord, ORIGINS, session } from '../log/support.js';
 
 const [ORIGIN] = ORIGINS as [(typeof ORIGINS)[0]];
@@ -36,7 +36,7 @@ function serviceOf(args: z.ZodObject, more: Pick<Definition, 'lookup'> = {}): Se
 const withValue = (value: z.ZodType): Service => serviceOf(z.object({ value }));
 
 const bodyOf = (service: Service, args: Arguments, hasPeers = true): UpdateBody =>
-  new UpdateBodies(service).bodyOf({ kind: 'update', ...CALL, args } as Update, hasPeers);
+  new UpdateBodies(service).bodyOf({ kind: 'update', ...CALL, args }, hasPeers);
 
 const completed = (service: Service, args: Arguments): Promise<Arguments> =>
   service.lookUp('sell', args, 'ann', OUTSIDE);

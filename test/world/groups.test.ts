@@ -2,7 +2,6 @@
 
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import type { Update } from '../../src/wire/messages.js';
 import {
   type FinalAnswer,
   type RawFrontend,
@@ -32,7 +31,7 @@ const send = (
     to.update(first.operation, first.args, {
       ...first,
       ...(more.length > 0 && { more }),
-    } as Partial<Update> & Offer),
+    }),
   );
 
 async function sums(world: World): Promise<unknown[]> {
