@@ -56,6 +56,7 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
     peer.firstHeard = counterpart.replicaTimestamp;
     peer.floorMs = 0;
     peer.uncoveredFloor = null;
+    state.compaction.laggards.delete(peer.name);
   }
   if (peer.origin !== counterpart.origin) state.claims.granted.delete(peer.name);
   peer.memberId = counterpart.memberId;

@@ -165,7 +165,7 @@ describe('collecting the update log (A13)', () => {
     expect(sentNow.flatMap(({ records }) => records.map(({ seq }) => seq))).to.deep.equal([5]);
   });
 
-  it('retires nobody who was heard of lately, then names who keeps the log too long', () => {
+  it('names a member that keeps the log too long for 10 s, but not the next identity of its name', () => {
     const replica = new TestReplica({ tuning: { logLimit: 2 } }).peers();
     replica.frontend();
     for (let n = 1; n <= 3; n++) replica.update(body(n));
@@ -180,7 +180,13 @@ describe('collecting the update log (A13)', () => {
     expect(look()).to.deep.equal([]);
     replica.nowMs += 1000;
     expect(look()).to.deep.equal(['rm-3']);
-    replica.hears(3, ts({ 'rm-1': 1 }));
+    replica.peer(3, ts({}), { link: 23, disk: 'new' });
+    expect(laggards(replica.state), 'a new identity of that name').to.deep.equal([]);
+    replica.peer(3, ts({}), { link: 33 });
+    look();
+    replica.nowMs += 10_000;
+    expect(look()).to.deep.equal(['rm-3']);
+    replica.peer(3, ts({ 'rm-1': 1 }), { link: 43 });
     expect(look(), 'it catches up').to.deep.equal([]);
   });
 
