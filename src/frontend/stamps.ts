@@ -53,18 +53,23 @@ export function hearClock(
   replica.clockAheadMs = isSet ? aheadMs : Math.max(aheadMs, known - DRIFT_MS);
 }
 
+const isLess = (one: number, other: number): boolean => one < other;
+
 /**
  * Returns the median of the members' clocks, or null. Of two it picks the earlier, since replicas reject future
- * stamps.
+ * stamps. A member whose round trip is unknown counts only if no round trip is known.
  */
 export function clusterClockMs(state: FrontendState, nowMs: number): number | null {
-  const clocks: number[] = [];
+  const measured: number[] = [];
+  const unmeasured: number[] = [];
   for (const replica of state.replicas.values()) {
     const { link, clockAheadMs, roundTripMs } = replica;
     if (link === null || clockAheadMs === null || !isMember(state, replica)) continue;
     // A heartbeat is half a round trip old. Uncorrected, a remote site's updates would lose against earlier updates.
-    insertSorted(clocks, clockAheadMs + (roundTripMs ?? 0) / 2, (one, other) => one < other);
+    if (roundTripMs === null) insertSorted(unmeasured, clockAheadMs, isLess);
+    else insertSorted(measured, clockAheadMs + roundTripMs / 2, isLess);
   }
+  const clocks = measured.length > 0 ? measured : unmeasured;
   const median = clocks[Math.ceil(clocks.length / 2) - 1];
   return median === undefined ? null : Math.max(0, Math.floor(nowMs + median));
 }

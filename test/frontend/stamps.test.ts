@@ -139,6 +139,14 @@ describe("the cluster's clock at a front end", () => {
     expect(clock()).to.equal(frontend.nowMs + 500_000);
   });
 
+  it('ignores a replica whose distance is unknown, because its heartbeats may be old', () => {
+    const frontend = new TestFrontend({ members: 2 });
+    frontend.clocks.set(1, 50_000).set(2, 49_960);
+    frontend.step({ kind: 'round-trip', link: 11, roundTripMs: 0 });
+    frontend.wait(100);
+    expect(clusterClockMs(frontend.state, frontend.nowMs)).to.equal(frontend.nowMs + 50_000);
+  });
+
   it('is not put back by a heartbeat that was held up, and follows a clock that was set', () => {
     const frontend = new TestFrontend({ members: 1 });
     const aheadAfter = (aheadMs: number): number => {
