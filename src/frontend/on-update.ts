@@ -13,7 +13,8 @@
 import { traceRequest } from '../base/followed-requests.js';
 import { insertSorted } from '../base/insert-sorted.js';
 import { numberOf } from '../log/record.js';
-import { laterStamp } from '../timestamp/stamp.js';
+import { laterStamp, ZERO_STAMP } from '../timestamp/stamp.js';
+import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Acknowledged, Declined } from '../wire/messages.js';
 import type { Name } from '../base/ids.js';
 import { returnDeclined } from './bursts.js';
@@ -366,44 +367,54 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
     // Not definite: the update may have succeeded at another replica, and an operator may retry it (A19).
     if (failure !== undefined) return fail(turn, pending, 'REFUSED', failure, false);
   }
-  const [, { timestamp }] = first;
-  const second = copies.find(([, other]) => !other.timestamp.equals(timestamp));
-  const alternative = second?.[1].timestamp;
-  const latest = copies.map(([, copy]) => copy.latest).reduce(laterStamp);
+  const second = copies.find(([, other]) => !other.timestamp.equals(first[1].timestamp));
+  const alone = [first[1].timestamp, first[1].timestamp] as const;
   let hasExceptions = false;
   let isHeldBack = false;
   for (const [index, call] of pending.calls.entries()) {
     if (call.isOver) continue;
-    if (isExcepted(pending, index)) hasExceptions = true;
-    else if (second !== undefined && !addToForms(turn, pending, call, first, second))
-      isHeldBack = true;
-    else {
-      const { client, clientRequestId: requestId, request } = call;
-      closeCausal(turn, call);
-      traceRequest(turn, request, () => ({
-        event: `update ${request.operation} done`,
-        id: numberOf(request),
-        from: copies.map(([name]) => name).join(' '),
-        before: request.prev,
-        after: timestamp,
-      }));
-      const reply = {
-        kind: 'updated',
-        requestId,
-        copies: copies.length,
-        timestamp,
-        latest,
-        result: null,
-      } as const;
-      const message = alternative === undefined ? reply : { ...reply, alternative };
-      turn.effects.push({ kind: 'reply', client, message });
+    if (isExcepted(pending, index)) {
+      hasExceptions = true;
+      continue;
     }
+    const forms = second === undefined ? alone : addToForms(turn, pending, call, first, second);
+    if (forms === null) isHeldBack = true;
+    else replyUpdated(turn, call, copies, forms);
   }
   // Waiting for all answers keeps the errors of the excepted updates definite.
   if (hasExceptions && awaited(turn.state, pending, turn.nowMs) === 0) return split(turn, pending);
   if (hasExceptions || isHeldBack) return;
   for (const name of pending.outstanding.keys()) noteWait(turn, pending, name);
   conclude(turn, pending);
+}
+
+function replyUpdated(
+  turn: Turn,
+  call: CausalCall,
+  copies: readonly Copy[],
+  [timestamp, alternative]: readonly [VectorTimestamp, VectorTimestamp],
+): void {
+  const { client, clientRequestId: requestId, request } = call;
+  closeCausal(turn, call);
+  traceRequest(turn, request, () => ({
+    event: `update ${request.operation} done`,
+    id: numberOf(request),
+    from: copies.map(([name]) => name).join(' '),
+    before: request.prev,
+    after: timestamp,
+  }));
+  let latest = ZERO_STAMP;
+  for (const [, copy] of copies) latest = laterStamp(latest, copy.latest);
+  const reply = {
+    kind: 'updated',
+    requestId,
+    copies: copies.length,
+    timestamp,
+    latest,
+    result: null,
+  } as const;
+  const message = alternative === timestamp ? reply : { ...reply, alternative };
+  turn.effects.push({ kind: 'reply', client, message });
 }
 
 /** Ends an update at its deadline. One durable copy is a success, unless the client demanded more. */

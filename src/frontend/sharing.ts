@@ -212,8 +212,9 @@ export function pickAnswerNow(turn: Turn, query: PendingQuery): Given | null {
 export type Copy = readonly [Name, Acknowledged];
 
 /**
- * Adds two copies to the two forms of a session's past (rule A7), or returns false if the update has to wait. After a
- * change of pair a replica may feed the other form than before, and its earlier records must be shared first.
+ * Returns the timestamps that two copies add to the two forms of a session's dependencies (rule A7), or null if the
+ * update has to wait. After a change of pair a replica may feed the other form than before, and its earlier records
+ * must be shared first. If that replica dies meanwhile, its partner feeds both forms.
  */
 export function addToForms(
   turn: Turn,
@@ -221,32 +222,36 @@ export function addToForms(
   { client, request, deadlineMs }: UpdateCall,
   first: Copy,
   second: Copy,
-): boolean {
+): readonly [VectorTimestamp, VectorTimestamp] | null {
   const { prev, alternative = prev } = request;
   // A pipelined update does not carry the replies that were sent since it began.
   const sent = turn.state.formsByClient.get(client);
-  const firstWaits = tiesBothForms(turn, update, first, second, alternative, sent?.alternative);
-  const secondWaits = tiesBothForms(turn, update, second, first, prev, sent?.prev);
-  if ((firstWaits || secondWaits) && turn.nowMs < deadlineMs) return false;
-  sent?.prev.mergeIn(first[1].timestamp);
-  sent?.alternative.mergeIn(second[1].timestamp);
-  return true;
+  const ofFirst = tieOf(turn, update, first, second, alternative, sent?.alternative);
+  const ofSecond = tieOf(turn, update, second, first, prev, sent?.prev);
+  if ((ofFirst === 'pending' || ofSecond === 'pending') && turn.nowMs < deadlineMs) return null;
+  const [, { timestamp: one }] = ofFirst === 'dead' ? second : first;
+  const [, { timestamp: other }] = ofSecond === 'dead' ? first : second;
+  sent?.prev.mergeIn(one);
+  sent?.alternative.mergeIn(other);
+  return [one, other];
 }
 
-/** Whether the form that `partner` feeds names records of `copy` that are still being shared. */
-function tiesBothForms(
+/** Shares the records of `copy` that the form of `partner` names too. `dead`: only a dead replica may hold them. */
+function tieOf(
   turn: Turn,
   update: PendingUpdate,
   [name, copy]: Copy,
   [, partner]: Copy,
   otherForm: TimestampView,
   otherFormSent: TimestampView = VectorTimestamp.zero,
-): boolean {
+): Sharing | 'dead' {
   let inBoth = VectorTimestamp.zero;
   for (const [origin, count] of copy.timestamp) {
     const common = Math.min(count, Math.max(otherForm.get(origin), otherFormSent.get(origin)));
     if (common > partner.timestamp.get(origin)) inBoth = inBoth.with(origin, common);
   }
   const holder = turn.state.replicas.get(name);
-  return holder !== undefined && share(turn, update, holder, inBoth) === 'pending';
+  if (holder === undefined) return 'hopeless';
+  const sharing = share(turn, update, holder, inBoth);
+  return sharing === 'hopeless' && !isAlive(turn, holder) ? 'dead' : sharing;
 }

@@ -99,4 +99,13 @@ describe('an update after its session changed from rm-1 and rm-2 to rm-2 and rm-
       expect(reply(frontend.answers(3), 'updated').copies).to.equal(2);
     });
   }
+
+  it('does not name the records of rm-2 if rm-2 dies before they are shared', () => {
+    const frontend = new TestFrontend({ up: [2, 3] });
+    frontend.update({ prev: ts({ 1: 1 }), alternative: ts({ 2: 1 }) });
+    frontend.acknowledges(2, { timestamp: ts({ 2: 2 }) });
+    expect(replies(frontend.acknowledges(3))).to.deep.equal([]);
+    const { timestamp, alternative, copies } = reply(frontend.down(2), 'updated');
+    expect([timestamp, alternative, copies]).to.deep.equal([ts({ 3: 1 }), undefined, 2]);
+  });
 });
