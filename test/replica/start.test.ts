@@ -39,6 +39,16 @@ describe('a replica that restarts', () => {
     expect(effectsOf(effects, 'append')).to.deep.equal([]);
   });
 
+  it('counts as no copy while it may have forgotten a later epoch', () => {
+    const epochAfterStart = (hasForgotten: boolean) => {
+      const replica = new TestReplica({ start: 2, recovered: { hasForgotten } }).peers();
+      replica.frontend();
+      replica.update(body(1));
+      return sent(replica.durable(), 'acknowledged').epoch;
+    };
+    expect([epochAfterStart(false), epochAfterStart(true)]).to.deep.equal([1, 0]);
+  });
+
   it('sends its earlier start’s records to peers that lack them', () => {
     const records = [record('rm-1', 1, body(1))];
     const replica = new TestReplica({ start: 2, recovered: { records } });

@@ -10,6 +10,8 @@ import type { GossipState } from './state.js';
 /** Returns the epoch to report, or 0 if this replica must not be counted (rules C3, E). */
 export function toldEpoch({ label, membership, self, forced }: GossipState): number {
   if (!label.isClaimed || forced.log.halted !== '') return 0;
+  // A damaged journal may have lost a later epoch, for which this replica has already reported its log (rule B12).
+  if (!forced.log.mayVote && !membership.isForming) return 0;
   const { configuration, previous } = membership;
   const labelled = label.epoch === configuration.epoch ? configuration : previous;
   if (labelled === null || labelled.epoch !== label.epoch) return 0;

@@ -157,6 +157,7 @@ export interface OrderSeen {
     readonly commit: number;
     readonly floorMs: number;
     readonly halted: string;
+    readonly mayVote: boolean;
     /** The entries after `base` are in memory. */
     readonly base: number;
     readonly lastUpdate: number;
