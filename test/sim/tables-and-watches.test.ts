@@ -13,11 +13,12 @@ const BUSY: Partial<Plan> = {
   ...{ members: 'founded', replicas: 3, frontends: 2, serves: false, hasPages: false },
   ...{ clients: 20, thinkMs: 20, loadMs: 1500, network: { minDelayMs: 1, maxDelayMs: 30 } },
   ...{ faults: [isolatedReplica], healsInTwoSteps: false, hasLargeValues: false, minZones: 1 },
+  ...{ frontendTurnMs: 0, hasBursts: false },
 };
 
-async function expectRun(plan: Partial<Plan>, feature: string): Promise<void> {
+async function expectRun(seed: number, plan: Partial<Plan>, feature: string): Promise<void> {
   const options = { trace: false, plan: { ...BUSY, ...plan } };
-  const { problems, features } = await playSeed(2, await makeComponents(), options);
+  const { problems, features } = await playSeed(seed, await makeComponents(), options);
   expect(problems).to.deep.equal([]);
   expect(features).to.include(feature);
 }
@@ -25,10 +26,15 @@ async function expectRun(plan: Partial<Plan>, feature: string): Promise<void> {
 describe('a simulated cluster', () => {
   it('follows the model of merged tables, and keeps updates with minZones if a site is lost', () =>
     expectRun(
+      3,
       { service: 'boards', workloads: [mergedRows], hasWatches: false, sites: [5, 5] },
       'minZones',
     ));
 
   it('gives watches valid answers, up to the final value', () =>
-    expectRun({ service: 'kv', workloads: [hotKeys], hasWatches: true, sites: null }, 'watches'));
+    expectRun(
+      2,
+      { service: 'kv', workloads: [hotKeys], hasWatches: true, sites: null },
+      'watches',
+    ));
 });

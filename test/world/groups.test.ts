@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
+import { between, cut } from './crowd.js';
 import {
   type FinalAnswer,
   type RawFrontend,
@@ -50,8 +51,7 @@ describe('a group of updates in a cluster (A22)', function () {
   it('executes an update once, although its retries arrive in other groups', () =>
     inWorlds([1], {}, async (world) => {
       const [one, two] = [await world.rawFrontend('rm-1'), await world.rawFrontend('rm-2')];
-      world.network.cut('rm-2', 'rm-1', { breakAfterMs: null });
-      world.network.cut('rm-2', 'rm-3', { breakAfterMs: null });
+      cut(world, between(['rm-2'], ['rm-1', 'rm-3']), null);
       const first = timestampOf(await send(world, one, add(0), add(1)));
       await send(world, two, add(1), add(2));
       const retried = await send(world, one, add(3), add(0));
