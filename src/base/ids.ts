@@ -4,6 +4,8 @@
  * origin `rm-1.x7k2m9qp~3fa8b1c0` (member id + one start), session a nanoid, update id `session:n`.
  */
 
+import type { Random } from './random.js';
+
 declare const brand: unique symbol;
 type Branded<Name extends string> = string & { readonly [brand]: Name };
 
@@ -30,6 +32,9 @@ export const isZone = (text: string): boolean => /^[A-Za-z0-9][\w.-]{0,62}$/.tes
 export const isMemberId = (text: string): text is MemberId => MEMBER_ID.test(text);
 export const isOrigin = (text: string): text is Origin => ORIGIN.test(text);
 export const isSessionId = (text: string): text is SessionId => SESSION.test(text);
+
+/** Returns an id of 108 random bits. */
+export const newSessionId = (random: Random): SessionId => random.nonce(21) as SessionId;
 
 /** Returns V8's single copy of a text. Two such texts compare by address, however long they are. */
 const interned = (text: string): string => Object.keys({ [text]: 0 })[0] ?? text;

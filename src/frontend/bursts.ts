@@ -22,7 +22,9 @@ function sessionAt({ state }: Turn, client: LinkId, { session }: ClientUpdate): 
 
 /** Judges an update before it is first sent. If this returns false, the client has a reply and the update must end. */
 export function mayForward(turn: Turn, call: UpdateCall, kind: 'update' | 'forced'): boolean {
-  const { follows, requestId, n } = call.request;
+  const { follows, requestId, n, isStored } = call.request;
+  // The stamp of a stored update never changes, and replicas decline a follower whose predecessor they lack.
+  if (isStored === true) return true;
   const isFollower = follows !== undefined;
   const known = sessionAt(turn, call.client, call.request);
   if (known === null) return !isFollower || giveBack(turn, call);
@@ -43,8 +45,9 @@ export function keepsTurnAt(turn: Turn, call: UpdateCall, asked: readonly Replic
   return asked.every(({ keepsOrder }) => keepsOrder) || giveBack(turn, call);
 }
 
-/** Notes that an attempt is returned. Returns true if the connection has never forwarded the update. */
+/** Notes that an attempt is returned. Returns true if the connection has certainly never forwarded the update. */
 function noteReturned(turn: Turn, client: LinkId, request: ClientUpdate): boolean {
+  if (request.isStored === true) return false;
   const known = sessionAt(turn, client, request);
   if (known === null) return true;
   known.lastRequestId = Math.max(known.lastRequestId, request.requestId);

@@ -319,6 +319,7 @@ function messageOf(turn: Turn, pending: PendingQuery): Query {
     ...(alternative === undefined ? {} : { alternative }),
     ...(target === null ? {} : { tip: target.tip }),
     ...(query.watch === undefined ? {} : { wantsTables: true }),
+    ...(query.tracks === undefined ? {} : { tracks: query.tracks }),
     ...(group === null ? {} : { calls: group.map(({ request }) => callOf(request)) }),
   };
 }
@@ -527,6 +528,7 @@ function deliver(
       timestamp: answer.valueTimestamp,
       latest: answer.latest,
       value: outcome.kind === 'value' ? outcome.value : null,
+      ...(answer.includes === undefined ? {} : { includes: answer.includes }),
       ...(answer.tables === undefined ? {} : { tables: answer.tables }),
     },
   });

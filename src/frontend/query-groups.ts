@@ -9,9 +9,12 @@ import type { Answer, CallOutcome, QueryCall } from '../wire/messages.js';
 import type { GroupedQuery, LinkId, PendingQuery, QueryRequest } from './state.js';
 import { openCall, release, type Turn } from './turn.js';
 
-/** The check of a retry often finds the update executed, and a watch needs the tables that its query read. */
+/** The check of a retry often finds the update executed. Watching and tracking need fields that a group's answer lacks. */
 export const mayBeGrouped = ({ level, query, update }: QueryRequest): boolean =>
-  level !== 'causal' && query.watch === undefined && (update === null || update.attempt === 1);
+  level !== 'causal' &&
+  query.watch === undefined &&
+  query.tracks === undefined &&
+  (update === null || update.attempt === 1);
 
 /** Keeps a query until the turn ends. It counts towards all limits meanwhile. */
 export function gather(turn: Turn, request: QueryRequest): void {

@@ -30,6 +30,11 @@ export class Intervals {
     return interval !== undefined && interval[0] <= n;
   }
 
+  /** The greatest number, or 0. */
+  get last(): number {
+    return this.#intervals.at(-1)?.[1] ?? 0;
+  }
+
   /** Adds a number, unless the set already has it. */
   add(n: number): void {
     const intervals = this.#intervals;
@@ -69,6 +74,11 @@ export class ExecutedTable {
 
   has(session: SessionId, n: number): boolean {
     return this.#sessions.get(session)?.executed.has(n) ?? false;
+  }
+
+  /** The highest executed number of a session, or 0. */
+  lastOf(session: SessionId): number {
+    return this.#sessions.get(session)?.executed.last ?? 0;
   }
 
   /** Notes that update n of a session was executed. Noting it again changes nothing. */

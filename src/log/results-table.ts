@@ -117,6 +117,11 @@ export class ResultsTable {
     return { outcome: { kind: 'repeated' }, timestamp: VectorTimestamp.zero, digest: null };
   }
 
+  /** The highest executed number of a session, or 0. */
+  lastOf(session: SessionId): number {
+    return this.#sessions.get(session)?.executed.last ?? 0;
+  }
+
   /** Stores an entry's result, and frees the results that its session has confirmed. */
   add(entry: Extract<ForcedEntry, { kind: 'update' }>, answer: ForcedAnswer): void {
     const { session: id, n, stamp, digest } = entry.body;

@@ -121,6 +121,8 @@ export const MESSAGES = {
     durability: since(4, optional(oneOf(['one-copy', 'two-zones']))),
     /** The number of an open update of the session, after which this update must execute (rule A27). */
     follows: since(5, optional(whole(1))),
+    /** The sender has stored this id and stamp, so the front end never asks for another stamp (rule A28). */
+    isStored: since(5, optional(flag)),
   }),
 
   updated: message(12, 'frontend > client', {
@@ -148,6 +150,8 @@ export const MESSAGES = {
     acceptsOneCopy: since(4, optional(flag)),
     /** The query belongs to a watch, whose reader has waited so long for this answer (rule A23). */
     watch: since(4, optional(fields({ id: whole(), waitedMs: whole() }))),
+    /** Asks how far the answer includes this session's updates (rule A28). */
+    tracks: since(5, optional(session)),
   }),
 
   answered: message(13, 'frontend > client', {
@@ -156,6 +160,8 @@ export const MESSAGES = {
     timestamp,
     latest: stamp,
     value: anything,
+    /** The highest update number of the tracked session that the answer includes, or 0. */
+    includes: since(5, optional(whole())),
   }),
 
   failed: message(14, 'frontend > client', {
@@ -186,6 +192,17 @@ export const MESSAGES = {
     /** The cluster's clock in ms since 1970, if known. */
     clockMs: optional(whole()),
   }),
+
+  /** Asks for the time from which a client stamps an update that it stores (rule A28). */
+  'get-time': message(86, 'client > frontend', { requestId, user: text() }, { since: 5 }),
+
+  /** The fields are those of `restamp`. */
+  time: message(
+    87,
+    'frontend > client',
+    { requestId, latest: stamp, clockMs: whole() },
+    { since: 5 },
+  ),
 
   /** The connection's token expires soon. Repeats until the client renews the token. */
   'token-expiring': message(109, 'frontend > client', {}, { since: 4 }),
@@ -266,6 +283,8 @@ export const MESSAGES = {
     wantsTables: since(4, optional(flag)),
     /** The queries of a group, which run on the same state (rule A10). The operation is then `!now`. */
     calls: since(5, optional(list(fields(queryCall), LIMITS.groupQueries))),
+    /** As in `client-query`. */
+    tracks: since(5, optional(session)),
   }),
 
   answer: message(33, 'replica > frontend', {
@@ -297,6 +316,8 @@ export const MESSAGES = {
       5,
       optional(list(outcomeOrDecline(['holds', 'executed']), LIMITS.groupQueries)),
     ),
+    /** As in `answered`. */
+    includes: since(5, optional(whole())),
   }),
 
   /** The first half of the answer to a query that has to wait. */

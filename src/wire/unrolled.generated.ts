@@ -26,13 +26,15 @@ export const UNROLLED: {
         shape.timeoutMs.encode(message.timeoutMs, to),
         to.version >= 4 && shape.durability.encode(message.durability, to),
         to.version >= 5 && shape.follows.encode(message.follows, to),
+        to.version >= 5 && shape.isStored.encode(message.isStored, to),
       ];
+      if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(13, 15);
+      const count = from.fieldsBetween(13, 16);
       const requestId = shape.requestId.read(from);
       const session = shape.session.read(from);
       const n = shape.n.read(from);
@@ -48,6 +50,7 @@ export const UNROLLED: {
       const timeoutMs = shape.timeoutMs.read(from);
       const durability = count > 13 ? shape.durability.read(from) : undefined;
       const follows = count > 14 ? shape.follows.read(from) : undefined;
+      const isStored = count > 15 ? shape.isStored.read(from) : undefined;
       const message: Writable<MessageOf<'client-update'>> = {
         kind: 'client-update',
         requestId,
@@ -66,6 +69,7 @@ export const UNROLLED: {
       if (alternative !== undefined) message.alternative = alternative;
       if (durability !== undefined) message.durability = durability;
       if (follows !== undefined) message.follows = follows;
+      if (isStored !== undefined) message.isStored = isStored;
       return message;
     },
   }),
@@ -214,13 +218,15 @@ export const UNROLLED: {
         shape.timeoutMs.encode(message.timeoutMs, to),
         to.version >= 4 && shape.acceptsOneCopy.encode(message.acceptsOneCopy, to),
         to.version >= 4 && shape.watch.encode(message.watch, to),
+        to.version >= 5 && shape.tracks.encode(message.tracks, to),
       ];
+      if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(9, 11);
+      const count = from.fieldsBetween(9, 12);
       const requestId = shape.requestId.read(from);
       const session = shape.session.read(from);
       const prev = shape.prev.read(from);
@@ -232,6 +238,7 @@ export const UNROLLED: {
       const timeoutMs = shape.timeoutMs.read(from);
       const acceptsOneCopy = count > 9 ? shape.acceptsOneCopy.read(from) : undefined;
       const watch = count > 10 ? shape.watch.read(from) : undefined;
+      const tracks = count > 11 ? shape.tracks.read(from) : undefined;
       const message: Writable<MessageOf<'client-query'>> = {
         kind: 'client-query',
         requestId,
@@ -246,6 +253,7 @@ export const UNROLLED: {
       if (alternative !== undefined) message.alternative = alternative;
       if (acceptsOneCopy !== undefined) message.acceptsOneCopy = acceptsOneCopy;
       if (watch !== undefined) message.watch = watch;
+      if (tracks !== undefined) message.tracks = tracks;
       return message;
     },
   }),
@@ -264,13 +272,15 @@ export const UNROLLED: {
         shape.timeoutMs.encode(message.timeoutMs, to),
         to.version >= 4 && shape.wantsTables.encode(message.wantsTables, to),
         to.version >= 5 && shape.calls.encode(message.calls, to),
+        to.version >= 5 && shape.tracks.encode(message.tracks, to),
       ];
+      if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(10, 12);
+      const count = from.fieldsBetween(10, 13);
       const requestId = shape.requestId.read(from);
       const prev = shape.prev.read(from);
       const alternative = shape.alternative.read(from);
@@ -283,6 +293,7 @@ export const UNROLLED: {
       const timeoutMs = shape.timeoutMs.read(from);
       const wantsTables = count > 10 ? shape.wantsTables.read(from) : undefined;
       const calls = count > 11 ? shape.calls.read(from) : undefined;
+      const tracks = count > 12 ? shape.tracks.read(from) : undefined;
       const message: Writable<MessageOf<'query'>> = {
         kind: 'query',
         requestId,
@@ -298,6 +309,7 @@ export const UNROLLED: {
       if (tip !== undefined) message.tip = tip;
       if (wantsTables !== undefined) message.wantsTables = wantsTables;
       if (calls !== undefined) message.calls = calls;
+      if (tracks !== undefined) message.tracks = tracks;
       return message;
     },
   }),
@@ -318,7 +330,9 @@ export const UNROLLED: {
         to.version >= 4 && shape.committed.encode(message.committed, to),
         to.version >= 4 && shape.tables.encode(message.tables, to),
         to.version >= 5 && shape.outcomes.encode(message.outcomes, to),
+        to.version >= 5 && shape.includes.encode(message.includes, to),
       ];
+      if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       if (to.version < 4) encoded.pop();
@@ -327,7 +341,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(9, 14);
+      const count = from.fieldsBetween(9, 15);
       const requestId = shape.requestId.read(from);
       const valueTimestamp = shape.valueTimestamp.read(from);
       const replicaTimestamp = shape.replicaTimestamp.read(from);
@@ -342,6 +356,7 @@ export const UNROLLED: {
       const committed = count > 11 ? shape.committed.read(from) : undefined;
       const tables = count > 12 ? shape.tables.read(from) : undefined;
       const outcomes = count > 13 ? shape.outcomes.read(from) : undefined;
+      const includes = count > 14 ? shape.includes.read(from) : undefined;
       const message: Writable<MessageOf<'answer'>> = {
         kind: 'answer',
         requestId,
@@ -359,6 +374,7 @@ export const UNROLLED: {
       if (committed !== undefined) message.committed = committed;
       if (tables !== undefined) message.tables = tables;
       if (outcomes !== undefined) message.outcomes = outcomes;
+      if (includes !== undefined) message.includes = includes;
       return message;
     },
   }),
@@ -370,16 +386,19 @@ export const UNROLLED: {
         shape.timestamp.encode(message.timestamp, to),
         shape.latest.encode(message.latest, to),
         shape.value.encode(message.value, to),
+        to.version >= 5 && shape.includes.encode(message.includes, to),
       ];
+      if (to.version < 5) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      from.fields(5);
+      const count = from.fieldsBetween(5, 6);
       const requestId = shape.requestId.read(from);
       const guarantee = shape.guarantee.read(from);
       const timestamp = shape.timestamp.read(from);
       const latest = shape.latest.read(from);
       const value = shape.value.read(from);
+      const includes = count > 5 ? shape.includes.read(from) : undefined;
       const message: Writable<MessageOf<'answered'>> = {
         kind: 'answered',
         requestId,
@@ -388,6 +407,7 @@ export const UNROLLED: {
         latest,
         value,
       };
+      if (includes !== undefined) message.includes = includes;
       return message;
     },
   }),

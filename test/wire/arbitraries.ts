@@ -105,6 +105,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     minCopies: fc.nat({ max: 2 }),
     durability: maybe(fc.constantFrom('one-copy', 'two-zones')),
     follows: maybe(positive),
+    isStored: maybe(fc.boolean()),
     timeoutMs,
   }),
   'client-query': of('client-query', {
@@ -119,6 +120,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     user: text,
     timeoutMs,
     watch: maybe(fc.record({ id: whole, waitedMs: whole })),
+    tracks: maybe(session),
   }),
   updated: of('updated', {
     requestId,
@@ -135,6 +137,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     timestamp: aTimestamp,
     latest: aStamp,
     value: json,
+    includes: maybe(whole),
   }),
   failed: of('failed', {
     requestId,
@@ -157,6 +160,8 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     latest: aStamp,
     clockMs: maybe(whole),
   }),
+  'get-time': of('get-time', { requestId, user: text }),
+  time: of('time', { requestId, latest: aStamp, clockMs: whole }),
   applied: of('applied', { latest: aStamp }),
   'status-request': of('status-request', { requestId, hash: fc.boolean() }),
   'status-report': of('status-report', { requestId, report: json }),
@@ -217,6 +222,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     user: text,
     timeoutMs,
     wantsTables: maybe(fc.boolean()),
+    tracks: maybe(session),
     calls: maybe(
       fc.array(
         fc.record({
@@ -230,6 +236,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     ),
   }),
   answer: of('answer', {
+    includes: maybe(whole),
     requestId,
     valueTimestamp: aTimestamp,
     replicaTimestamp: aTimestamp,

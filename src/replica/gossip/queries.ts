@@ -59,7 +59,15 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
   const areExecuted = calls?.map(
     ({ precondition }) => precondition !== null && executedDigest(state, precondition) !== null,
   );
-  turn.effects.push({ kind: 'read', link, query, basis: basis(turn), areExecuted });
+  turn.effects.push({ kind: 'read', link, query, basis: basisFor(turn, query), areExecuted });
+}
+
+/** Adds how far the state includes the updates of the session that the query tracks (rule A28). */
+function basisFor(turn: Turn, { tracks }: Query): AnswerBasis {
+  if (tracks === undefined) return basis(turn);
+  const { executed, forced } = turn.state;
+  const includes = Math.max(executed.lastOf(tracks), forced.results.lastOf(tracks));
+  return { includes, ...basis(turn) };
 }
 
 function traceCall(turn: Turn, link: LinkId, { prev }: Query, call: QueryCall, id: number): void {

@@ -172,6 +172,7 @@ export interface OrderSeen {
   };
   readonly results: {
     find(id: Pick<UpdateId, 'session' | 'n'>): { readonly digest: string | null } | undefined;
+    lastOf(session: UpdateId['session']): number;
   };
 }
 

@@ -53,7 +53,7 @@ export class RequestCheck {
    * UNAUTHORIZED if the user may not run it. A request without a user gets the user of the token.
    */
   operationOf(request: ClientRequest, visitor: Visitor | null = null): OperationDescription {
-    if (visitor !== null) this.#expectOwnName(request, visitor);
+    expectOwnName(request, visitor);
     const { kind, operation, args, user } = request;
     const wanted = kind === 'client-query' ? 'query' : 'update';
     const found = this.#operations.get(operation) ?? RESOLUTIONS.get(operation);
@@ -80,13 +80,15 @@ export class RequestCheck {
     }
     return found;
   }
+}
 
-  #expectOwnName(request: { user: string }, { user }: Visitor): void {
-    if (request.user === '') request.user = user;
-    if (request.user === user) return;
-    const message = `this token belongs to user ${show(user)}, who cannot act as ${show(request.user)}`;
-    throw new HearsayError('UNAUTHORIZED', message);
-  }
+/** Throws HearsayError UNAUTHORIZED if a request names another user than its token does. */
+export function expectOwnName(request: { user: string }, visitor: Visitor | null): void {
+  if (visitor === null) return;
+  if (request.user === '') request.user = visitor.user;
+  if (request.user === visitor.user) return;
+  const message = `this token belongs to user ${show(visitor.user)}, who cannot act as ${show(request.user)}`;
+  throw new HearsayError('UNAUTHORIZED', message);
 }
 
 /** The connected clients and their rights. Only administrators may operate the cluster. */

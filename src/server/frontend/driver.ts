@@ -38,6 +38,7 @@ import type {
   Hello,
   MemberAddress,
   Message,
+  MessageOf,
   OperationDescription,
 } from '../../wire/messages.js';
 import type { Address, FrontendFlags } from '../flags.js';
@@ -57,6 +58,7 @@ import {
   type ClientAnswer,
   type ClientRequest,
   refusalOf,
+  expectOwnName,
   RequestCheck,
 } from './admission.js';
 
@@ -359,6 +361,8 @@ export class FrontendDriver {
       case 'client-query':
       case 'client-lookup':
         return this.#onRequest(link, message, this.#clients.visitorAt(link));
+      case 'get-time':
+        return this.#links.send(link, this.#timeFor(link, message));
       case 'status-request':
         return this.#operators.onStatusRequest(link, message.requestId, message.hash);
       case 'set-status':
@@ -385,6 +389,21 @@ export class FrontendDriver {
           link,
           new HearsayError('INVALID', `${message.kind} is not for a front end`),
         );
+    }
+  }
+
+  /** Refuses the time if an update could not be sent now, because a stamped update expires (rule A28). */
+  #timeFor(link: LinkId, request: MessageOf<'get-time'>): Message {
+    const { requestId } = request;
+    try {
+      expectOwnName(request, this.#clients.visitorAt(link));
+      const { conflict } = this.#cluster;
+      const clockMs = conflict === null ? clusterClockMs(this.#state, this.#loop.nowMs()) : null;
+      if (clockMs !== null) return { kind: 'time', requestId, latest: this.#state.latest, clockMs };
+      throw new HearsayError('UNAVAILABLE', conflict ?? `${this.#init.name} reaches no replica`);
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      return refusalOf(requestId, error);
     }
   }
 

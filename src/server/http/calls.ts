@@ -8,6 +8,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { HttpAnswer, HttpRequest } from '../../ports/transport.js';
 import { ChangingAnswers } from '../../runtime/changing-answers.js';
+import { keyText, readKey, readSeen, type Seen, seenText } from '../../runtime/session-text.js';
 import type { Service } from '../../service/define.js';
 import { atTime } from '../../service/update-time.js';
 import { forgetClosed, learn } from '../../frontend/past.js';
@@ -19,16 +20,7 @@ import type { LocalClients } from '../frontend/local-clients.js';
 import type { ClientAnswer, ClientRequest } from '../frontend/admission.js';
 import { dataEvent, errorAnswer, eventStream, jsonAnswer } from './answers.js';
 import type { HttpOptions } from './request.js';
-import {
-  keyText,
-  readKey,
-  readSeen,
-  type Seen,
-  seenText,
-  type UpdateIdentity,
-  UpdateNumbers,
-  type UpdateNumbersInit,
-} from './sessions.js';
+import { type UpdateIdentity, UpdateNumbers, type UpdateNumbersInit } from './sessions.js';
 
 export interface CallInit extends Omit<UpdateNumbersInit, 'stamps'> {
   readonly service: Service;
@@ -172,8 +164,8 @@ export class Calls {
     });
     if (answer.kind === 'failed') return this.#failed(answer, seen);
     assert(answer.kind === 'updated', `an update was answered with ${answer.kind}`);
-    // If the result was freed long ago, so was its position in the order.
-    if (answer.repeated !== true) forgetClosed(seen, past, answer.timestamp);
+    // With a key, the answer may come from an earlier request that had fewer dependencies.
+    if (key === null) forgetClosed(seen, past, answer.timestamp);
     learn(seen, answer.timestamp, answer.alternative);
     seen.stamp = laterStamp(seen.stamp, laterStamp(answer.latest, identity.stamp));
     const { result, copies, repeated } = answer;
@@ -255,7 +247,7 @@ function keyOf({ headers }: HttpRequest, { stamp }: Seen): UpdateIdentity | null
   const text = headers['idempotency-key'];
   if (text === undefined) return null;
   const key = readKey(String(text));
-  if (compareStamps(key.stamp, stamp) > 0) return key;
+  if (compareStamps(key.stamp, stamp) > 0) return { answered: 0, ...key };
   // The update would lose against a value that the session has already read.
   const message =
     'the key is older than what this session has seen: fetch a key right before the update; to send an update ' +

@@ -217,7 +217,14 @@ export class LiveQueries {
 }
 
 /** Admission has set `user` from the token, so no answer can reach another user. */
-const keyOf = ({ user, operation, consistency, acceptsOneCopy, args }: ClientQuery): string =>
-  JSON.stringify([user, operation, consistency, acceptsOneCopy, args]);
+const keyOf = ({
+  user,
+  operation,
+  consistency,
+  acceptsOneCopy,
+  tracks,
+  args,
+}: ClientQuery): string =>
+  JSON.stringify([user, operation, consistency, acceptsOneCopy, tracks, args]);
 
 const weightOf = (key: string): number => Math.ceil(key.length / WEIGHT_LENGTH);

@@ -241,6 +241,7 @@ export class ServiceState {
         outcome: this.read(query),
         ...(basis.unshared === undefined ? {} : { unshared: basis.unshared }),
         ...(basis.committed === undefined ? {} : { committed: basis.committed }),
+        ...(basis.includes === undefined ? {} : { includes: basis.includes }),
       };
     } catch (error) {
       if (error instanceof HearsayError) return declined(requestId, error);
