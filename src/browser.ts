@@ -19,6 +19,8 @@ export type {
   MemberStatus,
   PageClient,
   PlainTimestamp,
+  PreparedUpdate,
+  PrepareOptions,
   QueryOptions,
   QueryResult,
   TokenSource,

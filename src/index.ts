@@ -26,6 +26,8 @@ export type {
   MembersChange,
   MemberStatus,
   PlainTimestamp,
+  PreparedUpdate,
+  PrepareOptions,
   QueryOptions,
   QueryResult,
   TokenSource,

@@ -81,6 +81,8 @@ export type QueryOptions = Pick<ClientOptions, 'consistency' | 'copies' | 'timeo
 export type UpdateOptions = Pick<ClientOptions, 'minCopies' | 'minZones' | 'copies' | 'timeoutMs'> &
   Abortable;
 
+export type PrepareOptions = Pick<ClientOptions, 'timeoutMs'> & Abortable;
+
 /** A vector timestamp as a plain object: counts by origin. */
 export type PlainTimestamp = Readonly<Record<string, number>>;
 
@@ -102,6 +104,18 @@ export interface UpdateResult<Result = unknown> {
   readonly timestamp: PlainTimestamp;
   /** True if this forced update was answered before and its result was freed. `result` is then null. */
   readonly repeated?: boolean;
+}
+
+/** An update with its id and write time. It is JSON, so a program can store it and send it again. */
+export interface PreparedUpdate<Name extends string = string> {
+  readonly operation: Name;
+  /** Includes the values that the service looks up or generates. */
+  readonly args: Readonly<Record<string, unknown>>;
+  readonly user: string;
+  /** Over HTTP, send this as `Idempotency-Key`. */
+  readonly key: string;
+  /** The update's dependencies. Over HTTP, send this as `Hearsay-Timestamp`. */
+  readonly timestamp: string;
 }
 
 /** The versions of a process. They are absent if no reachable process knows them. */
@@ -250,6 +264,19 @@ export interface Client {
     options?: UpdateOptions,
   ): Promise<UpdateResult>;
 
+  /** Gives an update its id and write time, and sends nothing. Store the result, then pass it to `send`. */
+  prepare(
+    operation: string,
+    args?: Readonly<Record<string, unknown>>,
+    options?: PrepareOptions,
+  ): Promise<PreparedUpdate>;
+
+  /**
+   * Runs a prepared update. It takes effect once, whichever clients send it and however often. After a day it fails
+   * with EXPIRED. An error's `definite` refers to this call only.
+   */
+  send(update: PreparedUpdate, options?: UpdateOptions): Promise<UpdateResult>;
+
   /** Returns the status of the cluster. `hash` also computes the state hashes. */
   status(options?: { readonly hash?: boolean }): Promise<ClusterStatus>;
   setStatus(
@@ -322,14 +349,16 @@ export interface BackupClient extends Client {
 }
 
 /** The parameters after an operation's name. The arguments are optional if the operation requires none. */
-type Given<Args, Options> =
+export type Given<Args, Options> =
   Record<string, never> extends Args
     ? [args?: Args, options?: Options]
     : [args: Args, options?: Options];
 
 /** The argument and result types of each operation. */
-type Queries = Readonly<Record<string, { readonly args: unknown; readonly value: unknown }>>;
-type Updates = Readonly<Record<string, { readonly args: unknown; readonly result: unknown }>>;
+export type Queries = Readonly<Record<string, { readonly args: unknown; readonly value: unknown }>>;
+export type Updates = Readonly<
+  Record<string, { readonly args: unknown; readonly result: unknown }>
+>;
 
 /** The requests of a client whose service is known to the compiler. */
 export interface TypedRequests<Asked extends Queries, Done extends Updates> {
@@ -346,6 +375,14 @@ export interface TypedRequests<Asked extends Queries, Done extends Updates> {
     operation: Name,
     ...given: Given<Done[Name]['args'], UpdateOptions>
   ): Promise<UpdateResult<Done[Name]['result'] | null>>;
+  prepare<Name extends keyof Done & string>(
+    operation: Name,
+    ...given: Given<Done[Name]['args'], PrepareOptions>
+  ): Promise<PreparedUpdate<Name>>;
+  send<Name extends keyof Done & string>(
+    update: PreparedUpdate<Name>,
+    options?: UpdateOptions,
+  ): Promise<UpdateResult<Done[Name]['result'] | null>>;
 }
 
 /**
@@ -358,6 +395,6 @@ export type ClientOf<Known extends Service, Untyped extends Client = Client> =
         readonly queries: infer Asked extends Queries;
         readonly updates: infer Done extends Updates;
       }
-      ? Omit<Untyped, 'query' | 'watchQuery' | 'update'> & TypedRequests<Asked, Done>
+      ? Omit<Untyped, keyof TypedRequests<Asked, Done>> & TypedRequests<Asked, Done>
       : Untyped
     : Untyped;

@@ -9,7 +9,7 @@ import { webSocketUrl } from '../transport/address.js';
 import { BrowserTransport, type BrowserWebSocket } from '../transport/browser.js';
 import { unlessAborted } from './abortable.js';
 import type { ClientOf, ConnectInput, PageClient } from './api.js';
-import { SessionClient } from './driver.js';
+import { type ClientComponents, SessionClient } from './driver.js';
 import { logIn } from './login.js';
 import { withPings } from './pinged-connection.js';
 
@@ -22,14 +22,11 @@ const absolute = (url: string): string =>
     ? new URL(url, location.href).href
     : url;
 
-/**
- * Connects to the first front end that answers and starts a session; see `connect` of the main entry. Browsers have
- * no discovery, so `where` must list URLs, such as `https://api.example.com` or `/db` on the page's own site.
- */
-export async function connect<Known extends Service = Service>(
-  where: string | URL | readonly (string | URL)[],
-  options: ConnectInput = {},
-): Promise<ClientOf<Known, PageClient>> {
+/** Returns the browser's components and the front ends' addresses. */
+export function networkFor(where: string | URL | readonly (string | URL)[]): {
+  readonly components: ClientComponents;
+  readonly addresses: readonly string[];
+} {
   const urls = [where].flat().map(String).map(absolute).map(webSocketUrl);
   if (urls.length === 0) throw new HearsayError('INVALID', 'no front end was named');
   const tls = {
@@ -42,11 +39,23 @@ export async function connect<Known extends Service = Service>(
     random: new SystemRandom(),
     transport: withPings(new BrowserTransport((url) => new WebSocket(url), tls), scheduler),
   };
+  return { components, addresses: urls };
+}
+
+/**
+ * Connects to the first front end that answers and starts a session; see `connect` of the main entry. Browsers have
+ * no discovery, so `where` must list URLs, such as `https://api.example.com` or `/db` on the page's own site.
+ */
+export async function connect<Known extends Service = Service>(
+  where: string | URL | readonly (string | URL)[],
+  options: ConnectInput = {},
+): Promise<ClientOf<Known, PageClient>> {
+  const { components, addresses } = networkFor(where);
   const client = new SessionClient(
     components,
-    urls,
+    addresses,
     nanoid<SessionId>(),
-    await logIn(options, scheduler),
+    await logIn(options, components.scheduler),
   );
   try {
     await unlessAborted(options.signal, () => client.ready());

@@ -44,7 +44,7 @@ function expectOneOrTwo(name: string, value: unknown): void {
 }
 
 /** Throws HearsayError for a call that the wire cannot carry unchanged. */
-export function checkCall({ operation, args }: SessionCall): void {
+export function checkCall({ operation, args }: Pick<SessionCall, 'operation' | 'args'>): void {
   if (operation.length > LIMITS.stringLength) {
     throw new HearsayError('INVALID', 'the operation name is too long');
   }

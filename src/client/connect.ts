@@ -13,7 +13,7 @@ import type { TlsAccess } from '../transport/tls.js';
 import { WebSocketTransport } from '../transport/ws-transport.js';
 import { unlessAborted } from './abortable.js';
 import type { BackupClient, Client, ClientOf, ConnectInput } from './api.js';
-import { SessionClient } from './driver.js';
+import { type ClientComponents, SessionClient } from './driver.js';
 import { logIn } from './login.js';
 
 /** A client that starts with TLS also uses TLS for every address that it learns. */
@@ -55,11 +55,11 @@ export async function connect<Known extends Service = Service>(
   return client as ClientOf<Known>;
 }
 
-/** Like `connect`, but returns the client with the extra methods that the commands use. */
-export async function connectForCommand(
+/** Returns the real components and the front ends' addresses. The caller must close the discovery, if there is one. */
+export function networkFor(
   where: string | URL | readonly (string | URL)[],
-  options: ConnectInput = {},
-): Promise<BackupClient> {
+  options: ConnectInput,
+): { readonly components: ClientComponents; readonly addresses: readonly string[] } {
   const urls = [where].flat().map(String).map(webSocketUrl);
   if (urls.length === 0) throw new HearsayError('INVALID', 'no front end was named');
   const components = {
@@ -68,15 +68,23 @@ export async function connectForCommand(
     transport: transportFor(urls, options),
   };
   const [place = ''] = urls;
+  if (!PLACE.test(place)) return { components, addresses: urls };
   // Discovery logs nothing. Its trouble appears in the error if connecting fails.
-  const discovery = PLACE.test(place)
-    ? openDiscovery(urls.join(','), 'frontend', { ...components, say: () => {} })
-    : null;
+  const discovery = openDiscovery(urls.join(','), 'frontend', { ...components, say: () => {} });
+  return { components: { ...components, discovery }, addresses: [] };
+}
+
+/** Like `connect`, but returns the client with the extra methods that the commands use. */
+export async function connectForCommand(
+  where: string | URL | readonly (string | URL)[],
+  options: ConnectInput = {},
+): Promise<BackupClient> {
+  const { components, addresses } = networkFor(where, options);
   let client: SessionClient | null = null;
   try {
     const session = new SessionClient(
-      discovery === null ? components : { ...components, discovery },
-      discovery === null ? urls : [],
+      components,
+      addresses,
       nanoid<SessionId>(),
       await logIn(options, components.scheduler),
     );
@@ -84,7 +92,7 @@ export async function connectForCommand(
     await unlessAborted(options.signal, () => session.ready());
     return session;
   } catch (error) {
-    await (client ?? discovery)?.close();
+    await (client ?? components.discovery)?.close();
     throw error;
   }
 }

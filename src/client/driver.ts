@@ -6,7 +6,7 @@
 
 import { unreachable } from '../base/assert.js';
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
-import type { SessionId } from '../base/ids.js';
+import { newSessionId, type SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { Random } from '../base/random.js';
 import type { Discovery } from '../ports/discovery.js';
@@ -21,6 +21,7 @@ import { FAILED_UPDATES_PROTOCOL, type FailedUpdatesPage } from '../wire/failed-
 import type {
   BackupPart,
   ClientToFrontend,
+  ClientUpdate,
   ControlAction,
   FrontendHello,
   FrontendToClient,
@@ -28,7 +29,7 @@ import type {
   OperationDescription,
   SetStatus,
 } from '../wire/messages.js';
-import { BURST_PROTOCOL } from '../wire/versions.js';
+import { BURST_PROTOCOL, STORED_UPDATES_PROTOCOL } from '../wire/versions.js';
 import { unlessAborted } from './abortable.js';
 import type {
   BackupClient,
@@ -38,6 +39,8 @@ import type {
   MembersChange,
   PageClient,
   PlainTimestamp,
+  PreparedUpdate,
+  PrepareOptions,
   QueryOptions,
   QueryResult,
   UpdateOptions,
@@ -49,6 +52,7 @@ import { FrontendConnection } from './frontend-connection.js';
 import { Login, type LoginOptions } from './login.js';
 import { type ClusterAccess, rebuildReplica, retireReplica } from './membership.js';
 import { OwnCluster } from './own-cluster.js';
+import { noStoredUpdates, Preparer, readPrepared } from './prepared-updates.js';
 import type { SessionCall, SessionEffect, SessionEvent } from './session-events.js';
 import { hasPast, newSession, type SessionState } from './session-state.js';
 import { stepSession } from './session.js';
@@ -62,14 +66,19 @@ export interface ClientComponents {
   readonly discovery?: Discovery;
 }
 
-/** The length of a new session's id: 108 bits. */
-const SESSION_LENGTH = 21;
-
 /** A caller that is an async function takes two microtasks to adopt the promise that it returns. */
 async function onceAwaited(run: () => void): Promise<void> {
   await Promise.resolve();
   await Promise.resolve();
   run();
+}
+
+function whyTooOld(frontend: FrontendHello, { isStored, durability }: ClientUpdate): string | null {
+  const [, protocol] = frontend.protocol;
+  if (isStored === true && protocol < STORED_UPDATES_PROTOCOL)
+    return noStoredUpdates(frontend).message;
+  if (durability !== 'two-zones' || protocol >= DURABILITY_PROTOCOL) return null;
+  return `upgrade the front end ${frontend.name} to use minZones`;
 }
 
 export class SessionClient implements PageClient, BackupClient {
@@ -91,10 +100,11 @@ export class SessionClient implements PageClient, BackupClient {
   readonly #log = new EventSubscription((on) => this.#connection.send({ kind: 'watch', on }));
   readonly #login: Login;
   readonly #watched: WatchedQueries;
+  readonly #preparer: Preparer;
   readonly #cluster = new OwnCluster((why, isRestored) => {
     if (isRestored)
       return this.#loop.handle({ kind: 'cluster-restored', why, nowMs: this.#loop.nowMs() });
-    const session = this.#components.random.nonce(SESSION_LENGTH) as SessionId;
+    const session = newSessionId(this.#components.random);
     this.#loop.handle({ kind: 'cluster-changed', session, why, nowMs: this.#loop.nowMs() });
   });
   #closedWhy = '';
@@ -124,6 +134,13 @@ export class SessionClient implements PageClient, BackupClient {
       },
     });
     this.#watched = new WatchedQueries(components.scheduler, () => this.#connection);
+    this.#preparer = new Preparer({
+      ...components,
+      session: this.#state,
+      frontend: () => this.#connection.frontend,
+      ask: (make, timeoutMs) => this.#ask(make, timeoutMs),
+      isOpen: () => !this.#loop.isStopped,
+    });
     this.#login = new Login({
       ...this.#defaults,
       scheduler: components.scheduler,
@@ -231,6 +248,37 @@ export class SessionClient implements PageClient, BackupClient {
         onlyGenerates: known?.onlyGenerates ?? false,
         isForced: known?.ordering === 'forced',
         mayFollow: known?.ordering === 'causal' && !known.hasCheck && !known.hasLookup,
+      };
+    });
+  }
+
+  async prepare(
+    operation: string,
+    args: Readonly<Record<string, unknown>> = {},
+    options?: PrepareOptions,
+  ): Promise<PreparedUpdate> {
+    const { timeoutMs } = this.#withDefaults(options);
+    const call = { operation, args: copyArguments(args), timeoutMs };
+    checkCall(call);
+    return unlessAborted(options?.signal, () => this.#preparer.prepare(call));
+  }
+
+  send(update: PreparedUpdate, options?: UpdateOptions): Promise<UpdateResult> {
+    return this.#call(options?.signal, (call) => {
+      const chosen = this.#withDefaults(options);
+      const stored = readPrepared(update, this.cluster?.clusterId);
+      const { operation, args } = update;
+      return {
+        kind: 'update',
+        call,
+        operation,
+        args: copyArguments(args),
+        timeoutMs: chosen.timeoutMs,
+        minCopies: chosen.minCopies,
+        durability: durabilityOf(chosen)?.durability,
+        hasLookup: false,
+        isForced: this.operations.find(({ name }) => name === operation)?.ordering === 'forced',
+        stored,
       };
     });
   }
@@ -455,8 +503,10 @@ export class SessionClient implements PageClient, BackupClient {
     switch (message.kind) {
       case 'updated':
       case 'answered':
-      case 'looked-up':
       case 'restamp':
+        return this.#loop.handle({ kind: 'message', message, nowMs: this.#loop.nowMs() });
+      case 'looked-up':
+        if (this.#questions.end(message.requestId, message)) return;
         return this.#loop.handle({ kind: 'message', message, nowMs: this.#loop.nowMs() });
       case 'failed': {
         const { requestId, code, definite } = message;
@@ -472,6 +522,7 @@ export class SessionClient implements PageClient, BackupClient {
         return void this.#questions.end(message.requestId, change);
       }
       case 'backup-part':
+      case 'time':
         return void this.#questions.end(message.requestId, message);
       case 'frontends': {
         this.#connection.learn(message.frontends.map(({ address }) => address));
@@ -491,15 +542,14 @@ export class SessionClient implements PageClient, BackupClient {
     }
   }
 
-  /** Fails an update for two zones at a front end of an earlier release, which would ignore that requirement. */
+  /** Fails an update at a front end of an earlier release, if that front end would ignore one of its requirements. */
   #send(message: ClientToFrontend): void {
     const { frontend } = this.#connection;
-    const needsZones = message.kind === 'client-update' && message.durability === 'two-zones';
-    if (!needsZones || frontend === null || frontend.protocol[1] >= DURABILITY_PROTOCOL) {
+    if (message.kind !== 'client-update' || frontend === null)
       return this.#connection.send(message);
-    }
+    const why = whyTooOld(frontend, message);
+    if (why === null) return this.#connection.send(message);
     const { requestId } = message;
-    const why = `upgrade the front end ${frontend.name} to use minZones`;
     this.#components.scheduler.soon(() =>
       this.#onMessage({ kind: 'failed', requestId, code: 'VERSION', message: why, definite: true }),
     );

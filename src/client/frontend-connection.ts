@@ -57,6 +57,8 @@ interface Handlers {
   readonly mayMove: (isOverdue: boolean) => boolean;
   readonly onUp: (address: string) => void;
   readonly onDown: (why: string) => void;
+  /** A connection or an attempt to connect has ended. */
+  readonly onTrouble?: (why: string) => void;
   /** No front end was reached for `giveUpMs`. */
   readonly onGiveUp: (why: string) => void;
   readonly onMessage: (message: FrontendToClient) => void;
@@ -361,6 +363,7 @@ export class FrontendConnection {
   #retry(why: string): void {
     this.#lastTrouble = why;
     if (this.#onClosed !== null) return;
+    this.#handlers.onTrouble?.(why);
     const { random, scheduler } = this.#components;
     this.#book.refresh();
     const halfMs = this.#backoff.nextDoubling() / 2;
@@ -409,7 +412,7 @@ export interface ReconnectOptions {
 const LONGEST_MS = 2 ** 31 - 1;
 
 /** Fills in the defaults. Throws INVALID for a time out of range. */
-function reconnectOf(options: ReconnectOptions = {}): Required<ReconnectOptions> {
+export function reconnectOf(options: ReconnectOptions = {}): Required<ReconnectOptions> {
   const { firstPauseMs = 20, longestPauseMs = 1000, giveUpMs = Infinity } = options;
   expectMs('firstPauseMs', firstPauseMs, 1, LONGEST_MS);
   expectMs('longestPauseMs', longestPauseMs, firstPauseMs, LONGEST_MS);

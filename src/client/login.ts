@@ -32,7 +32,7 @@ export async function logIn(options: ConnectInput, scheduler: Scheduler): Promis
 }
 
 /** Only the front end verifies a token, and it explains a malformed one. */
-function userOf(token: string): string {
+export function userOf(token: string): string {
   try {
     const { sub } = decodeJwt(token);
     return typeof sub === 'string' ? sub : '';

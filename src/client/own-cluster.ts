@@ -40,6 +40,11 @@ export class OwnCluster {
     return this.#changes;
   }
 
+  /** Sets the cluster that the session has used before. */
+  expect(clusterId: string | null): void {
+    this.#id = clusterId;
+  }
+
   /** Records when the connection was lost. */
   lost(nowMs: number): void {
     this.#lostAtMs = nowMs;

@@ -2,6 +2,8 @@
 
 import type { ErrorCode } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
+import type { Past } from '../frontend/past.js';
+import type { Stamp } from '../timestamp/stamp.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type {
   Answered,
@@ -15,6 +17,14 @@ import type {
   Restamp,
   Updated,
 } from '../wire/messages.js';
+
+/** The id, stamp, user and dependencies that a prepared update brings along (rule A28). */
+export interface StoredIdentity extends Readonly<Past> {
+  readonly session: SessionId;
+  readonly n: number;
+  readonly stamp: Stamp;
+  readonly user: string;
+}
 
 /** One request of the program that uses the session; `call` is the number it gave. */
 export type SessionCall = {
@@ -35,6 +45,7 @@ export type SessionCall = {
       readonly isForced: boolean;
       /** A causal update without check or lookup need not wait for earlier updates of that sort (rule A27). */
       readonly mayFollow?: boolean;
+      readonly stored?: StoredIdentity;
     }
   | {
       readonly kind: 'query';

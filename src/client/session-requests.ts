@@ -8,7 +8,7 @@ import { LIMITS } from '../base/limits.js';
 import { laterStamp } from '../timestamp/stamp.js';
 import type { Arguments, ClientUpdate } from '../wire/messages.js';
 import { joinBurst, mayExtendBurst, reportInOrder } from './session-burst.js';
-import type { SessionCall, SessionEffect, SessionError } from './session-events.js';
+import type { SessionCall, SessionEffect, SessionError, StoredIdentity } from './session-events.js';
 import { giveStamp } from './session-stamps.js';
 import type { OpenRequest, SessionState, TimedCall } from './session-state.js';
 
@@ -19,7 +19,7 @@ const RETRY_MAX_MS = 1000;
 /** The client leaves a front end that is silent for this long, if it knows another. */
 export const FRONTEND_PATIENCE_MS = 3000;
 /** The same during a lookup, which waits for an outside service. */
-const LOOKUP_PATIENCE_MS = 8000;
+export const LOOKUP_PATIENCE_MS = 8000;
 
 export interface Turn {
   readonly state: SessionState;
@@ -33,6 +33,9 @@ export const isLookup = ({ call, identity }: OpenRequest): boolean =>
 
 const onlyGenerates = (call: SessionCall): boolean =>
   call.kind === 'update' && call.onlyGenerates === true;
+
+export const storedOf = (call: SessionCall): StoredIdentity | undefined =>
+  call.kind === 'update' ? call.stored : undefined;
 
 const mayFollow = ({ pipeline }: SessionState, call: SessionCall): boolean =>
   !pipeline && call.kind === 'update' && call.mayFollow === true;
@@ -93,6 +96,9 @@ export function begin(turn: Turn, timed: TimedCall): void {
 /** Gives an update with complete arguments its number, stamp and dependencies, and sends it. */
 export function beginUpdate(turn: Turn, timed: TimedCall, args: Arguments): void {
   const { state } = turn;
+  const stored = storedOf(timed.call);
+  if (stored !== undefined)
+    return openRequest(turn, timed, args, { n: stored.n, stamp: stored.stamp, isChecked: true });
   state.n++;
   openRequest(turn, timed, args, { n: state.n, stamp: giveStamp(turn, timed.wallMs) });
 }
@@ -133,7 +139,7 @@ function openRequest(
 }
 
 /** How long to wait past the deadline for the front end's own error, which is more precise. */
-const GRACE_MS = 250;
+export const GRACE_MS = 250;
 
 /** When a request ends without an answer. */
 export const endMs = ({ deadlineMs, sentAtMs }: OpenRequest): number =>
@@ -209,7 +215,15 @@ function messageOf(
   if (alternative !== prev) update.alternative = alternative;
   if (call.durability !== undefined) update.durability = call.durability;
   if (open.follows !== undefined) update.follows = open.follows;
-  return update;
+  return call.stored === undefined ? update : asStored(update, call.stored);
+}
+
+/** No result of a stored update may be freed, because another process may still send the update. */
+function asStored(update: ClientUpdate, stored: StoredIdentity): ClientUpdate {
+  const { session, user } = stored;
+  const prev = update.prev.merge(stored.prev);
+  const alternative = (update.alternative ?? update.prev).merge(stored.alternative);
+  return { ...update, session, user, prev, alternative, answered: 0, isStored: true };
 }
 
 /** Schedules a retry if the deadline allows one. Returns whether it did. */
@@ -259,9 +273,10 @@ export function close(
   const { state } = turn;
   reportInOrder(state, open, outcome, turn.effects);
   forget(state, open);
-  if (open.identity !== null) {
-    const { n, stamp } = open.identity;
-    if (hasEffect) state.stamp = laterStamp(state.stamp, stamp);
+  if (open.identity !== null && hasEffect)
+    state.stamp = laterStamp(state.stamp, open.identity.stamp);
+  if (open.identity !== null && storedOf(open.call) === undefined) {
+    const { n } = open.identity;
     if (n === state.answered + 1) state.answered = n;
     else state.answeredAbove.add(n);
     while (state.answeredAbove.delete(state.answered + 1)) state.answered++;

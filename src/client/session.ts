@@ -39,6 +39,7 @@ import {
   patienceMs,
   planNext,
   retryLater,
+  storedOf,
   type Turn,
   wakeBy,
   wouldOvertake,
@@ -180,7 +181,11 @@ function onMessage(turn: Turn, message: SessionMessage): void {
       return onLookedUp(turn, open, message);
     case 'updated':
       // The answer to a retry may come from an earlier attempt, which had fewer dependencies.
-      if (message.repeated !== true && open.unknownAttempts === 0)
+      if (
+        message.repeated !== true &&
+        open.unknownAttempts === 0 &&
+        storedOf(open.call) === undefined
+      )
         forgetClosed(state, open, message.timestamp);
       learn(state, message.timestamp, message.alternative);
       outcome = { kind: 'updated', call, message };

@@ -104,6 +104,8 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
       throw new Error('nothing is watched here');
     },
     update: async () => ({ result: null, copies: 2, timestamp }),
+    prepare: () => Promise.reject(new Error('no prepared update was expected')),
+    send: () => Promise.reject(new Error('no prepared update was expected')),
     status: async () => ({
       clusterId: 'c',
       epoch: 1,

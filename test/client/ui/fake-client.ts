@@ -132,6 +132,9 @@ export class FakeClient implements Client {
     }));
   };
 
+  prepare = () => Promise.reject(new Error('no prepared update was expected'));
+  send = this.prepare;
+
   watchQuery: Client['watchQuery'] = (operation, args, options) =>
     new ChangingAnswers({
       scheduler: new RealScheduler(),
