@@ -129,6 +129,9 @@ const TABLE = {
   'service/hungry': { may: ['base', 'ports', 'service', 'zod', 'postcode'] },
   // What clients and servers both need around their cores.
   runtime: { may: ['base', 'ports', 'wire', 'transport/words', 'service/failure-text'] },
+  'runtime/session-text': {
+    may: ['base', 'timestamp', 'wire', 'frontend/past', 'service/messages'],
+  },
   'runtime/system': { may: ['base', 'ports', 'node:crypto'] },
   // The replica and the front end never import each other, and what they share imports neither.
   server: { may: [...SERVER, 'flags'] },
@@ -151,7 +154,9 @@ const TABLE = {
     may: [...SERVER_ROOM, ...ADAPTERS, 'server/frontend', 'server/http', 'server/http/page-files'],
   },
   // The HTTP API is a client of the front end in the same process.
-  'server/http': { may: [...SERVER, 'frontend/past', 'type:server/frontend'] },
+  'server/http': {
+    may: [...SERVER, 'frontend/past', 'runtime/session-text', 'type:server/frontend'],
+  },
   'server/metrics': { may: [] },
   'server/metrics/registry': { may: ['ports', 'server/metrics', 'prom-client'] },
   'server/metrics/serve': {
@@ -165,6 +170,8 @@ const TABLE = {
     may: [
       'jose',
       'runtime',
+      'runtime/session-text',
+      'timestamp',
       'frontend',
       'wire',
       'ports',
@@ -198,6 +205,17 @@ const TABLE = {
       'client/shop',
     ],
   },
+  offline: {
+    may: [
+      ...['base', 'timestamp', 'wire', 'runtime', 'frontend/past', 'service/messages'],
+      ...['client', 'client/session', 'type:ports', 'type:service/define'],
+    ],
+  },
+  'offline/folder': {
+    may: ['base', 'type:ports', 'storage', 'node:crypto', 'node:fs', 'node:path'],
+  },
+  'offline-node': { may: ['client/connect', 'offline', 'offline/folder', 'type:service/define'] },
+  'offline-browser': { may: ['client/browser-connect', 'offline', 'type:service/define'] },
   browser: { may: ['base', 'client', 'client/browser-connect', 'type:wire/messages'] },
   // What is promised, judged by what clients saw: it knows nothing of how it comes about.
   'lab/check': { may: ['base', 'zod'] },

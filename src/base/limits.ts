@@ -86,6 +86,14 @@ export const LIMITS = {
   connectionBytes: 8 * 1024 * 1024,
   /** Updates that a session has in flight without the option `pipeline` (rule A27). Later calls wait. */
   burstUpdates: 1024,
+  /** Pending and failed updates of a store, and their arguments as JSON; beyond, `update` is TOO_LARGE. */
+  outboxUpdates: 10_000,
+  outboxBytes: 16 * 1024 * 1024,
+  /** Updates that a store sends at once. An outage of over a day can leave so many with an unknown outcome. */
+  outboxBatch: 64,
+  /** Answers that a store keeps, and their size as JSON; beyond, it drops the oldest. */
+  cachedAnswers: 1000,
+  cachedBytes: 32 * 1024 * 1024,
   /** Queries that share one quorum read. Further queries of the turn form another group. */
   groupQueries: 256,
   /** Arguments of such a group, and answers to it. Queries beyond the answers' limit are sent again alone. */

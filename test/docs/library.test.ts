@@ -26,8 +26,8 @@ const exportedBy = (entry: string): string[] =>
     .map((name) => name.trim())
     .filter((name) => name !== '');
 
-const namesUnder = (heading: string): string[] =>
-  tableRows(PAGE, heading).flatMap(([cell = '']) =>
+const namesUnder = (heading: string, page = PAGE): string[] =>
+  tableRows(page, heading).flatMap(([cell = '']) =>
     Array.from(cell.matchAll(/`(\w+)[^`]*`/g), ([, name = '']) => name),
   );
 
@@ -52,6 +52,21 @@ describe(PAGE, () => {
     it(`lists the members of ${interfaces.join(', ')} under "${heading}"`, () => {
       const members = interfaces.flatMap((name) => membersOf(name, source));
       expect(namesUnder(heading).sort()).to.deep.equal(members.sort());
+    });
+  }
+});
+
+describe('docs/offline.md', () => {
+  for (const [heading, name] of [
+    ['Options', 'StoreOptions'],
+    ['Store', 'Store'],
+    ['Live queries', 'QueryState'],
+    ['Optimistic results', 'OptimisticContext'],
+    ['Status', 'StoreStatus'],
+  ] as const) {
+    it(`lists the members of ${name} under "${heading}"`, () => {
+      const members = membersOf(name, read('src/offline/api.ts'));
+      expect(namesUnder(heading, 'docs/offline.md').sort()).to.deep.equal(members.sort());
     });
   }
 });

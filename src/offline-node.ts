@@ -1,0 +1,28 @@
+/**
+ * `hearsay/offline` in Node: a client that keeps working without a network. Its data are in a folder.
+ *
+ * @module
+ */
+
+import { networkFor } from './client/connect.js';
+import type { OperationsOf, StoreOf, StoreOptions } from './offline/api.js';
+import { openFolder } from './offline/folder.js';
+import { OfflineStore } from './offline/store.js';
+import type { Service } from './service/define.js';
+
+export * from './offline/exports.js';
+
+/**
+ * Opens a user's store, and connects in the background. `where` is as for `connect`.
+ *
+ * @throws HearsayError INVALID for wrong options, UNAVAILABLE if the folder cannot be used, and VERSION if a newer
+ *   release has written the folder.
+ */
+export async function openStore<Known extends Service = Service>(
+  where: string | URL | readonly (string | URL)[],
+  options: StoreOptions<OperationsOf<Known>>,
+): Promise<StoreOf<Known>> {
+  const network = networkFor(where, options ?? {});
+  const store: unknown = await OfflineStore.open(network, openFolder, options as StoreOptions);
+  return store as StoreOf<Known>;
+}

@@ -1,0 +1,115 @@
+/**
+ * Applies the entries that concern cached answers (rule A29). A cached answer reflects every acknowledged update:
+ * either the replica had executed the update, or its optimistic function has been applied.
+ */
+
+import { LIMITS } from '../base/limits.js';
+import type { Arguments } from '../wire/messages.js';
+import type { QueuedUpdate } from './api.js';
+import {
+  type CachedAnswer,
+  type Done,
+  type Entry,
+  frozen,
+  see,
+  type StoreState,
+  timestampOf,
+} from './state.js';
+
+/** Returns a query's value after an update. It is the same object if the update has no optimistic function. */
+export type Predict = (
+  query: Pick<CachedAnswer, 'operation' | 'args'>,
+  value: unknown,
+  update: QueuedUpdate,
+) => unknown;
+
+/** Equal queries have equal keys, whatever the order of their arguments. */
+export const keyOf = (operation: string, args: Arguments): string =>
+  JSON.stringify([operation, args], (_, value: unknown) =>
+    typeof value !== 'object' || value === null || Array.isArray(value)
+      ? value
+      : Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1))),
+  );
+
+/** Returns false if the answer cannot be used, so that the tab has to ask again. */
+export function cacheAnswer(
+  state: StoreState,
+  entry: Extract<Entry, { kind: 'answer' }>,
+  position: number,
+  predict: Predict,
+): boolean {
+  const { key, operation, args, text, answeredAtMs, tracked, settled, seen } = entry;
+  const { lastClaimed } = state;
+  const includes = Math.max(settled, tracked?.n ?? 0);
+  const mayHaveUntracked =
+    lastClaimed !== null && lastClaimed.n > settled && lastClaimed.session !== tracked?.session;
+  if (entry.era !== state.era || mayHaveUntracked || includes < state.forgotten) return false;
+  if (mayBeOlder(entry, state.answers.get(key))) return false;
+  see(state, seen);
+  let answer: CachedAnswer = {
+    operation,
+    args: frozen(args),
+    text,
+    value: frozen(JSON.parse(text)),
+    isOptimistic: false,
+    includes,
+    timestamp: seen.prev,
+    answeredAtMs,
+    position,
+  };
+  for (const done of state.done) answer = withDone(answer, done, predict);
+  dropAnswer(state, key);
+  keepAnswer(state, key, answer);
+  return true;
+}
+
+/** Another tab may have cached a later answer while this query was under way. */
+function mayBeOlder(
+  { after, seen }: Extract<Entry, { kind: 'answer' }>,
+  cached: CachedAnswer | undefined,
+): boolean {
+  if (after === (cached?.position ?? 0)) return false;
+  return cached === undefined || !timestampOf(cached.timestamp).leq(timestampOf(seen.prev));
+}
+
+export function keepAnswer(state: StoreState, key: string, answer: CachedAnswer): void {
+  const { answers } = state;
+  answers.set(key, answer);
+  state.answerBytes += key.length + answer.text.length;
+  for (const oldest of answers.keys()) {
+    if (answers.size <= LIMITS.cachedAnswers && state.answerBytes <= LIMITS.cachedBytes) return;
+    dropAnswer(state, oldest);
+  }
+}
+
+export function dropAnswer(state: StoreState, key: string): void {
+  const answer = state.answers.get(key);
+  if (answer === undefined) return;
+  state.answers.delete(key);
+  state.answerBytes -= key.length + answer.text.length;
+}
+
+export function dropAnswers(state: StoreState): void {
+  state.answers.clear();
+  state.answerBytes = 0;
+}
+
+/** Applies an acknowledged update to the answers that lack it, because the update now leaves the queue. */
+export function includeDone(state: StoreState, done: Done, predict: Predict): void {
+  for (const [key, answer] of state.answers) {
+    const next = withDone(answer, done, predict);
+    if (next !== answer) state.answers.set(key, next);
+  }
+}
+
+function withDone(answer: CachedAnswer, { update, n }: Done, predict: Predict): CachedAnswer {
+  if (n <= answer.includes) return answer;
+  let value: unknown;
+  try {
+    value = frozen(predict(answer, answer.value, update));
+  } catch {
+    // A live query has reported the error while the update was pending.
+    return answer;
+  }
+  return value === answer.value ? answer : { ...answer, value, includes: n, isOptimistic: true };
+}

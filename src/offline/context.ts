@@ -1,0 +1,34 @@
+/** What the sender and the watches of one tab share. */
+
+import type { ClientOptions } from '../client/api.js';
+import type { Past } from '../frontend/past.js';
+import type { Scheduler } from '../ports/scheduler.js';
+import type { Answered, Updated } from '../wire/messages.js';
+import type { Journal } from './journal.js';
+import type { Link } from './link.js';
+import { plainPast, type Seen } from './state.js';
+
+export interface TabContext {
+  readonly scheduler: Scheduler;
+  readonly journal: Journal;
+  readonly link: Link;
+  readonly options: Required<ClientOptions>;
+  /** Lets all parts of the tab look at the new state. */
+  readonly onChange: () => void;
+}
+
+/** Whether the tab has a connection to the cluster that its log names. */
+export const isConnected = ({ link, journal }: TabContext): boolean =>
+  link.frontend?.cluster.clusterId === journal.state.clusterId;
+
+/** `asked` is null if the reply may belong to an earlier attempt, which had fewer dependencies. */
+export function seenIn(reply: Answered | Updated, asked: Past | null): Seen {
+  const { timestamp: prev, latest } = reply;
+  const alternative = (reply.kind === 'updated' ? reply.alternative : undefined) ?? prev;
+  const hasClosedOrigins = asked !== null && !asked.prev.leq(prev);
+  return {
+    ...plainPast({ prev, alternative }),
+    latest,
+    ...(hasClosedOrigins ? { asked: plainPast(asked) } : {}),
+  };
+}

@@ -1,0 +1,21 @@
+/** What `hearsay/offline` exports both in Node and in browsers. */
+
+export { HearsayError } from '../base/errors.js';
+export type {
+  FailedUpdate,
+  Failure,
+  Operations,
+  OperationsOf,
+  Optimistic,
+  OptimisticContext,
+  Outcome,
+  QueryState,
+  QueuedUpdate,
+  QueueOptions,
+  Readable,
+  Store,
+  StoreOf,
+  StoreOptions,
+  StoreStatus,
+  UpdateId,
+} from './api.js';

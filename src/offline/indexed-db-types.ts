@@ -1,0 +1,37 @@
+/** The parts of IndexedDB that the store uses. TypeScript's own declarations would add a page's globals to all code. */
+
+interface Events {
+  addEventListener(type: string, listener: () => void): void;
+}
+
+export interface IdbRequest<Result> extends Events {
+  readonly result: Result;
+  readonly error: Error | null;
+}
+
+export interface IdbDatabase extends Events {
+  readonly objectStoreNames: ArrayLike<string>;
+  createObjectStore(name: string, options?: { autoIncrement: boolean }): unknown;
+  transaction(name: string, mode: string, options: { durability: 'strict' }): IdbTransaction;
+  close(): void;
+}
+
+interface IdbTransaction extends Events {
+  readonly error: Error | null;
+  objectStore(name: string): IdbObjectStore;
+  commit(): void;
+  abort(): void;
+}
+
+export interface IdbObjectStore {
+  add(text: string): unknown;
+  put(text: string, key: number): unknown;
+  delete(range: object): unknown;
+  getAll(range: object): IdbRequest<string[]>;
+  getAllKeys(range: object): IdbRequest<number[]>;
+}
+
+export interface IdbKeyRanges {
+  lowerBound(key: number, isOpen: boolean): object;
+  upperBound(key: number, isOpen: boolean): object;
+}

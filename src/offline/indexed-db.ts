@@ -1,0 +1,142 @@
+/**
+ * A shared log in IndexedDB. Each transaction issues all its requests and commits at once, so it ends even if its tab
+ * freezes.
+ */
+
+import { HearsayError, thrownText } from '../base/errors.js';
+import type { LogEntry, SharedLog } from '../ports/shared-log.js';
+import type { IdbDatabase, IdbKeyRanges, IdbObjectStore, IdbRequest } from './indexed-db-types.js';
+
+declare const indexedDB: { open(name: string): IdbRequest<IdbDatabase> };
+declare const IDBKeyRange: IdbKeyRanges;
+
+const ENTRIES = 'entries';
+/** An empty object store with this prefix names the database. The name tells a database from a later one. */
+const IDENTITY = 'id ';
+
+export async function openIndexedDb(storage: string, user: string): Promise<SharedLog> {
+  const name = `hearsay ${JSON.stringify([storage, user])}`;
+  try {
+    return new IndexedDbLog(name, await openDatabase(name));
+  } catch (error) {
+    throw failureOf(error);
+  }
+}
+
+function openDatabase(name: string): Promise<IdbDatabase> {
+  return new Promise((resolve, reject) => {
+    const request = indexedDB.open(name);
+    request.addEventListener('upgradeneeded', () => {
+      request.result.createObjectStore(ENTRIES, { autoIncrement: true });
+      request.result.createObjectStore(
+        `${IDENTITY}${crypto.getRandomValues(new Uint32Array(2)).join()}`,
+      );
+    });
+    request.addEventListener('success', () => resolve(request.result));
+    request.addEventListener('error', () =>
+      reject(request.error ?? new Error('it cannot be opened')),
+    );
+  });
+}
+
+const identityOf = ({ objectStoreNames }: IdbDatabase): string | undefined =>
+  Array.from(objectStoreNames).find((name) => name.startsWith(IDENTITY));
+
+class IndexedDbLog implements SharedLog {
+  onAppend = (): void => {};
+  readonly #name: string;
+  readonly #identity: string | undefined;
+  readonly #channel: InstanceType<typeof BroadcastChannel>;
+  #database: IdbDatabase | null = null;
+
+  constructor(name: string, database: IdbDatabase) {
+    this.#name = name;
+    this.#identity = identityOf(database);
+    this.#use(database);
+    this.#channel = new BroadcastChannel(name);
+    this.#channel.addEventListener('message', () => this.onAppend());
+  }
+
+  async exchange(position: number, added: readonly string[]): Promise<LogEntry[]> {
+    const [keys, texts] = await this.#transact(added.length > 0, (entries) => {
+      for (const text of added) entries.add(text);
+      const later = IDBKeyRange.lowerBound(position, true);
+      return [entries.getAllKeys(later), entries.getAll(later)] as const;
+    });
+    // oxlint-disable-next-line unicorn/require-post-message-target-origin -- A channel has no target origin.
+    if (added.length > 0) this.#channel.postMessage(null);
+    const positions = keys.result;
+    return texts.result.map((text, index) => ({ position: positions[index] as number, text }));
+  }
+
+  async replace({ position, text }: LogEntry): Promise<void> {
+    await this.#transact(true, (entries) => {
+      entries.delete(IDBKeyRange.upperBound(position, true));
+      entries.put(text, position);
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#channel.close();
+    this.#disconnect();
+  }
+
+  async #transact<Requests>(
+    writes: boolean,
+    issue: (entries: IdbObjectStore) => Requests,
+  ): Promise<Requests> {
+    try {
+      const database = this.#database ?? (await this.#reopen());
+      const mode = writes ? 'readwrite' : 'readonly';
+      const transaction = database.transaction(ENTRIES, mode, { durability: 'strict' });
+      return await new Promise((resolve, reject) => {
+        let requests: Requests;
+        transaction.addEventListener('complete', () => resolve(requests));
+        transaction.addEventListener('abort', () =>
+          reject(transaction.error ?? new Error('a write was aborted')),
+        );
+        try {
+          requests = issue(transaction.objectStore(ENTRIES));
+          transaction.commit();
+        } catch (error) {
+          // Otherwise the requests before the error would be committed.
+          transaction.abort();
+          throw error;
+        }
+      });
+    } catch (error) {
+      // Browsers can lose the connection to their storage process. The next transaction opens a new connection.
+      this.#disconnect();
+      throw failureOf(error);
+    }
+  }
+
+  /** The positions of a database that was deleted and created again do not continue those of this tab. */
+  async #reopen(): Promise<IdbDatabase> {
+    const database = await openDatabase(this.#name);
+    if (identityOf(database) === this.#identity) return this.#use(database);
+    database.close();
+    throw new Error('the database was deleted, so reload the page');
+  }
+
+  #use(database: IdbDatabase): IdbDatabase {
+    database.addEventListener('versionchange', () => this.#disconnect());
+    database.addEventListener('close', () => this.#disconnect());
+    this.#database = database;
+    return database;
+  }
+
+  #disconnect(): void {
+    this.#database?.close();
+    this.#database = null;
+  }
+}
+
+function failureOf(cause: unknown): HearsayError {
+  if (cause instanceof Error && cause.name === 'QuotaExceededError') {
+    const message = 'IndexedDB is full, so nothing was stored: free space on this device';
+    return new HearsayError('TOO_LARGE', message, { cause });
+  }
+  const message = `IndexedDB failed, so nothing was stored: ${thrownText(cause)}`;
+  return new HearsayError('UNAVAILABLE', message, { cause, definite: true });
+}

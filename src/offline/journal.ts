@@ -1,0 +1,143 @@
+/** Keeps a tab's state equal to the shared log. The entries that arrive during one write share the next write. */
+
+import { HearsayError } from '../base/errors.js';
+import type { LogEntry, SharedLog } from '../ports/shared-log.js';
+import type { Predict } from './answers.js';
+import { entryText, readEntry, stateOf, summaryText } from './format.js';
+import { emptyStore, type Entry, type StoreState } from './state.js';
+import { type Applied, stepStore } from './step.js';
+
+/** The log is summarized once it has grown by the size of its last summary, and at least by this much. */
+const GROWTH_LENGTH = 256 * 1024;
+
+interface Write {
+  /** Null for a caller that only reads. */
+  readonly entry: Entry | null;
+  readonly resolve: (applied: Applied) => void;
+  readonly reject: (error: unknown) => void;
+}
+
+export class Journal {
+  readonly #log: SharedLog;
+  readonly #predict: Predict;
+  readonly #onChange: () => void;
+  #state = emptyStore();
+  #position = 0;
+  #waiting: Write[] = [];
+  #running: Promise<void> | null = null;
+  #summaryLength = 0;
+  #grownLength = 0;
+  #unstored = 0;
+  #error: HearsayError | null = null;
+
+  constructor(log: SharedLog, predict: Predict, onChange: () => void) {
+    this.#log = log;
+    this.#predict = predict;
+    this.#onChange = onChange;
+  }
+
+  /** Read this anew after each wait, because a summary replaces the object. */
+  get state(): StoreState {
+    return this.#state;
+  }
+
+  /** The latest failure of the storage, until a write succeeds. */
+  get error(): HearsayError | null {
+    return this.#error;
+  }
+
+  /** Resolves once the entry is durable and applied. */
+  append(entry: Entry): Promise<Applied> {
+    return this.#write(entry);
+  }
+
+  /** Like `append`, but applies the entry in this tab alone if the storage fails. Reading must not need a disk. */
+  async appendAnswer(
+    entry: Extract<Entry, { kind: 'answer' | 'query-refused' }>,
+  ): Promise<Applied> {
+    try {
+      return await this.append(entry);
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      const applied = stepStore(this.#state, entry, -++this.#unstored, this.#predict);
+      this.#onChange();
+      return applied;
+    }
+  }
+
+  /** Applies the entries of other tabs. */
+  async read(): Promise<void> {
+    await this.#write(null);
+  }
+
+  /** Like `read`, in the background. A failure shows in `error`. */
+  refresh(): void {
+    if (this.#waiting.length === 0) this.read().catch(() => {});
+  }
+
+  async close(): Promise<void> {
+    while (this.#running !== null) await this.#running;
+    await this.#log.close();
+  }
+
+  #write(entry: Entry | null): Promise<Applied> {
+    return new Promise((resolve, reject) => {
+      this.#waiting.push({ entry, resolve, reject });
+      this.#running ??= this.#run();
+    });
+  }
+
+  async #run(): Promise<void> {
+    // The calls of one turn share the first write.
+    await Promise.resolve();
+    while (this.#waiting.length > 0) {
+      const writes = this.#waiting.splice(0);
+      try {
+        await this.#exchange(writes);
+      } catch (error) {
+        if (!(error instanceof HearsayError)) throw error;
+        this.#error = error;
+        for (const { reject } of writes) reject(error);
+        this.#onChange();
+      }
+    }
+    this.#running = null;
+  }
+
+  async #exchange(writes: readonly Write[]): Promise<void> {
+    const added = writes.flatMap(({ entry }) => (entry === null ? [] : [entryText(entry)]));
+    const entries = await this.#log.exchange(this.#position, added);
+    const results = entries.map((entry) => this.#apply(entry));
+    if (added.length > 0) this.#error = null;
+    this.#onChange();
+    let at = results.length - added.length;
+    for (const { entry, resolve } of writes) {
+      const applied = entry === null || (results[at++] as Applied);
+      // Erased data are gone only once the summary has replaced them.
+      if (entry?.kind !== 'erase') resolve(applied);
+    }
+    const erasures = writes.filter(({ entry }) => entry?.kind === 'erase');
+    const hasGrown = this.#grownLength > Math.max(GROWTH_LENGTH, this.#summaryLength);
+    if (erasures.length > 0 || (hasGrown && added.length > 0)) await this.#summarize();
+    for (const { resolve } of erasures) resolve(true);
+  }
+
+  #apply({ position, text }: LogEntry): Applied {
+    const entry = readEntry(text);
+    this.#position = position;
+    this.#grownLength += text.length;
+    if (entry.kind !== 'summary') return stepStore(this.#state, entry, position, this.#predict);
+    this.#state = stateOf(entry);
+    this.#summaryLength = text.length;
+    this.#grownLength = 0;
+    return true;
+  }
+
+  /** Replaces the applied entries with the state. */
+  async #summarize(): Promise<void> {
+    const text = summaryText(this.#state);
+    this.#summaryLength = text.length;
+    this.#grownLength = 0;
+    await this.#log.replace({ position: this.#position, text });
+  }
+}

@@ -1,0 +1,79 @@
+/** Applies an application's optimistic functions to answers. */
+
+import { HearsayError, thrownText } from '../base/errors.js';
+import { show } from '../service/messages.js';
+import type { Predict } from './answers.js';
+import type { Optimistic } from './api.js';
+import { type CachedAnswer, frozen, type StoreState } from './state.js';
+
+/** The returned function throws HearsayError INVALID if an optimistic function fails. */
+export function predictorOf(optimistic: Optimistic, user: string): Predict {
+  const functions = new Map(
+    Object.entries(optimistic).map(([query, updates]) => [query, functionsOf(query, updates)]),
+  );
+  return (query, value, { operation, args, id, timeMs }) => {
+    const apply = functions.get(query.operation)?.get(operation);
+    if (apply === undefined) return value;
+    try {
+      const next = apply(value, args, { query: query.args, id, user, timeMs });
+      if (next === undefined) throw new Error('it returned nothing');
+      if (next instanceof Promise) throw new Error('it returned a promise');
+      return next;
+    } catch (cause) {
+      const name = `optimistic.${query.operation}.${operation}`;
+      const remedy = 'it must return a new value at once, and leave its arguments unchanged';
+      throw new HearsayError('INVALID', `${name} failed: ${thrownText(cause)}; ${remedy}`, {
+        cause,
+      });
+    }
+  };
+}
+
+type Functions = Optimistic[string];
+
+function functionsOf(
+  query: string,
+  updates: Functions,
+): Map<string, NonNullable<Functions>[string]> {
+  const isTable = typeof updates === 'object' && (updates as unknown) !== null;
+  const entries = isTable ? Object.entries(updates) : [];
+  if (isTable && entries.every(([, apply]) => typeof apply === 'function')) return new Map(entries);
+  const message = `optimistic needs a function for each query and update, as in { ${query}: { UPDATE: (value, args) => … } }, not ${show(updates)}`;
+  throw new HearsayError('INVALID', message);
+}
+
+/** A cached answer with the pending updates applied. */
+export interface Projection {
+  readonly position: number;
+  readonly rollbacks: number;
+  /** The number of the last update that was applied. */
+  readonly n: number;
+  readonly value: unknown;
+  readonly isOptimistic: boolean;
+  readonly error: HearsayError | null;
+}
+
+/** Continues from `earlier` if it can, so that a further update costs one call however long the queue is. */
+export function project(
+  { pending, rollbacks }: StoreState,
+  answer: CachedAnswer,
+  earlier: Projection | null,
+  predict: Predict,
+): Projection {
+  const { position, includes } = answer;
+  const isUsable =
+    earlier?.position === position && earlier.rollbacks === rollbacks && earlier.n >= includes;
+  const start = isUsable ? earlier : { ...answer, n: includes, error: null };
+  let { value, n, error } = start;
+  for (const next of pending.slice(pending.findLastIndex((each) => each.n <= start.n) + 1)) {
+    n = next.n;
+    try {
+      value = predict(answer, value, next.update);
+    } catch (thrown) {
+      if (!(thrown instanceof HearsayError)) throw thrown;
+      error ??= thrown;
+    }
+  }
+  const isOptimistic = start.isOptimistic || value !== start.value;
+  return { position, rollbacks, n, value: frozen(value), isOptimistic, error };
+}

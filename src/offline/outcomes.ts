@@ -1,0 +1,68 @@
+/** The callers that wait for the outcomes of queued updates. */
+
+import { HearsayError } from '../base/errors.js';
+import type { Failure, Outcome } from './api.js';
+import type { StoreState } from './state.js';
+
+interface Waiter {
+  readonly id: string;
+  readonly resolve: (outcome: Outcome) => void;
+  readonly reject: (error: HearsayError) => void;
+}
+
+const FORGOTTEN: Failure = {
+  outcome: 'unknown',
+  code: 'EXPIRED',
+  message:
+    'the store does not remember this update: it was dismissed or erased, or many later updates are done',
+};
+
+export const numberIn = (id: string): number => Number(id.slice(id.lastIndexOf(':') + 1));
+
+export class Outcomes {
+  readonly #waiters = new Set<Waiter>();
+  #changes = 0;
+
+  of(id: string, state: StoreState): Promise<Outcome> {
+    if (!isPending(state, id)) return Promise.resolve(outcomeOf(state, id));
+    return new Promise((resolve, reject) => this.#waiters.add({ id, resolve, reject }));
+  }
+
+  /** Resolves the callers whose updates have left the queue. */
+  settle(state: StoreState): void {
+    if (state.changes === this.#changes) return;
+    this.#changes = state.changes;
+    for (const waiter of this.#waiters) {
+      if (isPending(state, waiter.id)) continue;
+      this.#waiters.delete(waiter);
+      waiter.resolve(outcomeOf(state, waiter.id));
+    }
+  }
+
+  close(state: StoreState): void {
+    this.settle(state);
+    const message = 'the store was closed; the update stays pending';
+    for (const { reject } of this.#waiters) reject(new HearsayError('UNAVAILABLE', message));
+    this.#waiters.clear();
+  }
+}
+
+/** Searches by halves, because thousands of callers may wait. */
+function isPending({ pending }: StoreState, id: string): boolean {
+  const n = numberIn(id);
+  let [low, high] = [0, pending.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((pending[middle]?.n ?? n) < n) low = middle + 1;
+    else high = middle;
+  }
+  return pending[low]?.update.id === id;
+}
+
+function outcomeOf({ done, failed }: StoreState, id: string): Outcome {
+  const success = done.findLast(({ update }) => update.id === id);
+  if (success !== undefined)
+    return { outcome: 'done', result: success.result, copies: success.copies };
+  const { outcome, code, message } = failed.findLast((update) => update.id === id) ?? FORGOTTEN;
+  return { outcome, code, message };
+}

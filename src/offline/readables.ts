@@ -1,0 +1,55 @@
+/** The values that an application reads from a store, and their listeners. */
+
+import type { Readable } from './api.js';
+
+export class Readables {
+  readonly #checks = new Set<() => void>();
+
+  /**
+   * Returns a readable whose value keeps its identity while its fields do. `onSubscribe` returns the function that
+   * ends what it has begun.
+   */
+  of<Value extends object>(read: () => Value, onSubscribe = () => (): void => {}): Readable<Value> {
+    let last: Value | null = null;
+    const get = (): Value => {
+      const next = read();
+      if (last === null || !haveEqualFields(last, next)) last = Object.freeze(next);
+      return last;
+    };
+    const subscribe = (listener: (value: Value) => void): (() => void) => {
+      const end = onSubscribe();
+      let reported: Value | null = null;
+      const check = (): void => {
+        const value = get();
+        if (value === reported) return;
+        reported = value;
+        callListener(listener, value);
+      };
+      this.#checks.add(check);
+      check();
+      return () => {
+        if (this.#checks.delete(check)) end();
+      };
+    };
+    return { get, subscribe };
+  }
+
+  /** Calls the listeners whose value has changed. */
+  notify(): void {
+    for (const check of this.#checks) check();
+  }
+}
+
+const haveEqualFields = <Value extends object>(one: Value, other: Value): boolean =>
+  (Object.keys(one) as (keyof Value)[]).every((key) => Object.is(one[key], other[key]));
+
+/** A listener's error is thrown in a microtask, so that it cannot stop the queue. */
+function callListener<Value>(listener: (value: Value) => void, value: Value): void {
+  try {
+    listener(value);
+  } catch (error) {
+    queueMicrotask(() => {
+      throw error;
+    });
+  }
+}

@@ -1,0 +1,213 @@
+/**
+ * The state of a store, and the entries of its log (rule A29). Each tab applies the same entries in the same order, so
+ * all tabs agree on the queue without a lock. Entries are JSON, and their form is a stored format.
+ */
+
+import type { ErrorCode } from '../base/errors.js';
+import type { Origin, SessionId } from '../base/ids.js';
+import type { PlainTimestamp } from '../client/api.js';
+import { forgetClosed, learn, type Past } from '../frontend/past.js';
+import { laterStamp, type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
+import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import type { Arguments } from '../wire/messages.js';
+import type { FailedUpdate, QueuedUpdate } from './api.js';
+
+/** What makes every attempt of an update equal. It is stored before the first attempt. */
+export interface Body {
+  readonly stamp: Stamp;
+  /** The arguments that a lookup has completed. */
+  readonly args?: Arguments;
+}
+
+export interface Pending {
+  readonly update: QueuedUpdate;
+  readonly session: SessionId;
+  readonly n: number;
+  readonly dependsOn: string | null;
+  /** Null until a tab claims the update. */
+  body: Body | null;
+  /** The attempts that may have had an effect. */
+  doubts: number;
+}
+
+export interface Done {
+  readonly update: QueuedUpdate;
+  readonly n: number;
+  readonly result: unknown;
+  readonly copies: number;
+}
+
+export interface CachedAnswer {
+  readonly operation: string;
+  readonly args: Arguments;
+  /** The value that the front end returned, as JSON. */
+  readonly text: string;
+  /** That value, with the effects of the updates that were acknowledged since. */
+  readonly value: unknown;
+  readonly isOptimistic: boolean;
+  /** The number of the last update that `value` reflects. */
+  readonly includes: number;
+  readonly timestamp: PlainTimestamp;
+  readonly answeredAtMs: number;
+  /** The position of the answer's entry. */
+  readonly position: number;
+}
+
+export interface StoreState {
+  clusterId: string | null;
+  /** Counts changes of the cluster. Replies from an earlier cluster are ignored. */
+  era: number;
+  erasures: number;
+  /** The session of new updates. Numbers continue across sessions. */
+  session: SessionId | null;
+  n: number;
+  pending: Pending[];
+  failed: FailedUpdate[];
+  /** The size of the arguments in `pending` and `failed`. */
+  bytes: number;
+  /** Counts the changes of `pending` and `failed`. */
+  changes: number;
+  /** Counts the updates that have left `pending` without success. */
+  rollbacks: number;
+  /** The latest acknowledged updates, for their results and for answers that lack them. */
+  done: Done[];
+  doneBytes: number;
+  /** The number of the last update that has left `done`. */
+  forgotten: number;
+  claims: number;
+  /** The tab of the latest claim has not reported yet. */
+  isClaimed: boolean;
+  lastClaimed: Pick<Pending, 'session' | 'n'> | null;
+  past: Past;
+  /** The greatest stamp that was seen or given. */
+  stamp: Stamp;
+  /** Oldest first. */
+  answers: Map<string, CachedAnswer>;
+  answerBytes: number;
+}
+
+export interface PlainPast {
+  readonly prev: PlainTimestamp;
+  readonly alternative: PlainTimestamp;
+}
+
+/** What a reply adds to the session. */
+export interface Seen extends PlainPast {
+  readonly latest: Stamp;
+  /** The request's dependencies, if the reply certainly covers them. Origins that the reply omits are closed. */
+  readonly asked?: PlainPast;
+}
+
+export interface Reason {
+  readonly code: ErrorCode;
+  readonly message: string;
+}
+
+/** How one attempt has ended. */
+export type Attempt = { readonly n: number; readonly seen?: Seen } & (
+  | { readonly kind: 'done'; readonly result: unknown; readonly copies: number }
+  /** A refusal in the order of forced updates is the result of all attempts. */
+  | ({ readonly kind: 'ordered-refusal' } & Reason)
+  /** After `rejected`, another attempt would fail too. `hadNoEffect` refers to this attempt only. */
+  | ({ readonly kind: 'rejected' | 'interrupted'; readonly hadNoEffect: boolean } & Reason)
+);
+
+/** What a tab knew when it sent a query. */
+export interface Asked {
+  readonly key: string;
+  readonly era: number;
+  /** The position of the answer that was cached, or 0. */
+  readonly after: number;
+  /** The query's dependencies cover all updates up to this number that take effect. */
+  readonly settled: number;
+}
+
+export type Entry =
+  /** Each start uses a new session, so a copy of the storage gives no two updates one id. */
+  | { readonly kind: 'open'; readonly session: SessionId }
+  | { readonly kind: 'cluster'; readonly clusterId: string }
+  | ({ readonly kind: 'queue'; readonly dependsOn: string | null } & Omit<QueuedUpdate, 'id'>)
+  /** A tab may send these updates once, if no other claim came first. */
+  | {
+      readonly kind: 'claim';
+      readonly era: number;
+      readonly claim: number;
+      readonly updates: readonly { readonly n: number; readonly body: Body | null }[];
+    }
+  | {
+      readonly kind: 'report';
+      readonly era: number;
+      readonly claim: number;
+      readonly attempts: readonly Attempt[];
+    }
+  | ({ readonly kind: 'lookup-refused'; readonly n: number } & Reason)
+  | { readonly kind: 'dismiss'; readonly id: string }
+  | ({
+      readonly kind: 'answer';
+      /** The tracked session and its last included update. Null if the replica did not report that. */
+      readonly tracked: Pick<Pending, 'session' | 'n'> | null;
+      readonly seen: Seen;
+    } & Asked &
+      Pick<CachedAnswer, 'operation' | 'args' | 'text' | 'answeredAtMs'>)
+  | { readonly kind: 'query-refused'; readonly key: string }
+  | { readonly kind: 'erase'; readonly updates: boolean };
+
+export const noPast = (): Past => ({
+  prev: VectorTimestamp.zero,
+  alternative: VectorTimestamp.zero,
+});
+
+export const emptyStore = (): StoreState => ({
+  clusterId: null,
+  era: 0,
+  erasures: 0,
+  session: null,
+  n: 0,
+  pending: [],
+  failed: [],
+  bytes: 0,
+  changes: 0,
+  rollbacks: 0,
+  done: [],
+  doneBytes: 0,
+  forgotten: 0,
+  claims: 0,
+  isClaimed: false,
+  lastClaimed: null,
+  past: noPast(),
+  stamp: ZERO_STAMP,
+  answers: new Map(),
+  answerBytes: 0,
+});
+
+/** All updates up to this number have left the queue. */
+export const settledOf = ({ pending, n }: StoreState): number => (pending[0]?.n ?? n + 1) - 1;
+
+export const timestampOf = (plain: PlainTimestamp): VectorTimestamp =>
+  VectorTimestamp.of(Object.entries(plain) as [Origin, number][]);
+
+export const plainPast = ({ prev, alternative }: Past): PlainPast => ({
+  prev: prev.toJSON(),
+  alternative: alternative.toJSON(),
+});
+
+export const pastOf = ({ prev, alternative }: PlainPast): Past => ({
+  prev: timestampOf(prev),
+  alternative: timestampOf(alternative),
+});
+
+/** Adds a reply to the session (rule A7). */
+export function see(state: StoreState, seen: Seen): void {
+  const { prev, alternative } = pastOf(seen);
+  if (seen.asked !== undefined) forgetClosed(state.past, pastOf(seen.asked), prev);
+  learn(state.past, prev, alternative);
+  state.stamp = laterStamp(state.stamp, seen.latest);
+}
+
+/** Freezes a value with all its parts, so that no caller can change the state through it. */
+export function frozen<Value>(value: Value): Value {
+  if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
+  if (ArrayBuffer.isView(value)) return value;
+  for (const part of Object.values(Object.freeze(value))) frozen(part);
+  return value;
+}

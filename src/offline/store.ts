@@ -1,0 +1,328 @@
+/**
+ * One tab's store. Every change goes through the shared log. After each change, the sender, the watches and the
+ * listeners look at the new state. Real and simulated stores differ only in their components.
+ */
+
+import { describeBytes } from '../base/bytes.js';
+import { HearsayError } from '../base/errors.js';
+import { newSessionId } from '../base/ids.js';
+import { LIMITS } from '../base/limits.js';
+import type { ClientOptions } from '../client/api.js';
+import { checkCall } from '../client/checks.js';
+import type { ClientComponents } from '../client/driver.js';
+import type { TimerHandle } from '../ports/scheduler.js';
+import type { SharedLog } from '../ports/shared-log.js';
+import { show } from '../service/messages.js';
+import { type Arguments, copyArguments } from '../wire/arguments.js';
+import { keyOf, type Predict } from './answers.js';
+import type {
+  Outcome,
+  QueryState,
+  QueueOptions,
+  Readable,
+  Store,
+  StoreOptions,
+  StoreStatus,
+  UpdateId,
+} from './api.js';
+import { isConnected, type TabContext } from './context.js';
+import { Journal } from './journal.js';
+import { Link } from './link.js';
+import { predictorOf, project, type Projection } from './optimistic.js';
+import { settingsOf } from './options.js';
+import { sizeOf } from './outbox.js';
+import { numberIn, Outcomes } from './outcomes.js';
+import { Readables } from './readables.js';
+import { Sender } from './sender.js';
+import { Watch, type WatchedQuery } from './watch.js';
+
+/** A tab reads the log this often, because another tab may die before it has announced an entry. */
+const REFRESH_MS = 5000;
+
+export interface Network {
+  readonly components: ClientComponents;
+  readonly addresses: readonly string[];
+}
+
+export type OpenLog = (storage: string, user: string) => Promise<SharedLog>;
+
+interface StoreInit extends Network {
+  readonly log: SharedLog;
+  readonly options: StoreOptions;
+  readonly settings: Required<ClientOptions>;
+  readonly predict: Predict;
+}
+
+export class OfflineStore implements Store {
+  readonly user: string;
+  readonly status: Readable<StoreStatus>;
+  readonly #context: TabContext;
+  readonly #predict: Predict;
+  readonly #sender: Sender;
+  readonly #readables = new Readables();
+  readonly #outcomes = new Outcomes();
+  readonly #watches = new Map<string, { readonly watch: Watch; subscribers: number }>();
+  #nextWatchId = 1;
+  /** The updates that are being stored. They count towards the limits. */
+  readonly #storing = { updates: 0, bytes: 0 };
+  #lists: Pick<StoreStatus, 'pending' | 'failed'> & { readonly changes: number } = {
+    changes: 0,
+    pending: [],
+    failed: [],
+  };
+  /** The erasures before this tab opened the store; null until then. */
+  #erasures: number | null = null;
+  /** The latest connection whose cluster the log has named. */
+  #adopted = 0;
+  #isAdopting = false;
+  #refreshTimer: TimerHandle | null = null;
+  #closing: Promise<void> | null = null;
+
+  /** Resolves once the stored state is read. The network's discovery is closed with the store. */
+  static async open(
+    network: Network,
+    openLog: OpenLog,
+    options: StoreOptions,
+  ): Promise<OfflineStore> {
+    let store: OfflineStore | undefined;
+    try {
+      const settings = settingsOf(options);
+      const predict = predictorOf(options.optimistic ?? {}, settings.user);
+      const log = await openLog(options.storage, settings.user);
+      store = new OfflineStore({ ...network, log, options, settings, predict });
+      await store.#start(network.components);
+      return store;
+    } catch (error) {
+      await (store ?? network.components.discovery)?.close();
+      throw error;
+    }
+  }
+
+  private constructor({ components, addresses, log, options, settings, predict }: StoreInit) {
+    const onChange = (): void => this.#advance();
+    const journal = new Journal(log, predict, onChange);
+    const link = new Link({
+      components,
+      addresses,
+      options: { ...options, user: settings.user, timeoutMs: settings.timeoutMs },
+      ownClusterId: () => journal.state.clusterId,
+      onChange,
+      onAnswerChanged: (id) => {
+        for (const { watch } of this.#watches.values())
+          if (watch.id === id) watch.onAnswerChanged();
+      },
+    });
+    this.user = settings.user;
+    this.#predict = predict;
+    this.#context = { scheduler: components.scheduler, journal, link, options: settings, onChange };
+    this.#sender = new Sender(this.#context);
+    this.status = this.#readables.of(() => this.#readStatus());
+    log.onAppend = () => {
+      if (this.#closing === null) journal.refresh();
+    };
+  }
+
+  async #start({ random }: ClientComponents): Promise<void> {
+    const { journal, link } = this.#context;
+    // Reading first leaves a newer format untouched.
+    await journal.read();
+    await journal.append({ kind: 'open', session: newSessionId(random) });
+    this.#erasures = journal.state.erasures;
+    this.#refreshLater();
+    void link.start();
+  }
+
+  query(operation: string, given: Arguments = {}): Readable<QueryState> {
+    const args = copyArguments(given);
+    checkCall({ operation, args });
+    const key = keyOf(operation, args);
+    let projection: Projection | null = null;
+    const read = (): QueryState => {
+      const { state } = this.#context.journal;
+      const watch = this.#watches.get(key)?.watch;
+      const answer = state.answers.get(key) ?? watch?.evicted;
+      projection = answer === undefined ? null : project(state, answer, projection, this.#predict);
+      return {
+        value: projection?.value,
+        guarantee: answer === undefined ? null : (watch?.guarantee ?? 'cached'),
+        isOptimistic: projection?.isOptimistic ?? false,
+        answeredAtMs: answer?.answeredAtMs ?? null,
+        error: watch?.error ?? projection?.error ?? null,
+      };
+    };
+    return this.#readables.of(read, () => this.#watch({ key, operation, args }));
+  }
+
+  async update(
+    operation: string,
+    given: Arguments = {},
+    options: QueueOptions = {},
+  ): Promise<UpdateId> {
+    const { scheduler, journal } = this.#context;
+    const { dependsOn = null } = options;
+    const args = copyArguments(given);
+    checkCall({ operation, args });
+    if (dependsOn !== null) expectId('dependsOn', dependsOn);
+    this.#expectOpen();
+    const bytes = sizeOf({ args });
+    this.#expectRoom(bytes);
+    this.#storing.updates++;
+    this.#storing.bytes += bytes;
+    try {
+      const timeMs = scheduler.wallMs();
+      return (await journal.append({
+        kind: 'queue',
+        operation,
+        args,
+        timeMs,
+        dependsOn,
+      })) as string;
+    } finally {
+      this.#storing.updates--;
+      this.#storing.bytes -= bytes;
+    }
+  }
+
+  async outcome<Result>(id: UpdateId<Result>): Promise<Outcome<Result>> {
+    const { journal } = this.#context;
+    expectId('outcome', id);
+    this.#expectOpen();
+    // Another tab may have queued the update a moment ago.
+    if (numberIn(id) > journal.state.n) await journal.read();
+    this.#expectOpen();
+    return this.#outcomes.of(id, journal.state) as Promise<Outcome<Result>>;
+  }
+
+  async dismiss(id: string): Promise<void> {
+    expectId('dismiss', id);
+    this.#expectOpen();
+    await this.#context.journal.append({ kind: 'dismiss', id });
+  }
+
+  async erase({ updates = false }: { readonly updates?: boolean } = {}): Promise<void> {
+    this.#expectOpen();
+    await this.#context.journal.append({ kind: 'erase', updates });
+    await this.close();
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#close();
+    return this.#closing;
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+
+  async #close(): Promise<void> {
+    const { journal, link } = this.#context;
+    this.#refreshTimer?.cancel();
+    for (const { watch } of this.#watches.values()) watch.stop();
+    this.#watches.clear();
+    await Promise.all([link.close(), this.#sender.close()]);
+    await journal.close();
+    this.#outcomes.close(journal.state);
+    this.#readables.notify();
+  }
+
+  #advance(): void {
+    const { state } = this.#context.journal;
+    if (this.#erasures === null || this.#closing !== null) return;
+    if (state.erasures !== this.#erasures) return void this.close();
+    this.#adoptCluster();
+    this.#sender.advance();
+    for (const { watch } of this.#watches.values()) watch.advance();
+    this.#outcomes.settle(state);
+    this.#readables.notify();
+  }
+
+  /** Records the cluster of a new connection. If another tab has recorded a later cluster, looks for that one. */
+  #adoptCluster(): void {
+    const { journal, link } = this.#context;
+    const { frontend, connections } = link;
+    if (frontend === null || this.#isAdopting) return;
+    if (isConnected(this.#context)) this.#adopted = connections;
+    else if (this.#adopted === connections) link.leave('another tab uses another cluster');
+    else {
+      this.#isAdopting = true;
+      this.#adopted = connections;
+      journal.append({ kind: 'cluster', clusterId: frontend.cluster.clusterId }).then(
+        () => (this.#isAdopting = false),
+        // The next refresh tries again.
+        () => (this.#adopted = 0),
+      );
+    }
+  }
+
+  #watch(query: WatchedQuery): () => void {
+    if (this.#closing !== null) return () => {};
+    const watched = this.#watches.get(query.key) ?? {
+      watch: new Watch(this.#context, this.#nextWatchId++, query),
+      subscribers: 0,
+    };
+    this.#watches.set(query.key, watched);
+    watched.subscribers++;
+    watched.watch.advance();
+    return () => {
+      if (--watched.subscribers === 0 && this.#watches.delete(query.key)) watched.watch.stop();
+    };
+  }
+
+  #readStatus(): StoreStatus {
+    const { journal, link } = this.#context;
+    const { changes, pending, failed } = journal.state;
+    if (changes !== this.#lists.changes) {
+      const updates = pending.map(({ update }) => update);
+      this.#lists = {
+        changes,
+        pending: Object.freeze(updates),
+        failed: Object.freeze([...failed]),
+      };
+    }
+    return {
+      connection: this.#connection,
+      pending: this.#lists.pending,
+      failed: this.#lists.failed,
+      offlineReason: link.frontend === null && this.#closing === null ? link.trouble : null,
+      error: journal.error ?? link.error ?? this.#sender.error,
+    };
+  }
+
+  get #connection(): StoreStatus['connection'] {
+    if (this.#closing !== null) return 'closed';
+    if (isConnected(this.#context)) return 'connected';
+    return this.#context.link.error?.code === 'UNAUTHORIZED' ? 'unauthorized' : 'offline';
+  }
+
+  #refreshLater(): void {
+    const { scheduler, journal } = this.#context;
+    this.#refreshTimer = scheduler.after(REFRESH_MS, () => {
+      this.#isAdopting = false;
+      journal.refresh();
+      this.#refreshLater();
+    });
+  }
+
+  #expectOpen(): void {
+    if (this.#closing === null) return;
+    const options = { definite: true, retriable: false };
+    throw new HearsayError('UNAVAILABLE', 'the store is closed: open it again', options);
+  }
+
+  #expectRoom(bytes: number): void {
+    const { pending, failed, bytes: storedBytes } = this.#context.journal.state;
+    const hasRoom =
+      pending.length + failed.length + this.#storing.updates < LIMITS.outboxUpdates &&
+      storedBytes + this.#storing.bytes + bytes <= LIMITS.outboxBytes;
+    if (hasRoom) return;
+    const bound = `${LIMITS.outboxUpdates} updates or ${describeBytes(LIMITS.outboxBytes)}`;
+    const message = `the outbox is full (${bound}), so this update was not stored: connect to send the pending updates, or dismiss the failed ones`;
+    throw new HearsayError('TOO_LARGE', message);
+  }
+}
+
+function expectId(name: string, id: unknown): void {
+  if (typeof id === 'string' && /^[\w-]+:\d+$/.test(id)) return;
+  const given = id instanceof Promise ? 'a promise; await the update first' : show(id);
+  throw new HearsayError('INVALID', `${name} takes the id that update returned, not ${given}`);
+}

@@ -1,0 +1,189 @@
+/** Keeps the cached answer of one query current while the tab is connected (rules A23, A29). */
+
+import { type HearsayError, mayRetryRequest } from '../base/errors.js';
+import type { SessionId } from '../base/ids.js';
+import type { TimerHandle } from '../ports/scheduler.js';
+import { QueryPace } from '../runtime/query-pace.js';
+import type { Answered, Arguments, Failed } from '../wire/messages.js';
+import { isConnected, seenIn, type TabContext } from './context.js';
+import { errorOf } from './link.js';
+import { type Asked, type CachedAnswer, type Seen, settledOf, type StoreState } from './state.js';
+
+/** Replicas execute no update with an older stamp, and may have forgotten whether they executed it (rule A8). */
+const EXPIRY_MS = 24 * 3_600_000;
+
+export interface WatchedQuery {
+  readonly key: string;
+  readonly operation: string;
+  readonly args: Arguments;
+}
+
+/** The latest reply. The front end announces changes only for the connection and the value of that reply. */
+interface Reply {
+  readonly connection: number;
+  readonly atMs: number;
+  readonly settled: number;
+  readonly guarantee: Answered['guarantee'] | null;
+  /** The cached value after the reply, as JSON. */
+  readonly text: string | undefined;
+  readonly error: HearsayError | null;
+}
+
+export class Watch {
+  readonly id: number;
+  readonly #context: TabContext;
+  readonly #query: WatchedQuery;
+  readonly #pace = new QueryPace();
+  #reply: Reply | null = null;
+  #last: { readonly era: number; readonly answer: CachedAnswer } | null = null;
+  #isStale = false;
+  #isAsking = false;
+  #isStopped = false;
+  #timer: TimerHandle | null = null;
+
+  constructor(context: TabContext, id: number, query: WatchedQuery) {
+    this.#context = context;
+    this.id = id;
+    this.#query = query;
+  }
+
+  /** Null unless the current connection has answered the query. */
+  get guarantee(): Answered['guarantee'] | null {
+    return this.#current?.guarantee ?? null;
+  }
+
+  /** A refusal still holds offline, but a temporary error does not. */
+  get error(): HearsayError | null {
+    const error = this.#reply?.error ?? null;
+    return error?.retriable === true && this.#current === null ? null : error;
+  }
+
+  /** The answer that a full cache has dropped. It shows until the next answer replaces it. */
+  get evicted(): CachedAnswer | undefined {
+    const isValid = this.#last?.era === this.#context.journal.state.era;
+    return isValid ? this.#last?.answer : undefined;
+  }
+
+  get #current(): Reply | null {
+    const isCurrent = this.#reply?.connection === this.#context.link.connections;
+    return isCurrent && isConnected(this.#context) ? this.#reply : null;
+  }
+
+  onAnswerChanged(): void {
+    this.#isStale = true;
+    this.advance();
+  }
+
+  /** Asks if the cached answer may be outdated. */
+  advance(): void {
+    const { scheduler, journal } = this.#context;
+    const answer = journal.state.answers.get(this.#query.key);
+    if (answer !== undefined) this.#last = { era: journal.state.era, answer };
+    this.#timer?.cancel();
+    if (this.#isAsking || this.#isStopped || !isConnected(this.#context) || !this.#isDue) return;
+    const waitMs = this.#pace.notBeforeMs - scheduler.monotonicMs();
+    if (waitMs > 0) this.#timer = scheduler.after(waitMs, () => this.advance());
+    else void this.#ask();
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#timer?.cancel();
+    this.#context.link.send({ kind: 'unwatch', id: this.id });
+  }
+
+  get #isDue(): boolean {
+    const reply = this.#current;
+    if (reply === null || this.#isStale) return true;
+    const { state } = this.#context.journal;
+    const cached = state.answers.get(this.#query.key);
+    if (cached?.text !== reply.text) return true;
+    // An update of this store may have removed the cause of an error.
+    return reply.error === null ? cached?.isOptimistic === true : settledOf(state) > reply.settled;
+  }
+
+  async #ask(): Promise<void> {
+    const { scheduler, journal, link, options, onChange } = this.#context;
+    const { state } = journal;
+    const { key, operation, args } = this.#query;
+    const after = state.answers.get(key)?.position ?? 0;
+    const settled = settledOf(state);
+    const asked = { key, era: state.era, after, settled: lastDecided(state, link.clockMs) };
+    const session = (state.pending[0]?.session ?? state.session) as SessionId;
+    const past = { ...state.past };
+    const { connections: connection } = link;
+    const beganMs = scheduler.monotonicMs();
+    const waitedMs = Math.floor(beganMs - (this.#current?.atMs ?? beganMs));
+    this.#isAsking = true;
+    this.#isStale = false;
+    const reply = await link.ask<Answered>((requestId) => ({
+      kind: 'client-query',
+      requestId,
+      session,
+      ...past,
+      consistency: options.consistency,
+      operation,
+      args,
+      user: options.user,
+      timeoutMs: options.timeoutMs,
+      ...(options.copies === 1 ? { acceptsOneCopy: true } : {}),
+      watch: { id: this.id, waitedMs },
+      tracks: session,
+    }));
+    if (this.#isStopped) return;
+    const atMs = scheduler.monotonicMs();
+    this.#pace.onRun(beganMs, atMs);
+    if (reply.kind === 'failed') {
+      await this.#onFailed(reply);
+      const text = journal.state.answers.get(key)?.text;
+      this.#reply = { connection, atMs, settled, guarantee: null, text, error: errorOf(reply) };
+    } else {
+      const text = JSON.stringify(reply.value ?? null);
+      if (await this.#cache(asked, session, text, reply, seenIn(reply, past)))
+        this.#reply = { connection, atMs, settled, guarantee: reply.guarantee, text, error: null };
+      else this.#isStale = true;
+    }
+    this.#isAsking = false;
+    onChange();
+  }
+
+  async #cache(
+    asked: Asked,
+    session: SessionId,
+    text: string,
+    { includes }: Answered,
+    seen: Seen,
+  ): Promise<boolean> {
+    const { scheduler, journal } = this.#context;
+    const { operation, args } = this.#query;
+    const tracked = includes === undefined ? null : { session, n: includes };
+    const answer = { operation, args, text, answeredAtMs: scheduler.wallMs() };
+    return (
+      (await journal.appendAnswer({ kind: 'answer', ...asked, ...answer, tracked, seen })) === true
+    );
+  }
+
+  async #onFailed({ code }: Failed): Promise<void> {
+    const { scheduler, journal } = this.#context;
+    const { key } = this.#query;
+    if (mayRetryRequest(code)) {
+      this.#isStale = true;
+      this.#pace.onTrouble(scheduler.monotonicMs());
+    } else if (code === 'REFUSED' || code === 'UNAUTHORIZED') {
+      // The user may not see this answer, offline either.
+      if (journal.state.answers.has(key))
+        await journal.appendAnswer({ kind: 'query-refused', key });
+      this.#last = null;
+    }
+  }
+}
+
+/** Returns the last update that no answer can lack and later gain. An expired update has taken effect or never will. */
+function lastDecided(state: StoreState, clockMs: number | null): number {
+  let last = settledOf(state);
+  for (const { n, body } of state.pending) {
+    if (body === null || clockMs === null || body.stamp.physicalMs >= clockMs - EXPIRY_MS) break;
+    last = n;
+  }
+  return last;
+}

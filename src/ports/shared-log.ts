@@ -1,0 +1,21 @@
+/**
+ * The storage of an offline store: a list of texts to which several tabs append. No operation waits for its caller's
+ * code, so a frozen tab blocks no other tab.
+ */
+
+export interface LogEntry {
+  /** Ascends in the order of the appends, from 1. */
+  readonly position: number;
+  readonly text: string;
+}
+
+/** A method rejects with HearsayError if the storage fails. The error is definite if nothing was written. */
+export interface SharedLog {
+  /** Appends `added` durably, and returns all entries after `position`, in one atomic step. The added entries come last. */
+  exchange(position: number, added: readonly string[]): Promise<LogEntry[]>;
+  /** Replaces all entries up to `summary.position` with `summary`, in one atomic step. */
+  replace(summary: LogEntry): Promise<void>;
+  /** Called when another tab has appended. A notice may be lost. */
+  onAppend: () => void;
+  close(): Promise<void>;
+}
