@@ -23,6 +23,6 @@ export async function openStore<Known extends Service = Service>(
   options: StoreOptions<OperationsOf<Known>>,
 ): Promise<StoreOf<Known>> {
   const network = networkFor(where);
-  const store: unknown = await OfflineStore.open(network, openIndexedDb, options as StoreOptions);
+  const store: unknown = await OfflineStore.open(network, openIndexedDb, options);
   return store as StoreOf<Known>;
 }

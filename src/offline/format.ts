@@ -55,7 +55,8 @@ export function readEntry(text: string): Entry | Summary {
   throw new HearsayError('VERSION', message, { definite: false });
 }
 
-export function stateOf({ kind: _, past, answers, ...rest }: Summary): StoreState {
+export function stateOf(summary: Summary): StoreState {
+  const { kind: _, past, answers, ...rest } = summary;
   const state: StoreState = { ...rest, past: pastOf(past), answers: new Map(), answerBytes: 0 };
   for (const { update } of state.pending) frozen(update);
   for (const settled of [...state.failed, ...state.done]) frozen(settled);

@@ -43,7 +43,9 @@ describe('a store in a folder', function () {
 
   async function sold(item: string): Promise<number> {
     const client = await connect<typeof SHOP>(cluster.frontends, { token: await tokenOf('bob') });
-    return (await client.query('item', { item }).finally(() => client.close())).value.sold;
+    const { value } = await client.query('item', { item });
+    await client.close();
+    return value.sold;
   }
 
   const drained = (store: Store<Shop>) =>
@@ -165,7 +167,8 @@ describe('a store in a folder', function () {
       body: JSON.stringify(prepared.args),
     });
     expect(await response.json()).to.deep.equal({ result: null, copies: 2 });
-    await client.send(prepared).finally(() => client.close());
+    await client.send(prepared);
+    await client.close();
     expect(await sold('http')).to.equal(1);
   });
 });

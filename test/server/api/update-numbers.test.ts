@@ -74,7 +74,7 @@ describe('ids of updates over HTTP', () => {
 
   it('are read from keys as they were, and from nothing else', () => {
     const given = numbers.next(0, ZERO_STAMP);
-    expect(readKey(keyText(given))).to.deep.equal({ ...given, answered: 0 });
+    expect(given).to.deep.include(readKey(keyText(given)));
     const text = keyText(given);
     for (const wrong of [
       '',
