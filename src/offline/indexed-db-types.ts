@@ -26,7 +26,8 @@ interface IdbTransaction extends Events {
 export interface IdbObjectStore {
   add(text: string): unknown;
   put(text: string, key: number): unknown;
-  delete(range: object): unknown;
+  delete(keys: object | number): unknown;
+  count(key: number): IdbRequest<number>;
   getAll(range: object): IdbRequest<string[]>;
   getAllKeys(range: object): IdbRequest<number[]>;
 }

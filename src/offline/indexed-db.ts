@@ -70,10 +70,14 @@ class IndexedDbLog implements SharedLog {
   }
 
   async replace({ position, text }: LogEntry): Promise<void> {
-    await this.#transact(true, (entries) => {
+    const replaced = await this.#transact(true, (entries) => {
+      const count = entries.count(position);
       entries.delete(IDBKeyRange.upperBound(position, true));
       entries.put(text, position);
+      return count;
     });
+    // Another tab's later summary came first. This summary is then unused, but may hold answers that were erased.
+    if (replaced.result === 0) await this.#transact(true, (entries) => entries.delete(position));
   }
 
   async close(): Promise<void> {

@@ -214,6 +214,17 @@ describe('an offline store in Chromium', () => {
     expect(await rig.count('users')).to.equal(11);
   });
 
+  it('keeps no summary that a slow tab writes after a later summary', async () => {
+    const page = await rig.newTab();
+    await page.evaluate(async () => {
+      const log = await tab.openIndexedDb('summaries', 'ann');
+      await log.exchange(0, ['answer', 'erase']);
+      await log.replace({ position: 2, text: 'without the answer' });
+      await log.replace({ position: 1, text: 'with the answer' });
+    });
+    expect(await storedText(page, 'summaries')).to.equal('without the answer');
+  });
+
   describe('with a broken IndexedDB', () => {
     const FAILED = /^UNAVAILABLE: IndexedDB failed, so nothing was stored/;
     let page: Page;
