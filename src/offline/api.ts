@@ -15,10 +15,10 @@ export interface Operations {
   readonly updates: Updates;
 }
 
-interface AnyOperations {
+type AnyOperations = {
   readonly queries: Readonly<Record<string, { readonly args: Args; readonly value: unknown }>>;
   readonly updates: Readonly<Record<string, { readonly args: Args; readonly result: unknown }>>;
-}
+};
 
 /** The operations of a service, such as `OperationsOf<typeof kv>`. */
 export type OperationsOf<Known extends Service> =
