@@ -112,12 +112,17 @@ const entries = [
   'src/index.ts',
   'src/testing.ts',
   'src/offline-node.ts',
+  'src/react.ts',
   'src/storage/pages/disk-main.ts',
   'src/watchdog/watchdog-main.ts',
 ].filter((path) => existsSync(join(root, path)));
 if (entries.length > 0) bundleLibrary(entries, LIBRARY, 'node');
 if (existsSync(join(root, 'src/browser.ts'))) {
-  bundleLibrary(['src/browser.ts', 'src/offline-browser.ts'], BROWSER_LIBRARY, 'browser');
+  bundleLibrary(
+    ['src/browser.ts', 'src/offline-browser.ts', 'src/react.ts'],
+    BROWSER_LIBRARY,
+    'browser',
+  );
 }
 
 /** What is started beside the command, as modules that share what they have in common. */

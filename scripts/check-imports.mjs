@@ -216,6 +216,7 @@ const TABLE = {
   },
   'offline-node': { may: ['client/connect', 'offline', 'offline/folder', 'type:service/define'] },
   'offline-browser': { may: ['client/browser-connect', 'offline', 'type:service/define'] },
+  react: { may: ['base/errors', 'type:offline/api'] },
   browser: { may: ['base', 'client', 'client/browser-connect', 'type:wire/messages'] },
   // What is promised, judged by what clients saw: it knows nothing of how it comes about.
   'lab/check': { may: ['base', 'zod'] },

@@ -224,7 +224,9 @@ async function installProduct() {
   remove(scratch);
   mkdirSync(scratch);
   try {
-    writeFileSync(join(scratch, 'package.json'), JSON.stringify({ ...manifest, devDependencies }));
+    // npm would install a locked peer dependency, although it is optional.
+    const shorter = { ...manifest, devDependencies, peerDependencies: {} };
+    writeFileSync(join(scratch, 'package.json'), JSON.stringify(shorter));
     for (const name of ['package-lock.json', '.npmrc']) {
       if (existsSync(join(root, name))) copyFileSync(join(root, name), join(scratch, name));
     }

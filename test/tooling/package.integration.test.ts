@@ -145,6 +145,38 @@ export let chosen = kv;
 chosen = movies;
 `;
 
+const USE_HOOKS = `
+import type { kv } from 'hearsay';
+import { openStore } from 'hearsay/offline';
+import { createHooks } from 'hearsay/react';
+import { createElement } from 'react';
+
+export const { StoreProvider, useQuery, useUpdate, useStatus, useStore } = createHooks((user) =>
+  openStore<typeof kv>('/db', { storage: 'kv', user }),
+);
+export const count: number | undefined = useQuery('count', useStore() ? { key: 'a' } : 'skip').value;
+export const keys: string[] | undefined = useQuery('scan', { prefix: '' }).value?.map(({ key }) => key);
+const outcome = await useStore()?.outcome(await useUpdate('take')({ key: 'a', amount: 1 }, { dependsOn: '' }));
+export const taken: number | undefined = outcome?.outcome === 'done' ? outcome.result?.taken : 0;
+export const isOpening: boolean = useStatus().connection === 'opening';
+createElement(StoreProvider, { user: null });
+// @ts-expect-error: the value is a number
+export const text: string | undefined = useQuery('count', { key: 'a' }).value;
+// @ts-expect-error: there is no such query
+useQuery('add', { key: 'a' });
+// @ts-expect-error: the query needs arguments
+useQuery('count');
+// @ts-expect-error: the amount is a number
+await useUpdate('add')({ key: 'a', amount: '1' });
+
+export const loose = createHooks((user, { token }: { token: string }) => openStore('/db', { storage: 'any', user, token }));
+loose.useQuery('anything');
+export const store = await openStore('/db', { storage: 'any' });
+createElement(loose.StoreProvider, { user: 'ann', token: '' });
+// @ts-expect-error: the opening function needs the token
+createElement(loose.StoreProvider, { user: 'ann' });
+`;
+
 interface PackedFile {
   readonly path: string;
   readonly size: number;
@@ -205,8 +237,9 @@ describe('the types of the package', function () {
       }
       user.write('package.json', '{"type":"module"}');
       user.write('use.ts', USE);
+      user.write('hooks.ts', USE_HOOKS);
       const words = '--strict --declaration --skipLibCheck false --exactOptionalPropertyTypes';
-      const options = `${words} --module nodenext --target es2022 --types node --outDir out use.ts`;
+      const options = `${words} --module nodenext --target es2022 --types node --outDir out use.ts hooks.ts`;
       const compiler = join(PROJECT, 'node_modules/typescript/bin/tsc');
       const compiled = await user.run(process.execPath, [compiler, ...options.split(' ')]);
       expect(compiled.stdout).to.equal('');

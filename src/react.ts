@@ -1,0 +1,194 @@
+/**
+ * `hearsay/react`: hooks over an offline store. The application opens the store, so this module loads no storage.
+ *
+ * @module
+ */
+
+'use client';
+
+import {
+  createContext,
+  createElement,
+  type ReactElement,
+  type ReactNode,
+  useCallback,
+  useContext,
+  useMemo,
+  useSyncExternalStore,
+} from 'react';
+import { HearsayError } from './base/errors.js';
+import type {
+  Operations,
+  QueryState,
+  QueueOptions,
+  Readable,
+  Store,
+  StoreStatus,
+  UpdateId,
+} from './offline/api.js';
+import { StoreHolder } from './react/store-holder.js';
+
+export interface ProviderProps {
+  /** The store's user. Without a user, the provider opens no store. */
+  readonly user: string | null | undefined;
+  readonly children?: ReactNode;
+}
+
+export interface Status extends Omit<StoreStatus, 'connection' | 'error'> {
+  /** `opening` on a server too. `closed` without a user, after `erase`, and if the store could not be opened. */
+  readonly connection: StoreStatus['connection'] | 'opening';
+  /** Why the store could not be opened, why the latest update was not stored, or else the store's own error. */
+  readonly error: HearsayError | null;
+}
+
+// The compiler can write out these unexported aliases in the declarations of an application that exports its hooks.
+type Skippable<Args> =
+  Record<string, never> extends Args ? [args?: Args | 'skip'] : [args: Args | 'skip'];
+type Queueable<Args> =
+  Record<string, never> extends Args
+    ? [args?: Args, options?: QueueOptions]
+    : [args: Args, options?: QueueOptions];
+
+export interface Hooks<Known extends Operations, Props = unknown> {
+  /** Keeps the store of `user` open for its children. */
+  readonly StoreProvider: (props: ProviderProps & Props) => ReactElement;
+
+  /** Watches a query. The state has no value while the store opens, or if the arguments are `'skip'`. */
+  readonly useQuery: <Name extends keyof Known['queries'] & string>(
+    operation: Name,
+    ...given: Skippable<Known['queries'][Name]['args']>
+  ) => QueryState<Known['queries'][Name]['value']>;
+
+  /**
+   * Returns a function that queues an update like `store.update`, and keeps its identity until the user changes.
+   * A rejection also shows in `useStatus().error`, so an event handler may ignore the promise.
+   */
+  readonly useUpdate: <Name extends keyof Known['updates'] & string>(
+    operation: Name,
+  ) => (
+    ...given: Queueable<Known['updates'][Name]['args']>
+  ) => Promise<UpdateId<Known['updates'][Name]['result']>>;
+
+  readonly useStatus: () => Status;
+
+  /** Returns the store, for `outcome`, `dismiss` and `erase`. Null until the store is open. */
+  readonly useStore: () => Store<Known> | null;
+}
+
+type Args = Readonly<Record<string, unknown>>;
+
+const constant = <Value>(value: Value): Readable<Value> => ({
+  get: () => value,
+  subscribe: () => () => {},
+});
+
+const NO_ANSWER = constant<QueryState>({
+  value: undefined,
+  guarantee: null,
+  isOptimistic: false,
+  answeredAtMs: null,
+  error: null,
+});
+
+const NO_STATUS = constant<StoreStatus>({
+  connection: 'closed',
+  offlineReason: null,
+  pending: [],
+  failed: [],
+  error: null,
+});
+
+const nothing = (): null => null;
+
+/**
+ * Returns a provider and hooks with the types of the store that `open` returns. Call it once, outside components.
+ * The provider calls `open` for each new user, with its props of that moment, and never on a server.
+ */
+export function createHooks<Known extends Operations, Props = unknown>(
+  open: (user: string, props: Props) => Promise<Store<Known>>,
+): Hooks<Known, Props> {
+  if (typeof open !== 'function') {
+    const message = 'createHooks takes a function, as in createHooks((user) => openStore(…))';
+    throw new HearsayError('INVALID', message);
+  }
+  const Context = createContext<StoreHolder | null>(null);
+
+  function StoreProvider(props: ProviderProps & Props): ReactElement {
+    const { user = null, children } = props;
+    // A new user gets a new holder in the same render, so no frame shows the former user's data.
+    const holder = useMemo(
+      () => new StoreHolder(user === null ? null : () => open(user, props) as Promise<Store>),
+      [user],
+    );
+    useStoreOf(holder);
+    return createElement(Context.Provider, { value: holder }, children);
+  }
+
+  function useHolder(): StoreHolder {
+    const holder = useContext(Context);
+    if (holder !== null) return holder;
+    const message =
+      'a hook has no store: render its component inside the StoreProvider of the same createHooks call';
+    throw new HearsayError('INVALID', message);
+  }
+
+  const useStore = (): Store | null => useStoreOf(useHolder());
+
+  function useQuery(operation: string, args: Args | 'skip' = {}): QueryState {
+    const store = useStore();
+    const [key, latest] = queryOf(store, operation, args);
+    const query = useMemo(() => latest, [store, key]);
+    return useSyncExternalStore(query.subscribe, query.get, NO_ANSWER.get);
+  }
+
+  function useUpdate(
+    operation: string,
+  ): (args?: Args, options?: QueueOptions) => Promise<UpdateId> {
+    const holder = useHolder();
+    useStoreOf(holder);
+    return useCallback(
+      (args, options) => holder.update(operation, args, options),
+      [holder, operation],
+    );
+  }
+
+  function useStatus(): Status {
+    const holder = useHolder();
+    const store = useStoreOf(holder);
+    const { subscribe, get } = store?.status ?? NO_STATUS;
+    const status = useSyncExternalStore(subscribe, get, NO_STATUS.get);
+    const error = useSyncExternalStore(holder.subscribe, () => holder.error, nothing);
+    const isOpening = holder.hasUser && store === null && error === null;
+    return useMemo(
+      () => ({
+        ...status,
+        connection: isOpening ? 'opening' : status.connection,
+        error: error ?? status.error,
+      }),
+      [status, isOpening, error],
+    );
+  }
+
+  const hooks: unknown = { StoreProvider, useQuery, useUpdate, useStatus, useStore };
+  return hooks as Hooks<Known, Props>;
+}
+
+/** Returns null during hydration, as on the server, even if the store is already open. */
+const useStoreOf = (holder: StoreHolder): Store | null =>
+  useSyncExternalStore(holder.subscribe, () => holder.store, nothing);
+
+/** Returns a live query with a key that is equal for equal arguments. A user's input may be invalid, so it never throws. */
+function queryOf(
+  store: Store | null,
+  operation: string,
+  args: Args | 'skip',
+): [key: string, query: Readable<QueryState>] {
+  if (store === null || args === 'skip') return ['', NO_ANSWER];
+  try {
+    const query = store.query(operation, args);
+    return [JSON.stringify([operation, args]), query];
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+    return [error.message, constant({ ...NO_ANSWER.get(), error })];
+  }
+}
