@@ -33,6 +33,8 @@ const routes = {
   'GET /': file('index.html', 'text/html'),
   'GET /style.css': file('style.css', 'text/css'),
   'GET /bundle.js': file('bundle.js', 'text/javascript'),
+  'GET /service-worker.js': file('service-worker.js', 'text/javascript'),
+  'GET /frontends': () => [200, JSON.stringify(api)],
 
   async 'POST /login'(request) {
     if (!(Number(request.headers['content-length']) <= 1000)) return [413, 'the form is too long'];
@@ -53,7 +55,7 @@ const routes = {
   async 'POST /token'({ headers }) {
     const [, user, until, signature] = /\bsession=(\w+)\.(\d+)\.(\w{64})/.exec(headers.cookie ?? '') ?? [];
     const isValid = Number(until) > Date.now() && isEqual(signature, sign(user, until));
-    return [200, JSON.stringify({ api, token: isValid ? await tokenFor(user) : '' })];
+    return [200, isValid ? await tokenFor(user) : ''];
   },
 };
 

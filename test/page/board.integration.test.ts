@@ -1,6 +1,7 @@
-/** examples/board in Chromium. Set BOARD_PICTURE to a file name to get a screenshot. */
+/** examples/board in Chromium. Set BOARD_PICTURES to a folder to get screenshots. */
 
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect } from 'chai';
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
 import { nginxPath } from '../integration/support/nginx.js';
@@ -20,8 +21,8 @@ const submit = (page: Page, placeholder: string, text: string): Promise<void> =>
   enter(page.getByPlaceholder(placeholder), text);
 const taskOf = (page: Page, index: number): Locator => page.locator('#tasks li').nth(index);
 
-const TASKS = `[...document.querySelectorAll('#tasks li')].map(({ children: [done, title, author, likes] }) =>
-  [done.checked ? 'done' : 'open', title.value, author.textContent, likes.textContent].join(', '))`;
+const TASKS = `[...document.querySelectorAll('#tasks li')].map(({ children: [done, title, ...notes] }) =>
+  [done.checked ? 'done' : 'open', title.value, ...notes.slice(0, -1).map((note) => note.textContent)].join(', '))`;
 
 async function untilShown(pages: readonly Page[], tasks: readonly string[]): Promise<void> {
   for (const page of pages) {
@@ -34,9 +35,12 @@ async function untilShown(pages: readonly Page[], tasks: readonly string[]): Pro
 }
 
 const tokenOf = (page: Page): Promise<string> =>
-  page.evaluate(
-    "fetch('token', { method: 'POST' }).then((answer) => answer.json()).then(({ token }) => token)",
-  );
+  page.evaluate("fetch('token', { method: 'POST' }).then((answer) => answer.text())");
+
+async function takePicture(page: Page, name: string): Promise<void> {
+  const folder = process.env.BOARD_PICTURES;
+  if (folder) await page.screenshot({ path: join(folder, `board-${name}.png`) });
+}
 
 describe('the task board, from the packed package', function () {
   this.timeout(240_000);
@@ -123,6 +127,83 @@ describe('the task board, from the packed package', function () {
     await ann.getByRole('link', { name: board }).waitFor();
   });
 
+  it('opens and takes edits offline, lists refusals, and erases its answers at logout', async () => {
+    const url = await site.serve();
+    const dan = await register('dan', url);
+    await submit(dan, 'New board', 'Trip');
+    for (const title of ['Book the train', 'Buy a map']) await submit(dan, 'New task', title);
+    await untilShown([dan], ['open, Book the train, dan, ♥ 0', 'open, Buy a map, dan, ♥ 0']);
+    await dan.evaluate('navigator.serviceWorker.ready');
+    await site.stop();
+
+    await dan.reload();
+    await dan.getByText(/^cached /).waitFor();
+    await taskOf(dan, 0).getByLabel('Done').click();
+    await submit(dan, 'New task', 'Pack');
+    await enter(taskOf(dan, 2).getByLabel('Title'), 'Pack the tent');
+    await submit(dan, 'New member', 'zoe');
+    await submit(dan, 'New board', 'Recipes');
+    await dan.getByText('Recipes opens once').waitFor();
+    await dan.getByRole('link', { name: 'Trip' }).click();
+    await dan.reload();
+    await untilShown(
+      [dan],
+      [
+        'done, Book the train, pending, dan, ♥ 0',
+        'open, Buy a map, dan, ♥ 0',
+        'open, Pack the tent, pending, dan, ♥ 0',
+      ],
+    );
+    for (const text of ['zoe pending', 'Recipes pending', 'offline, 5 pending'])
+      await dan.getByText(text).waitFor();
+    await takePicture(dan, 'offline');
+
+    // The service refuses an empty title, so the like of this task is never sent.
+    await submit(dan, 'New task', ' ');
+    await taskOf(dan, 3).getByTitle('Like').click();
+    await dan.getByText('offline, 7 pending').waitFor();
+    await site.serve();
+    await untilShown(
+      [dan],
+      [
+        'done, Book the train, dan, ♥ 0',
+        'open, Buy a map, dan, ♥ 0',
+        'open, Pack the tent, dan, ♥ 0',
+      ],
+    );
+    await dan.getByRole('link', { name: 'Recipes', exact: true }).waitFor();
+    await dan.locator('#members').getByText('zoe').waitFor({ state: 'detached' });
+    await takePicture(dan, 'failures');
+    for (const reason of [
+      'zoe has no account',
+      '1 to 200 characters',
+      'depends on the failed update addTask',
+    ]) {
+      await dan.locator('.failure', { hasText: reason }).getByText('Dismiss').click();
+    }
+    await dan.waitForFunction("document.querySelector('.failure') === null");
+
+    // Without its cookie, the page asks for the password and keeps the update.
+    await dan.context().clearCookies();
+    await dan.reload();
+    await taskOf(dan, 1).getByTitle('Like').click();
+    await dan.getByText('unauthorized, 1 pending').waitFor();
+    await dan.getByPlaceholder('Password').fill('secret of dan');
+    await dan.getByRole('button', { name: 'Log in' }).click();
+    await dan.getByText('connected', { exact: true }).waitFor();
+    await taskOf(dan, 1).getByText('♥ 1').waitFor();
+
+    const boardUrl = dan.url();
+    await dan.getByText('Log out').click();
+    await dan.getByText('Create account').waitFor();
+    await site.stop();
+    await dan.evaluate("localStorage.setItem('user', 'dan')");
+    await dan.goto(boardUrl);
+    await dan.reload();
+    await dan.getByText('Trip, which is not on this device yet').waitFor();
+    expect(await dan.locator('#tasks li, nav a').count()).to.equal(0);
+  });
+
   it('loses no edit behind nginx while tokens expire and processes die, and stays private', async () => {
     await site.deploy(TOKEN_SECONDS);
     const [ann, bob, eve] = [await register('ann'), await register('bob'), await register('eve')];
@@ -187,7 +268,7 @@ describe('the task board, from the packed package', function () {
     await bob.getByRole('link', { name: board }).click();
     await taskOf(bob, 0).waitFor();
     await untilShown([bob], tasks);
-    expect(await eve.locator('#tasks li, #boards a').count()).to.equal(0);
-    if (process.env.BOARD_PICTURE) await bob.screenshot({ path: process.env.BOARD_PICTURE });
+    expect(await eve.locator('#tasks li, nav a').count()).to.equal(0);
+    await takePicture(bob, 'online');
   });
 });

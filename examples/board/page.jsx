@@ -1,0 +1,211 @@
+/** The page. Its store talks to the cluster directly, and uses server.js only to log in and to renew its token. */
+
+import { openStore } from 'hearsay/offline';
+import { createHooks } from 'hearsay/react';
+import { useState, useSyncExternalStore } from 'react';
+import { createRoot } from 'react-dom/client';
+import { optimistic } from './optimistic.js';
+
+async function request(path, options) {
+  const response = await fetch(path, options);
+  if (!response.ok) throw new Error(await response.text());
+  return response.text();
+}
+
+const post = (path, fields) => request(path, { method: 'POST', body: new URLSearchParams(fields) });
+
+const { StoreProvider, useQuery, useUpdate, useStatus, useStore } = createHooks(async (user) =>
+  openStore(JSON.parse(await request('frontends')), { storage: 'board', user, token: () => post('token'), optimistic }),
+);
+
+const onEvent = (type) => (listener) => {
+  addEventListener(type, listener);
+  return () => removeEventListener(type, listener);
+};
+const [onStorage, onHashChange] = [onEvent('storage'), onEvent('hashchange')];
+
+/** Remembers the user's name, which finds the store without a network. The browser notifies only the other tabs. */
+function setUser(name) {
+  if (name === null) localStorage.removeItem('user');
+  else localStorage.setItem('user', name);
+  dispatchEvent(new Event('storage'));
+}
+
+const linkTo = (board) => `#${new URLSearchParams({ board })}`;
+
+function App() {
+  const user = useSyncExternalStore(onStorage, () => localStorage.getItem('user'));
+  return (
+    <StoreProvider user={user}>
+      <Page user={user} />
+    </StoreProvider>
+  );
+}
+
+function Page({ user }) {
+  const board = useSyncExternalStore(onHashChange, () => new URLSearchParams(location.hash.slice(1)).get('board'));
+  const { connection, pending, error } = useStatus();
+  const store = useStore();
+  const [problem, setProblem] = useState('');
+
+  function logIn(event) {
+    event.preventDefault();
+    const fields = new FormData(event.target, event.nativeEvent.submitter);
+    setProblem('');
+    post('login', fields).then(() => setUser(fields.get('name')), ({ message }) => setProblem(message));
+  }
+
+  async function logOut() {
+    const [erased, ended] = await Promise.allSettled([store?.erase(), post('logout')]);
+    setProblem(erased.reason?.message ?? (ended.reason ? 'The server is unreachable, so its cookie stays here.' : ''));
+    setUser(null);
+    location.hash = '';
+  }
+
+  return (
+    <>
+      <header>
+        <h1>Task board</h1>
+        {user && (
+          <>
+            <small role="status" className={connection}>
+              {connection}
+              {pending.length > 0 && `, ${pending.length} pending`}
+            </small>
+            <b id="user">{user}</b>
+            <button onClick={() => void logOut()}>Log out</button>
+          </>
+        )}
+      </header>
+      <p id="error" role="alert">{problem || error?.message}</p>
+      {(!user || connection === 'unauthorized') && (
+        <form id="login" key={user} onSubmit={logIn}>
+          <input name="name" placeholder="Name" autoComplete="username" defaultValue={user} readOnly={!!user} required />
+          <input name="password" placeholder="Password" type="password" required />
+          <button>Log in</button>
+          {!user && <button name="register" value="yes">Create account</button>}
+        </form>
+      )}
+      <Failures />
+      {store && (
+        <main>
+          <Boards current={board} />
+          {board && <Board key={board} board={board} />}
+        </main>
+      )}
+    </>
+  );
+}
+
+function Failures() {
+  const store = useStore();
+  return useStatus().failed.map(({ id, operation, args, outcome, message }) => (
+    <p key={id} className="failure" role="alert">
+      <span>
+        <b>{operation} {args.title ?? args.name ?? args.board}</b> {outcome === 'refused' ? 'failed' : 'may have failed'}: {message}
+      </span>
+      <button onClick={() => store.dismiss(id)}>Dismiss</button>
+    </p>
+  ));
+}
+
+/** Clears its field at once for the next entry, and restores the text if the update was not stored. */
+function Entry({ label, button, maxLength, onEnter }) {
+  const [text, setText] = useState('');
+  function submit(event) {
+    event.preventDefault();
+    setText('');
+    onEnter(text.trim()).catch(() => setText((next) => next || text));
+  }
+  return (
+    <form onSubmit={submit}>
+      <input placeholder={label} value={text} maxLength={maxLength} onChange={({ target }) => setText(target.value)} required />
+      <button>{button}</button>
+    </form>
+  );
+}
+
+/** Returns a function that finds a pending update by its operation and arguments. */
+function usePending() {
+  const { pending } = useStatus();
+  return (operation, { board, name }) =>
+    pending.some((update) => update.operation === operation && update.args.board === board && update.args.name === name);
+}
+
+const Pending = () => <small className="pending">pending</small>;
+
+function Boards({ current }) {
+  const { value: boards = [] } = useQuery('boards');
+  const createBoard = useUpdate('createBoard');
+  const isPending = usePending();
+  const create = (board) => createBoard({ board }).then(() => location.assign(linkTo(board)));
+  return (
+    <nav>
+      {boards.map((board) => (
+        <a key={board} href={linkTo(board)} aria-current={board === current}>
+          {board} {isPending('createBoard', { board }) && <Pending />}
+        </a>
+      ))}
+      <Entry label="New board" button="Create" maxLength={40} onEnter={create} />
+    </nav>
+  );
+}
+
+function Board({ board }) {
+  const isPending = usePending();
+  const isNew = isPending('createBoard', { board });
+  const { value, guarantee, answeredAtMs, error } = useQuery('board', isNew ? 'skip' : { board });
+  const addTask = useUpdate('addTask');
+  const invite = useUpdate('invite');
+  if (isNew) return <section>{board} opens once the cluster has confirmed that the name is free.</section>;
+  if (!value) return <section>{error?.message ?? `Waiting for ${board}, which is not on this device yet.`}</section>;
+  return (
+    <section>
+      <h2>
+        <span id="name">{board}</span>
+        {guarantee === 'cached' && <small>cached {new Date(answeredAtMs).toLocaleString()}</small>}
+      </h2>
+      <Entry label="New task" button="Add" maxLength={200} onEnter={(title) => addTask({ board, title })} />
+      <ul id="tasks">
+        {value.tasks.map((task) => <Task key={task.id} {...task} />)}
+      </ul>
+      <p id="members">
+        {value.members.map((name) => <span key={name}>{name} {isPending('invite', { board, name }) && <Pending />}</span>)}
+      </p>
+      <Entry label="New member" button="Invite" maxLength={20} onEnter={(name) => invite({ board, name })} />
+    </section>
+  );
+}
+
+function Task({ board, id, title, done, author, likes }) {
+  const { pending } = useStatus();
+  const [edit, like, remove] = [useUpdate('editTask'), useUpdate('likeTask'), useUpdate('removeTask')];
+  // While the user types, the draft hides other users' changes of the title.
+  const [draft, setDraft] = useState(null);
+  // A task has the id of the update that added it. If that update fails, the task's edits fail too.
+  const isUnsent = pending.some((update) => update.id === id);
+  // Each control sends only its own field, so concurrent edits of other fields survive.
+  const send = (update, changes) => update({ board, id, ...changes }, isUnsent ? { dependsOn: id } : {});
+  const rename = () => draft !== null && send(edit, { title: draft }).then(() => setDraft(null), () => {});
+  return (
+    <li id={id}>
+      <input type="checkbox" aria-label="Done" checked={!!done} onChange={() => send(edit, { done: !done })} />
+      <input
+        aria-label="Title"
+        value={draft ?? title}
+        maxLength={200}
+        onChange={({ target }) => setDraft(target.value)}
+        onKeyDown={({ key, target }) => key === 'Enter' && target.blur()}
+        onBlur={rename}
+      />
+      {(isUnsent || pending.some(({ args }) => args.id === id)) && <Pending />}
+      <small className="author">{author}</small>
+      <button title="Like" onClick={() => send(like)}>♥ {likes}</button>
+      <button aria-label="Remove" onClick={() => send(remove)}>×</button>
+    </li>
+  );
+}
+
+createRoot(document.querySelector('#app')).render(<App />);
+// Browsers offer service workers only over HTTPS and on this machine.
+navigator.serviceWorker?.register('service-worker.js').catch(console.warn);
