@@ -93,6 +93,7 @@ export function draw(
     arrowTo(context, from, yOf(arrow.from), to, yOf(arrow.to));
   }
   context.lineWidth = 1;
+  const captionEnds = new Map<string, number>();
   for (const dot of diagram.dots) {
     const x = xOf(dot);
     if (!isSeen(x)) continue;
@@ -101,6 +102,12 @@ export function draw(
       choice === null || choice.dot === dot || choice.update === id || choice.past.has(id);
     context.globalAlpha = isLit ? 1 : 0.15;
     drawDot(context, dot, x, yOf(dot), colourOf(ways, id, colours), colours);
+    const caption = captionOf(dot);
+    // The updates of a group are so close that their captions would overlap.
+    if (caption === null || x < (captionEnds.get(dot.event.host) ?? -Infinity)) continue;
+    context.fillStyle = colours.text;
+    context.fillText(caption, x - 3, yOf(dot) - 13);
+    captionEnds.set(dot.event.host, x + context.measureText(`${caption} `).width);
   }
   context.globalAlpha = 1;
   if (choice !== null) ring(context, xOf(choice.dot), yOf(choice.dot), colours.text);
@@ -164,6 +171,14 @@ function colourOf(ways: Ways, id: string, { updates, faint }: Colours): string {
   return way === null ? faint : (updates[way.number % updates.length] ?? faint);
 }
 
+/** Returns the operation of an update that reaches a front end. */
+function captionOf({ event: { event, host } }: Dot): string | null {
+  const [subject, operation = ''] = event.split(' ');
+  return subject === 'update' && host.startsWith('fe') && !event.endsWith(' done')
+    ? operation
+    : null;
+}
+
 function drawDot(
   context: CanvasRenderingContext2D,
   { event: { event, host } }: Dot,
@@ -172,7 +187,7 @@ function drawDot(
   colour: string,
   { faint, warning, text, back }: Colours,
 ): void {
-  const [subject = '', operation = ''] = event.split(' ');
+  const [subject = ''] = event.split(' ');
   context.strokeStyle = context.fillStyle = colour;
   context.lineWidth = 2;
   if (event.endsWith(' waits')) {
@@ -184,9 +199,6 @@ function drawDot(
     circle(context, x, y, 4.5, back);
   } else if (subject === 'update' && host.startsWith('fe')) {
     circle(context, x, y, event.endsWith(' done') ? 3 : 4.5, colour);
-    if (event.endsWith(' done')) return;
-    context.fillStyle = text;
-    context.fillText(operation, x - 3, y - 13);
   } else if (event === 'gossip off' || event === 'gossip on') {
     context.fillStyle = warning;
     context.fillText(event, x - 4, y - 10);
