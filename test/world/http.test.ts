@@ -56,6 +56,16 @@ describe('over HTTP', function () {
       await expectAddedOnce(world, apis[0]);
     }));
 
+  it('a retry keeps the dependencies that its first attempt lacked', () =>
+    inWorlds([1], {}, async (world) => {
+      const [api] = apisOf(world);
+      const seen = after(await world.until(ask(api, '/v1/update/stock', { body: ONE_MORE })));
+      const key = await keyFrom(api);
+      await world.until(ask(api, '/v1/update/add', { body: ONE_MORE, headers: key }));
+      const retry = ask(api, '/v1/update/add', { body: ONE_MORE, headers: { ...key, ...seen } });
+      expect(after(await world.until(retry))['hearsay-timestamp']).to.contain('!0:');
+    }));
+
   it('a forced update has one result at every front end', () =>
     inWorlds([1], {}, async (world) => {
       const [first, second] = apisOf(world);
