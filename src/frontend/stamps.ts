@@ -16,7 +16,7 @@ import type { Turn } from './turn.js';
 /** A stamp further than this from the cluster's clock comes from a session that does not know that clock. */
 const STAMP_OFF_MS = 1000;
 
-/** A causal update whose stamp is further ahead could complete before that time, and win over later updates. */
+/** An update whose stamp is further ahead could complete before that time, and win over later updates. */
 const STAMP_LEAD_MS = 10;
 
 /** A clock may lose this much against this process's between two heartbeats. */
@@ -107,10 +107,10 @@ export function wasSentBack(
   if (isOld || n <= known.answered) return true;
   if (n <= known.lookedAt || known.sentBack.size >= LIMITS.connectionRequests) return false;
   known.lookedAt = n;
-  if (!followsSentBack && !isRefused(turn, call, kind)) return false;
+  if (!followsSentBack && !isRefused(turn, call)) return false;
   known.sentBack.set(n, stamp);
   state.sentBack++;
-  sendBack(turn, call);
+  sendBack(turn, call, kind);
   return true;
 }
 
@@ -124,17 +124,17 @@ function forgetAnswered(known: Restamping, answered: number): void {
   }
 }
 
-/** An update is sent back if its stamp would lose or expire, or is far from the cluster's clock. */
-function isRefused({ state, nowMs }: Turn, { request }: UpdateCall, kind: 'update' | 'forced') {
+/**
+ * An update is sent back if its stamp would lose, or is far from the cluster's clock. That includes forced updates,
+ * which may write merged tables, and which expire by the greatest stamp (rule B6).
+ */
+function isRefused({ state, nowMs }: Turn, { request }: UpdateCall): boolean {
   const clockMs = clusterClockMs(state, nowMs);
-  const leadMs = kind === 'update' ? STAMP_LEAD_MS : STAMP_OFF_MS;
-  if (clockMs !== null && isFar(request.stamp, state.latest, clockMs, leadMs)) return true;
-  if (kind === 'update') return compareStamps(request.stamp, state.latest) <= 0;
-  // Forced updates expire by the greatest stamp, even if all clocks are behind it (rule B6).
-  return request.stamp.physicalMs < state.latest.physicalMs - LIMITS.stampAheadMs;
+  if (clockMs !== null && isFar(request.stamp, state.latest, clockMs)) return true;
+  return compareStamps(request.stamp, state.latest) <= 0;
 }
 
-function sendBack(turn: Turn, call: UpdateCall): void {
+function sendBack(turn: Turn, call: UpdateCall, kind: 'update' | 'forced'): void {
   const { state, nowMs } = turn;
   const { client, clientRequestId: requestId, request } = call;
   const { latest } = state;
@@ -142,7 +142,7 @@ function sendBack(turn: Turn, call: UpdateCall): void {
   traceRequest(turn, request, () => ({
     event: `update ${request.operation} sent back`,
     id: `${request.session}:${request.n}`,
-    detail: 'for a later stamp',
+    detail: kind === 'forced' ? 'forced, for a later stamp' : 'for a later stamp',
   }));
   const clockMs = clusterClockMs(state, nowMs);
   const clock = clockMs === null ? {} : { clockMs };
@@ -153,7 +153,7 @@ function sendBack(turn: Turn, call: UpdateCall): void {
   });
 }
 
-function isFar({ physicalMs }: Stamp, latest: Stamp, clockMs: number, leadMs: number): boolean {
+function isFar({ physicalMs }: Stamp, latest: Stamp, clockMs: number): boolean {
   const isBehind = physicalMs < clockMs - STAMP_OFF_MS;
-  return isBehind || physicalMs > Math.max(clockMs, latest.physicalMs) + leadMs;
+  return isBehind || physicalMs > Math.max(clockMs, latest.physicalMs) + STAMP_LEAD_MS;
 }

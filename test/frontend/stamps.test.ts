@@ -98,9 +98,11 @@ describe('a stamp that would lose', () => {
     taken({}, earlier);
   });
 
-  it('does not matter to a forced update', () => {
+  it('must be exceeded by a forced update too, which may write merged tables', () => {
     const frontend = frontendAt5000();
-    expect(asked(frontend.forced({ stamp: at(4000) }), 'update')).to.have.length(2);
+    const effects = frontend.forced({ stamp: at(4000) });
+    reply(effects, 'restamp');
+    expect(asked(effects, 'update')).to.deep.equal([]);
   });
 
   it('is looked at when the update goes out, however long that takes', () => {
@@ -169,7 +171,7 @@ describe("the cluster's clock at a front end", () => {
       asked(frontend.forced({ requestId, n: requestId, stamp }), 'update').length > 0;
     expect(isTaken(1, at(now - 1500))).to.equal(false);
     expect(isTaken(2, at(now - 900))).to.equal(true);
-    expect(isTaken(3, at(now + 900))).to.equal(true);
+    expect(isTaken(3, at(now + 900))).to.equal(false);
     const ahead = reply(
       frontend.update({ requestId: 4, n: 4, stamp: at(now + 30_000) }),
       'restamp',
