@@ -75,6 +75,8 @@ export interface Offer {
   readonly body: UpdateBody;
   /** Declines the update, unless the update was accepted before. */
   readonly objection?: Objection | undefined;
+  /** The update may write merged tables even if it is forced, so the floor binds it (rule A8). @default false */
+  readonly mayMerge?: boolean;
 }
 
 export type ReplicaEvent = {

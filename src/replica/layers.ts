@@ -94,8 +94,7 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       if (!isTaken(turn, link, request.requestId, 'update')) return;
       if (refuseFalseRepeat(turn, event)) return;
       const deadlineMs = nowMs + request.timeoutMs;
-      if (event.ordering === 'forced')
-        return onForcedRequest(turn, { link, request, body, objection, wallMs, deadlineMs });
+      if (event.ordering === 'forced') return onForcedRequest(turn, { ...event, deadlineMs });
       return onUpdates(turn, { link, request, offers: [{ body, objection }], wallMs, deadlineMs });
     }
     case 'group': {
@@ -104,11 +103,8 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       const deadlineMs = nowMs + request.timeoutMs;
       return onUpdates(turn, { link, request, offers, wallMs, deadlineMs });
     }
-    case 'forward': {
-      const { link, request, body, objection, wallMs } = event;
-      const deadlineMs = nowMs + request.timeoutMs;
-      return onForcedRequest(turn, { link, request, body, objection, wallMs, deadlineMs });
-    }
+    case 'forward':
+      return onForcedRequest(turn, { ...event, deadlineMs: nowMs + event.request.timeoutMs });
     case 'message':
       return onMessage(turn, event);
     case 'durable':

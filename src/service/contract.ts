@@ -6,7 +6,8 @@
  *
  * *Causal* updates reach replicas in different orders, so every causal order must produce the same state. *Forced*
  * updates are totally ordered, but each replica interleaves them differently with causal updates. The two kinds
- * therefore never touch each other's tables. `checkConvergence` tests both rules.
+ * therefore never use SQL on each other's tables. Both may write merged tables, because those writes commute.
+ * `checkConvergence` tests these rules.
  */
 
 import type { z } from 'zod';
@@ -148,9 +149,9 @@ export interface CausalUpdate<
 }
 
 /**
- * A totally ordered update, which touches only forced tables. Its result is the same at every replica, and is
- * limited to `LIMITS.resultLength`. To refuse, `return refuse(…)` before any write. A refusal also has a position
- * in the order.
+ * A totally ordered update. Its SQL touches only forced tables, and in edition 2 it may also write merged tables. Its
+ * result is the same at every replica, and is limited to `LIMITS.resultLength`. To refuse, `return refuse(…)` before
+ * any write. A refusal also has a position in the order.
  */
 export interface ForcedUpdate<
   Args extends z.ZodObject = z.ZodObject,
@@ -187,7 +188,7 @@ export const defineUpdate = <
   update: Update<Args, Found, Result>,
 ): Update<Args, Found, Result> => update;
 
-/** The SQL that creates the tables. Causal updates may touch only causal tables, forced updates only forced tables. */
+/** The SQL that creates the tables. An update's SQL may touch only the tables of its own ordering. */
 export type Schema = { readonly [Owner in Ordering]?: string };
 
 /** A setting of a service's lookups, given to front ends when they start. */

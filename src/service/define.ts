@@ -34,6 +34,7 @@ import type { TableDefinitions } from './merged/definition.js';
 import { RECENT_WRITES_SCHEMA } from './merged/recent-writes.js';
 import { forgetWrites } from './merged/sweep.js';
 import { type MergedTables, mergedTablesOf } from './merged/tables.js';
+import { ForcedWrites, ImmediateWrites } from './merged/write-schedule.js';
 import { show } from './messages.js';
 import {
   completeArguments,
@@ -59,7 +60,12 @@ import { fractionOf, timeOfStamp } from './update-time.js';
 /** The outcome of a forced update. A refusal changed nothing. */
 export type Decision =
   | { readonly kind: 'value'; readonly value: Json }
-  | { readonly kind: 'refused'; readonly message: string };
+  | {
+      readonly kind: 'refused';
+      readonly message: string;
+      /** The update's writes to merged tables were dropped, so the caller must undo its other writes. */
+      readonly needsRollback?: true;
+    };
 
 /** A service as the rest of the system uses it. */
 export interface Service {
@@ -293,7 +299,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
         'apply-causal',
         operation,
         (guarded) => update.apply(guarded, args, applyContextOf(context)),
-        context.stamp,
+        new ImmediateWrites(context.stamp),
       );
       if (isRefusal(returned)) throw new ReturnedRefusal('REFUSED', failureText(returned));
       expectFinished(operation, returned);
@@ -305,17 +311,26 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
         update.ordering === 'forced',
         `${operation} of ${name} is causal, and was run as forced`,
       );
-      const result = guard.lend(db, 'apply-forced', operation, (guarded) =>
-        update.apply(guarded, args, applyContextOf(context)),
+      const writes = new ForcedWrites();
+      const result = guard.lend(
+        db,
+        'apply-forced',
+        operation,
+        (guarded) => update.apply(guarded, args, applyContextOf(context)),
+        mergesForcedWrites(service) ? writes : null,
       );
       expectSynchronous(operation, result);
-      if (isRefusal(result)) return { kind: 'refused', message: failureText(result) };
+      if (isRefusal(result)) {
+        const refusal = { kind: 'refused', message: failureText(result) } as const;
+        return writes.isEmpty ? refusal : { ...refusal, needsRollback: true };
+      }
       assert(isJson(result), `${operation} of ${name} returned a result that is not JSON`);
       const { length } = JSON.stringify(result);
       assert(
         length <= LIMITS.resultLength,
         `${operation} of ${name} gave a result of ${length} characters: ${LIMITS.resultLength} is the limit`,
       );
+      writes.run(guard.open(db, 'merge', operation), context.stamp);
       return { kind: 'value', value: result };
     },
 
@@ -348,7 +363,8 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
 
     seed(db, source, progress) {
       db.begin();
-      guard.lend(db, 'seed', 'seed', (guarded) => definition.seed?.(guarded, source, progress), '');
+      const fill = (guarded: Database): void => definition.seed?.(guarded, source, progress);
+      guard.lend(db, 'seed', 'seed', fill, new ImmediateWrites(''));
       db.commit();
       progress(1);
     },
@@ -364,6 +380,12 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   definitions.set(service, definition);
   return Object.freeze(service);
 }
+
+/**
+ * Whether a forced `apply` may write merged tables. Earlier releases know only edition 1, and fail such an update. It
+ * must fail in a replay of their logs too.
+ */
+export const mergesForcedWrites = ({ edition }: Service): boolean => edition === 2;
 
 const definitions = new WeakMap<Service, ServiceInput<Schemas, Schemas>>();
 

@@ -6,7 +6,7 @@ import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { Json } from './contract.js';
 
-/** A causal `apply` returned `refuse(…)`, as opposed to throwing. */
+/** An `apply` returned `refuse(…)`, as opposed to throwing. */
 export class ReturnedRefusal extends HearsayError {}
 
 /** True for null, booleans, finite numbers, text, and arrays and plain objects of these. */

@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import { laggards } from '../../src/replica/gossip/compaction.js';
 import { snapshotForJoiner, reflectedBy, snapshotOf } from '../../src/replica/snapshots.js';
 import type { Heartbeat } from '../../src/wire/messages.js';
+import { anUpdateEntry } from '../log/support.js';
 import {
   aliasOf,
   appended,
@@ -390,6 +391,36 @@ describe('the floor and the horizon (A8)', () => {
     replica.gossip(3, [record('rm-2', 4)]);
     replica.message(22, heartbeat(0, {}));
     expect(floor(), 'what another disk had promised').to.equal(0);
+  });
+
+  it("counts no floor while an entry of its member's forced log is undecided", () => {
+    const replica = connectedReplica();
+    const told = heartbeat(WALL_MS, {});
+    replica.message(12, { ...told, standing: { ...told.standing, op: 1 } });
+    expect(replica.state.peers.get('rm-2' as never)?.floorMs).to.equal(0);
+  });
+
+  /** Returns the horizon once all floors have passed `WALL_MS` by an hour. */
+  function horizonOf(replica: TestReplica): number | undefined {
+    clock(replica, NOW_MS);
+    replica.durable();
+    for (const number of [2, 3]) tell(replica, number, NOW_MS - TTL_MS);
+    return effectsOf(clock(replica, NOW_MS), 'forget')[0]?.beforeMs;
+  }
+
+  it('forgets nothing above an unexecuted forced update, whose primary may have left', () => {
+    const transitions = [{ entries: [anUpdateEntry(1, { body: body(1) })] }];
+    const replica = new TestReplica({ recovered: { transitions } }).peers();
+    expect(horizonOf(replica)).to.equal(WALL_MS - 10 * 60_000);
+  });
+
+  it('forgets nothing until a change of the members is activated', () => {
+    const { membership } = connectedReplica().state;
+    const horizons = [true, false].map((isActivated) => {
+      const snapshot = { membership: { ...membership.kept(), isActivated } };
+      return horizonOf(new TestReplica({ recovered: { snapshot } }).peers());
+    });
+    expect(horizons).to.deep.equal([NOW_MS - TTL_MS - 10 * 60_000, undefined]);
   });
 
   it('counts a floor that is covered though an earlier one names what never comes', () => {

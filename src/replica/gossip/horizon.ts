@@ -2,6 +2,9 @@
  * Forgets old sessions and tombstones (rule A8). Each replica stores and announces a floor, a promise to create no
  * record with an older stamp. A member's floor counts once all its earlier records are here. No record can arrive
  * below the least floor of all members, so older sessions and tombstones are deleted.
+ *
+ * The same holds for forced updates that may write merged tables: a primary orders none below its floor, and a floor
+ * counts once the member's earlier entries are executed or discarded.
  */
 
 import { oldestStampMs } from '../../log/record.js';
@@ -10,8 +13,9 @@ import type { Stamp } from '../../timestamp/stamp.js';
 import type { Heartbeat } from '../../wire/messages.js';
 import { disproveTime, provenTime, trustedTime } from './clocks.js';
 import { isMember, isMemberIn } from './label.js';
-import type { GossipState, Peer } from './state.js';
+import type { GossipState, Peer, ReportedFloor } from './state.js';
 import type { Turn } from './turn.js';
+import { reachesTip } from './waiting.js';
 
 /** Floors and the horizon advance in steps of this size. */
 const STEP_MS = 60_000;
@@ -19,25 +23,30 @@ const STEP_MS = 60_000;
 /** The most by which a new member's floor may trail the other floors. */
 const MARGIN_MS = 10 * STEP_MS;
 
-/** Notes a peer's floor. The floor counts once all records that the peer had created by then are here. */
-export function noteFloor({ state, nowMs }: Turn, peer: Peer, heartbeat: Heartbeat): void {
-  noteCoveredFloor(state, peer);
-  const { floorMs: toldMs, replicaTimestamp: past } = heartbeat;
+/** Notes a peer's floor. The floor counts once the state reflects all that the peer had logged by then. */
+export function noteFloor(turn: Turn, peer: Peer, heartbeat: Heartbeat): void {
+  const { state, nowMs } = turn;
+  noteCoveredFloor(turn, peer);
+  const { floorMs: toldMs, replicaTimestamp: past, standing } = heartbeat;
   peer.toldFloorMs = toldMs;
   // The peer may have repaired its floor, or may do so while it is cut off.
   peer.floorMs = Math.min(peer.floorMs, toldMs);
   if (toldMs < (peer.uncoveredFloor?.floorMs ?? 0)) peer.uncoveredFloor = null;
   const floorMs = state.wallOffsetMs === null ? toldMs : Math.min(toldMs, dueFloor(state, nowMs));
   if (floorMs <= peer.floorMs) return;
+  const reported = { floorMs, past, tip: { view: standing.lnv, seq: standing.op } };
   // A waiting floor may depend on void records that never arrive. It must not block a floor that is covered.
-  if (peer.uncoveredFloor === null || past.leq(state.value))
-    peer.uncoveredFloor = { floorMs, past };
-  noteCoveredFloor(state, peer);
+  if (peer.uncoveredFloor === null || isCovered(turn, reported)) peer.uncoveredFloor = reported;
+  noteCoveredFloor(turn, peer);
 }
 
+/** `past` names only committed entries, but an entry that is uncommitted now may be committed days later. */
+const isCovered = (turn: Turn, { past, tip }: ReportedFloor): boolean =>
+  past.leq(turn.state.value) && reachesTip(turn, tip);
+
 /** Adopts the waiting floor once the state covers it. Under load the state may never cover the newest report. */
-function noteCoveredFloor({ value }: GossipState, peer: Peer): void {
-  if (peer.uncoveredFloor?.past.leq(value) !== true) return;
+function noteCoveredFloor(turn: Turn, peer: Peer): void {
+  if (peer.uncoveredFloor === null || !isCovered(turn, peer.uncoveredFloor)) return;
   peer.floorMs = peer.uncoveredFloor.floorMs;
   peer.uncoveredFloor = null;
 }
@@ -126,10 +135,14 @@ export function floorAheadMs(state: GossipState, nowMs: number): number {
 /** Forgets what is older than the floors of all members, unless an absent member may bring older updates. */
 export function forgetOld(turn: Turn): void {
   const { state, nowMs } = turn;
-  const { compaction, executed } = state;
-  if (hasOpenQuestion(state) || state.membership.configuration.absent !== undefined) return;
-  const beforeMs =
-    Math.min(promisedFloor(state), leastFloor(state), dueFloor(state, nowMs)) - MARGIN_MS;
+  const { compaction, executed, membership, forced } = state;
+  if (hasOpenQuestion(state) || membership.configuration.absent !== undefined) return;
+  // A primary that has just left may have ordered entries that are not here yet. They precede the activation.
+  if (!membership.isActivated) return;
+  let floorMs = Math.min(promisedFloor(state), leastFloor(state), dueFloor(state, nowMs));
+  for (const { body } of forced.unexecuted.values())
+    floorMs = Math.min(floorMs, body.stamp.physicalMs);
+  const beforeMs = floorMs - MARGIN_MS;
   if (beforeMs < compaction.horizonMs + STEP_MS) return;
   compaction.horizonMs = beforeMs;
   executed.forgetBefore(beforeMs);

@@ -20,8 +20,10 @@ import {
   bytesOfRecord,
   type LogRecord,
   type TravellingRecord,
+  type UpdateBody,
   type UpdateId,
 } from '../../log/record.js';
+import type { Tip } from '../../wire/forced-messages.js';
 import { type KeptLog, UpdateLog } from '../../log/update-log.js';
 import { WaitIndex } from '../../log/wait-index.js';
 import type { Ballot } from '../../timestamp/ballot.js';
@@ -51,10 +53,10 @@ export interface Peer {
   covered: VectorTimestamp;
   /** A later reported timestamp that the state does not cover yet, or null. */
   uncovered: VectorTimestamp | null;
-  /** The peer creates no record with an older stamp (rule A8), and the state covers its earlier records. */
+  /** The peer creates no record with an older stamp (rule A8), and the state covers its earlier records and entries. */
   floorMs: number;
-  /** A reported floor whose `replicaTS` the state does not cover yet, or null. */
-  uncoveredFloor: { readonly floorMs: number; readonly past: VectorTimestamp } | null;
+  /** A reported floor that does not count yet, or null. */
+  uncoveredFloor: ReportedFloor | null;
   /** `tableTS`: the peer's latest known `replicaTS`. A hello may lower it (rule A11). */
   timestamp: VectorTimestamp;
   /** The peer's first report since this start, or since the peer lost its disk (rule A10). */
@@ -170,10 +172,19 @@ export interface OrderSeen {
     readonly floorMs: number;
     readonly mayVote: boolean;
   };
+  /** The updates in the log that are not executed yet, committed or not. */
+  readonly unexecuted: ReadonlyMap<string, { readonly body: UpdateBody }>;
   readonly results: {
     find(id: Pick<UpdateId, 'session' | 'n'>): { readonly digest: string | null } | undefined;
     lastOf(session: UpdateId['session']): number;
   };
+}
+
+/** A peer's floor, with the ends of the peer's two logs at that time. */
+export interface ReportedFloor {
+  readonly floorMs: number;
+  readonly past: VectorTimestamp;
+  readonly tip: Tip;
 }
 
 /** The epoch under which this replica answers (rule C3); see `label.ts`. */

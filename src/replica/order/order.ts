@@ -27,7 +27,7 @@ export function order(turn: OrderTurn, pending: PendingForced): void {
   // During a handover, new requests wait for the successor.
   if (forced.handover !== null) return;
   if (forced.unexecuted.has(numberOf(pending.body))) return;
-  if (forced.results.isExpired(pending.body.stamp)) {
+  if (isTooOld(turn, pending)) {
     const outcome = { kind: 'expired' } as const;
     return answerWith(turn, pending, { outcome, timestamp: pending.prev, copies: 0, latest });
   }
@@ -42,6 +42,12 @@ export function order(turn: OrderTurn, pending: PendingForced): void {
   const bytes = weightOf(pending.body) + weightOfPast(past);
   if (isFull(turn, bytes)) forced.blocked.add(pending);
   else append(turn, pending, past, bytes);
+}
+
+/** Whether replicas may have forgotten the update's result (rule B6), or writes that it must merge with (rule A8). */
+function isTooOld({ state: { forced } }: OrderTurn, { body, mayMerge }: PendingForced): boolean {
+  if (mayMerge && body.stamp.physicalMs < forced.log.floorMs) return true;
+  return forced.results.isExpired(body.stamp);
 }
 
 /**

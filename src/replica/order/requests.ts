@@ -5,10 +5,10 @@
  */
 
 import { LIMITS } from '../../base/limits.js';
-import { keyOf, numberOf, type UpdateBody } from '../../log/record.js';
+import { keyOf, numberOf } from '../../log/record.js';
 import type { Forward, Forwarded } from '../../wire/forced-messages.js';
 import type { Update } from '../../wire/messages.js';
-import type { LinkId, Objection } from '../events.js';
+import type { LinkId, Offer } from '../events.js';
 import { wakeBy } from '../gossip/turn.js';
 import { lacking, onGrid } from '../gossip/waiting.js';
 import { forward } from './forward.js';
@@ -23,11 +23,9 @@ import {
 } from './pending.js';
 import type { Asker, OrderPeer, OrderTurn, PendingForced } from './state.js';
 
-export interface ForcedRequest {
+export interface ForcedRequest extends Offer {
   readonly link: LinkId;
   readonly request: Update | Forward;
-  readonly body: UpdateBody;
-  readonly objection?: Objection | undefined;
   readonly wallMs: number;
   readonly deadlineMs: number;
 }
@@ -60,6 +58,7 @@ export function onForcedRequest(turn: OrderTurn, forcedRequest: ForcedRequest): 
     key,
     body,
     objection: forcedRequest.objection,
+    mayMerge: forcedRequest.mayMerge === true,
     prev,
     ...(alternative === undefined ? {} : { alternative }),
     answered,

@@ -64,6 +64,7 @@ export interface PendingForced {
   readonly alternative?: VectorTimestamp;
   /** Why the quota here refuses it. Only the primary's quota counts (rule A18). */
   readonly objection: Objection | undefined;
+  readonly mayMerge: boolean;
   answered: number;
   /** When the request arrived, and the latest wall clock of the replicas on its route, for checking its stamp. */
   readonly arrivedAtMs: number;

@@ -160,7 +160,8 @@ export class Admission implements DriverPart {
   }
 
   #offerOf(body: UpdateBody): Offer {
-    return { body, objection: this.#objectionTo(body) };
+    const mayMerge = this.#context.service.mergesForcedWrites;
+    return { body, objection: this.#objectionTo(body), mayMerge };
   }
 
   #objectionTo(body: UpdateBody): Objection | undefined {

@@ -37,7 +37,7 @@ type Amounts<Table> = Table extends { readonly counters: readonly (infer Name ex
   ? { readonly [Counter in Name]?: number | undefined }
   : never;
 
-/** The database of a causal `apply` and of `seed`, in a service with merged tables. */
+/** The database of `apply` and of `seed`, in a service with merged tables. */
 export interface MergedDatabase<Tables extends TableDefinitions> extends Database {
   /** Creates a row, or replaces all its columns. An omitted column gets its default. Counters keep their values. */
   put<Name extends keyof Tables>(table: Name, row: Row<Tables[Name]>): void;

@@ -8,6 +8,7 @@ import { tablesMadeBy } from '../sql/schema.js';
 import type { TableDefinitions } from './definition.js';
 import { MergedRow } from './row.js';
 import { type Fields, MergedTable, NEEDS_ORDER } from './table.js';
+import type { WriteSchedule } from './write-schedule.js';
 
 export type MergedTables = ReadonlyMap<string, MergedTable>;
 
@@ -26,20 +27,16 @@ export function mergedTablesOf(definitions: TableDefinitions, schema: Schema): M
   return tables;
 }
 
-/** Enough for the writes of one update. */
-const WRITE_DIGITS = 5;
-
 /** Implements `put`, `ensure`, `patch`, `add` and `remove` for one update. Each validates all its input before it writes. */
 export class TableWriter {
   readonly #tables: MergedTables;
   readonly #db: Database;
-  readonly #stamp: string;
-  #writes = 0;
+  readonly #schedule: WriteSchedule;
 
-  constructor(tables: MergedTables, db: Database, stamp: string) {
+  constructor(tables: MergedTables, db: Database, schedule: WriteSchedule) {
     this.#tables = tables;
     this.#db = db;
-    this.#stamp = stamp;
+    this.#schedule = schedule;
   }
 
   put(name: string, row: Fields): void {
@@ -56,7 +53,8 @@ export class TableWriter {
     const values = table.columns
       .filter((column) => changes[column.name] !== undefined)
       .map((column) => [column.name, column.parse(changes[column.name])] as const);
-    this.#row(table, key).patch(this.#nextStamp(), values);
+    const row = this.#row(table, key);
+    this.#schedule.add((stamp) => row.patch(stamp, values));
   }
 
   add(name: string, key: Fields, amounts: Fields): void {
@@ -69,18 +67,21 @@ export class TableWriter {
         `${name}.${counter} can add only whole numbers, not ${show(amount)}`,
       );
     });
-    this.#row(table, key).add(this.#nextStamp(), values);
+    const row = this.#row(table, key);
+    this.#schedule.add((stamp) => row.add(stamp, values));
   }
 
   remove(name: string, key: Fields): void {
-    this.#row(this.#table(name), key).remove(this.#nextStamp());
+    const row = this.#row(this.#table(name), key);
+    this.#schedule.add((stamp) => row.remove(stamp));
   }
 
-  #writeRow(method: 'put' | 'ensure', name: string, row: Fields): void {
+  #writeRow(method: 'put' | 'ensure', name: string, fields: Fields): void {
     const table = this.#table(name);
-    table.expectFields(method, row);
-    const values = table.columns.map((column) => column.parse(row[column.name]));
-    new MergedRow(this.#db, table, table.keyOf(row))[method](this.#nextStamp(), values);
+    table.expectFields(method, fields);
+    const values = table.columns.map((column) => column.parse(fields[column.name]));
+    const row = new MergedRow(this.#db, table, table.keyOf(fields));
+    this.#schedule.add((stamp) => row[method](stamp, values));
   }
 
   #table(name: string): MergedTable {
@@ -93,11 +94,5 @@ export class TableWriter {
   #row(table: MergedTable, key: Fields): MergedRow {
     table.expectFields('key', key);
     return new MergedRow(this.#db, table, table.keyOf(key));
-  }
-
-  /** Orders the writes within one update. A space sorts before every character of a stamp. */
-  #nextStamp(): string {
-    if (this.#stamp === '') return '';
-    return `${this.#stamp} ${(this.#writes++).toString(36).padStart(WRITE_DIGITS, '0')}`;
   }
 }

@@ -2,8 +2,8 @@
  * Rejects SQL that could make replicas diverge. EXPLAIN shows which tables a statement opens and which functions
  * it calls.
  * - Queries and checks may read all of the service's tables, and `seed` may write them.
- * - `apply` may touch only tables of its own kind, since replicas interleave causal and forced updates
- * differently.
+ * - The SQL of `apply` may touch only tables of its own kind, since replicas interleave causal and forced
+ * updates differently.
  * - `apply` may not use SQL on a merged table, not even to read: replicas would see different rows.
  * - No statement may touch the driver's tables, which share the database.
  * - No statement may use time, randomness or connection counters, and `apply` may not create hidden row ids.
@@ -25,6 +25,7 @@ import type { Ordering } from '../contract.js';
 import { RECENT_WRITES } from '../merged/recent-writes.js';
 import type { Fields } from '../merged/table.js';
 import { type MergedTables, TableWriter } from '../merged/tables.js';
+import type { WriteSchedule } from '../merged/write-schedule.js';
 import { expectEdition } from './edition.js';
 import {
   DATE_FUNCTIONS,
@@ -111,19 +112,19 @@ export class StatementGuard {
   }
 
   /**
-   * Like `open`, but only while `use` runs. A write after an `await` would belong to no update. With a `stamp`, `use`
-   * may write merged tables.
+   * Like `open`, but only while `use` runs. A write after an `await` would belong to no update. With a `schedule`,
+   * `use` may write merged tables.
    */
   lend<Result>(
     db: Database,
     access: Access,
     operation: string,
     use: (guarded: Database) => Result,
-    stamp: string | null = null,
+    schedule: WriteSchedule | null = null,
   ): Result {
     const guarded = this.#open(db, access, operation);
-    if (stamp !== null && this.#merged.size > 0) {
-      guarded.writer = new TableWriter(this.#merged, this.#open(db, 'merge', operation), stamp);
+    if (schedule !== null && this.#merged.size > 0) {
+      guarded.writer = new TableWriter(this.#merged, this.#open(db, 'merge', operation), schedule);
     }
     try {
       return use(guarded);
@@ -240,7 +241,9 @@ export class StatementGuard {
 
   #readViolation(table: string | undefined, access: Access): string | undefined {
     if (access === 'merge' && table === RECENT_WRITES) return undefined;
-    if (access === 'apply-causal' && this.#merged.has(table ?? '')) {
+    const hasMethods =
+      access === 'apply-causal' || (access === 'apply-forced' && this.#edition === 2);
+    if (hasMethods && this.#merged.has(table ?? '')) {
       return `reads the merged table ${table} with SQL, so replicas could diverge: use db.put, db.ensure, db.patch, db.add or db.remove, and read in \`check\``;
     }
     const kind = table === undefined ? undefined : this.#tables.get(table);
@@ -316,9 +319,12 @@ class GuardedDatabase implements Database, Caller {
   }
 
   #expectWriter(): TableWriter {
+    const isForced = this.access === 'apply-forced';
+    if (isForced) report(this, 'a write to a merged table', FUNCTION_OF_ONE_EDITION);
     if (this.writer !== null) return this.writer;
+    const remedy = isForced ? 'declare `edition: 2`' : 'write it during `apply` or `seed`';
     throw new InvariantError(
-      `${this.operation} cannot write a merged table here: declare the table in \`tables\`, and write it during a causal \`apply\` or \`seed\``,
+      `${this.operation} cannot write a merged table here: declare the table in \`tables\`, and ${remedy}`,
     );
   }
 }

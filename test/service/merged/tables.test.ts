@@ -130,7 +130,7 @@ describe('a merged table', () => {
     expect(refusalOf([['remove', 'tasks', { id: 'missing' }]])).to.include('would add data');
   });
 
-  it('is closed to SQL in updates, and to forced updates', async () => {
+  it('is closed to SQL in updates, and to forced updates of edition 1', async () => {
     const open = await openService(tasksService());
     for (const sql of [
       'DELETE FROM tasks',
@@ -140,7 +140,7 @@ describe('a merged table', () => {
       expect(() => open.update('sql', { sql })).to.throw('the merged table tasks with SQL');
       expect(() => open.update('sqlForced', { sql })).to.throw('in a forced update');
     }
-    expect(() => open.update('writeForced', { writes: [PUT] })).to.throw('during a causal `apply`');
+    expect(() => open.update('writeForced', { writes: [PUT] })).to.throw('declare `edition: 2`');
     expect(() => open.update('sql', { sql: 'DELETE FROM hearsay_writes' })).to.throw(
       'not a table of the service',
     );

@@ -9,7 +9,7 @@ import type { UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../../ports/database.js';
 import type { AnswerBasis } from '../../../replica/effects.js';
-import type { Service } from '../../../service/define.js';
+import { mergesForcedWrites, type Service } from '../../../service/define.js';
 import { failureText } from '../../../service/failure-text.js';
 import { stampTextFrom } from '../../../timestamp/stamp.js';
 import type { Answer, Declined, Outcome, Query, QueryCall } from '../../../wire/messages.js';
@@ -79,6 +79,10 @@ export class ServiceState {
     this.#runner = new UpdateRunner(service, database, troubles, (work) =>
       this.supervision.supervisor.limit(work),
     );
+  }
+
+  get mergesForcedWrites(): boolean {
+    return mergesForcedWrites(this.#service);
   }
 
   /** The causal updates whose `apply` failed here. */

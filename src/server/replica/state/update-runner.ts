@@ -105,14 +105,19 @@ export class UpdateRunner {
     try {
       return this.#database.atomically(() => this.#applyForced(body));
     } catch (error) {
+      if (error instanceof ReturnedRefusal) return { kind: 'refused', message: error.message };
       return this.#refusalOf(operation, error);
     }
   }
 
+  /** Throws ReturnedRefusal for a refusal whose writes must be rolled back. */
   #applyForced(body: UpdateBody): ForcedResult {
-    return this.#limit(() =>
+    const decision = this.#limit(() =>
       this.#service.applyForced(this.#database, body.operation, copyOf(body.args), contextOf(body)),
     );
+    if (decision.kind === 'refused' && decision.needsRollback === true)
+      throw new ReturnedRefusal('REFUSED', decision.message);
+    return decision;
   }
 
   #refusalOf(operation: string, error: unknown): ForcedResult {

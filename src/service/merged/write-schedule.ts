@@ -1,0 +1,63 @@
+/** Decides when the writes of one update to merged tables run, and which stamp each write gets. */
+
+import type { Database } from '../../ports/database.js';
+import { RecentWrites } from './recent-writes.js';
+
+/** A validated write. */
+type Write = (stamp: string) => void;
+
+export interface WriteSchedule {
+  add(write: Write): void;
+}
+
+/** Enough for the writes that share one update's stamp. */
+const NUMBER_DIGITS = 5;
+
+/** Orders the writes that share a stamp. A space sorts before every character of a stamp. */
+const numbered = (stamp: string, number: number): string =>
+  `${stamp} ${number.toString(36).padStart(NUMBER_DIGITS, '0')}`;
+
+/** Runs each write at once, for a causal `apply` or for `seed`, whose stamp is empty. */
+export class ImmediateWrites implements WriteSchedule {
+  readonly #stamp: string;
+  #count = 0;
+
+  constructor(stamp: string) {
+    this.#stamp = stamp;
+  }
+
+  add(write: Write): void {
+    write(this.#stamp === '' ? '' : numbered(this.#stamp, this.#count++));
+  }
+}
+
+/** The stamp of the last forced write is an entry under this table name, which no service can use. */
+const LAST_FORCED = 'hearsay_forced';
+
+/** Holds the writes of a forced `apply` until it has a result, so that the result cannot depend on merged rows. */
+export class ForcedWrites implements WriteSchedule {
+  readonly #writes: Write[] = [];
+
+  get isEmpty(): boolean {
+    return this.#writes.length === 0;
+  }
+
+  add(write: Write): void {
+    this.#writes.push(write);
+  }
+
+  /**
+   * Runs the writes at the update's stamp, or directly after the last forced write if that is later. So forced writes
+   * merge in their total order (rule B4). The entry may expire, because every later update is above the horizon.
+   */
+  run(db: Database, updateStamp: string): void {
+    if (this.isEmpty) return;
+    const entry = new RecentWrites(db, LAST_FORCED, []);
+    const [lastStamp = '', lastNumber = ''] = entry.last('put').split(' ');
+    const isLatest = updateStamp > lastStamp;
+    const stamp = isLatest ? updateStamp : lastStamp;
+    let count = isLatest ? 0 : Number.parseInt(lastNumber, 36) + 1;
+    for (const write of this.#writes) write(numbered(stamp, count++));
+    entry.advanceOnlyPut(numbered(stamp, count - 1));
+  }
+}
