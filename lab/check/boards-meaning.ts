@@ -6,6 +6,7 @@
 
 import { z } from 'zod';
 import { modelRows, type TableWrite } from './boards-model.js';
+import type { ForcedService } from './forced-service.js';
 import type { History, HistoryOperation } from './history.js';
 import { identityOf, type Meaning, MeaningBuilder } from './meaning.js';
 import { describe, oddAnswer } from './words.js';
@@ -25,9 +26,16 @@ interface Edit {
   stamp?: string;
 }
 
+/** A payment is an edit, so the general checks of the total order and the model cover it. */
+export const boardsForced: ForcedService = {
+  updates: new Set(['pay']),
+  queries: new Set(),
+  check: () => ({ findings: [], notes: [] }),
+};
+
 export function boardsMeaning(history: History): Meaning {
   const { operations } = history;
-  const builder = new MeaningBuilder(history);
+  const builder = new MeaningBuilder(history, boardsForced.updates);
   const boards = new Map<number, Board>();
   const boardOf = ({ args }: HistoryOperation): Board => {
     const number = Number(args['board']);

@@ -4,7 +4,7 @@
  */
 
 import { HearsayError } from '../../src/base/errors.js';
-import { boardsMeaning } from './boards-meaning.js';
+import { boardsForced, boardsMeaning } from './boards-meaning.js';
 import { findCircle } from './conflicts.js';
 import { countExemptions, type ExemptionCounts } from './exemptions.js';
 import { Explainer } from './explain.js';
@@ -36,7 +36,7 @@ const SERVICES: Readonly<Record<string, CheckedService>> = {
   kv: { meaning: kvMeaning, forced: kvForced },
   movies: { meaning: moviesMeaning, forced: null },
   hungry: { meaning: hungryMeaning, forced: hungryForced },
-  boards: { meaning: boardsMeaning, forced: null },
+  boards: { meaning: boardsMeaning, forced: boardsForced },
 };
 
 /** So many violations are reported in words; `figures` counts all. */

@@ -1,9 +1,11 @@
 /** Bugs in merged tables (docs/tables.md) and in watches (rule A23). */
 
 import type * as watches from '../../src/client/watches.js';
+import type * as horizon from '../../src/replica/gossip/horizon.js';
 import type * as notices from '../../src/server/replica/state/table-notices.js';
 import type * as row from '../../src/service/merged/row.js';
 import type * as tables from '../../src/service/merged/tables.js';
+import type * as schedule from '../../src/service/merged/write-schedule.js';
 import type { Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
 
@@ -64,6 +66,38 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: MODEL,
+  },
+  {
+    id: 'forced-writes-by-stamp',
+    rule: 'B4',
+    about: 'the writes of forced updates merge by their own stamps, against their total order',
+    wrappers: [
+      wrap<typeof schedule>('src/service/merged/write-schedule.ts', {
+        ForcedWrites: (ForcedWrites) =>
+          class extends ForcedWrites {
+            override run(...[db, stamp]: Parameters<schedule.ForcedWrites['run']>): void {
+              db.run("DELETE FROM hearsay_writes WHERE table_name = 'hearsay_forced'");
+              super.run(db, stamp);
+            }
+          },
+      }),
+    ],
+    test: { file, title: 'merges the writes of forced updates' },
+  },
+  {
+    id: 'floor-without-its-entries',
+    rule: 'A8',
+    about: 'a floor counts although its member holds an undecided forced update',
+    wrappers: [
+      wrap<typeof horizon>('src/replica/gossip/horizon.ts', {
+        noteFloor: (noteFloor) => (turn, peer, heartbeat) =>
+          noteFloor(turn, peer, { ...heartbeat, standing: { ...heartbeat.standing, op: 0 } }),
+      }),
+    ],
+    test: {
+      file: 'test/world/forced-merged.test.ts',
+      title: 'committed days after it was ordered',
+    },
   },
   {
     id: 'changes-unreported',

@@ -5,7 +5,7 @@ import { isolatedReplica } from '../../lab/faults/partitions.js';
 import { makeComponents } from '../../lab/sim/components.js';
 import type { Plan } from '../../lab/sim/plan.js';
 import { playSeed } from '../../lab/sim/play.js';
-import { mergedRows } from '../../lab/sim/workloads/boards.js';
+import { mergedRows, paidRows } from '../../lab/sim/workloads/boards.js';
 import { hotKeys } from '../../lab/sim/workloads/kv.js';
 
 /** Many clients on slow links write concurrently. */
@@ -29,6 +29,13 @@ describe('a simulated cluster', () => {
       3,
       { service: 'boards', workloads: [mergedRows], hasWatches: false, sites: [5, 5] },
       'minZones',
+    ));
+
+  it('merges the writes of forced updates in their order, and drops those of refusals', () =>
+    expectRun(
+      3,
+      { service: 'boards', workloads: [paidRows], hasWatches: true, sites: null },
+      'watches',
     ));
 
   it('gives watches valid answers, up to the final value', () =>

@@ -1,6 +1,6 @@
 /** All workloads there are. */
 
-import { mergedRows } from './boards.js';
+import { mergedRows, paidRows } from './boards.js';
 import { foodOrders } from './hungry.js';
 import { counters, freshKeys, hotKeys, litmusChains } from './kv.js';
 import { forcedCells, mixedChains, stocks } from './kv-forced.js';
@@ -18,4 +18,5 @@ export const WORKLOADS: readonly Workload[] = [
   movieRatings,
   foodOrders,
   mergedRows,
+  paidRows,
 ];

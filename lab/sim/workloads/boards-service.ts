@@ -1,11 +1,11 @@
 /**
  * A service with merged tables, for the simulator and for chaos. Each edit also enters a hand-written table, so an
- * answer can list the edits that it includes.
+ * answer can list the edits that it includes. A `pay` is a forced edit.
  */
 
 import { z } from 'zod';
 import type { Database } from '../../../src/ports/database.js';
-import type { Json } from '../../../src/service/contract.js';
+import { type Json, refuse } from '../../../src/service/contract.js';
 import { defineService } from '../../../src/service/define.js';
 import type { MergedDatabase } from '../../../src/service/merged/definition.js';
 import { INITIAL_WRITES, SEEDED_BOARDS, type TableWrite } from '../../check/boards-model.js';
@@ -18,6 +18,8 @@ const WRITE = z.object({
   id: z.string(),
   values: z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
 });
+
+const EDIT = BOARD.extend({ tag: z.string(), writes: z.array(WRITE) });
 
 const notes = {
   key: { board: z.int(), id: z.string() },
@@ -45,6 +47,14 @@ function run(
   }
 }
 
+/** Returns a text that sorts a payment as docs/tables.md says: by its stamp, but after all earlier payments. */
+function writeTimeOf(db: Database, stamp: string): string {
+  const [{ last, count }] = db.all(
+    "SELECT ifnull(max(stamp), '') AS last, count(*) AS count FROM payments",
+  ) as [{ last: string; count: number }];
+  return stamp > last ? stamp : `${last.split('+')[0]}+${String(count).padStart(9, '0')}`;
+}
+
 const rowsOf = (db: Database, board: number): Record<string, Json> =>
   Object.fromEntries(
     Object.keys(tables).flatMap((table) =>
@@ -63,6 +73,9 @@ export const service = defineService({
     causal: `CREATE TABLE edits (
       board INTEGER, tag TEXT, stamp TEXT, timeMs INTEGER, runs INTEGER, PRIMARY KEY (board, tag)
     ) WITHOUT ROWID`,
+    forced: `CREATE TABLE payments (
+      board INTEGER, tag TEXT, stamp TEXT, timeMs INTEGER, runs INTEGER, PRIMARY KEY (board, tag)
+    ) WITHOUT ROWID`,
   },
   seed(db) {
     for (let board = 0; board < SEEDED_BOARDS; board++) run(db, board, INITIAL_WRITES);
@@ -73,9 +86,11 @@ export const service = defineService({
       args: BOARD,
       run: (db, { board }) => ({
         rows: rowsOf(db, board),
-        edits: db.all('SELECT tag, stamp, timeMs, runs FROM edits WHERE board = ? ORDER BY tag', [
-          board,
-        ]),
+        edits: db.all(
+          `SELECT tag, stamp, timeMs, runs FROM (SELECT * FROM edits UNION ALL SELECT * FROM payments)
+           WHERE board = ? ORDER BY tag`,
+          [board],
+        ),
       }),
     },
     rows: {
@@ -88,13 +103,26 @@ export const service = defineService({
     edit: {
       about: 'Writes rows of a board',
       ordering: 'causal',
-      args: BOARD.extend({ tag: z.string(), writes: z.array(WRITE) }),
+      args: EDIT,
       apply(db, { board, tag, writes }, { stamp, timeMs }) {
         db.run(
           'INSERT INTO edits VALUES (?, ?, ?, ?, 1) ON CONFLICT DO UPDATE SET runs = runs + 1',
           [board, tag, stamp, timeMs],
         );
         run(db, board, writes);
+      },
+    },
+    pay: {
+      about: 'Writes rows of a board in the total order, and may then refuse',
+      ordering: 'forced',
+      args: EDIT.extend({ isDeclined: z.boolean() }),
+      apply(db, { board, tag, writes, isDeclined }, { stamp, timeMs }) {
+        db.run(
+          'INSERT INTO payments VALUES (?, ?, ?, ?, 1) ON CONFLICT DO UPDATE SET runs = runs + 1',
+          [board, tag, writeTimeOf(db, stamp), timeMs],
+        );
+        run(db, board, writes);
+        return isDeclined ? refuse('declined') : null;
       },
     },
   },

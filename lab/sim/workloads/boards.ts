@@ -1,8 +1,8 @@
-/** A workload on merged tables: all clients edit the same few rows, with every kind of write. */
+/** Workloads on merged tables: all clients edit the same few rows, with every kind of write. */
 
 import type { Random } from '../../../src/base/random.js';
 import type { TableWrite } from '../../check/boards-model.js';
-import { queryOptions, type Step, updateOptions, type Workload } from './workload.js';
+import { type Play, queryOptions, type Step, updateOptions, type Workload } from './workload.js';
 
 /** Clients then move to the next board, so answers stay short and later writes hide fewer mistakes. */
 const EDITS_PER_BOARD = 16;
@@ -25,30 +25,47 @@ function drawWrite(random: Random, tag: string): TableWrite {
   return { method, table, id: random.pick(['a', 'a', 'a', 'b']), values };
 }
 
+/** With payments, every second edit is forced, and some of those refuse after they have written. */
+function playOnBoards(hasPayments: boolean): Play {
+  let edits = 0;
+  const newest = (): number => Math.floor(edits / EDITS_PER_BOARD);
+  const edit: Step = async (player) => {
+    const { caller, random } = player;
+    const [board, tag] = [newest(), player.newValue()];
+    const writes = Array.from({ length: 1 + random.below(3) }, () => drawWrite(random, tag));
+    edits++;
+    const args = { board, tag, writes };
+    if (hasPayments && random.chance(1, 2))
+      await caller.update(
+        'pay',
+        { ...args, isDeclined: random.chance(1, 5) },
+        updateOptions(player),
+      );
+    else await caller.update('edit', args, updateOptions(player));
+  };
+  const read: Step = async (player) => {
+    const { caller, random } = player;
+    const board = Math.max(0, newest() - random.pick([0, 0, 0, 1]));
+    await caller.query(random.pick(['board', 'board', 'rows']), { board }, queryOptions(player));
+  };
+  const readAll: Step = async ({ caller, timeoutMs }) => {
+    for (let board = 0; board <= newest(); board++) {
+      await caller.query('board', { board }, { consistency: 'fresh', timeoutMs });
+    }
+  };
+  return { steps: [edit, read], readAll };
+}
+
 export const mergedRows: Workload = {
   name: 'merged rows',
   service: 'boards',
   isForced: false,
-  begin() {
-    let edits = 0;
-    const newest = (): number => Math.floor(edits / EDITS_PER_BOARD);
-    const edit: Step = async (player) => {
-      const { caller, random } = player;
-      const [board, tag] = [newest(), player.newValue()];
-      const writes = Array.from({ length: 1 + random.below(3) }, () => drawWrite(random, tag));
-      edits++;
-      await caller.update('edit', { board, tag, writes }, updateOptions(player));
-    };
-    const read: Step = async (player) => {
-      const { caller, random } = player;
-      const board = Math.max(0, newest() - random.pick([0, 0, 0, 1]));
-      await caller.query(random.pick(['board', 'board', 'rows']), { board }, queryOptions(player));
-    };
-    const readAll: Step = async ({ caller, timeoutMs }) => {
-      for (let board = 0; board <= newest(); board++) {
-        await caller.query('board', { board }, { consistency: 'fresh', timeoutMs });
-      }
-    };
-    return { steps: [edit, read], readAll };
-  },
+  begin: () => playOnBoards(false),
+};
+
+export const paidRows: Workload = {
+  name: 'paid rows',
+  service: 'boards',
+  isForced: true,
+  begin: () => playOnBoards(true),
 };
