@@ -297,6 +297,7 @@ const TABLE = {
         'server/shared',
         'client',
         'client/session',
+        'offline',
         'lab/check',
         'discovery/dns-name',
       ],

@@ -4,7 +4,7 @@ import { digestOf } from '../../src/base/digest.js';
 import type { MemberId } from '../../src/base/ids.js';
 import { checkHistory } from '../check/check-history.js';
 import { countPartialChecks } from '../check/exemptions.js';
-import type { History, HistoryOperation } from '../check/history.js';
+import type { History, HistoryOperation, Loss } from '../check/history.js';
 import { DIVERGED } from '../../src/server/replica/state/comparison-results.js';
 import { pack } from '../../src/wire/msgpack.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
@@ -35,6 +35,8 @@ export interface PlayFigures {
   /** How often each kind of fault struck, and what the network did to frames. */
   readonly faults: Readonly<Record<string, number>>;
   readonly frames: Readonly<Record<string, number>>;
+  /** How the updates of offline clients ended, and what their tabs met. */
+  readonly offline: Readonly<Record<string, number>>;
   readonly exemptions: Readonly<Record<string, number>>;
   readonly partialChecks: Readonly<Record<string, number>>;
 }
@@ -61,6 +63,9 @@ export interface JudgeInit {
   readonly convergenceMs: number;
   /** What was wrong while it was played. */
   readonly problems: readonly string[];
+  readonly offline: PlayFigures['offline'];
+  /** The exemptions that updates of offline clients needed. */
+  readonly offlineLosses: readonly Loss[];
 }
 
 export function judge(init: JudgeInit): PlayReport {
@@ -81,9 +86,14 @@ export function judge(init: JudgeInit): PlayReport {
   ];
   // What a run failed to prove matters only when it found nothing.
   if (problems.length === 0) problems.push(...emptiness(init));
+  const exempted: Record<string, number> = {
+    ...exemptions,
+    'declared lost': world.updatesDeclaredLost,
+  };
+  for (const loss of init.offlineLosses) exempted[loss] = (exempted[loss] ?? 0) + 1;
   const figures = {
     ...figuresOf(init, recorder.operations),
-    exemptions: { ...exemptions, 'declared lost': world.updatesDeclaredLost },
+    exemptions: exempted,
     partialChecks: countPartialChecks(notes),
   };
   return {
@@ -133,7 +143,7 @@ function emptiness({ plan, world, recorder, strikes }: JudgeInit): string[] {
 }
 
 function figuresOf(
-  { world, recorder, strikes, convergenceMs }: JudgeInit,
+  { world, recorder, strikes, convergenceMs, offline }: JudgeInit,
   operations: readonly HistoryOperation[],
 ): Omit<PlayFigures, 'exemptions' | 'partialChecks'> {
   const { acknowledged, ordered, answered, fresh } = recorder.progress;
@@ -145,7 +155,7 @@ function figuresOf(
     return endedWell && returnedMs !== null ? Math.max(longest, returnedMs - calledMs) : longest;
   }, 0);
   return {
-    virtualMs: world.scheduler.monotonicMs(),
+    virtualMs: world.scheduler.playedMs,
     acknowledged,
     ordered,
     answered,
@@ -159,5 +169,6 @@ function figuresOf(
     membership: { ...world.membershipCounts },
     faults: Object.fromEntries(strikes),
     frames: { ...world.network.statistics },
+    offline,
   };
 }

@@ -12,13 +12,21 @@ export function withLosses(
   lostDisks: ReadonlySet<MemberId | null>,
 ): History {
   const losses = new Map<string, Loss>();
-  for (const { update, creator } of world.discardedRecords()) {
-    // The history names a session without its nonce.
-    const id = update.replace(/-\w+:/, ':');
-    if (lostDisks.has(creator)) losses.set(id, 'lost disk');
-    else if (world.leftUnheard(creator)) losses.set(id, 'retired unreachable');
-  }
+  // The history names a session without its nonce.
+  for (const [id, loss] of lossesById(world, lostDisks)) losses.set(id.replace(/-\w+:/, ':'), loss);
   return markLosses(history, losses);
+}
+
+export function lossesById(
+  world: World,
+  lostDisks: ReadonlySet<MemberId | null>,
+): Map<string, Loss> {
+  const losses = new Map<string, Loss>();
+  for (const { update, creator } of world.discardedRecords()) {
+    if (lostDisks.has(creator)) losses.set(update, 'lost disk');
+    else if (world.leftUnheard(creator)) losses.set(update, 'retired unreachable');
+  }
+  return losses;
 }
 
 /** Describes the updates that a retired replica has not resubmitted, although it has returned with its disk (rule D7). */

@@ -47,6 +47,10 @@ export interface Plan {
   readonly hasWatches: boolean;
   /** Clients of kv also fire updates without awaiting them. */
   readonly hasBursts: boolean;
+  /** Devices with an offline store. If there is one, two clients also send prepared updates. */
+  readonly devices: number;
+  /** After the faults, the devices stay offline for so many days. */
+  readonly awayDays: number;
   readonly network: MemoryNetworkInit;
   /** Null for one site without zones. */
   readonly sites: Sites | null;
@@ -87,6 +91,9 @@ export function drawPlan(seed: number): Plan {
   const hasSites = replicas > 1 && geography.chance(1, 4);
   const frontends = 1 + smaller(random, FRONTENDS_MOST);
   const serves = replicas <= FRONTENDS_MOST && random.child('serve').chance(1, 3);
+  // No seed that a test names draws devices from this stream.
+  const offline = random.child('offline-6');
+  const devices = offline.chance(1, 3) ? offline.pick([1, 1, 2]) : 0;
   const plan: Plan = {
     seed,
     minZones: 1,
@@ -116,6 +123,8 @@ export function drawPlan(seed: number): Plan {
     hasLargeValues,
     hasWatches: random.child('watches-206577').chance(1, 3),
     hasBursts: service === 'kv' && random.child('bursts').chance(1, 2),
+    devices,
+    awayDays: devices > 0 ? offline.pick([0, 0, 2, 30]) : 0,
     // Small bounds on counts would hide a missing bound on bytes.
     ...(hasLargeValues ? { snapshotEvery: 50_000, logLimit: null } : {}),
     network: { minDelayMs, maxDelayMs: minDelayMs + random.pick([0, 2, 15]) },
@@ -157,11 +166,13 @@ export function describePlan(plan: Plan): string {
   const values = plan.hasLargeValues ? ' with large values' : '';
   const sites = plan.sites === null ? '' : ` at ${plan.sites.length} sites`;
   const zones = plan.minZones === 2 ? ' with --min-zones 2' : '';
+  const away = plan.awayDays === 0 ? '' : ` that stay away for ${plan.awayDays} days`;
+  const devices = plan.devices === 0 ? '' : `, ${plan.devices} devices${away}`;
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}`;
   return (
     `${replicas} replicas (${members})${sites}, ${frontends} front ends${zones}, ${clients} clients of ${service}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
-    `${plan.hasBursts ? ', bursts' : ''}; faults: ` +
+    `${plan.hasBursts ? ', bursts' : ''}${devices}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms${hosts}`
   );

@@ -5,6 +5,7 @@
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
+import type { Loss } from '../check/history.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { BurstAudit } from './audit/burst-audit.js';
 import { killUnderLoad } from './dead-replica.js';
@@ -13,6 +14,8 @@ import { leastReplicas } from './faults/fault.js';
 import { judge, type PlayReport } from './judge.js';
 import { awaitSmallLogs, LOG_BYTES_LIMIT, VALUE_BYTES_MAX, watchLogBytes } from './log-bytes.js';
 import { withLosses } from './losses.js';
+import { Ledger } from './offline/ledger.js';
+import { OfflineClients } from './offline/offline-clients.js';
 import { drawPlan, type Plan } from './plan.js';
 import { SimulatedPlayer } from './players.js';
 import { HistoryRecorder } from './recorder.js';
@@ -85,6 +88,9 @@ class Run {
   readonly #plays: readonly Play[];
   readonly #steps: readonly Step[];
   readonly #bursts: BurstAudit | null;
+  readonly #ledger = new Ledger();
+  #offline: OfflineClients | null = null;
+  #offlineLosses: readonly Loss[] = [];
   readonly #problems: string[] = [];
   #players: readonly SimulatedPlayer[] = [];
   #scene: SimulatedScene | null = null;
@@ -95,7 +101,8 @@ class Run {
   constructor(plan: Plan, components: PlayComponents, { trace, hasKey = false }: PlayOptions) {
     const { service: plain, initialState, outside } = components.services[plan.service];
     this.#bursts = plan.hasBursts && plan.service === 'kv' ? new BurstAudit() : null;
-    const service = this.#bursts?.observe(plain) ?? plain;
+    const observed = this.#bursts?.observe(plain) ?? plain;
+    const service = plan.devices > 0 ? this.#ledger.observe(observed) : observed;
     const { seed, members, replicas, frontends, network, snapshotEvery } = plan;
     const { gossipIntervalMs, logLimit, sites, minZones } = plan;
     const tuning = {
@@ -145,6 +152,7 @@ class Run {
       await this.#sufferFaults(await world.client());
       await world.until(this.#heal());
       await this.#finishWatches(watches);
+      await this.#finishOffline();
       this.#recorder.markFinal();
       await this.#serveEverybody();
       this.#players[0]?.beginAnew();
@@ -163,6 +171,8 @@ class Run {
       lostDisks: this.#scene?.lostDisks ?? new Set(),
       convergenceMs: this.#convergenceMs,
       problems: this.#problems,
+      offline: this.#ledger.counts,
+      offlineLosses: this.#offlineLosses,
     });
     await world.close();
     return report;
@@ -222,6 +232,23 @@ class Run {
     if (watches.changes > 0) this.#world.features.add('watches');
   }
 
+  async #playOffline(): Promise<void> {
+    if (this.#plan.devices === 0) return;
+    const random = this.#random.child('offline');
+    this.#offline = new OfflineClients(this.#world, this.#ledger, this.#plan, random);
+    await this.#offline.play(
+      () => this.#isOvertime(),
+      () => this.#isOver(),
+    );
+  }
+
+  async #finishOffline(): Promise<void> {
+    if (this.#offline === null || this.#scene === null || this.#problems.length > 0) return;
+    const { problems, exemptions } = await this.#offline.finish(this.#scene.lostDisks);
+    this.#problems.push(...problems);
+    this.#offlineLosses = exemptions;
+  }
+
   /** Clients play and faults strike. */
   async #sufferFaults(operator: Client): Promise<void> {
     const world = this.#world;
@@ -238,7 +265,7 @@ class Run {
     });
     this.#scene = scene;
     world.expectsHalt = (host) => scene.onHalt(host);
-    const load = this.#players.map((player) => player.play());
+    const load = [...this.#players.map((player) => player.play()), this.#playOffline()];
     await world.until(Promise.all([...load, this.#strike(scene), this.#watchLogs()]));
   }
 

@@ -116,7 +116,7 @@ export class SimulatedPlayer implements Movable {
 }
 
 /** Clients' clocks are as people leave them: behind by anything, or ahead by what is accepted. */
-function drawClockErrorMs(random: Random): number {
+export function drawClockErrorMs(random: Random): number {
   const [least, most] = random.pick(CLOCK_ERRORS_MS);
   return least + random.below(most - least + 1);
 }

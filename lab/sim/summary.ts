@@ -26,7 +26,14 @@ const SUMMED = [
   ...(['virtualMs', 'acknowledged', 'ordered', 'answered', 'fresh'] as const),
   ...(['failed', 'unknown', 'views', 'cuts'] as const),
 ] as const;
-const COUNTED = ['membership', 'faults', 'frames', 'exemptions', 'partialChecks'] as const;
+const COUNTED = [
+  'membership',
+  'faults',
+  'frames',
+  'offline',
+  'exemptions',
+  'partialChecks',
+] as const;
 const GREATEST = ['longestMs', 'convergenceMs'] as const;
 
 type Writable<Value> = { -readonly [Key in keyof Value]: Value[Key] };
@@ -48,6 +55,7 @@ export class Summary {
     membership: {},
     faults: {},
     frames: {},
+    offline: {},
     exemptions: {},
     partialChecks: {},
   };
@@ -78,6 +86,7 @@ export class Summary {
       `members: ${counts(this.figures.membership)}`,
       `faults: ${counts(this.figures.faults)}`,
       `frames: ${counts(this.figures.frames)}`,
+      `offline clients: ${counts(this.figures.offline)}`,
       `features: ${counts(this.features, (seeds) => `${Math.round((100 * seeds) / this.seeds)}%`)}`,
       ...waiverLines(this.figures.exemptions, this.figures.partialChecks),
     ].join('\n');

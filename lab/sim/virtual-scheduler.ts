@@ -42,6 +42,7 @@ export interface VirtualSchedulerInit {
 export class VirtualScheduler implements Scheduler {
   readonly #wallStartMs: number;
   #nowMs = 0;
+  #skippedMs = 0;
   #nextNumber = 0;
   /** A binary heap: no timer is before its parent, at (index - 1) / 2. */
   #heap: Timer[] = [];
@@ -90,9 +91,20 @@ export class VirtualScheduler implements Scheduler {
     const { run } = timer;
     assert(run !== null, 'cancelled timers were taken off above');
     timer.run = null;
-    this.#nowMs = timer.dueMs;
+    this.#nowMs = Math.max(this.#nowMs, timer.dueMs);
     run();
     return true;
+  }
+
+  /** Moves all clocks ahead at no cost, as if every process were paused. The timers of that time then run late. */
+  skip(ms: number): void {
+    this.#nowMs += ms;
+    this.#skippedMs += ms;
+  }
+
+  /** The virtual time without the skipped time. */
+  get playedMs(): number {
+    return this.#nowMs - this.#skippedMs;
   }
 
   /** Runs all timers that are due up to `untilMs`, also those set meanwhile; then it is `untilMs`. */

@@ -32,7 +32,7 @@ import { WireAudit } from './audit/wire-audit.js';
 import { openPages } from './disk-pages.js';
 import { frontendAddressOf, FrontendHost } from './frontend-host.js';
 import { ClientHost } from './client-host.js';
-import type { Surroundings } from './host.js';
+import type { Host, Surroundings } from './host.js';
 import { addressOf, REPLICA_PORT, ReplicaHost } from './replica-host.js';
 import { withKey } from './keyed.js';
 import { SimulatedDns } from './simulated-dns.js';
@@ -305,13 +305,25 @@ export class World {
     frontends: readonly string[] = [],
     options: ClientOptions = {},
     label = `client-${this.clients.length + 1}`,
+    wrap: WrapTransport = (transport) => transport,
   ): ClientHost {
     const host = new ClientHost(this.#surroundings, label as Name, (components) => {
       const session = `${label}-${components.random.nonce(12)}` as SessionId;
-      return new SessionClient(components, this.addressesOf(frontends), session, options);
+      const transport = wrap(components.transport);
+      return new SessionClient(
+        { ...components, transport },
+        this.addressesOf(frontends),
+        session,
+        options,
+      );
     });
     this.clients.push(host);
     return host;
+  }
+
+  /** Adds a machine of another kind. The caller ends its process. */
+  newHost<Kind extends Host>(make: (surroundings: Surroundings) => Kind): Kind {
+    return make(this.#surroundings);
   }
 
   /** A client that has found a front end. */

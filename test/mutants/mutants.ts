@@ -10,6 +10,7 @@ import { FORCED_REQUEST_MUTANTS } from './forced-request-mutants.js';
 import { IDENTITY_MUTANTS } from './identity-mutants.js';
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.js';
 import type { Mutant } from './mutant.js';
+import { OFFLINE_MUTANTS } from './offline-mutants.js';
 import { REPLICA_MUTANTS } from './replica-mutants.js';
 import { REQUEST_MUTANTS } from './request-mutants.js';
 import { TABLE_MUTANTS } from './table-mutants.js';
@@ -27,6 +28,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...CHECKPOINT_MUTANTS,
   ...BURST_MUTANTS,
   ...GROUP_MUTANTS,
+  ...OFFLINE_MUTANTS,
 ];
 
 /** Throws a RangeError where there is none of that name. */

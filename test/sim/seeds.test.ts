@@ -16,6 +16,7 @@ function traitsOf(plan: Plan): string[] {
     ['serves', 'hasPages', 'hasWatches', 'hasLargeValues', 'healsInTwoSteps'] as const
   ).filter((flag) => plan[flag]);
   const names = [...faults, ...workloads].map(({ name }) => name);
+  if (plan.awayDays > 0) names.push('days offline');
   return [...names, ...flags, members, replicas > 3 ? 'large' : 'small', `${minZones} zones`];
 }
 

@@ -1,0 +1,154 @@
+/** The offline clients of a run (rules A28, A29). They work under the faults, may stay away for days, and must catch up. */
+
+import type { MemberId } from '../../../src/base/ids.js';
+import type { Random } from '../../../src/base/random.js';
+import { CONVERGENCE_MS, converge } from '../liveness.js';
+import { lossesById } from '../losses.js';
+import { type MarksAnswer, marksAt } from '../marks.js';
+import type { Plan } from '../plan.js';
+import type { World } from '../world.js';
+import { Couriers } from './couriers.js';
+import { Device } from './device.js';
+import { KEY_PREFIX, type Ledger } from './ledger.js';
+import type { Tab } from './tab.js';
+import { judgeLedger, type Verdict } from './verdict.js';
+
+const DAY_MS = 86_400_000;
+
+/** The longest pause between two steps of a device. Overtime has fewer steps, as for the other clients. */
+const THINK_MS = 120;
+const OVERTIME_THINK_MS = 1200;
+
+/** After their return, devices meet their own faults for this long. */
+const RETURN_MS = 1500;
+
+const POLL_MS = 250;
+
+export class OfflineClients {
+  readonly #world: World;
+  readonly #ledger: Ledger;
+  readonly #plan: Plan;
+  readonly #random: Random;
+  readonly #devices: readonly Device[];
+  readonly #couriers: Couriers;
+
+  constructor(world: World, ledger: Ledger, plan: Plan, random: Random) {
+    this.#world = world;
+    this.#ledger = ledger;
+    this.#plan = plan;
+    this.#random = random;
+    this.#devices = Array.from({ length: plan.devices }, (_, index) => {
+      const name = `device-${index + 1}`;
+      return new Device(name, world, ledger, random.child(name));
+    });
+    this.#couriers = new Couriers(world, ledger, random.child('couriers'));
+  }
+
+  async play(isOvertime: () => boolean, isOver: () => boolean): Promise<void> {
+    const { awayDays, loadMs } = this.#plan;
+    const thinkMs = (): number => (isOvertime() ? OVERTIME_THINK_MS : THINK_MS);
+    const playing = this.#devices.map(async (device) => {
+      const leaving = async (): Promise<void> => {
+        await this.#world.pause(loadMs / 2 + this.#random.below(loadMs));
+        device.leaveAtNextUpdate();
+      };
+      await Promise.all([device.play(thinkMs, isOver), awayDays > 0 ? leaving() : null]);
+    });
+    await Promise.all([...playing, this.#couriers.play(isOver)]);
+  }
+
+  /** Lets the days pass, and the devices catch up. Call it once the cluster is at rest. */
+  async finish(lostDisks: ReadonlySet<MemberId>): Promise<Verdict> {
+    const world = this.#world;
+    if (this.#plan.awayDays > 0) await this.#stayAway();
+    await world.until(this.#couriers.sendAgain());
+    await world.until(this.#catchUp());
+    this.#couriers.close();
+    for (const { host } of this.#tabs) host.crash();
+    world.features.add('offline stores');
+    return judgeLedger(this.#ledger, {
+      marks: this.#marks,
+      losses: lossesById(world, lostDisks),
+      nowMs: world.scheduler.wallMs(),
+      clockSkewMs: world.clockSkewMs,
+    });
+  }
+
+  get #tabs(): Tab[] {
+    return this.#devices.flatMap(({ tabs }) => tabs);
+  }
+
+  get #marks(): MarksAnswer['marks'] {
+    return marksAt(this.#world, KEY_PREFIX);
+  }
+
+  async #stayAway(): Promise<void> {
+    const world = this.#world;
+    const { awayDays } = this.#plan;
+    for (const device of this.#devices) device.leave();
+    const { forgetting } = this.#ledger;
+    forgetting.clear();
+    world.note(`${awayDays} days pass`);
+    world.scheduler.skip(awayDays * DAY_MS);
+    const hasForgotten = (): boolean =>
+      world.replicas.every(({ database }) => forgetting.has(database));
+    if (await world.until(this.#becomes(hasForgotten))) world.features.add('days offline');
+    else this.#ledger.suspect(`the horizon stands still after ${awayDays} days`);
+    const endMs = world.scheduler.monotonicMs() + RETURN_MS;
+    const returning = this.#devices.map((device) => {
+      device.comeBack();
+      return device.play(
+        () => THINK_MS,
+        () => world.scheduler.monotonicMs() >= endMs,
+      );
+    });
+    await world.until(Promise.all(returning));
+  }
+
+  /** Requires empty queues, and then the replicas' state in every tab. A new tab must list the same failures. */
+  async #catchUp(): Promise<void> {
+    const world = this.#world;
+    const ledger = this.#ledger;
+    const isDrained = ({ shown }: Tab): boolean => shown?.status.pending.length === 0;
+    const areAll = (holds: (tab: Tab) => boolean): boolean => {
+      for (const device of this.#devices) device.reopen();
+      return this.#tabs.every((tab) => tab.isReady && holds(tab));
+    };
+    if (!(await this.#becomes(() => areAll((tab) => isDrained(tab) && this.#isCurrent(tab))))) {
+      for (const { host, shown } of this.#tabs.filter(
+        (tab) => !isDrained(tab) || !this.#isCurrent(tab),
+      )) {
+        const { pending = [], connection, error } = shown?.status ?? {};
+        const state = `${pending.length} pending updates, ${connection}, ${error?.message ?? 'no error'}`;
+        ledger.suspect(`${host.name} does not catch up: ${state}`);
+      }
+      return;
+    }
+    for (const { host } of this.#tabs) host.crash();
+    await this.#becomes(() => areAll(isDrained));
+    for (const { name, queue, tabs } of this.#devices) {
+      const listed = new Set(tabs[0]?.shown?.status.failed.map(({ args }) => ledger.find(args)));
+      for (const update of queue) {
+        if (update.failure !== null && !update.isDismissed && !listed.has(update))
+          ledger.suspect(`${name} has lost the failed ${update.key} from its list`);
+      }
+    }
+    const { trouble } = await converge(world, world.replicas, { isWhole: true });
+    if (trouble !== null) ledger.suspect(`no rest after the devices have caught up: ${trouble}`);
+  }
+
+  #isCurrent({ shown }: Tab): boolean {
+    if (shown === null) return false;
+    const { value, guarantee, isOptimistic } = shown.state;
+    if (value === undefined || guarantee === 'cached' || isOptimistic) return false;
+    return JSON.stringify((value as MarksAnswer).marks) === JSON.stringify(this.#marks);
+  }
+
+  async #becomes(condition: () => boolean): Promise<boolean> {
+    for (let waitedMs = 0; !condition(); waitedMs += POLL_MS) {
+      if (waitedMs >= 2 * CONVERGENCE_MS) return false;
+      await this.#world.pause(POLL_MS);
+    }
+    return true;
+  }
+}

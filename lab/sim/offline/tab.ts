@@ -1,0 +1,233 @@
+/** One tab of a simulated device: the store as it ships, with a live query, on a storage that fails. */
+
+import { HearsayError } from '../../../src/base/errors.js';
+import type { Name } from '../../../src/base/ids.js';
+import type { Random } from '../../../src/base/random.js';
+import type { Optimistic, QueryState, Store, StoreStatus } from '../../../src/offline/api.js';
+import { readEntry } from '../../../src/offline/format.js';
+import { TAKE_OVER_MS } from '../../../src/offline/sender.js';
+import { OfflineStore } from '../../../src/offline/store.js';
+import type { Transport } from '../../../src/ports/transport.js';
+import { drawMs } from '../../faults/scene.js';
+import type { MarksAnswer } from '../marks.js';
+import type { MemoryDevice, StorageStep } from '../memory-log.js';
+import { drawClockErrorMs } from '../players.js';
+import type { World } from '../world.js';
+import { KEY_PREFIX, type Ledger, type MarkUpdate } from './ledger.js';
+import { type DeviceRecord, Screen } from './screen.js';
+import { TabHost } from './tab-host.js';
+
+export type StoredEntry = ReturnType<typeof readEntry>;
+
+/** The parts of a device that its tabs use. */
+export interface TabDevice extends DeviceRecord {
+  readonly world: World;
+  readonly ledger: Ledger;
+  readonly storage: MemoryDevice;
+  /** The length of the text that makes answers large, so that the log needs summaries. */
+  readonly padding: number;
+  /** Draws whether a fault strikes at this moment of a storage step. */
+  drawFault(isRare: boolean): 'crash' | 'freeze' | 'failure' | null;
+  readonly losesNotice: () => boolean;
+  onStored(entries: readonly StoredEntry[]): void;
+  /** Wraps a transport, so that the device can go offline. */
+  connect(transport: Transport, onDialled: () => void): Transport;
+}
+
+export interface MarkCall {
+  readonly operation: string;
+  readonly args: Readonly<Record<string, unknown>>;
+  readonly update: MarkUpdate;
+  readonly dependsOn: string | undefined;
+}
+
+const addMark: NonNullable<Optimistic[string]>[string] = (value, { key }) => {
+  const { marks, padding } = value as MarksAnswer;
+  return { padding, marks: { ...marks, [key as string]: (marks[key as string] ?? 0) + 1 } };
+};
+
+const UPDATES = ['mark', 'forcedMark', 'guardedMark', 'forcedGuardedMark', 'lookedUpMark'];
+const OPTIMISTIC = { marks: Object.fromEntries(UPDATES.map((name) => [name, addMark])) };
+
+/** These steps come so often that they would get nearly all faults. */
+const FREQUENT_STEPS = new Set(['read', 'answer']);
+
+export class Tab {
+  readonly host: TabHost;
+  /** Null until the store is open. */
+  shown: { readonly state: QueryState; readonly status: StoreStatus } | null = null;
+  readonly #device: TabDevice;
+  readonly #random: Random;
+  readonly #screen: Screen;
+  #store: Store | null = null;
+  #check = (): void => {};
+  #hasDialled = false;
+
+  constructor(device: TabDevice, name: string, random: Random) {
+    this.#device = device;
+    this.#random = random;
+    this.#screen = new Screen(name, device.ledger, device);
+    this.host = device.world.newHost((surroundings) => new TabHost(surroundings, name as Name));
+    this.host.stepClock(drawClockErrorMs(random));
+    void this.#open();
+  }
+
+  get isReady(): boolean {
+    return this.#store !== null && this.host.isUp && !this.host.isFrozen;
+  }
+
+  /** Resolves with the update's id, or with null if the store rejects the update. */
+  async queue({ operation, args, update, dependsOn }: MarkCall): Promise<string | null> {
+    const store = this.#store as Store;
+    try {
+      const id = await store.update(operation, args, dependsOn === undefined ? {} : { dependsOn });
+      this.#note(`has queued ${operation} ${JSON.stringify(args)} as ${id}`);
+      update.call = 'resolved';
+      this.#screen.onQueued(update);
+      this.#check();
+      store.outcome(id).then(({ outcome }) => (update.outcome = outcome), ignoreHearsayError);
+      return id;
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      update.call = error.definite ? 'rejected' : 'doubtful';
+      return null;
+    }
+  }
+
+  dismissOne(): void {
+    const failed = this.shown?.status.failed.at(-1);
+    if (failed === undefined) return;
+    (this.#device.ledger.find(failed.args) as MarkUpdate).isDismissed = true;
+    this.#note(`dismisses ${failed.id}`);
+    this.#store?.dismiss(failed.id).catch(ignoreHearsayError);
+  }
+
+  /** Lets the tab take over another tab's claim at once. */
+  hurry(): void {
+    this.host.hurry(TAKE_OVER_MS);
+  }
+
+  async close(): Promise<void> {
+    const store = this.#store;
+    this.#store = null;
+    this.#note('closes');
+    await store?.close();
+    this.host.crash();
+  }
+
+  freezeBriefly(): void {
+    const { world } = this.#device;
+    const forMs = drawMs(this.#random, 50, this.#random.pick([500, 7000]));
+    this.#note(`freezes for ${forMs} ms`);
+    this.host.freeze({ isAsleep: this.#random.chance(1, 2) });
+    world.scheduler.after(forMs, () => this.host.thaw());
+  }
+
+  async #open(): Promise<void> {
+    const { world, ledger, padding } = this.#device;
+    const random = this.#random;
+    const transport = this.#device.connect(
+      this.host.components.transport,
+      () => (this.#hasDialled = true),
+    );
+    const all = world.allFrontends.map(({ address }) => address);
+    const first = random.below(all.length);
+    const network = {
+      components: { ...this.host.components, transport },
+      addresses: [...all.slice(first), ...all.slice(0, first)],
+    };
+    const options = {
+      ...{ storage: this.#device.name, user: '1', optimistic: OPTIMISTIC },
+      consistency: random.pick(['auto', 'auto', 'causal'] as const),
+      timeoutMs: random.pick([1500, 3000]),
+    };
+    try {
+      this.#store = await OfflineStore.open(network, async () => this.#openLog(), options);
+    } catch (error) {
+      ignoreHearsayError(error);
+      return this.host.crash();
+    }
+    const { status } = this.#store;
+    const query = this.#store.query('marks', { prefix: KEY_PREFIX, padding });
+    this.#check = () => this.#onChange(query.get(), status.get());
+    query.subscribe(this.#check);
+    status.subscribe(this.#check);
+    if (query.get().guarantee === 'cached') ledger.count('opened with a cached answer');
+  }
+
+  #onChange(state: QueryState, status: StoreStatus): void {
+    if (!this.host.isUp || (state === this.shown?.state && status === this.shown.status)) return;
+    const { ledger } = this.#device;
+    if (state !== this.shown?.state) this.#note(`shows ${describeState(state)}`);
+    this.shown = { state, status };
+    for (const { args, outcome, code, message } of status.failed) {
+      const update = ledger.find(args) as MarkUpdate;
+      update.failure ??= { outcome, code, message };
+      if (update.failure.outcome !== outcome)
+        ledger.suspect(`${update.key} is listed as refused and as unknown`);
+    }
+    this.#screen.check(state, status, this.#hasDialled);
+  }
+
+  #openLog(): ReturnType<MemoryDevice['open']> {
+    const { storage, losesNotice } = this.#device;
+    let entries: readonly StoredEntry[] = [];
+    return storage.open({
+      before: ({ texts }: StorageStep) => {
+        entries = texts.map((text) => readEntry(text));
+        return this.#meetFaults('before', entries);
+      },
+      after: () => {
+        for (const entry of entries) this.#note(`stores ${describeEntry(entry)}`);
+        this.#device.onStored(entries);
+        return this.#meetFaults('after', entries);
+      },
+      notify: (notice) => {
+        if (!this.host.isUp || losesNotice()) return;
+        this.host.components.scheduler.after(this.#random.below(10), notice);
+      },
+    });
+  }
+
+  async #meetFaults(moment: 'before' | 'after', entries: readonly StoredEntry[]): Promise<void> {
+    const { ledger } = this.#device;
+    await this.host.pause(this.#random.below(6));
+    const step = entries.find(({ kind }) => kind !== 'answer')?.kind ?? entries[0]?.kind ?? 'read';
+    const fault = this.#device.drawFault(FREQUENT_STEPS.has(step));
+    if (fault === null) return;
+    this.#note(`meets a ${fault} ${moment} ${step}`);
+    if (fault === 'failure') {
+      ledger.count(step === 'summary' ? 'failed summaries' : 'failed storage steps');
+      this.#screen.hasUnstoredAnswer ||= entries.some(({ kind }) => kind === 'answer');
+      throw new HearsayError('UNAVAILABLE', 'the storage fails', { definite: moment === 'before' });
+    }
+    if (fault === 'crash') {
+      ledger.count(`crash ${moment} ${step}`);
+      this.host.crash();
+    } else {
+      if (moment === 'after' && step === 'claim') ledger.count('frozen with a claim');
+      this.freezeBriefly();
+    }
+    await this.host.pause(0);
+  }
+
+  #note(what: string): void {
+    this.#device.world.note(what, this.host.name);
+  }
+}
+
+function ignoreHearsayError(error: unknown): void {
+  if (!(error instanceof HearsayError)) throw error;
+}
+
+function describeState({ value, guarantee, isOptimistic }: QueryState): string {
+  const keys = Object.keys((value as MarksAnswer | undefined)?.marks ?? {});
+  const numbers = keys.map((key) => key.slice(KEY_PREFIX.length)).join(' ');
+  return `${guarantee ?? 'nothing'}${isOptimistic ? ', optimistic' : ''}: ${numbers}`;
+}
+
+function describeEntry(entry: StoredEntry): string {
+  if (entry.kind === 'summary') return 'a summary';
+  if (entry.kind !== 'answer') return JSON.stringify(entry);
+  return `an answer after ${entry.after}, settled ${entry.settled}, tracked ${entry.tracked?.n}`;
+}

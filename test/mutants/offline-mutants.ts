@@ -1,0 +1,105 @@
+/** Bugs in the outbox and the cached answers of an offline store (rule A29). */
+
+import type * as answers from '../../src/offline/answers.js';
+import type * as format from '../../src/offline/format.js';
+import type * as outbox from '../../src/offline/outbox.js';
+import type { Mutant } from './mutant.js';
+import { wrap } from './wrappers.js';
+
+const SIMULATED = { file: 'test/sim/offline.test.ts', title: 'give each update one effect' };
+
+export const OFFLINE_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'claim-changes-stamp',
+    rule: 'A29',
+    about: 'each claim gives an update a new stamp',
+    wrappers: [
+      wrap<typeof outbox>('src/offline/outbox.ts', {
+        claim: (real) => (state, entry) => {
+          const [first] = state.pending;
+          if (first?.body != null) {
+            const { physicalMs, logical } = first.body.stamp;
+            first.body = { ...first.body, stamp: { physicalMs, logical: logical + 1 } };
+          }
+          return real(state, entry);
+        },
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'failure-without-doubts',
+    rule: 'A29',
+    about: 'a final error lists an update as refused, although an attempt may have had an effect',
+    wrappers: [
+      wrap<typeof outbox>('src/offline/outbox.ts', {
+        report: (real) => (state, entry, onDone) => {
+          const attempts = entry.attempts.map((attempt) =>
+            attempt.kind === 'rejected'
+              ? { ...attempt, kind: 'ordered-refusal' as const }
+              : attempt,
+          );
+          real(state, { ...entry, attempts }, onDone);
+        },
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'dependant-is-sent',
+    rule: 'A29',
+    about: 'an update is sent although it depends on a failed update',
+    wrappers: [
+      wrap<typeof outbox>('src/offline/outbox.ts', {
+        queue: (real) => (state, entry) => real(state, { ...entry, dependsOn: null }),
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'answer-includes-no-pending-update',
+    rule: 'A29',
+    about: 'a live query applies a pending update to an answer that includes the update',
+    wrappers: [
+      wrap<typeof answers>('src/offline/answers.ts', {
+        cacheAnswer: (real) => (state, entry, position, predict) => {
+          const tracked = entry.tracked && { ...entry.tracked, n: 0 };
+          return real(state, { ...entry, tracked }, position, predict);
+        },
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'answer-lacks-acknowledged-update',
+    rule: 'A29',
+    about: 'an acknowledged update leaves the queue without changing the cached answers',
+    wrappers: [wrap<typeof answers>('src/offline/answers.ts', { includeDone: () => () => {} })],
+    test: SIMULATED,
+  },
+  {
+    id: 'older-answer-replaces-newer',
+    rule: 'A29',
+    about: "a tab's answer replaces a later answer of another tab",
+    wrappers: [
+      wrap<typeof answers>('src/offline/answers.ts', {
+        cacheAnswer: (real) => (state, entry, position, predict) => {
+          const after = state.answers.get(entry.key)?.position ?? 0;
+          return real(state, { ...entry, after }, position, predict);
+        },
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'summary-without-answers',
+    rule: 'A29',
+    about: 'a summary of the log omits the cached answers',
+    wrappers: [
+      wrap<typeof format>('src/offline/format.ts', {
+        summaryText: (real) => (state) => real({ ...state, answers: new Map() }),
+      }),
+    ],
+    test: SIMULATED,
+  },
+];

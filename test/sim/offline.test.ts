@@ -1,0 +1,41 @@
+/** Simulator runs with offline stores. The mutants of rule A29 name this test. */
+
+import { expect } from 'chai';
+import { makeComponents } from '../../lab/sim/components.js';
+import { FAULT_KINDS } from '../../lab/sim/faults.js';
+import type { Plan } from '../../lab/sim/plan.js';
+import { playSeed } from '../../lab/sim/play.js';
+import { resultOf, Summary } from '../../lab/sim/summary.js';
+import { freshKeys } from '../../lab/sim/workloads/kv.js';
+
+const PLAN: Partial<Plan> = {
+  ...{ service: 'kv', workloads: [freshKeys], hasBursts: false, hasWatches: false, sites: null },
+  ...{ members: 'founded', replicas: 2, frontends: 2, serves: false, hasPages: false, minZones: 1 },
+  ...{ clients: 1, thinkMs: 100, loadMs: 4000, healsInTwoSteps: false, hasLargeValues: false },
+  ...{ devices: 4, awayDays: 2 },
+  faults: FAULT_KINDS.filter(({ name }) => /^(lost frames|slow network)$/.test(name)),
+};
+
+describe('simulated devices', function () {
+  this.timeout(60_000);
+
+  it('give each update one effect, through crashes and days offline', async () => {
+    const components = await makeComponents();
+    const summary = new Summary();
+    for (const seed of [1, 2, 3, 4]) {
+      const report = await playSeed(seed, components, { trace: false, plan: PLAN });
+      expect(report.problems, `seed ${seed}`).to.deep.equal([]);
+      summary.add(resultOf(report));
+    }
+    expect(summary.features).to.include({ 'offline stores': 4, 'days offline': 4 });
+    const crashes = ['queue', 'claim', 'report', 'answer'].flatMap((step) => [
+      `crash before ${step}`,
+      `crash after ${step}`,
+    ]);
+    expect(summary.figures.offline).to.include.keys([
+      ...['done', 'rejected', 'refused (service)', 'refused (dependant)', 'unknown (expired)'],
+      ...['frozen with a claim', 'sent again', 'summaries', 'opened offline', 'prepared and done'],
+      ...crashes,
+    ]);
+  });
+});
