@@ -4,6 +4,7 @@ import { assert } from '../base/assert.js';
 import { bytesOf } from '../base/bytes.js';
 import { laterStamp } from '../timestamp/stamp.js';
 import type { Failure, QueuedUpdate } from './api.js';
+import { numberIn } from './outcomes.js';
 import {
   type Attempt,
   type Done,
@@ -31,12 +32,25 @@ export function queue(state: StoreState, entry: EntryOf<'queue'>): string {
   const update = frozen({ id: `${session}:${n}`, operation, args, timeMs });
   state.bytes += sizeOf(update);
   state.changes++;
-  const cause = dependsOn === null ? undefined : state.failed.find(({ id }) => id === dependsOn);
-  if (cause === undefined)
-    state.pending.push({ update, session, n, dependsOn, body: null, doubts: 0 });
+  const cause = dependsOn === null ? null : describeIfFailed(state, dependsOn);
+  if (cause === null) state.pending.push({ update, session, n, dependsOn, body: null, doubts: 0 });
   else state.failed.push(frozen({ ...update, ...failureOfDependant(cause) }));
   return update.id;
 }
+
+/** An update that is neither pending nor done has failed, even if it was dismissed since. */
+function describeIfFailed(
+  { pending, failed, done, forgotten }: StoreState,
+  id: string,
+): string | null {
+  const isNamed = ({ update }: Pending | Done): boolean => update.id === id;
+  if (pending.findLast(isNamed) ?? done.findLast(isNamed)) return null;
+  const listed = failed.find((update) => update.id === id);
+  if (listed !== undefined) return describe(listed);
+  return numberIn(id) > forgotten ? id : null;
+}
+
+const describe = ({ operation, id }: QueuedUpdate): string => `${operation} (${id})`;
 
 /** Returns whether the claim holds. A claim that another tab has overtaken changes nothing. */
 export function claim(
@@ -126,12 +140,12 @@ export function refuseLookup(
 
 /** Moves an update to the failed updates, with all updates that depend on it. Those were never sent. */
 function fail(state: StoreState, failed: Pending, failure: Failure): void {
-  const causes = new Map<string | null, QueuedUpdate>();
+  const causes = new Map<string | null, string>();
   state.pending = state.pending.filter((pending) => {
     const cause = causes.get(pending.dependsOn);
     if (pending !== failed && cause === undefined) return true;
     const { update } = pending;
-    causes.set(update.id, update);
+    causes.set(update.id, describe(update));
     state.failed.push(frozen({ ...update, ...(cause ? failureOfDependant(cause) : failure) }));
     return false;
   });
@@ -139,10 +153,10 @@ function fail(state: StoreState, failed: Pending, failure: Failure): void {
   state.rollbacks++;
 }
 
-const failureOfDependant = ({ operation, id }: QueuedUpdate): Failure => ({
+const failureOfDependant = (cause: string): Failure => ({
   outcome: 'refused',
   code: 'REFUSED',
-  message: `the update was not sent, because it depends on the failed update ${operation} (${id})`,
+  message: `the update was not sent, because it depends on the failed update ${cause}`,
 });
 
 /** Lists all pending updates as failed. They rest on a state that the new cluster never had. */

@@ -141,6 +141,20 @@ describe('the outbox', function () {
       expect((await scene.open()).failed).to.have.length(3);
     }));
 
+  it('refuses an update that depends on a dismissed update', () =>
+    Scene.play(async (scene) => {
+      const tab = await scene.open();
+      const { store } = tab;
+      const done = await store.update('sell', TEA);
+      const invalid = await store.update('sell', { ...TEA, count: 101 });
+      await scene.drained(tab);
+      await store.dismiss(invalid);
+      for (const dependsOn of [invalid, done]) await store.update('ticket', {}, { dependsOn });
+      await scene.drained(tab);
+      expect(tab.failed).to.deep.equal(['ticket refused REFUSED']);
+      expect((await scene.item()).tickets).to.equal(1);
+    }));
+
   it('never sends an update in the batch of the update that it depends on', () =>
     Scene.play(async (scene) => {
       const tab = await scene.open({ isOffline: true });
