@@ -51,7 +51,10 @@ export class Journal {
     return this.#write(entry);
   }
 
-  /** Like `append`, but applies the entry in this tab alone if the storage fails. Reading must not need a disk. */
+  /**
+   * Like `append`, but applies the entry in this tab alone if only writing fails, as on a full disk. Rejects if reading
+   * fails too, because the answer may include updates that this tab does not know as sent.
+   */
   async appendAnswer(
     entry: Extract<Entry, { kind: 'answer' | 'query-refused' }>,
   ): Promise<Applied> {
@@ -59,6 +62,7 @@ export class Journal {
       return await this.append(entry);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
+      if (entry.kind === 'answer') await this.read();
       const applied = stepStore(this.#state, entry, -++this.#unstored, this.#predict);
       this.#onChange();
       return applied;

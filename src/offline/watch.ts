@@ -1,16 +1,16 @@
 /** Keeps the cached answer of one query current while the tab is connected (rules A23, A29). */
 
-import { type HearsayError, mayRetryRequest } from '../base/errors.js';
+import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
 import type { TimerHandle } from '../ports/scheduler.js';
 import { QueryPace } from '../runtime/query-pace.js';
 import type { Answered, Arguments, Failed } from '../wire/messages.js';
 import { isConnected, seenIn, type TabContext } from './context.js';
 import { errorOf } from './link.js';
-import { type Asked, type CachedAnswer, type Seen, settledOf, type StoreState } from './state.js';
+import { type Asked, type CachedAnswer, type Seen, settledOf } from './state.js';
 
-/** Replicas execute no update with an older stamp, and may have forgotten whether they executed it (rule A8). */
-const EXPIRY_MS = 24 * 3_600_000;
+/** Replicas may have forgotten whether they executed an update with an older stamp (rules A8, B6). */
+const MEMORY_MS = 24 * 3_600_000;
 
 export interface WatchedQuery {
   readonly key: string;
@@ -66,7 +66,11 @@ export class Watch {
 
   get #current(): Reply | null {
     const isCurrent = this.#reply?.connection === this.#context.link.connections;
-    return isCurrent && isConnected(this.#context) ? this.#reply : null;
+    return isCurrent && this.#canAsk ? this.#reply : null;
+  }
+
+  get #canAsk(): boolean {
+    return isConnected(this.#context) && !hasOldUpdate(this.#context);
   }
 
   onAnswerChanged(): void {
@@ -80,7 +84,7 @@ export class Watch {
     const answer = journal.state.answers.get(this.#query.key);
     if (answer !== undefined) this.#last = { era: journal.state.era, answer };
     this.#timer?.cancel();
-    if (this.#isAsking || this.#isStopped || !isConnected(this.#context) || !this.#isDue) return;
+    if (this.#isAsking || this.#isStopped || !this.#canAsk || !this.#isDue) return;
     const waitMs = this.#pace.notBeforeMs - scheduler.monotonicMs();
     if (waitMs > 0) this.#timer = scheduler.after(waitMs, () => this.advance());
     else void this.#ask();
@@ -108,7 +112,7 @@ export class Watch {
     const { key, operation, args } = this.#query;
     const after = state.answers.get(key)?.position ?? 0;
     const settled = settledOf(state);
-    const asked = { key, era: state.era, after, settled: lastDecided(state, link.clockMs) };
+    const asked = { key, era: state.era, after, settled };
     const session = (state.pending[0]?.session ?? state.session) as SessionId;
     const past = { ...state.past };
     const { connections: connection } = link;
@@ -133,43 +137,57 @@ export class Watch {
     if (this.#isStopped) return;
     const atMs = scheduler.monotonicMs();
     this.#pace.onRun(beganMs, atMs);
+    const fail = (error: HearsayError): void => {
+      const text = journal.state.answers.get(key)?.text;
+      this.#reply = { connection, atMs, settled, guarantee: null, text, error };
+    };
     if (reply.kind === 'failed') {
       await this.#onFailed(reply);
-      const text = journal.state.answers.get(key)?.text;
-      this.#reply = { connection, atMs, settled, guarantee: null, text, error: errorOf(reply) };
+      fail(errorOf(reply));
     } else {
       const text = JSON.stringify(reply.value ?? null);
-      if (await this.#cache(asked, session, text, reply, seenIn(reply, past)))
+      const cached = await this.#cache(asked, session, text, reply, seenIn(reply, past));
+      if (cached === true)
         this.#reply = { connection, atMs, settled, guarantee: reply.guarantee, text, error: null };
-      else this.#isStale = true;
+      else if (cached === false) this.#isStale = true;
+      else fail(cached);
     }
     this.#isAsking = false;
     onChange();
   }
 
+  /** Returns whether the log has used the answer, or the error of a storage that cannot be read. */
   async #cache(
     asked: Asked,
     session: SessionId,
     text: string,
     { includes }: Answered,
     seen: Seen,
-  ): Promise<boolean> {
+  ): Promise<boolean | HearsayError> {
     const { scheduler, journal } = this.#context;
     const { operation, args } = this.#query;
     const tracked = includes === undefined ? null : { session, n: includes };
     const answer = { operation, args, text, answeredAtMs: scheduler.wallMs() };
-    return (
-      (await journal.appendAnswer({ kind: 'answer', ...asked, ...answer, tracked, seen })) === true
-    );
+    const entry = { kind: 'answer', ...asked, ...answer, tracked, seen } as const;
+    try {
+      return (await journal.appendAnswer(entry)) === true;
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      this.#askLater();
+      return error;
+    }
+  }
+
+  #askLater(): void {
+    this.#isStale = true;
+    this.#pace.onTrouble(this.#context.scheduler.monotonicMs());
   }
 
   async #onFailed({ code }: Failed): Promise<void> {
-    const { scheduler, journal } = this.#context;
+    const { journal } = this.#context;
     const { key } = this.#query;
-    if (mayRetryRequest(code)) {
-      this.#isStale = true;
-      this.#pace.onTrouble(scheduler.monotonicMs());
-    } else if (code === 'REFUSED' || code === 'UNAUTHORIZED') {
+    if (mayRetryRequest(code)) this.#askLater();
+    else if (code === 'REFUSED' || code === 'UNAUTHORIZED') {
       // The user may not see this answer, offline either.
       if (journal.state.answers.has(key))
         await journal.appendAnswer({ kind: 'query-refused', key });
@@ -178,12 +196,11 @@ export class Watch {
   }
 }
 
-/** Returns the last update that no answer can lack and later gain. An expired update has taken effect or never will. */
-function lastDecided(state: StoreState, clockMs: number | null): number {
-  let last = settledOf(state);
-  for (const { n, body } of state.pending) {
-    if (body === null || clockMs === null || body.stamp.physicalMs >= clockMs - EXPIRY_MS) break;
-    last = n;
-  }
-  return last;
+/**
+ * Whether the oldest pending update was stamped so long ago that no answer can report whether it includes the update.
+ * The update may still take effect, so queries wait for its outcome.
+ */
+function hasOldUpdate({ journal, link, scheduler }: TabContext): boolean {
+  const stamp = journal.state.pending[0]?.body?.stamp;
+  return stamp !== undefined && stamp.physicalMs < (link.clockMs ?? scheduler.wallMs()) - MEMORY_MS;
 }

@@ -1,9 +1,11 @@
 /** Live queries show each update once, and never go back in time (rule A29). */
 
 import { expect } from 'chai';
+import type { StorageStep } from '../../lab/sim/memory-log.js';
+import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { between, cut } from '../world/crowd.js';
-import { changesOf, Scene, type Tab } from './scene.js';
+import { changesOf, DAY_MS, Scene, type Tab } from './scene.js';
 
 const TEA = { item: 'tea' };
 
@@ -105,6 +107,50 @@ describe('a live query of a store', function () {
       await scene.becomes('the real answer', () => shown.at(-1)?.isOptimistic === false);
       expect(soldIn(shown)).to.deep.equal([undefined, 0, 1]);
     }));
+
+  it('counts once in a tab that cannot read what another tab has sent', () =>
+    Scene.play(async (scene) => {
+      let isBroken = false;
+      const before = (): void => {
+        if (isBroken) throw new HearsayError('UNAVAILABLE', 'the disk is gone', { definite: true });
+      };
+      const blind = await scene.open({ hooks: { before } });
+      const shown = await answered(scene, blind);
+      isBroken = true;
+      const other = await scene.open();
+      await other.store.outcome(await other.store.update('sell', TEA));
+      await scene.world.pause(1000);
+      const { guarantee, error } = shown.at(-1) ?? {};
+      isBroken = false;
+      await blind.store.update('label', { ...TEA, label: 'mine' });
+      await scene.becomes('the real answer', () => shown.at(-1)?.isOptimistic === false);
+      expect(soldIn(shown)).to.deep.equal([undefined, 0, 1]);
+      expect([guarantee, error?.message]).to.deep.equal(['cached', 'the disk is gone']);
+    }));
+
+  it('keeps showing an old forced update that can still take effect', async () => {
+    const scene = await Scene.start();
+    const { world } = scene;
+    let hasLeft = false;
+    const tab = await world.until(scene.open({ hooks: { after: leaveAtClaim } }));
+    function leaveAtClaim({ texts }: StorageStep): void {
+      if (hasLeft || !texts.some((text) => text.includes('"claim"'))) return;
+      hasLeft = true;
+      tab.goOffline();
+    }
+    const shown = await world.until(answered(scene, tab));
+    await world.until(tab.store.update('ticket'));
+    await world.run(1000);
+    await scene.skip(2 * DAY_MS);
+    tab.loses = ['time'];
+    tab.goOnline();
+    await world.run(10_000);
+    tab.loses = [];
+    await world.until(scene.drained(tab));
+    await world.until(scene.becomes('the real answer', () => shown.at(-1)?.isOptimistic === false));
+    expect(changesOf(shown.map(({ value }) => value?.tickets))).to.deep.equal([undefined, 0, 1]);
+    await scene.close();
+  });
 
   it('rolls a refused update back, and keeps the later updates', () =>
     Scene.play(async (scene) => {

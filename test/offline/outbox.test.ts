@@ -1,7 +1,7 @@
 /** The outbox sends each update once and in order, or lists it as failed (rule A29). */
 
 import { expect } from 'chai';
-import { MemoryDevice } from '../../lab/sim/memory-log.js';
+import { MemoryDevice, type StorageStep } from '../../lab/sim/memory-log.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { TAKE_OVER_MS } from '../../src/offline/sender.js';
@@ -235,9 +235,11 @@ describe('the outbox', function () {
     await scene.skip(DAY_MS);
     tab.loses = ['time'];
     tab.goOnline();
-    await world.until(scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh'));
+    await world.run(10_000);
+    expect(shown.at(-1)?.guarantee).to.equal('cached');
     tab.loses = [];
     await world.until(scene.drained(tab));
+    await world.until(scene.becomes('an answer', () => shown.at(-1)?.guarantee === 'fresh'));
     expect(tab.failed).to.deep.equal(['sell unknown EXPIRED']);
     expect(await world.until(scene.item())).to.deep.equal({
       label: 'offline',
@@ -301,8 +303,9 @@ describe('the outbox', function () {
   it('rejects an update that the storage has not taken, and continues when the storage works', () =>
     Scene.play(async (scene) => {
       let isBroken = false;
-      const before = (): void => {
-        if (isBroken) throw new HearsayError('UNAVAILABLE', 'the disk is gone', { definite: true });
+      const before = ({ texts }: StorageStep): void => {
+        if (isBroken && texts.length > 0)
+          throw new HearsayError('UNAVAILABLE', 'the disk is gone', { definite: true });
       };
       const tab = await scene.open({ hooks: { before } });
       const shown = tab.watch();
