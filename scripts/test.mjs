@@ -30,7 +30,7 @@ const OWN_PORTS = [
   /^(chaos|deploy|discovery|storage|tooling|transport)\//,
   // The exceptions call `startCluster`.
   /^(integration|server)\/(?!(generated-values|proxy|quota)\.)/,
-  /^(access\/cluster-key|launch\/(default-data|runaway|sim))\./,
+  /^(access\/cluster-key|launch\/(default-data|runaway|sim)|page\/(offline|react))\./,
 ];
 /** These jobs take longest. They start first, so that no core is idle for long at the end. */
 const LONG_JOBS = ['deploy/', 'sim/seeds.', 'world/', 'chaos/run.', 'service/', 'integration/'];
