@@ -12,7 +12,8 @@ async function request(path, options) {
   return response.text();
 }
 
-const post = (path, fields) => request(path, { method: 'POST', body: new URLSearchParams(fields) });
+const post = (path, fields) =>
+  request(path, { method: 'POST', body: new URLSearchParams(fields), signal: AbortSignal.timeout(15_000) });
 
 const { StoreProvider, useQuery, useUpdate, useStatus, useStore } = createHooks(async (user) =>
   openStore(JSON.parse(await request('frontends')), { storage: 'board', user, token: () => post('token'), optimistic }),
@@ -125,7 +126,7 @@ function Entry({ label, button, maxLength, onEnter }) {
   );
 }
 
-/** Returns a function that finds a pending update by its operation and arguments. */
+/** Returns a function that checks whether a forced update is pending. */
 function usePending() {
   const { pending } = useStatus();
   return (operation, { board, name }) =>
