@@ -45,6 +45,10 @@ function expectOneOrTwo(name: string, value: unknown): void {
 
 /** Throws HearsayError for a call that the wire cannot carry unchanged. */
 export function checkCall({ operation, args }: Pick<SessionCall, 'operation' | 'args'>): void {
+  if (typeof (operation as unknown) !== 'string' || !operation.isWellFormed()) {
+    const message = `the first argument must be the name of an operation, not ${show(operation)}`;
+    throw new HearsayError('INVALID', message);
+  }
   if (operation.length > LIMITS.stringLength) {
     throw new HearsayError('INVALID', 'the operation name is too long');
   }

@@ -8,7 +8,9 @@ import { unreachable } from '../base/assert.js';
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import { newSessionId, type SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
+import { NOW } from '../base/operation-description.js';
 import type { Random } from '../base/random.js';
+import { needsTrimming } from '../frontend/past.js';
 import type { Discovery } from '../ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Transport } from '../ports/transport.js';
@@ -264,6 +266,8 @@ export class SessionClient implements PageClient, BackupClient {
   }
 
   send(update: PreparedUpdate, options?: UpdateOptions): Promise<UpdateResult> {
+    if (needsTrimming(this.#state))
+      this.query(NOW.name, {}, { consistency: 'causal' }).catch(() => {});
     return this.#call(options?.signal, (call) => {
       const chosen = this.#withDefaults(options);
       const stored = readPrepared(update, this.cluster?.clusterId);

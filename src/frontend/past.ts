@@ -40,6 +40,9 @@ export function forgetClosed(
   if (state.alternative.equals(state.prev)) state.alternative = state.prev;
 }
 
+/** Replies to stored updates remove no origins (rule A28), so a session with this many entries asks a query. */
+export const needsTrimming = ({ prev }: Readonly<Past>): boolean => prev.size > 64;
+
 /** An entry that a later answer has raised stays: the next request asks for it. */
 function without(
   past: VectorTimestamp,

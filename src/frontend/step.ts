@@ -179,10 +179,12 @@ function canMakeCopies(turn: Turn, client: LinkId, request: ClientUpdate): boole
     message = `there is only ${members} replica: it cannot make ${minCopies} copies; ask for 1`;
   if (message === null) return true;
   const definite = attempt === 1;
+  // An outbox must wait for the missing member, instead of giving up all its updates.
+  const code = request.isStored === true ? 'UNAVAILABLE' : 'INVALID';
   turn.effects.push({
     kind: 'reply',
     client,
-    message: { kind: 'failed', requestId, code: 'INVALID', message, definite },
+    message: { kind: 'failed', requestId, code, message, definite },
   });
   return false;
 }

@@ -38,7 +38,7 @@ export function cacheAnswer(
   position: number,
   predict: Predict,
 ): boolean {
-  const { key, operation, args, text, answeredAtMs, tracked, settled, seen } = entry;
+  const { key, operation, args, text, guarantee, answeredAtMs, tracked, settled, seen } = entry;
   const { lastClaimed } = state;
   const includes = Math.max(settled, tracked?.n ?? 0);
   const mayHaveUntracked =
@@ -54,6 +54,7 @@ export function cacheAnswer(
     isOptimistic: false,
     includes,
     timestamp: seen.prev,
+    guarantee,
     answeredAtMs,
     position,
   };
@@ -106,7 +107,7 @@ function withDone(answer: CachedAnswer, { update, n }: Done, predict: Predict): 
   if (n <= answer.includes) return answer;
   let value: unknown;
   try {
-    value = frozen(predict(answer, answer.value, update));
+    value = predict(answer, answer.value, update);
   } catch {
     // A live query has reported the error while the update was pending.
     return answer;

@@ -68,7 +68,7 @@ export interface Readable<Value> {
 }
 
 export interface QueryState<Value = unknown> {
-  /** The latest answer, with the pending updates applied. It is frozen. Undefined if there is no answer. */
+  /** The latest answer, with the pending updates applied. Do not change it. Undefined if there is no answer. */
   readonly value: Value | undefined;
   /** `cached` unless the front end in use has given this answer and reports its changes. Null without an answer. */
   readonly guarantee: 'fresh' | 'causal' | 'cached' | null;

@@ -13,6 +13,8 @@ export interface TabContext {
   readonly journal: Journal;
   readonly link: Link;
   readonly options: Required<ClientOptions>;
+  /** Whether this tab watches the query with this key. */
+  readonly isWatched: (key: string) => boolean;
   /** Lets all parts of the tab look at the new state. */
   readonly onChange: () => void;
 }

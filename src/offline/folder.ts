@@ -80,7 +80,13 @@ class FolderLog implements SharedLog {
     await this.#write(changes);
     this.#first = position;
     // Deleted values otherwise stay in LevelDB's files, also after `erase`.
-    await this.#level.compactRange(FIRST, keyAt(position));
+    await this.#level.compactRange(FIRST, keyAt(position)).catch((cause: unknown) => {
+      throw new HearsayError(
+        'UNAVAILABLE',
+        `cannot compact ${this.#folder}: ${thrownText(cause)}`,
+        { cause },
+      );
+    });
   }
 
   close(): Promise<void> {

@@ -11,7 +11,7 @@ declare const indexedDB: { open(name: string): IdbRequest<IdbDatabase> };
 declare const IDBKeyRange: IdbKeyRanges;
 
 const ENTRIES = 'entries';
-/** An empty object store with this prefix names the database. The name tells a database from a later one. */
+/** An empty object store with this prefix names the database. That name changes if the database is created again. */
 const IDENTITY = 'id ';
 
 export async function openIndexedDb(storage: string, user: string): Promise<SharedLog> {

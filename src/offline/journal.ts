@@ -13,6 +13,8 @@ const GROWTH_LENGTH = 256 * 1024;
 interface Write {
   /** Null for a caller that only reads. */
   readonly entry: Entry | null;
+  /** The write ends only once a summary has replaced all earlier entries. */
+  readonly summarizes: boolean;
   readonly resolve: (applied: Applied) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -79,14 +81,17 @@ export class Journal {
     if (this.#waiting.length === 0) this.read().catch(() => {});
   }
 
-  async close(): Promise<void> {
+  /** After an erasure, a last summary removes the answers that were still being written. */
+  async close({ summarizes }: { readonly summarizes: boolean }): Promise<void> {
+    // `erase` has reported its own failure.
+    if (summarizes) await this.#write(null, true).catch(() => {});
     while (this.#running !== null) await this.#running;
     await this.#log.close();
   }
 
-  #write(entry: Entry | null): Promise<Applied> {
+  #write(entry: Entry | null, summarizes = entry?.kind === 'erase'): Promise<Applied> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ entry, resolve, reject });
+      this.#waiting.push({ entry, summarizes, resolve, reject });
       this.#running ??= this.#run();
     });
   }
@@ -99,9 +104,9 @@ export class Journal {
       try {
         await this.#exchange(writes);
       } catch (error) {
-        if (!(error instanceof HearsayError)) throw error;
-        this.#error = error;
         for (const { reject } of writes) reject(error);
+        if (!(error instanceof HearsayError)) continue;
+        this.#error = error;
         this.#onChange();
       }
     }
@@ -115,12 +120,11 @@ export class Journal {
     if (added.length > 0) this.#error = null;
     this.#onChange();
     let at = results.length - added.length;
-    for (const { entry, resolve } of writes) {
+    for (const { entry, summarizes, resolve } of writes) {
       const applied = entry === null || (results[at++] as Applied);
-      // Erased data are gone only once the summary has replaced them.
-      if (entry?.kind !== 'erase') resolve(applied);
+      if (!summarizes) resolve(applied);
     }
-    const erasures = writes.filter(({ entry }) => entry?.kind === 'erase');
+    const erasures = writes.filter(({ summarizes }) => summarizes);
     const hasGrown = this.#grownLength > Math.max(GROWTH_LENGTH, this.#summaryLength);
     if (erasures.length > 0 || (hasGrown && added.length > 0)) await this.#summarize();
     for (const { resolve } of erasures) resolve(true);

@@ -4,7 +4,7 @@ import { HearsayError, thrownText } from '../base/errors.js';
 import { show } from '../service/messages.js';
 import type { Predict } from './answers.js';
 import type { Optimistic } from './api.js';
-import { type CachedAnswer, frozen, type StoreState } from './state.js';
+import type { CachedAnswer, StoreState } from './state.js';
 
 /** The returned function throws HearsayError INVALID if an optimistic function fails. */
 export function predictorOf(optimistic: Optimistic, user: string): Predict {
@@ -75,5 +75,5 @@ export function project(
     }
   }
   const isOptimistic = start.isOptimistic || value !== start.value;
-  return { position, rollbacks, n, value: frozen(value), isOptimistic, error };
+  return { position, rollbacks, n, value, isOptimistic, error };
 }

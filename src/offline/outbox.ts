@@ -7,6 +7,7 @@ import type { Failure, QueuedUpdate } from './api.js';
 import { numberIn } from './outcomes.js';
 import {
   type Attempt,
+  type Body,
   type Done,
   type Entry,
   frozen,
@@ -33,7 +34,8 @@ export function queue(state: StoreState, entry: EntryOf<'queue'>): string {
   state.bytes += sizeOf(update);
   state.changes++;
   const cause = dependsOn === null ? null : describeIfFailed(state, dependsOn);
-  if (cause === null) state.pending.push({ update, session, n, dependsOn, body: null, doubts: 0 });
+  if (cause === null)
+    state.pending.push({ update, session, n, dependsOn, body: null, attempts: 0, doubts: 0 });
   else state.failed.push(frozen({ ...update, ...failureOfDependant(cause) }));
   return update.id;
 }
@@ -58,13 +60,15 @@ export function claim(
   { era, claim: serial, updates }: EntryOf<'claim'>,
 ): boolean {
   if (era !== state.era || serial !== state.claims + 1) return false;
-  if (updates.some(({ n }, index) => state.pending[index]?.n !== n)) return false;
+  const fits = ({ n, body }: (typeof updates)[number], index: number): boolean =>
+    state.pending[index]?.n === n && (state.pending[index].body ?? body) !== null;
+  if (!updates.every(fits)) return false;
   state.claims = serial;
   state.isClaimed = true;
   for (const [index, { body }] of updates.entries()) {
     const pending = state.pending[index] as Pending;
-    pending.body ??= body;
-    assert(pending.body !== null, 'an update was claimed without a stamp');
+    pending.body ??= body as Body;
+    pending.attempts++;
     pending.doubts++;
     state.stamp = laterStamp(state.stamp, pending.body.stamp);
     if (pending.n > (state.lastClaimed?.n ?? 0))
@@ -85,6 +89,12 @@ export function report(
     if (attempt.seen !== undefined) see(state, attempt.seen);
     const pending = state.pending.find(({ n }) => n >= attempt.n);
     if (pending?.n !== attempt.n) continue;
+    if (attempt.kind === 'unsent') {
+      pending.doubts--;
+      // No replica can have this stamp, and the stamp would expire.
+      if (--pending.attempts === 0) pending.body = null;
+      continue;
+    }
     if ('hadNoEffect' in attempt && attempt.hadNoEffect) pending.doubts--;
     // An update behind an unsettled update is sent again. The replicas then repeat their answer.
     if (pending === state.pending[0]) settle(state, pending, attempt, onDone);
@@ -94,7 +104,7 @@ export function report(
 function settle(
   state: StoreState,
   pending: Pending,
-  attempt: Attempt,
+  attempt: Exclude<Attempt, { kind: 'unsent' }>,
   onDone: (done: Done) => void,
 ): void {
   if (attempt.kind === 'interrupted') return;
@@ -159,7 +169,7 @@ const failureOfDependant = (cause: string): Failure => ({
   message: `the update was not sent, because it depends on the failed update ${cause}`,
 });
 
-/** Lists all pending updates as failed. They rest on a state that the new cluster never had. */
+/** Lists all pending updates as failed. They depend on a state that the new cluster never had. */
 export function failAll(state: StoreState, message: string): void {
   for (const { update, doubts } of state.pending.splice(0)) {
     const outcome = doubts === 0 ? 'refused' : 'unknown';

@@ -84,7 +84,7 @@ export class Sender {
     onChange();
   }
 
-  /** Returns the oldest update, and those after it that can follow it (rule A27). */
+  /** Returns the oldest update with its followers (rule A27). */
   #nextBatch(): Pending[] {
     const { pending } = this.#context.journal.state;
     const batch = pending.slice(0, 1);
@@ -118,8 +118,9 @@ export class Sender {
     if (updates.length === 0 || claims !== journal.state.claims) return;
     if (!(await journal.append({ kind: 'claim', era, claim, updates }))) return;
     const claimed = journal.state.pending.slice(0, updates.length);
-    // During the write, the tab may have reached another cluster, or read that another tab has settled an update.
+    // During the write, the connection may have ended, or another tab may have settled an update.
     const isUnchanged =
+      link.frontend !== null &&
       link.connections === connections &&
       journal.state.era === era &&
       updates.every(({ n }, index) => claimed[index]?.n === n);
@@ -127,7 +128,7 @@ export class Sender {
       ? await Promise.all(
           claimed.map((pending, index) => this.#attempt(pending, claimed[index - 1])),
         )
-      : updates.map(unsent);
+      : updates.map(({ n }) => ({ kind: 'unsent', n }) as const);
     await journal.append({ kind: 'report', era, claim, attempts });
     const [first] = attempts;
     if (first?.kind === 'interrupted') throw new HearsayError(first.code, first.message);
@@ -234,11 +235,3 @@ function failedAttempt(n: number, { code, message, definite, timestamp }: Failed
   const seen = { ...plainPast({ prev: timestamp, alternative: timestamp }), latest: ZERO_STAMP };
   return { kind: 'ordered-refusal', n, code, message, seen };
 }
-
-const unsent = ({ n }: Pick<Pending, 'n'>): Attempt => ({
-  kind: 'interrupted',
-  n,
-  code: 'UNAVAILABLE',
-  message: 'the front end disconnected',
-  hadNoEffect: true,
-});

@@ -9,7 +9,7 @@ import type { PlainTimestamp } from '../client/api.js';
 import { forgetClosed, learn, type Past } from '../frontend/past.js';
 import { laterStamp, type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { Arguments } from '../wire/messages.js';
+import type { Answered, Arguments } from '../wire/messages.js';
 import type { FailedUpdate, QueuedUpdate } from './api.js';
 
 /** What makes every attempt of an update equal. It is stored before the first attempt. */
@@ -26,6 +26,8 @@ export interface Pending {
   readonly dependsOn: string | null;
   /** Null until a tab claims the update. */
   body: Body | null;
+  /** The attempts that may have left their tab. */
+  attempts: number;
   /** The attempts that may have had an effect. */
   doubts: number;
 }
@@ -48,6 +50,7 @@ export interface CachedAnswer {
   /** The number of the last update that `value` reflects. */
   readonly includes: number;
   readonly timestamp: PlainTimestamp;
+  readonly guarantee: Answered['guarantee'];
   readonly answeredAtMs: number;
   /** The position of the answer's entry. */
   readonly position: number;
@@ -106,6 +109,8 @@ export interface Reason {
 /** How one attempt has ended. */
 export type Attempt = { readonly n: number; readonly seen?: Seen } & (
   | { readonly kind: 'done'; readonly result: unknown; readonly copies: number }
+  /** The attempt has not left its tab. */
+  | { readonly kind: 'unsent' }
   /** A refusal in the order of forced updates is the result of all attempts. */
   | ({ readonly kind: 'ordered-refusal' } & Reason)
   /** After `rejected`, another attempt would fail too. `hadNoEffect` refers to this attempt only. */
@@ -148,7 +153,7 @@ export type Entry =
       readonly tracked: Pick<Pending, 'session' | 'n'> | null;
       readonly seen: Seen;
     } & Asked &
-      Pick<CachedAnswer, 'operation' | 'args' | 'text' | 'answeredAtMs'>)
+      Pick<CachedAnswer, 'operation' | 'args' | 'text' | 'guarantee' | 'answeredAtMs'>)
   | { readonly kind: 'query-refused'; readonly key: string }
   | { readonly kind: 'erase'; readonly updates: boolean };
 
@@ -204,10 +209,9 @@ export function see(state: StoreState, seen: Seen): void {
   state.stamp = laterStamp(state.stamp, seen.latest);
 }
 
-/** Freezes a value with all its parts, so that no caller can change the state through it. */
+/** Freezes parsed JSON with all its parts, so that no caller can change the state through it. */
 export function frozen<Value>(value: Value): Value {
   if (typeof value !== 'object' || value === null || Object.isFrozen(value)) return value;
-  if (ArrayBuffer.isView(value)) return value;
   for (const part of Object.values(Object.freeze(value))) frozen(part);
   return value;
 }

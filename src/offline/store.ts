@@ -8,12 +8,10 @@ import { HearsayError } from '../base/errors.js';
 import { newSessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { ClientOptions } from '../client/api.js';
-import { checkCall } from '../client/checks.js';
 import type { ClientComponents } from '../client/driver.js';
 import type { TimerHandle } from '../ports/scheduler.js';
 import type { SharedLog } from '../ports/shared-log.js';
-import { show } from '../service/messages.js';
-import { type Arguments, copyArguments } from '../wire/arguments.js';
+import type { Arguments } from '../wire/arguments.js';
 import { keyOf, type Predict } from './answers.js';
 import type {
   Outcome,
@@ -29,7 +27,7 @@ import { isConnected, type TabContext } from './context.js';
 import { Journal } from './journal.js';
 import { Link } from './link.js';
 import { predictorOf, project, type Projection } from './optimistic.js';
-import { settingsOf } from './options.js';
+import { argumentsOf, expectId, settingsOf } from './input.js';
 import { sizeOf } from './outbox.js';
 import { numberIn, Outcomes } from './outcomes.js';
 import { Readables } from './readables.js';
@@ -114,7 +112,8 @@ export class OfflineStore implements Store {
     });
     this.user = settings.user;
     this.#predict = predict;
-    this.#context = { scheduler: components.scheduler, journal, link, options: settings, onChange };
+    const isWatched = (key: string): boolean => this.#watches.has(key);
+    this.#context = { isWatched, scheduler: components.scheduler, journal, link, options: settings, onChange };
     this.#sender = new Sender(this.#context);
     this.status = this.#readables.of(() => this.#readStatus());
     log.onAppend = () => {
@@ -133,8 +132,7 @@ export class OfflineStore implements Store {
   }
 
   query(operation: string, given: Arguments = {}): Readable<QueryState> {
-    const args = copyArguments(given);
-    checkCall({ operation, args });
+    const args = argumentsOf(operation, given);
     const key = keyOf(operation, args);
     let projection: Projection | null = null;
     const read = (): QueryState => {
@@ -144,7 +142,8 @@ export class OfflineStore implements Store {
       projection = answer === undefined ? null : project(state, answer, projection, this.#predict);
       return {
         value: projection?.value,
-        guarantee: answer === undefined ? null : (watch?.guarantee ?? 'cached'),
+        guarantee:
+          answer === undefined ? null : watch?.isLive === true ? answer.guarantee : 'cached',
         isOptimistic: projection?.isOptimistic ?? false,
         answeredAtMs: answer?.answeredAtMs ?? null,
         error: watch?.error ?? projection?.error ?? null,
@@ -160,8 +159,7 @@ export class OfflineStore implements Store {
   ): Promise<UpdateId> {
     const { scheduler, journal } = this.#context;
     const { dependsOn = null } = options;
-    const args = copyArguments(given);
-    checkCall({ operation, args });
+    const args = argumentsOf(operation, given);
     if (dependsOn !== null) expectId('dependsOn', dependsOn);
     this.#expectOpen();
     const bytes = sizeOf({ args });
@@ -220,7 +218,9 @@ export class OfflineStore implements Store {
     for (const { watch } of this.#watches.values()) watch.stop();
     this.#watches.clear();
     await Promise.all([link.close(), this.#sender.close()]);
-    await journal.close();
+    await journal.close({
+      summarizes: this.#erasures !== null && journal.state.erasures !== this.#erasures,
+    });
     this.#outcomes.close(journal.state);
     this.#readables.notify();
   }
@@ -236,7 +236,7 @@ export class OfflineStore implements Store {
     this.#readables.notify();
   }
 
-  /** Records the cluster of a new connection. If another tab has recorded a later cluster, looks for that one. */
+  /** Records the cluster of a new connection. If another tab has recorded a later cluster, reconnects. */
   #adoptCluster(): void {
     const { journal, link } = this.#context;
     const { frontend, connections } = link;
@@ -319,10 +319,4 @@ export class OfflineStore implements Store {
     const message = `the outbox is full (${bound}), so this update was not stored: connect to send the pending updates, or dismiss the failed ones`;
     throw new HearsayError('TOO_LARGE', message);
   }
-}
-
-function expectId(name: string, id: unknown): void {
-  if (typeof id === 'string' && /^[\w-]+:\d+$/.test(id)) return;
-  const given = id instanceof Promise ? 'a promise; await the update first' : show(id);
-  throw new HearsayError('INVALID', `${name} takes the id that update returned, not ${given}`);
 }

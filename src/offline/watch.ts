@@ -3,7 +3,7 @@
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
 import type { TimerHandle } from '../ports/scheduler.js';
-import { QueryPace } from '../runtime/query-pace.js';
+import { POLL_MS, QueryPace } from '../runtime/query-pace.js';
 import type { Answered, Arguments, Failed } from '../wire/messages.js';
 import { isConnected, seenIn, type TabContext } from './context.js';
 import { errorOf } from './link.js';
@@ -23,7 +23,6 @@ interface Reply {
   readonly connection: number;
   readonly atMs: number;
   readonly settled: number;
-  readonly guarantee: Answered['guarantee'] | null;
   /** The cached value after the reply, as JSON. */
   readonly text: string | undefined;
   readonly error: HearsayError | null;
@@ -36,6 +35,8 @@ export class Watch {
   readonly #pace = new QueryPace();
   #reply: Reply | null = null;
   #last: { readonly era: number; readonly answer: CachedAnswer } | null = null;
+  /** The answer that is being stored, and the position of the answer before it. */
+  #arriving: { readonly text: string; readonly after: number } | null = null;
   #isStale = false;
   #isAsking = false;
   #isStopped = false;
@@ -47,9 +48,14 @@ export class Watch {
     this.#query = query;
   }
 
-  /** Null unless the current connection has answered the query. */
-  get guarantee(): Answered['guarantee'] | null {
-    return this.#current?.guarantee ?? null;
+  /** Whether the current connection has answered the query. */
+  get isLive(): boolean {
+    if (this.#current?.error === null) return true;
+    // The listeners see an answer before its write has returned.
+    const cached = this.#context.journal.state.answers.get(this.#query.key);
+    const arriving = this.#arriving;
+    if (arriving === null || cached === undefined || !this.#canAsk) return false;
+    return cached.position !== arriving.after && cached.text === arriving.text;
   }
 
   /** A refusal still holds offline, but a temporary error does not. */
@@ -84,8 +90,9 @@ export class Watch {
     const answer = journal.state.answers.get(this.#query.key);
     if (answer !== undefined) this.#last = { era: journal.state.era, answer };
     this.#timer?.cancel();
-    if (this.#isAsking || this.#isStopped || !this.#canAsk || !this.#isDue) return;
-    const waitMs = this.#pace.notBeforeMs - scheduler.monotonicMs();
+    if (this.#isAsking || this.#isStopped || !this.#canAsk) return;
+    const waitMs = Math.max(this.#dueAtMs, this.#pace.notBeforeMs) - scheduler.monotonicMs();
+    if (waitMs === Infinity) return;
     if (waitMs > 0) this.#timer = scheduler.after(waitMs, () => this.advance());
     else void this.#ask();
   }
@@ -96,14 +103,20 @@ export class Watch {
     this.#context.link.send({ kind: 'unwatch', id: this.id });
   }
 
-  get #isDue(): boolean {
+  get #dueAtMs(): number {
     const reply = this.#current;
-    if (reply === null || this.#isStale) return true;
-    const { state } = this.#context.journal;
+    if (reply === null || this.#isStale) return 0;
+    const { journal, isWatched } = this.#context;
+    const { state } = journal;
     const cached = state.answers.get(this.#query.key);
-    if (cached?.text !== reply.text) return true;
-    // An update of this store may have removed the cause of an error.
-    return reply.error === null ? cached?.isOptimistic === true : settledOf(state) > reply.settled;
+    // An update may have removed the cause of an error, and the log adds no update to an evicted answer.
+    const lacksUpdates =
+      (reply.error !== null || cached === undefined) && settledOf(state) > reply.settled;
+    if (lacksUpdates || (reply.error === null && cached?.isOptimistic === true)) return 0;
+    // An evicted answer returns to the cache, unless it could only evict other watched answers.
+    const shown = cached ?? ([...state.answers.keys()].every(isWatched) ? this.evicted : undefined);
+    // The front end would not announce a return to this tab's value. The pause keeps two tabs from replacing each other's answer without end.
+    return shown?.text === reply.text ? Infinity : reply.atMs + POLL_MS;
   }
 
   async #ask(): Promise<void> {
@@ -138,19 +151,22 @@ export class Watch {
     const atMs = scheduler.monotonicMs();
     this.#pace.onRun(beganMs, atMs);
     const fail = (error: HearsayError): void => {
-      const text = journal.state.answers.get(key)?.text;
-      this.#reply = { connection, atMs, settled, guarantee: null, text, error };
+      const text = (journal.state.answers.get(key) ?? this.evicted)?.text;
+      this.#reply = { connection, atMs, settled, text, error };
     };
     if (reply.kind === 'failed') {
       await this.#onFailed(reply);
       fail(errorOf(reply));
     } else {
       const text = JSON.stringify(reply.value ?? null);
+      this.#arriving = { text, after };
       const cached = await this.#cache(asked, session, text, reply, seenIn(reply, past));
-      if (cached === true)
-        this.#reply = { connection, atMs, settled, guarantee: reply.guarantee, text, error: null };
-      else if (cached === false) this.#isStale = true;
-      else fail(cached);
+      this.#arriving = null;
+      if (cached === true) this.#reply = { connection, atMs, settled, text, error: null };
+      else if (cached !== false) fail(cached);
+      // Replicas that track no session give no usable answer while an update is open.
+      else if (reply.includes === undefined) this.#askLater();
+      else this.#isStale = true;
     }
     this.#isAsking = false;
     onChange();
@@ -161,13 +177,13 @@ export class Watch {
     asked: Asked,
     session: SessionId,
     text: string,
-    { includes }: Answered,
+    { includes, guarantee }: Answered,
     seen: Seen,
   ): Promise<boolean | HearsayError> {
     const { scheduler, journal } = this.#context;
     const { operation, args } = this.#query;
     const tracked = includes === undefined ? null : { session, n: includes };
-    const answer = { operation, args, text, answeredAtMs: scheduler.wallMs() };
+    const answer = { operation, args, text, guarantee, answeredAtMs: scheduler.wallMs() };
     const entry = { kind: 'answer', ...asked, ...answer, tracked, seen } as const;
     try {
       return (await journal.appendAnswer(entry)) === true;

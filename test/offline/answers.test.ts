@@ -278,11 +278,63 @@ describe('a live query of a store', function () {
         );
         stop();
       }
-      await scene.world.pause(1000);
+      await scene.world.pause(6000);
       expect(queries.filter((query) => query.get().value !== undefined)).to.have.length(
         LIMITS.cachedAnswers - 1,
       );
       expect(soldIn(shown)).to.deep.equal([undefined, 0]);
+    }));
+
+  it('comes to rest with more subscribed queries than the cache holds', () =>
+    Scene.play(async (scene) => {
+      const tab = await scene.open();
+      const all = Array.from({ length: LIMITS.cachedAnswers + 5 }, (_, at) => tab.watch(`${at}`));
+      await scene.becomes('all answers', () =>
+        all.every((shown) => shown.at(-1)?.guarantee === 'fresh'),
+      );
+      await scene.world.pause(1000);
+      const sent = tab.sent.length;
+      await scene.world.pause(6000);
+      expect(tab.sent).to.have.length(sent);
+    }));
+
+  it('asks rarely if two tabs always get different answers', () =>
+    Scene.play(async (scene) => {
+      const tabs = [await scene.open(), await scene.open()];
+      for (const tab of tabs) {
+        tab.change = (message) =>
+          message.kind === 'answered' ? { ...message, value: tab.name } : message;
+        await answered(scene, tab);
+      }
+      await scene.world.pause(10_000);
+      expect(tabs[0]?.sent.filter(({ kind }) => kind === 'client-query').length).to.be.below(5);
+    }));
+
+  it('shows each answer with its own guarantee, in every tab', () =>
+    Scene.play(async (scene) => {
+      const [tab, other] = [await scene.open(), await scene.open()];
+      const [shown, otherShown] = [await answered(scene, tab), await answered(scene, other)];
+      other.loses = ['answer-changed'];
+      tab.change = (message) =>
+        message.kind === 'answered' ? { ...message, guarantee: 'causal' } : message;
+      await (await scene.client()).update('sell', TEA);
+      await scene.becomes('the sale', () => otherShown.at(-1)?.value?.sold === 1);
+      const labels = changesOf(shown.map(({ value, guarantee }) => `${value?.sold} ${guarantee}`));
+      expect(labels).to.deep.equal(['undefined null', '0 fresh', '1 causal']);
+      expect(otherShown.at(-1)?.guarantee).to.equal('causal');
+    }));
+
+  it('leaves no answer behind that another tab stores during the erasure', () =>
+    Scene.play(async (scene) => {
+      await (await scene.client()).update('label', { ...TEA, label: 'private' });
+      const before = ({ texts }: { texts: readonly string[] }) =>
+        texts.join().includes('private') ? scene.world.pause(1000) : undefined;
+      const [tab, other] = [await scene.open(), await scene.open({ hooks: { before } })];
+      other.watch();
+      await scene.world.pause(500);
+      await tab.store.erase();
+      await scene.world.pause(2000);
+      expect(JSON.stringify(scene.device.entries)).not.to.contain('private');
     }));
 
   it('is erased in all tabs, while the outbox stays unless that is asked for', () =>

@@ -250,6 +250,40 @@ describe('the outbox', function () {
     await scene.close();
   });
 
+  it('stamps an update anew if the connection ended before it was sent', async () => {
+    const scene = await Scene.start();
+    const { world } = scene;
+    const tab = scene.newTab();
+    let claims = 0;
+    const after = async ({ texts }: { texts: readonly string[] }): Promise<void> => {
+      if (!texts.some((text) => text.includes('"kind":"claim"')) || ++claims > 1) return;
+      tab.goOffline();
+      await world.pause(100);
+    };
+    await world.until(scene.open({ hooks: { after } }, tab));
+    const id = await world.until(tab.store.update('sell', TEA));
+    await world.run(1000);
+    expect([claims, tab.sentUpdates]).to.deep.equal([1, []]);
+    await scene.skip(2 * DAY_MS);
+    tab.goOnline();
+    expect(await world.until(tab.store.outcome(id))).to.include({ outcome: 'done' });
+    await scene.close();
+  });
+
+  it('waits while the cluster has too few members for its copies', () =>
+    Scene.play(
+      async (scene) => {
+        const tab = await scene.open({ options: { minCopies: 2 } });
+        const id = await tab.store.update('sell', TEA);
+        await scene.becomes('the reason', () =>
+          /only 1 replica/.test(String(tab.store.status.get().error)),
+        );
+        await scene.world.addReplica().start();
+        expect(await tab.store.outcome(id)).to.include({ outcome: 'done', copies: 2 });
+      },
+      { replicas: 1 },
+    ));
+
   it('stamps nothing while the front ends reach no replica', () =>
     Scene.play(async (scene) => {
       const tab = await scene.open();
@@ -421,6 +455,11 @@ describe('the outbox', function () {
         [
           store.update('sell', TEA, { dependsOn: unawaited }),
           /^INVALID: dependsOn .* await the update first/,
+        ],
+        [store.update({ type: 'sell' } as never as 'ticket'), /^INVALID: the first argument must be the name/],
+        [
+          store.update('sell', { item: Array(120_000).fill(0.1) as never }),
+          /^TOO_LARGE: the arguments/,
         ],
         [store.outcome('7'), /^INVALID: outcome takes the id/],
       ].map(

@@ -2,7 +2,10 @@
 
 import { expect } from 'chai';
 import type { PreparedUpdate } from '../../src/client/api.js';
+import { Api } from '../../src/server/http/api.js';
+import { after, ask } from '../server/api/support.js';
 import { DAY_MS, errorOf, Scene } from './scene.js';
+import { SHOP } from './shop.js';
 
 const TEA = { item: 'tea' };
 
@@ -55,6 +58,42 @@ describe('a prepared update', function () {
       const sent = await sender.send(await author.prepare('sell', TEA));
       expect(sent.timestamp['!0']).to.equal(timestamp['!0']);
     }));
+
+  it('lets the timestamps of its senders shrink again, also over HTTP', () =>
+    Scene.play(
+      async (scene) => {
+        const { world } = scene;
+        const client = await scene.client();
+        const frontend = world.frontend('fe-1').driver?.here;
+        if (frontend === undefined) throw new Error('fe-1 does not run');
+        const api = new Api({
+          service: SHOP,
+          scheduler: world.scheduler,
+          random: world.random,
+          frontend,
+        });
+        let headers = {};
+        const sizes = [];
+        for (let starts = 0; starts < 70; starts++) {
+          await client.send(await client.prepare('sell', TEA));
+          const key = { 'idempotency-key': (await ask(api, '/v1/key')).body.trim() };
+          const seen = after(
+            await ask(api, '/v1/update/sell', { body: TEA, headers: { ...key, ...headers } }),
+          );
+          headers = seen;
+          sizes.push([
+            Object.keys(client.timestamp).length,
+            String(seen['hearsay-timestamp']).split('+').length,
+          ]);
+          await world.crash('rm-1');
+          await world.startReplica('rm-1');
+          await world.pause(2000);
+        }
+        expect(Math.min(...(sizes[60] ?? []))).to.be.above(60);
+        expect(Math.max(...(sizes.at(-1) ?? []))).to.be.below(10);
+      },
+      { replicas: 1, frontends: 1 },
+    ));
 
   it('is prepared although a front end dies', () =>
     Scene.play(async (scene) => {

@@ -5,13 +5,13 @@
 
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
-import type { OperationDescription } from '../../base/operation-description.js';
+import { NOW, type OperationDescription } from '../../base/operation-description.js';
 import type { HttpAnswer, HttpRequest } from '../../ports/transport.js';
 import { ChangingAnswers } from '../../runtime/changing-answers.js';
 import { keyText, readKey, readSeen, type Seen, seenText } from '../../runtime/session-text.js';
 import type { Service } from '../../service/define.js';
 import { atTime } from '../../service/update-time.js';
-import { forgetClosed, learn } from '../../frontend/past.js';
+import { forgetClosed, learn, needsTrimming } from '../../frontend/past.js';
 import { compareStamps, laterStamp } from '../../timestamp/stamp.js';
 import { durabilityOf } from '../../wire/durability.js';
 import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
@@ -139,8 +139,9 @@ export class Calls {
   async update(call: Call): Promise<HttpAnswer> {
     const { request, options } = call;
     const seen = this.#seenBy(request);
-    const past = { prev: seen.prev, alternative: seen.alternative };
     const key = keyOf(request, seen);
+    if (key !== null && needsTrimming(seen)) await this.#trim(call, seen);
+    const past = { prev: seen.prev, alternative: seen.alternative };
     const found = call.operation.hasLookup ? await this.#complete(call, key) : null;
     if (found?.kind === 'failed') return this.#failed(found, seen);
     const identity = key ?? this.#numbers.next(seen.lane, seen.stamp);
@@ -171,6 +172,12 @@ export class Calls {
     const { result, copies, repeated } = answer;
     const done = { result: result ?? null, copies, ...(repeated === true ? { repeated } : {}) };
     return jsonAnswer(done, this.#headersFor(seen));
+  }
+
+  /** Removes closed origins by a query. If that fails, the update reports the cause. */
+  async #trim(call: Call, seen: Seen & { readonly lane: number }): Promise<void> {
+    const options = { ...call.options, consistency: 'causal' } as const;
+    await this.#read({ ...call, operation: NOW, args: {}, options }, seen);
   }
 
   async lookup(call: Call): Promise<HttpAnswer> {

@@ -1,0 +1,46 @@
+/** Checks and completes what an application passes to a store. */
+
+import { HearsayError } from '../base/errors.js';
+import { LIMITS } from '../base/limits.js';
+import type { ClientOptions } from '../client/api.js';
+import { checkCall, withDefaults } from '../client/checks.js';
+import { reconnectOf } from '../client/frontend-connection.js';
+import { userOf } from '../client/login.js';
+import { show } from '../service/messages.js';
+import { type Arguments, copyArguments } from '../wire/arguments.js';
+import { pack } from '../wire/msgpack.js';
+import type { StoreOptions } from './api.js';
+
+/** Throws HearsayError INVALID for a wrong option. */
+export function settingsOf(options: StoreOptions): Required<ClientOptions> {
+  if (typeof (options?.storage as unknown) !== 'string' || options.storage === '') {
+    const message = 'openStore needs the option storage: a name in a browser, or a folder in Node';
+    throw new HearsayError('INVALID', message);
+  }
+  reconnectOf(options.reconnect);
+  const { token = '' } = options;
+  const settings = withDefaults({ ...options, token: typeof token === 'function' ? '' : token });
+  const user = settings.user || userOf(settings.token);
+  if (user.length > LIMITS.stringLength)
+    throw new HearsayError('INVALID', `user may have at most ${LIMITS.stringLength} characters`);
+  if (user !== '' || token === '') return { ...settings, user };
+  const message = 'openStore needs the option user, to find the stored data without a network';
+  throw new HearsayError('INVALID', message);
+}
+
+/** Returns a checked copy. An update that fits into no message would block the outbox for ever. */
+export function argumentsOf(operation: string, given: Arguments): Arguments {
+  const args = copyArguments(given);
+  checkCall({ operation, args });
+  if (pack(args).length <= LIMITS.messageBytes / 2) return args;
+  throw new HearsayError(
+    'TOO_LARGE',
+    'the arguments are too large for one message: send less at a time',
+  );
+}
+
+export function expectId(name: string, id: unknown): void {
+  if (typeof id === 'string' && /^[\w-]+:\d+$/.test(id)) return;
+  const given = id instanceof Promise ? 'a promise; await the update first' : show(id);
+  throw new HearsayError('INVALID', `${name} takes the id that update returned, not ${given}`);
+}
