@@ -21,7 +21,7 @@ function sessionAt({ state }: Turn, client: LinkId, { session }: ClientUpdate): 
 }
 
 /** Judges an update before it is first sent. If this returns false, the client has a reply and the update must end. */
-export function mayForward(turn: Turn, call: UpdateCall, kind: 'update' | 'forced'): boolean {
+export function mayForward(turn: Turn, call: UpdateCall): boolean {
   const { follows, requestId, n, isStored } = call.request;
   // The stamp of a stored update never changes, and replicas decline a follower whose predecessor they lack.
   if (isStored === true) return true;
@@ -33,7 +33,7 @@ export function mayForward(turn: Turn, call: UpdateCall, kind: 'update' | 'force
   known.lastRequestId = Math.max(known.lastRequestId, requestId);
   const isEarly = isFollower && follows > known.forwarded;
   if (isEarly && !known.sentBack.has(follows)) return giveBack(turn, call);
-  if (wasSentBack(turn, call, kind, known, isEarly)) return false;
+  if (wasSentBack(turn, call, known, isEarly)) return false;
   if (isEarly) return giveBack(turn, call);
   known.forwarded = Math.max(known.forwarded, n);
   return true;

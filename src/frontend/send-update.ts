@@ -75,7 +75,7 @@ function keepsAnyUpdate(
   pending: PendingUpdate | PendingForced,
   asked: readonly Replica[],
 ): boolean {
-  if (pending.kind === 'forced') return pending.wasSent || mayForward(turn, pending, 'forced');
+  if (pending.kind === 'forced') return pending.wasSent || mayForward(turn, pending);
   for (const call of pending.calls) {
     if (!call.isOver && !keepsTurnAt(turn, call, asked)) closeCausal(turn, call);
     judge(turn, call);
@@ -88,7 +88,7 @@ function keepsAnyUpdate(
 export function judge(turn: Turn, call: CausalCall): void {
   if (call.isJudged || call.isOver) return;
   call.isJudged = true;
-  if (!mayForward(turn, call, 'update')) closeCausal(turn, call);
+  if (!mayForward(turn, call)) closeCausal(turn, call);
 }
 
 /** Merges each form by itself, so that each stays complete at one replica of the pair (rule A7). */

@@ -91,7 +91,6 @@ export const newRestamping = (): Restamping => ({
 export function wasSentBack(
   turn: Turn,
   call: UpdateCall,
-  kind: 'update' | 'forced',
   known: Restamping,
   followsSentBack: boolean,
 ): boolean {
@@ -110,7 +109,7 @@ export function wasSentBack(
   if (!followsSentBack && !isRefused(turn, call)) return false;
   known.sentBack.set(n, stamp);
   state.sentBack++;
-  sendBack(turn, call, kind);
+  sendBack(turn, call);
   return true;
 }
 
@@ -134,7 +133,7 @@ function isRefused({ state, nowMs }: Turn, { request }: UpdateCall): boolean {
   return compareStamps(request.stamp, state.latest) <= 0;
 }
 
-function sendBack(turn: Turn, call: UpdateCall, kind: 'update' | 'forced'): void {
+function sendBack(turn: Turn, call: UpdateCall): void {
   const { state, nowMs } = turn;
   const { client, clientRequestId: requestId, request } = call;
   const { latest } = state;
@@ -142,7 +141,7 @@ function sendBack(turn: Turn, call: UpdateCall, kind: 'update' | 'forced'): void
   traceRequest(turn, request, () => ({
     event: `update ${request.operation} sent back`,
     id: `${request.session}:${request.n}`,
-    detail: kind === 'forced' ? 'forced, for a later stamp' : 'for a later stamp',
+    detail: 'for a later stamp',
   }));
   const clockMs = clusterClockMs(state, nowMs);
   const clock = clockMs === null ? {} : { clockMs };
