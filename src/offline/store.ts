@@ -113,7 +113,14 @@ export class OfflineStore implements Store {
     this.user = settings.user;
     this.#predict = predict;
     const isWatched = (key: string): boolean => this.#watches.has(key);
-    this.#context = { isWatched, scheduler: components.scheduler, journal, link, options: settings, onChange };
+    this.#context = {
+      isWatched,
+      scheduler: components.scheduler,
+      journal,
+      link,
+      options: settings,
+      onChange,
+    };
     this.#sender = new Sender(this.#context);
     this.status = this.#readables.of(() => this.#readStatus());
     log.onAppend = () => {

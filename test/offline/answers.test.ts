@@ -6,6 +6,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { between, cut } from '../world/crowd.js';
 import { changesOf, DAY_MS, Scene, type Tab } from './scene.js';
+import { shopOf } from './shop.js';
 
 const TEA = { item: 'tea' };
 
@@ -129,7 +130,8 @@ describe('a live query of a store', function () {
     }));
 
   it('keeps showing an old forced update that can still take effect', async () => {
-    const scene = await Scene.start();
+    // In edition 2 the update would expire.
+    const scene = await Scene.start({ service: shopOf(1, 100, 1) });
     const { world } = scene;
     let hasLeft = false;
     const tab = await world.until(scene.open({ hooks: { after: leaveAtClaim } }));

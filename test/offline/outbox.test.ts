@@ -456,7 +456,10 @@ describe('the outbox', function () {
           store.update('sell', TEA, { dependsOn: unawaited }),
           /^INVALID: dependsOn .* await the update first/,
         ],
-        [store.update({ type: 'sell' } as never as 'ticket'), /^INVALID: the first argument must be the name/],
+        [
+          store.update({ type: 'sell' } as never as 'ticket'),
+          /^INVALID: the first argument must be the name/,
+        ],
         [
           store.update('sell', { item: Array(120_000).fill(0.1) as never }),
           /^TOO_LARGE: the arguments/,

@@ -7,11 +7,11 @@ import { defineService } from '../../src/service/define.js';
 
 const ITEM = z.object({ item: z.string() });
 
-export const shopOf = (version: number, most: number) =>
+export const shopOf = (version: number, most: number, edition: 1 | 2 = 2) =>
   defineService({
     name: 'shop',
     version,
-    edition: 2,
+    edition,
     migrations: version > 1 ? { 2: '' } : {},
     tables: {
       items: {
