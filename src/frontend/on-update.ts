@@ -421,25 +421,18 @@ function replyUpdated(
 function expire(turn: Turn, pending: PendingUpdate): void {
   const { minCopies, durability, attempt } = leadOf(pending);
   const copies = holders(turn, pending).length;
-  if (
-    durability === 'two-zones' &&
-    copies > 0 &&
-    zonesWithCopy(turn, pending).size < ZONES_WANTED
-  ) {
-    return fail(
-      turn,
-      pending,
-      'UNAVAILABLE',
-      `durable in 1 zone, 2 were asked for; ${describeReach(turn)}`,
-    );
-  }
-  if (copies >= Math.max(1, minCopies)) return succeed(turn, pending);
+  const lacksZone = durability === 'two-zones' && zonesWithCopy(turn, pending).size < ZONES_WANTED;
+  if (!lacksZone && copies >= Math.max(1, minCopies)) return succeed(turn, pending);
   const reach = describeReach(turn);
+  const declined = [...pending.declined.values()];
   if (copies > 0) {
-    const message = `durable at ${copies} replica, ${minCopies} were asked for; ${reach}`;
-    return fail(turn, pending, 'UNAVAILABLE', message);
+    // Replicas forget an id at different times. No retry gets a copy from a replica that has forgotten it.
+    const expired = declined.find(({ code }) => code === 'EXPIRED');
+    if (expired !== undefined) return fail(turn, pending, expired.code, expired.message);
+    const held = lacksZone ? 'in 1 zone, 2' : `at ${copies} replica, ${minCopies}`;
+    return fail(turn, pending, 'UNAVAILABLE', `durable ${held} were asked for; ${reach}`);
   }
-  const told = [...pending.declined.values()].find(({ code }) => code !== 'UNAVAILABLE');
+  const told = declined.find(({ code }) => code !== 'UNAVAILABLE');
   if (told !== undefined) return fail(turn, pending, told.code, told.message, false);
   // Each replica that was sent the update has declined it, or its outcome is unknown.
   const neverSent = !pending.wasSent && !pending.unknown && attempt === 1;

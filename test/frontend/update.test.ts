@@ -171,6 +171,14 @@ describe('an update at the front end', () => {
     expect(failed.message).to.contain('1 of 3 replicas can be reached, not rm-1, rm-3');
   });
 
+  it('fails as EXPIRED if the replicas that could add the second copy have forgotten it', () => {
+    const { frontend, first, second, third } = updating({ minCopies: 2, timeoutMs: 1000 });
+    frontend.acknowledges(first);
+    for (const replica of [second, third]) frontend.declines(replica, 'EXPIRED');
+    const failed = reply(frontend.wait(1100), 'failed');
+    expect(failed).to.deep.include({ code: 'EXPIRED', definite: false });
+  });
+
   it('takes the second copy from a replica that comes up in time', () => {
     const frontend = new TestFrontend({ up: [2] });
     frontend.update({ minCopies: 2, timeoutMs: 1000 });
