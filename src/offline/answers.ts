@@ -4,6 +4,7 @@
  */
 
 import { LIMITS } from '../base/limits.js';
+import { learn } from '../frontend/past.js';
 import type { Arguments } from '../wire/messages.js';
 import type { QueuedUpdate } from './api.js';
 import {
@@ -46,7 +47,7 @@ export function cacheAnswer(
   if (entry.era !== state.era || mayHaveUntracked || includes < state.forgotten) return false;
   if (mayBeOlder(entry, state.answers.get(key))) return false;
   see(state, seen);
-  let answer: CachedAnswer = {
+  const answer: CachedAnswer = {
     operation,
     args: frozen(args),
     text,
@@ -58,9 +59,7 @@ export function cacheAnswer(
     answeredAtMs,
     position,
   };
-  for (const done of state.done) answer = withDone(answer, done, predict);
-  dropAnswer(state, key);
-  keepAnswer(state, key, answer);
+  replaceAnswer(state, key, answer, predict);
   return true;
 }
 
@@ -71,6 +70,31 @@ function mayBeOlder(
 ): boolean {
   if (after === (cached?.position ?? 0)) return false;
   return cached === undefined || !timestampOf(cached.timestamp).leq(timestampOf(seen.prev));
+}
+
+/** Carries the answers that a tab could not store over to another tab's summary, unless that has later answers. */
+export function keepUnstored(earlier: StoreState, state: StoreState, predict: Predict): void {
+  if (earlier.era !== state.era) return;
+  for (const [key, own] of earlier.answers) {
+    const stored = state.answers.get(key);
+    if (own.position > 0 || stored === undefined || own.includes < state.forgotten) continue;
+    const timestamp = timestampOf(own.timestamp);
+    if (timestamp.leq(timestampOf(stored.timestamp))) continue;
+    learn(state.past, timestamp);
+    replaceAnswer(state, key, own, predict);
+  }
+}
+
+function replaceAnswer(
+  state: StoreState,
+  key: string,
+  given: CachedAnswer,
+  predict: Predict,
+): void {
+  let answer = given;
+  for (const done of state.done) answer = withDone(answer, done, predict);
+  dropAnswer(state, key);
+  keepAnswer(state, key, answer);
 }
 
 export function keepAnswer(state: StoreState, key: string, answer: CachedAnswer): void {

@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../base/errors.js';
 import type { LogEntry, SharedLog } from '../ports/shared-log.js';
-import type { Predict } from './answers.js';
+import { keepUnstored, type Predict } from './answers.js';
 import { entryText, readEntry, stateOf, summaryText } from './format.js';
 import { emptyStore, type Entry, type StoreState } from './state.js';
 import { type Applied, stepStore } from './step.js';
@@ -29,6 +29,8 @@ export class Journal {
   #running: Promise<void> | null = null;
   #summaryLength = 0;
   #grownLength = 0;
+  /** The position of an entry of this tab, which no other tab has. */
+  #ownPosition = 0;
   #unstored = 0;
   #error: HearsayError | null = null;
 
@@ -65,7 +67,9 @@ export class Journal {
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       if (entry.kind === 'answer') await this.read();
-      const applied = stepStore(this.#state, entry, -++this.#unstored, this.#predict);
+      // Stored entries name this position, so no other tab may use it for an answer of its own.
+      const position = -(this.#ownPosition + 1 / ++this.#unstored);
+      const applied = stepStore(this.#state, entry, position, this.#predict);
       this.#onChange();
       return applied;
     }
@@ -117,7 +121,10 @@ export class Journal {
     const added = writes.flatMap(({ entry }) => (entry === null ? [] : [entryText(entry)]));
     const entries = await this.#log.exchange(this.#position, added);
     const results = entries.map((entry) => this.#apply(entry));
-    if (added.length > 0) this.#error = null;
+    if (added.length > 0) {
+      this.#error = null;
+      this.#ownPosition ||= this.#position;
+    }
     this.#onChange();
     let at = results.length - added.length;
     for (const { entry, summarizes, resolve } of writes) {
@@ -135,7 +142,9 @@ export class Journal {
     this.#position = position;
     this.#grownLength += text.length;
     if (entry.kind !== 'summary') return stepStore(this.#state, entry, position, this.#predict);
+    const earlier = this.#state;
     this.#state = stateOf(entry);
+    keepUnstored(earlier, this.#state, this.#predict);
     this.#summaryLength = text.length;
     this.#grownLength = 0;
     return true;

@@ -52,7 +52,7 @@ export interface CachedAnswer {
   readonly timestamp: PlainTimestamp;
   readonly guarantee: Answered['guarantee'];
   readonly answeredAtMs: number;
-  /** The position of the answer's entry. */
+  /** The position of the answer's entry. It is negative if the storage has failed to take the entry. */
   readonly position: number;
 }
 

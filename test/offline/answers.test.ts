@@ -19,6 +19,15 @@ async function answered(scene: Scene, tab: Tab, item?: string) {
 const soldIn = (shown: ReturnType<Tab['watch']>) =>
   changesOf(shown.map(({ value }) => value?.sold));
 
+/** While the disk is full, writes fail and reads succeed. */
+function fillableDisk() {
+  let isFull = false;
+  const before = ({ texts }: StorageStep): void => {
+    if (isFull && texts.length > 0) throw new HearsayError('TOO_LARGE', 'the disk is full');
+  };
+  return { before, fill: (value: boolean) => (isFull = value) };
+}
+
 describe('a live query of a store', function () {
   this.timeout(60_000);
 
@@ -127,6 +136,45 @@ describe('a live query of a store', function () {
       await scene.becomes('the real answer', () => shown.at(-1)?.isOptimistic === false);
       expect(soldIn(shown)).to.deep.equal([undefined, 0, 1]);
       expect([guarantee, error?.message]).to.deep.equal(['cached', 'the disk is gone']);
+    }));
+
+  it('keeps an answer that it could not store, if another tab summarizes an older answer', () =>
+    Scene.play(async (scene) => {
+      const { before, fill } = fillableDisk();
+      const tab = await scene.open({ hooks: { before, notify: () => {} } });
+      const shown = await answered(scene, tab);
+      fill(true);
+      await (await scene.client()).update('sell', TEA);
+      await scene.becomes('the sale', () => shown.at(-1)?.value?.sold === 1);
+      tab.goOffline();
+      const other = await scene.open({ isOffline: true });
+      for (let left = 6; left > 0; left--)
+        await other.store.update('label', { item: 'milk', label: 'x'.repeat(50_000) });
+      await scene.becomes('the updates', () => tab.store.status.get().pending.length === 6);
+      expect(scene.device.entries[0]?.text).to.contain('"summary"');
+      expect(soldIn(shown)).to.deep.equal([undefined, 0, 1]);
+    }));
+
+  it('ignores the older answer of a slow tab after both tabs could not store an answer', () =>
+    Scene.play(async (scene) => {
+      const { before, fill } = fillableDisk();
+      const hooks = { before };
+      const [slow, quick] = [await scene.open({ hooks }), await scene.open({ hooks })];
+      const [writer, slowly] = [await scene.client(), await answered(scene, slow)];
+      const shown = await answered(scene, quick);
+      fill(true);
+      quick.loses = ['answer-changed'];
+      await writer.update('sell', TEA);
+      await scene.becomes('the first sale', () => slowly.at(-1)?.value?.sold === 1);
+      scene.world.network.distanceMs = (_, to) => (to === slow.name ? 500 : 0);
+      await writer.update('sell', TEA);
+      await scene.world.pause(700);
+      scene.world.network.breakConnectionsOf(quick.name);
+      await writer.update('sell', TEA);
+      await scene.becomes('the third sale', () => shown.at(-1)?.value?.sold === 3);
+      fill(false);
+      await scene.becomes('the last sale', () => slowly.at(-1)?.value?.sold === 3);
+      expect(soldIn(shown)).to.deep.equal([0, 3]);
     }));
 
   it('keeps showing an old forced update that can still take effect', async () => {
