@@ -1,6 +1,6 @@
 /**
- * A shared log in IndexedDB. Each transaction issues all its requests and commits at once, so it ends even if its tab
- * freezes.
+ * A shared log in IndexedDB. Each transaction issues all its requests and commits at once, so it ends even if the
+ * browser freezes its tab.
  */
 
 import { HearsayError, thrownText } from '../base/errors.js';

@@ -1,6 +1,6 @@
 /**
- * The storage of an offline store: a list of texts to which several tabs append. No operation waits for its caller's
- * code, so a frozen tab blocks no other tab.
+ * The storage of an offline store: a list of texts to which several tabs append. No operation calls back before it
+ * ends, so a tab that freezes between two tasks blocks no other tab.
  */
 
 export interface LogEntry {
