@@ -26,7 +26,7 @@ import type {
   StoreStatus,
   UpdateId,
 } from './offline/api.js';
-import { StoreHolder } from './react/store-holder.js';
+import { openChecked, StoreHolder } from './react/store-holder.js';
 
 export interface ProviderProps {
   /** The store's user. Without a user, the provider opens no store. */
@@ -34,7 +34,8 @@ export interface ProviderProps {
   readonly children?: ReactNode;
 }
 
-export interface Status extends Omit<StoreStatus, 'connection' | 'error'> {
+export interface Status<Known extends Operations = Operations>
+  extends Omit<StoreStatus<Known>, 'connection' | 'error'> {
   /** `opening` on a server too. `closed` without a user, after `erase`, and if the store could not be opened. */
   readonly connection: StoreStatus['connection'] | 'opening';
   /** Why the store could not be opened, why the latest update was not stored, or else the store's own error. */
@@ -69,7 +70,7 @@ export interface Hooks<Known extends Operations, Props = unknown> {
     ...given: Queueable<Known['updates'][Name]['args']>
   ) => Promise<UpdateId<Known['updates'][Name]['result']>>;
 
-  readonly useStatus: () => Status;
+  readonly useStatus: () => Status<Known>;
 
   /** Returns the store, for `outcome`, `dismiss` and `erase`. Null until the store is open. */
   readonly useStore: () => Store<Known> | null;
@@ -117,7 +118,8 @@ export function createHooks<Known extends Operations, Props = unknown>(
     const { user = null, children } = props;
     // A new user gets a new holder in the same render, so no frame shows the former user's data.
     const holder = useMemo(
-      () => new StoreHolder(user === null ? null : () => open(user, props) as Promise<Store>),
+      () =>
+        new StoreHolder(user === null ? null : () => openChecked(user, () => open(user, props))),
       [user],
     );
     useStoreOf(holder);

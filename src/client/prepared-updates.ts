@@ -132,7 +132,13 @@ export function readPrepared(update: PreparedUpdate, clusterId = UNKNOWN_CLUSTER
 }
 
 function parse(update: PreparedUpdate): { cluster: string; stored: StoredIdentity } {
-  const message = 'send takes the object that prepare returned, with all its fields unchanged';
+  const remedy =
+    update instanceof Promise
+      ? 'await prepare first'
+      : typeof update === 'string'
+        ? 'parse its JSON first'
+        : 'keep all its fields unchanged';
+  const message = `send takes the object that prepare returned: ${remedy}`;
   const texts: unknown[] = [update?.operation, update?.user, update?.key, update?.timestamp];
   if (texts.some((text) => typeof text !== 'string')) throw new HearsayError('INVALID', message);
   const [cluster = ''] = update.timestamp.split('/');

@@ -19,7 +19,7 @@ const RETRY_MAX_MS = 1000;
 /** The client leaves a front end that is silent for this long, if it knows another. */
 export const FRONTEND_PATIENCE_MS = 3000;
 /** The same during a lookup, which waits for an outside service. */
-export const LOOKUP_PATIENCE_MS = 8000;
+const LOOKUP_PATIENCE_MS = 8000;
 
 export interface Turn {
   readonly state: SessionState;

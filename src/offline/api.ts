@@ -53,7 +53,7 @@ export interface StoreOptions<Known extends Operations = AnyOperations>
   extends Omit<ConnectInput, 'pipeline' | 'signal' | 'reconnect' | 'user'> {
   /** The name of the IndexedDB database, or in Node a folder. Use one for each cluster. Each user gets a separate part. */
   readonly storage: string;
-  /** Required if `token` is a function, which may fail without a network. @default the token's user, or '' */
+  /** Required, unless `token` is text or all operations are anonymous. @default the token's user, or '' */
   readonly user?: string;
   readonly optimistic?: Optimistic<Known>;
   readonly reconnect?: Omit<ReconnectOptions, 'giveUpMs'>;
@@ -80,13 +80,16 @@ export interface QueryState<Value = unknown> {
   readonly error: HearsayError | null;
 }
 
-export interface QueuedUpdate {
-  readonly id: string;
-  readonly operation: string;
-  readonly args: Args;
-  /** When the update was queued, by the local clock. */
-  readonly timeMs: number;
-}
+/** A test of `operation` narrows the type of `args`. */
+export type QueuedUpdate<Known extends Operations = AnyOperations> = {
+  readonly [Name in keyof Known['updates'] & string]: {
+    readonly id: string;
+    readonly operation: Name;
+    readonly args: Known['updates'][Name]['args'];
+    /** When the update was queued, by the local clock. */
+    readonly timeMs: number;
+  };
+}[keyof Known['updates'] & string];
 
 export interface Failure {
   /** `refused`: the update had no effect and will have none. `unknown`: it may have taken effect. */
@@ -95,21 +98,21 @@ export interface Failure {
   readonly message: string;
 }
 
-export interface FailedUpdate extends QueuedUpdate, Failure {}
+export type FailedUpdate<Known extends Operations = AnyOperations> = QueuedUpdate<Known> & Failure;
 
 export type Outcome<Result = unknown> =
   | { readonly outcome: 'done'; readonly result: Result | null; readonly copies: number }
   | Failure;
 
-export interface StoreStatus {
+export interface StoreStatus<Known extends Operations = AnyOperations> {
   /** `unauthorized`: the store has no valid token, and keeps asking for one. */
   readonly connection: 'connected' | 'offline' | 'unauthorized' | 'closed';
   /** Why the latest attempt to connect has failed, for a developer. Null while connected. */
   readonly offlineReason: string | null;
   /** The updates that wait or are being sent, oldest first. */
-  readonly pending: readonly QueuedUpdate[];
+  readonly pending: readonly QueuedUpdate<Known>[];
   /** The refused and unknown updates, until the application dismisses them. */
-  readonly failed: readonly FailedUpdate[];
+  readonly failed: readonly FailedUpdate<Known>[];
   /** Why the storage fails or the queue pauses. Being offline is no error. */
   readonly error: HearsayError | null;
 }
@@ -127,7 +130,7 @@ export type UpdateId<Result = unknown> = string & { readonly [resultType]?: Resu
 /** A client that keeps its updates, answers and session on the device. All tabs of one user share them. */
 export interface Store<Known extends Operations = AnyOperations> {
   readonly user: string;
-  readonly status: Readable<StoreStatus>;
+  readonly status: Readable<StoreStatus<Known>>;
 
   /** Returns a live query. The store watches the query while it has a subscriber. */
   query<Name extends keyof Known['queries'] & string>(

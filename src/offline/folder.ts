@@ -2,13 +2,15 @@
 
 import { createHash } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { LogEntry, SharedLog } from '../ports/shared-log.js';
 import { type Level, openLevel } from '../storage/journal/level-database.js';
 
 /** Holds the first position. LevelDB drops damaged blocks silently, so each opening looks for gaps. */
 const FIRST = keyAt(0);
+
+const OPEN_HERE = new Set<string>();
 
 export async function openFolder(storage: string, user: string): Promise<SharedLog> {
   // A user's name may be no valid file name, or differ from another name only in case.
@@ -23,7 +25,10 @@ export async function openFolder(storage: string, user: string): Promise<SharedL
     return new FolderLog(folder, level, await readAll(level));
   } catch (cause) {
     await level?.close();
-    const message = `the offline storage cannot be opened: ${thrownText(cause)}`;
+    const why = OPEN_HERE.has(resolve(folder))
+      ? `this process has it open for the same user: share that store, or close it first`
+      : thrownText(cause);
+    const message = `the offline storage cannot be opened: ${why}`;
     throw new HearsayError('UNAVAILABLE', message, { cause, definite: true, retriable: false });
   }
 }
@@ -58,7 +63,8 @@ class FolderLog implements SharedLog {
   #failure: HearsayError | null = null;
 
   constructor(folder: string, level: Level, entries: LogEntry[]) {
-    this.#folder = folder;
+    this.#folder = resolve(folder);
+    OPEN_HERE.add(this.#folder);
     this.#level = level;
     this.#unread = entries;
     this.#first = entries[0]?.position ?? 1;
@@ -90,6 +96,7 @@ class FolderLog implements SharedLog {
   }
 
   close(): Promise<void> {
+    OPEN_HERE.delete(this.#folder);
     return this.#level.close();
   }
 

@@ -6,10 +6,24 @@ import type { ClientOptions } from '../client/api.js';
 import { checkCall, withDefaults } from '../client/checks.js';
 import { reconnectOf } from '../client/frontend-connection.js';
 import { userOf } from '../client/login.js';
-import { show } from '../service/messages.js';
+import { alternatives, show } from '../service/messages.js';
 import { type Arguments, copyArguments } from '../wire/arguments.js';
 import { pack } from '../wire/msgpack.js';
 import type { StoreOptions } from './api.js';
+
+const OPTIONS = [
+  ...['storage', 'user', 'optimistic', 'reconnect', 'token', 'ca'],
+  ...['consistency', 'timeoutMs', 'minCopies', 'minZones', 'copies'],
+];
+
+function expectKnown(given: object, names: readonly string[]): void {
+  const wrong = Object.keys(given).find((name) => !names.includes(name));
+  if (wrong === undefined) return;
+  throw new HearsayError(
+    'INVALID',
+    `openStore has no option ${show(wrong)}; ${alternatives(wrong, names)}`,
+  );
+}
 
 /** Throws HearsayError INVALID for a wrong option. */
 export function settingsOf(options: StoreOptions): Required<ClientOptions> {
@@ -17,6 +31,8 @@ export function settingsOf(options: StoreOptions): Required<ClientOptions> {
     const message = 'openStore needs the option storage: a name in a browser, or a folder in Node';
     throw new HearsayError('INVALID', message);
   }
+  expectKnown(options, OPTIONS);
+  expectKnown(options.reconnect ?? {}, ['firstPauseMs', 'longestPauseMs']);
   reconnectOf(options.reconnect);
   const { token = '' } = options;
   const settings = withDefaults({ ...options, token: typeof token === 'function' ? '' : token });

@@ -10,7 +10,7 @@ import { FrontendConnection } from '../client/frontend-connection.js';
 import { Login, logIn, type LoginOptions, userOf } from '../client/login.js';
 import { OwnCluster } from '../client/own-cluster.js';
 import { noStoredUpdates } from '../client/prepared-updates.js';
-import { FRONTEND_PATIENCE_MS, GRACE_MS, LOOKUP_PATIENCE_MS } from '../client/session-requests.js';
+import { FRONTEND_PATIENCE_MS, GRACE_MS } from '../client/session-requests.js';
 import type { TimerHandle } from '../ports/scheduler.js';
 import { withoutScheme } from '../runtime/address-book.js';
 import { Questions } from '../runtime/questions.js';
@@ -36,6 +36,7 @@ export interface LinkInit {
   readonly options: ConnectInput & { readonly user: string; readonly timeoutMs: number };
   /** The cluster that the store has used so far. */
   readonly ownClusterId: () => string | null;
+  readonly onHello: (hello: FrontendHello) => void;
   readonly onChange: () => void;
   readonly onAnswerChanged: (watchId: number) => void;
 }
@@ -50,6 +51,7 @@ export class Link {
   #error: HearsayError | null = null;
   #trouble: string | null = null;
   #heardAtMs = 0;
+  #probedAtMs = -Infinity;
   #connections = 0;
   #isClosed = false;
 
@@ -119,14 +121,11 @@ export class Link {
         resolve(reply instanceof HearsayError ? failedOf(reply) : (reply as Reply | Failed));
       });
       const request = make(id);
-      const patienceMs =
-        request.kind === 'client-lookup' ? LOOKUP_PATIENCE_MS : FRONTEND_PATIENCE_MS;
       const sentAtMs = this.#nowMs;
-      const leaveIfSilent = (): void => {
-        if (this.#heardAtMs <= sentAtMs) this.leaveIfPossible();
-      };
+      const isSilent = (): boolean => this.#heardAtMs <= sentAtMs;
       const timers = [
-        scheduler.after(patienceMs, leaveIfSilent),
+        scheduler.after(FRONTEND_PATIENCE_MS / 2, () => isSilent() && this.#probe()),
+        scheduler.after(FRONTEND_PATIENCE_MS, () => isSilent() && this.leaveIfPossible()),
         scheduler.after(options.timeoutMs + GRACE_MS, () => {
           this.#questions.end(
             id,
@@ -158,6 +157,16 @@ export class Link {
     await Promise.all([this.#disconnect(), this.#init.components.discovery?.close() ?? null]);
   }
 
+  /** A healthy front end keeps the connection while a request waits, so that the request ends with its real cause. */
+  #probe(): void {
+    if (this.#nowMs < this.#probedAtMs + FRONTEND_PATIENCE_MS / 2) return;
+    this.#probedAtMs = this.#nowMs;
+    const requestId = this.#questions.open((reply) => {
+      if (!(reply instanceof HearsayError) && reply.kind === 'failed') this.leaveIfPossible();
+    });
+    this.send({ kind: 'get-time', requestId, user: this.#init.options.user });
+  }
+
   #connect({ token = '', nextToken }: LoginOptions): void {
     const { components, addresses, options, onChange } = this.#init;
     const login = new Login({
@@ -184,6 +193,7 @@ export class Link {
         this.#tokenPauses.reset();
         this.#error = null;
         this.#connections++;
+        this.#init.onHello(connection.frontend as FrontendHello);
         onChange();
       },
       onDown: () => {

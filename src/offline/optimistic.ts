@@ -1,6 +1,7 @@
 /** Applies an application's optimistic functions to answers. */
 
 import { HearsayError, thrownText } from '../base/errors.js';
+import type { OperationDescription } from '../base/operation-description.js';
 import { show } from '../service/messages.js';
 import type { Predict } from './answers.js';
 import type { Optimistic } from './api.js';
@@ -40,6 +41,25 @@ function functionsOf(
   if (isTable && entries.every(([, apply]) => typeof apply === 'function')) return new Map(entries);
   const message = `optimistic needs a function for each query and update, as in { ${query}: { UPDATE: (value, args) => … } }, not ${show(updates)}`;
   throw new HearsayError('INVALID', message);
+}
+
+/** Returns an error if an optimistic function can never run, because the service lacks its query or update. */
+export function misnamedIn(
+  optimistic: Optimistic,
+  operations: readonly OperationDescription[],
+): HearsayError | null {
+  const has = (kind: string, name: string): boolean =>
+    operations.some((each) => each.kind === kind && each.name === name);
+  for (const [query, updates = {}] of Object.entries(optimistic)) {
+    const update = Object.keys(updates).find((name) => !has('update', name));
+    if (has('query', query) && update === undefined) continue;
+    const missing = has('query', query) ? `update ${show(update)}` : `query ${show(query)}`;
+    return new HearsayError(
+      'INVALID',
+      `the service has no ${missing}: name each function optimistic.QUERY.UPDATE`,
+    );
+  }
+  return null;
 }
 
 /** A cached answer with the pending updates applied. */

@@ -21,6 +21,7 @@ export const TAKE_OVER_MS = 5000;
 
 const RETRY_FIRST_MS = 50;
 const RETRY_LONGEST_MS = 2000;
+const MOVE_PAUSE_MS = 5000;
 
 /** A batch ends once its arguments are this large. */
 const BATCH_BYTES = 256 * 1024;
@@ -32,6 +33,7 @@ export class Sender {
   #sending: Promise<void> | null = null;
   #timer: TimerHandle | null = null;
   #notBeforeMs = 0;
+  #mayMoveAtMs = 0;
   /** The latest unreported claim, and when this tab first saw it. */
   #noticed = { claim: 0, atMs: 0 };
   #error: HearsayError | null = null;
@@ -42,7 +44,7 @@ export class Sender {
 
   /** Why the queue pauses although the tab is connected. */
   get error(): HearsayError | null {
-    return this.#error;
+    return isConnected(this.#context) ? this.#error : null;
   }
 
   /** Sends the next batch if it is due. */
@@ -52,8 +54,8 @@ export class Sender {
     const nowMs = scheduler.monotonicMs();
     if (isClaimed && this.#noticed.claim !== claims) this.#noticed = { claim: claims, atMs: nowMs };
     this.#timer?.cancel();
-    if (pending.length === 0 || !isConnected(this.#context)) this.#error = null;
-    else if (this.#sending === null) {
+    if (pending.length === 0) this.#error = null;
+    else if (this.#sending === null && isConnected(this.#context)) {
       const dueMs = Math.max(this.#notBeforeMs, isClaimed ? this.#noticed.atMs + TAKE_OVER_MS : 0);
       if (nowMs < dueMs) this.#timer = scheduler.after(dueMs - nowMs, onChange);
       else this.#sending = this.#sendBatch();
@@ -67,7 +69,8 @@ export class Sender {
   }
 
   async #sendBatch(): Promise<void> {
-    const { scheduler, onChange } = this.#context;
+    const { scheduler, journal, link, onChange } = this.#context;
+    const { connections } = link;
     try {
       await this.#claimAndSend(this.#nextBatch());
       this.#error = null;
@@ -75,7 +78,18 @@ export class Sender {
       this.#batchSize = Math.min(LIMITS.outboxBatch, 4 * this.#batchSize);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      this.#error = error;
+      if (link.frontend !== null && link.connections === connections) {
+        this.#error = error;
+        // Another front end may reach more replicas. A move is rare, because it restarts all watches.
+        if (
+          error !== journal.error &&
+          error.code !== 'OVERLOADED' &&
+          scheduler.monotonicMs() >= this.#mayMoveAtMs
+        ) {
+          this.#mayMoveAtMs = scheduler.monotonicMs() + MOVE_PAUSE_MS;
+          link.leaveIfPossible();
+        }
+      }
       this.#notBeforeMs = scheduler.monotonicMs() + this.#pauses.nextDoubling();
       // The batch may be too large for a slow link or an overloaded cluster.
       this.#batchSize = 1;
@@ -164,10 +178,7 @@ export class Sender {
       requestId,
       user,
     }));
-    if (reply.kind === 'failed') {
-      link.leaveIfPossible();
-      throw errorOf(reply);
-    }
+    if (reply.kind === 'failed') throw errorOf(reply);
     // Timers stand still while a machine sleeps, so the reply may be days old.
     if (scheduler.wallMs() - askedAtMs <= timeoutMs) return reply;
     throw new HearsayError('TIMEOUT', `no answer within ${timeoutMs} ms`);

@@ -56,6 +56,8 @@ export function stepStore(
       dropAnswers(state);
       forgetDone(state);
       if (entry.updates) eraseUpdates(state);
+      // Pending updates must still follow the earlier ones.
+      if (state.pending.length === 0) state.past = noPast();
       break;
     default:
       unreachable(entry);

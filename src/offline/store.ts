@@ -26,7 +26,7 @@ import type {
 import { isConnected, type TabContext } from './context.js';
 import { Journal } from './journal.js';
 import { Link } from './link.js';
-import { predictorOf, project, type Projection } from './optimistic.js';
+import { misnamedIn, predictorOf, project, type Projection } from './optimistic.js';
 import { argumentsOf, expectId, settingsOf } from './input.js';
 import { sizeOf } from './outbox.js';
 import { numberIn, Outcomes } from './outcomes.js';
@@ -73,6 +73,7 @@ export class OfflineStore implements Store {
   /** The latest connection whose cluster the log has named. */
   #adopted = 0;
   #isAdopting = false;
+  #misnamed: HearsayError | null = null;
   #refreshTimer: TimerHandle | null = null;
   #closing: Promise<void> | null = null;
 
@@ -104,6 +105,8 @@ export class OfflineStore implements Store {
       addresses,
       options: { ...options, user: settings.user, timeoutMs: settings.timeoutMs },
       ownClusterId: () => journal.state.clusterId,
+      onHello: ({ operations }) =>
+        (this.#misnamed = misnamedIn(options.optimistic ?? {}, operations)),
       onChange,
       onAnswerChanged: (id) => {
         for (const { watch } of this.#watches.values())
@@ -291,7 +294,7 @@ export class OfflineStore implements Store {
       pending: this.#lists.pending,
       failed: this.#lists.failed,
       offlineReason: link.frontend === null && this.#closing === null ? link.trouble : null,
-      error: journal.error ?? link.error ?? this.#sender.error,
+      error: journal.error ?? link.error ?? this.#sender.error ?? this.#misnamed,
     };
   }
 

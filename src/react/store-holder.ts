@@ -11,7 +11,7 @@ export class StoreHolder {
   #error: HearsayError | null = null;
   #wasReleased = false;
 
-  /** `open` is null without a user. */
+  /** `open` is null without a user. It rejects only with HearsayError. */
   constructor(open: (() => Promise<Store>) | null) {
     this.#open = open;
   }
@@ -62,7 +62,7 @@ export class StoreHolder {
 
   #start(): void {
     if (this.#open === null || this.#opening !== null) return;
-    const opening = openChecked(this.#open);
+    const opening = this.#open();
     this.#opening = opening;
     opening.then(
       (store) => this.#opening === opening && this.#publish(store, null),
@@ -90,13 +90,19 @@ export class StoreHolder {
 }
 
 /** Rejects only with HearsayError. */
-async function openChecked(open: () => Promise<Store | undefined>): Promise<Store> {
+export async function openChecked(user: string, open: () => Promise<unknown>): Promise<Store> {
   try {
-    const store = await open();
-    if (store?.status !== undefined) return store;
+    const store = (await open()) as Store | undefined;
+    if (store?.status === undefined)
+      throw new HearsayError(
+        'INVALID',
+        'the function of createHooks must return the result of openStore',
+      );
+    if (store.user === user) return store;
+    await store.close();
     throw new HearsayError(
       'INVALID',
-      'the function of createHooks must return the result of openStore',
+      'the function of createHooks must pass its user to openStore',
     );
   } catch (error) {
     throw errorOf('the store could not be opened', error);

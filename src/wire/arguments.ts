@@ -12,7 +12,11 @@ export type Arguments = Readonly<Record<string, unknown>>;
 
 /** Throws HearsayError INVALID if `args` is not a JSON object, and TOO_LARGE past a limit. */
 export function checkArguments(args: unknown): asserts args is Arguments {
-  if (!isPlainMap(args)) throw new HearsayError('INVALID', 'arguments must be a map');
+  if (!isPlainMap(args))
+    throw new HearsayError(
+      'INVALID',
+      'arguments must be a map of names to values, written as { "name": 1 }',
+    );
   let size = 0;
   for (const key of Object.keys(args)) {
     size += sizeOf(args[key], key, 1) + key.length;
@@ -70,7 +74,7 @@ function sizeOf(value: unknown, argument: string, depth: number): number {
     for (const item of value) size += sizeOf(item, argument, depth + 1);
     return size;
   }
-  if (!isPlainMap(value)) throw notJsonError('an object of a class', argument);
+  if (!isPlainMap(value)) throw notJsonError(`an object of the class ${classOf(value)}`, argument);
   for (const key of Object.keys(value)) {
     if (key === '__proto__') throw notJsonError('a key __proto__', argument);
     if (!key.isWellFormed()) throw notJsonError('a key with half a character', argument);
@@ -84,6 +88,9 @@ function isPlainMap(value: unknown): value is Readonly<Record<string, unknown>> 
     typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
   );
 }
+
+const classOf = (value: object): string =>
+  (value.constructor as { name?: string } | undefined)?.name ?? 'null';
 
 const tooDeepError = (argument: string): HearsayError =>
   new HearsayError('TOO_LARGE', `argument ${argument} has more than ${LIMITS.nesting} levels`);

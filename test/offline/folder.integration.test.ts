@@ -139,6 +139,7 @@ describe('a store in a folder', function () {
     const store = await open({}, NOWHERE);
     await store.update('sell', { item: 'lost' });
     await store.update('sell', { item: 'lost' });
+    expect(await errorOf(open())).to.match(/this process has it open/);
     await store.close();
     const level = new ClassicLevel<Buffer>(join(storage, String(readdirSync(storage)[0])), {
       keyEncoding: 'buffer',

@@ -5,6 +5,7 @@ import { MemoryDevice, type StorageStep } from '../../lab/sim/memory-log.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { TAKE_OVER_MS } from '../../src/offline/sender.js';
+import { between, cut } from '../world/crowd.js';
 import { PLACES } from '../world/places.js';
 import { DAY_MS, errorOf, Scene } from './scene.js';
 import { shopOf } from './shop.js';
@@ -183,7 +184,11 @@ describe('the outbox', function () {
       expect((await scene.item()).sold).to.equal(6);
       const failed = tab.store.status
         .get()
-        .failed.map(({ args, outcome, code }) => [args['count'], outcome, code]);
+        .failed.map(({ args, outcome, code }) => [
+          'count' in args ? args.count : undefined,
+          outcome,
+          code,
+        ]);
       expect(failed).to.deep.equal(
         [50, 60, 70, undefined].map((count) => [count, 'refused', 'INVALID']),
       );
@@ -298,6 +303,58 @@ describe('the outbox', function () {
       for (const replica of scene.world.replicas) await replica.start();
       await scene.drained(tab);
       expect(tab.store.status.get().error).to.equal(null);
+    }));
+
+  it('keeps showing why it waits for lost data, until it is reset', async () => {
+    let device = new MemoryDevice();
+    const init = { members: 'listed', frontends: 3 } as const;
+    await Scene.play(async (scene) => {
+      device = scene.device;
+      const { store } = await scene.open();
+      await store.outcome(await store.update('sell', TEA));
+    }, init);
+    await Scene.play(
+      async (scene) => {
+        const { store } = await scene.open({ device });
+        await store.update('sell', TEA);
+        await scene.becomes(
+          'the reason',
+          () => /still lacks/.test(String(store.status.get().error)),
+          15_000,
+        );
+        const errors = new Set<string | undefined>();
+        store.status.subscribe(
+          ({ connection, error }) => connection === 'connected' && errors.add(error?.code),
+        );
+        await scene.world.pause(30_000);
+        expect([...errors]).to.deep.equal(['TIMEOUT']);
+        await store.erase({ updates: true });
+        const reset = (await scene.open({ device })).store;
+        expect(await reset.outcome(await reset.update('sell', TEA))).to.include({
+          outcome: 'done',
+        });
+      },
+      { ...init, seed: 2 },
+    );
+  });
+
+  it('moves to a front end that reaches a majority', () =>
+    Scene.play(async (scene) => {
+      const { store } = await scene.open();
+      await store.outcome(await store.update('sell', TEA));
+      await scene.world.pause(1000);
+      cut(scene.world, between(['fe-1', 'rm-1'], ['fe-2', 'rm-2', 'rm-3']), 0);
+      expect(await store.outcome(await store.update('ticket'))).to.include({ result: 1 });
+    }));
+
+  it('reports optimistic functions whose query and update are swapped', () =>
+    Scene.play(async (scene) => {
+      const { store } = await scene.open({
+        options: { optimistic: { sell: { item: () => 1 } } as never },
+      });
+      await scene.becomes('the error', () =>
+        /has no query "sell"/.test(String(store.status.get().error)),
+      );
     }));
 
   it('leaves a frozen front end', () =>
@@ -464,6 +521,11 @@ describe('the outbox', function () {
           store.update('sell', { item: Array(120_000).fill(0.1) as never }),
           /^TOO_LARGE: the arguments/,
         ],
+        [
+          scene.open({ options: { optimistc: {} } as never }),
+          /^INVALID: .* did you mean optimistic/,
+        ],
+        [store.update('sell', { item: new Date() as never }), /^INVALID: .* the class Date/],
         [store.outcome('7'), /^INVALID: outcome takes the id/],
       ].map(
         ([promise, pattern]) => [errorOf(promise as Promise<unknown>), pattern as RegExp] as const,

@@ -188,7 +188,7 @@ const noMember = ({ self }: GossipState): Objection => ({
 
 /** The error for a number that was already used with another body. */
 export const sentBefore = ({ session, n }: Pick<UpdateId, 'session' | 'n'>): string =>
-  `update ${session}:${n} was sent before with other contents; a new update needs a new number, or over HTTP a new Idempotency-Key`;
+  `update ${session}:${n} was sent before with other contents; a new update needs a new id: prepare it again, or over HTTP get a new Idempotency-Key`;
 
 /**
  * Rejects a stamp that is ahead of both the trusted time and all applied stamps, else returns null. Applying it

@@ -322,9 +322,11 @@ class GuardedDatabase implements Database, Caller {
     const isForced = this.access === 'apply-forced';
     if (isForced) report(this, 'a write to a merged table', FUNCTION_OF_ONE_EDITION);
     if (this.writer !== null) return this.writer;
-    const remedy = isForced ? 'declare `edition: 2`' : 'write it during `apply` or `seed`';
+    const needs = isForced
+      ? 'for a forced update, declare `edition: 2`'
+      : 'only `apply` and `seed` may write';
     throw new InvariantError(
-      `${this.operation} cannot write a merged table here: declare the table in \`tables\`, and ${remedy}`,
+      `${this.operation} cannot write a merged table here: ${needs}, and the table must be in \`tables\``,
     );
   }
 }
