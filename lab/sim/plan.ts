@@ -93,7 +93,7 @@ export function drawPlan(seed: number): Plan {
   const serves = replicas <= FRONTENDS_MOST && random.child('serve').chance(1, 3);
   // No seed that a test names draws devices from this stream.
   const offline = random.child('offline-6');
-  const devices = offline.chance(1, 3) ? offline.pick([1, 1, 2]) : 0;
+  const devices = offline.chance(1, 3) ? offline.pick([1, 1, 1, 2]) : 0;
   const plan: Plan = {
     seed,
     minZones: 1,

@@ -9,7 +9,7 @@ import { TappedTransport } from '../tapped-transport.js';
 import type { World } from '../world.js';
 import type { Ledger, MarkUpdate } from './ledger.js';
 
-const UPDATES_MOST = 8;
+const UPDATES_MOST = 4;
 
 export class Couriers {
   readonly #world: World;

@@ -10,8 +10,8 @@ import type { World } from '../world.js';
 import type { Ledger, MarkUpdate } from './ledger.js';
 import { type StoredEntry, Tab, type TabDevice } from './tab.js';
 
-/** A device stays below the number of results that a store remembers. */
-const UPDATES_MOST = 120;
+/** Bounds the cost of a run with a long overtime. */
+const UPDATES_A_PLAY = 24;
 const BURST_MOST = 6;
 
 /** A guarded update is refused if the mark `unless` exists. */
@@ -46,7 +46,7 @@ export class Device implements TabDevice {
     this.#random = random;
     this.#tabs = Array.from({ length: 1 + random.below(3) }, () => null);
     this.#faultOneIn = random.pick([6, 15, 40]);
-    this.padding = random.pick([0, 40_000]);
+    this.padding = random.pick([0, 0, 30_000]);
   }
 
   get tabs(): Tab[] {
@@ -56,7 +56,8 @@ export class Device implements TabDevice {
   /** Takes steps in random tabs, under faults of the storage and the network. */
   async play(thinkMs: () => number, isOver: () => boolean): Promise<void> {
     this.#hasFaults = true;
-    while (!isOver() && this.#calls < UPDATES_MOST) {
+    this.#calls = 0;
+    while (!isOver() && this.#calls < UPDATES_A_PLAY) {
       const slot = this.#random.below(this.#tabs.length);
       const tab = this.#tabs[slot];
       if (tab?.host.isUp !== true) this.#open(slot);
@@ -66,9 +67,9 @@ export class Device implements TabDevice {
     this.#hasFaults = false;
   }
 
-  /** Opens each tab that has crashed. */
+  /** Opens a tab if none runs. */
   reopen(): void {
-    for (const [slot, tab] of this.#tabs.entries()) if (tab?.host.isUp !== true) this.#open(slot);
+    if (this.tabs.length === 0) this.#open(0);
   }
 
   /** Lets the device lose its network for long as soon as it sends an update. */

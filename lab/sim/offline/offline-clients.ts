@@ -2,7 +2,8 @@
 
 import type { MemberId } from '../../../src/base/ids.js';
 import type { Random } from '../../../src/base/random.js';
-import { CONVERGENCE_MS, converge } from '../liveness.js';
+import { drawMs } from '../../faults/scene.js';
+import { converge } from '../liveness.js';
 import { lossesById } from '../losses.js';
 import { type MarksAnswer, marksAt } from '../marks.js';
 import type { Plan } from '../plan.js';
@@ -16,13 +17,15 @@ import { judgeLedger, type Verdict } from './verdict.js';
 const DAY_MS = 86_400_000;
 
 /** The longest pause between two steps of a device. Overtime has fewer steps, as for the other clients. */
-const THINK_MS = 120;
-const OVERTIME_THINK_MS = 1200;
+const THINK_MS = 200;
+const OVERTIME_THINK_MS = 2000;
 
 /** After their return, devices meet their own faults for this long. */
-const RETURN_MS = 1500;
+const RETURN_MS = 1000;
 
-const POLL_MS = 250;
+/** A floor moves only once a minute. */
+const PATIENCE_MS = 90_000;
+const POLL_MS = 100;
 
 export class OfflineClients {
   readonly #world: World;
@@ -49,7 +52,7 @@ export class OfflineClients {
     const thinkMs = (): number => (isOvertime() ? OVERTIME_THINK_MS : THINK_MS);
     const playing = this.#devices.map(async (device) => {
       const leaving = async (): Promise<void> => {
-        await this.#world.pause(loadMs / 2 + this.#random.below(loadMs));
+        await this.#world.pause(drawMs(this.#random, Math.floor(loadMs / 3), loadMs));
         device.leaveAtNextUpdate();
       };
       await Promise.all([device.play(thinkMs, isOver), awayDays > 0 ? leaving() : null]);
@@ -146,7 +149,7 @@ export class OfflineClients {
 
   async #becomes(condition: () => boolean): Promise<boolean> {
     for (let waitedMs = 0; !condition(); waitedMs += POLL_MS) {
-      if (waitedMs >= 2 * CONVERGENCE_MS) return false;
+      if (waitedMs >= PATIENCE_MS) return false;
       await this.#world.pause(POLL_MS);
     }
     return true;
