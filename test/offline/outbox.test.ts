@@ -514,7 +514,7 @@ describe('the outbox', function () {
           /^INVALID: dependsOn .* await the update first/,
         ],
         [
-          store.update({ type: 'sell' } as never as 'ticket'),
+          store.update<'ticket'>({ type: 'sell' } as never),
           /^INVALID: the first argument must be the name/,
         ],
         [
