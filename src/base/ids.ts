@@ -93,4 +93,6 @@ export const clusterIdAfter = (earlier: string, nonce: string): string =>
 export const isContinued = (one: string, other: string): boolean =>
   firstClusterOf(one) === firstClusterOf(other);
 
+export const isRestoredCluster = (clusterId: string): boolean => clusterId.includes('.');
+
 const firstClusterOf = (clusterId: string): string => clusterId.replace(/\..*$/, '');

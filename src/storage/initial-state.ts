@@ -55,8 +55,10 @@ type Header = Omit<InitialState, 'database' | 'restored' | 'verify'> & {
   readonly restored?: Omit<Restored, 'past'> & { readonly pastBytes: number };
 };
 
+export const initialStateFile = (directory: string): string => join(directory, FILE_NAME);
+
 export const hasInitialState = (directory: string): boolean =>
-  existsSync(join(directory, FILE_NAME));
+  existsSync(initialStateFile(directory));
 
 /** Writes the file into `directory`, which is made when missing; replaces an earlier one as a whole. */
 export async function writeInitialState(directory: string, state: InitialState): Promise<void> {

@@ -152,6 +152,10 @@ export class LifeWorld {
           machine.service.createTables(database);
           return { stateHash: initialHash ?? 'empty', database: database.export() };
         },
+        restored: async () =>
+          machine.initial?.restored === undefined
+            ? null
+            : { stateHash: machine.initial.stateHash, takenAt: 'noon', file: 'initial-state' },
         expectsInitial: initialHash !== null,
         onOpen: (life) => {
           machine.opened = life;

@@ -3,6 +3,9 @@
 import { expect } from 'chai';
 import { FatalError } from '../../src/base/errors.js';
 import type { Name } from '../../src/base/ids.js';
+import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
+import { pastOf } from '../../src/server/replica/disk/restored-past.js';
+import { kv } from '../../src/service/kv/kv.js';
 import { openSqlDatabase } from '../../src/storage/sql-database.js';
 import { addressOf, LifeWorld, type Machine } from './life-world.js';
 
@@ -57,6 +60,44 @@ describe('a founder without its disk', function () {
     expect(id).not.to.equal(first).and.not.to.equal('');
     return id;
   }
+
+  describe('with a restored backup', () => {
+    beforeEach(async () => {
+      const database = await openSqlDatabase();
+      kv.createTables(database);
+      const restored = { clusterId: first, past: pastOf(EMPTY_SNAPSHOT) };
+      founder.initial = { stateHash: 'backup', database: database.export(), restored };
+      database.close();
+    });
+
+    const starts = {
+      '--init': INIT,
+      '--init --join --replace': { founds: true, replaces: true },
+      '--join --replace': { replaces: true },
+    };
+    for (const [flags, wanted] of Object.entries(starts)) {
+      it(`refuses to join the old cluster with ${flags}`, async () => {
+        await world.start(founder, wanted);
+        await world.until('the replica halts', () => founder.halted !== null);
+        expect(founder.halted?.message).to.match(/would drop the backup .* delete initial-state$/);
+        expect(clusterOf(founder)).to.equal(null);
+      });
+    }
+
+    it('keeps its cluster when the old members return, and a joiner reports both clusters', async () => {
+      const restored = await second();
+      world.network.mendAll();
+      await world.until('the founder reports the old cluster', () =>
+        founder.warnings.some((line) => line.startsWith('keeps the restored backup')),
+      );
+      const joiner = world.machine('rm-4');
+      await world.start(joiner);
+      await world.passMs(10_000);
+      expect(clusterOf(founder)).to.equal(restored);
+      expect(founder.isMember).to.equal(true);
+      expect(joiner.life?.waitsFor).to.include('there are two clusters');
+    });
+  });
 
   it('founds nothing where members miss it, and waits for its name', async () => {
     await world.start(founder, INIT);

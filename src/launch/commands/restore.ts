@@ -84,6 +84,10 @@ async function restore(
 
 /** Rejects a folder that holds data. Restoring the same backup again is allowed until a cluster starts. */
 async function expectFree(data: string, stateHash: string): Promise<void> {
+  if (existsSync(join(data, 'hearsay.json'))) {
+    const message = `${data} is the folder of a replica and was not changed: restore into a new folder, and start with that --data`;
+    throw new HearsayError('INVALID', message);
+  }
   const replicas = readdirSync(data).filter((name) => existsSync(join(data, name, 'hearsay.json')));
   if (replicas.length > 0) {
     const message = `${data} holds a cluster (${replicas.join(', ')}) and was not changed: choose another --data, or move it away`;

@@ -179,6 +179,9 @@ function refusalOfRival(state: ReplicaState, hello: ReplicaHello): HearsayError 
   return duplicate(hello.name, isOwn ? 'this replica' : (peer?.memberId ?? 'another'));
 }
 
+/** A joiner recognizes this refusal by these words, which all releases send. */
+export const OTHER_INITIAL_STATE = 'was given the initial state';
+
 /** Returns the reason why this process cannot join, or null. */
 function refusalOfJoiner(own: ReplicaIntroduction, hello: JoinerHello): HearsayError | null {
   const { state, cluster, initialHash } = own;
@@ -195,7 +198,7 @@ function refusalOfJoiner(own: ReplicaIntroduction, hello: JoinerHello): HearsayE
   }
   if (hello.initialHash !== null && hello.initialHash !== initialHash) {
     return refusal(
-      `${hello.name} was given the initial state ${hello.initialHash}, the cluster began with ` +
+      `${hello.name} ${OTHER_INITIAL_STATE} ${hello.initialHash}, the cluster began with ` +
         `${initialHash}: leave --import out, because a joining replica copies the state of the cluster`,
     );
   }

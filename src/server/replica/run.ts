@@ -17,6 +17,11 @@ import type { ReplicaPlace } from '../../ports/replica-place.js';
 import { DEFAULT_TUNING } from '../../replica/state.js';
 import { RealScheduler, SystemRandom } from '../../runtime/system.js';
 import type { Service } from '../../service/define.js';
+import {
+  hasInitialState,
+  initialStateFile,
+  readInitialState,
+} from '../../storage/initial-state.js';
 import { MemoryPlace } from '../../storage/memory-place.js';
 import { ReplicaDirectory } from '../../storage/replica-directory.js';
 import { openSqlDatabase } from '../../storage/sql-database.js';
@@ -38,6 +43,7 @@ import {
   openNetwork,
 } from '../shared/adapters.js';
 import { prepareInitialState } from './disk/initial-state.js';
+import type { RestoredBackup } from './life/components.js';
 import { type WantedCluster, type LifeComponents, ReplicaLife } from './life/life.js';
 import { quotaFrom } from './state/quota.js';
 
@@ -129,6 +135,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
           const onProgress = importProgress(say);
           return prepareInitialState({ service, data, importFrom, onProgress, onNotice: say });
         },
+        restored: () => restoredBackupIn(data),
         expectsInitial: importFrom !== null,
         tuning: {
           ...DEFAULT_TUNING,
@@ -218,7 +225,19 @@ function stateStorage(
 }
 
 function placeIn(data: string, service: Service, name: Name): ReplicaPlace {
-  return new ReplicaDirectory({ path: join(data, name), service: service.name, name });
+  const path = join(data, name);
+  if (hasInitialState(path)) {
+    const cause = `${path} is the folder of replica ${name}, but a backup was restored or data were imported there`;
+    throw new HearsayError('INVALID', `${cause}: start with --data ${path}`);
+  }
+  return new ReplicaDirectory({ path, service: service.name, name });
+}
+
+async function restoredBackupIn(data: string | null): Promise<RestoredBackup | null> {
+  const state = data === null ? null : await readInitialState(data);
+  if (data === null || state?.restored === undefined) return null;
+  const { stateHash, restored } = state;
+  return { stateHash, takenAt: restored.takenAt, file: initialStateFile(data) };
 }
 
 function clusterWanted(options: ReplicaOptions, seeds: Discovery | null): WantedCluster {

@@ -8,7 +8,7 @@
  * - `clusterMissing`, `isMissed`: a founder finds out that an older cluster lists it as a member.
  */
 
-import type { Name } from '../../base/ids.js';
+import { isRestoredCluster, type Name } from '../../base/ids.js';
 import type { EventSink } from '../../ports/event-sink.js';
 import type { AddressSource } from '../../runtime/address-book.js';
 import { pause } from '../../runtime/retry.js';
@@ -60,8 +60,17 @@ function isSecondCluster(
   all: readonly ReplicaHello[],
 ): boolean {
   if (founder === undefined || others.length > 0 || founder.members.length > 1) return false;
-  return all.some((hello) => listsAmongOthers(hello, founder.name));
+  const own = { clusterId: founder.cluster.clusterId, initialHash: founder.initialHash };
+  return all.some(
+    (hello) => listsAmongOthers(hello, founder.name) && !isRestoredBeside(own, hello),
+  );
 }
+
+/** Whether a cluster began with a backup, and the sender's cluster did not begin with that backup. */
+export const isRestoredBeside = (
+  { clusterId, initialHash }: { readonly clusterId: string | null; readonly initialHash: string },
+  hello: ReplicaHello,
+): boolean => isRestoredCluster(clusterId ?? '') && initialHash !== hello.initialHash;
 
 /** True if the sender's cluster has several members, and `name` is one of them. */
 export const listsAmongOthers = ({ members }: ReplicaHello, name: Name): boolean =>

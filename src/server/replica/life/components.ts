@@ -40,10 +40,19 @@ export interface BeginningState {
   readonly restored?: { readonly clusterId: string; readonly past: Uint8Array };
 }
 
+/** A backup that `hearsay restore` has stored in `--data`. */
+export interface RestoredBackup {
+  readonly stateHash: string;
+  readonly takenAt: string;
+  readonly file: string;
+}
+
 export interface LifeInit extends ReplicaSettings {
   readonly cluster: WantedCluster;
   /** Loads the initial state. Called only if that state is needed. */
   readonly initial: () => Promise<BeginningState>;
+  /** Called at a start without data. The replica then joins no cluster that began with another state. */
+  readonly restored?: () => Promise<RestoredBackup | null>;
   /** Data that began otherwise, or a cluster that did, are refused (`--import`). */
   readonly expectsInitial: boolean;
   /** Runs when the port is open, so that health checks can report what the process waits for. */

@@ -23,12 +23,13 @@ import {
   clusterMissing,
   type FirstCluster,
   isMissed,
+  isRestoredBeside,
   Lookout,
 } from '../../shared/which-cluster.js';
 import { describeDamage } from '../disk/recovery.js';
 import type { IdentityEnd, ReplicaCluster } from '../components.js';
 import { ReplicaDriver } from '../driver.js';
-import type { LifeComponents, LifeInit, WantedCluster } from './components.js';
+import type { LifeComponents, LifeInit, RestoredBackup, WantedCluster } from './components.js';
 import { FrontDoor } from './front-door.js';
 import { expectSuitable, makeFirstIdentity, makeJoinedIdentity, nextBoot } from './identity.js';
 import { Joiner, type JoinInit } from './join.js';
@@ -39,6 +40,12 @@ import {
   giveUpSecond,
   resolveSecondCluster,
 } from '../succession/second-cluster.js';
+import {
+  describeJoinWithBackup,
+  describeOldCluster,
+  describeRestored,
+  withRestoreRemedy,
+} from './restored-start.js';
 import { SnapshotDownload } from './snapshot-download.js';
 
 export type { LifeComponents, LifeInit, WantedCluster } from './components.js';
@@ -70,6 +77,9 @@ export class ReplicaLife {
   #donor: Name | null = null;
   /** Limits `#onStranger` to one check at a time. */
   #isCheckingStranger = false;
+  /** The backup in `--data`, if this process started without data or gave up its cluster. */
+  #restored: RestoredBackup | null = null;
+  #hasReportedOldCluster = false;
   /** The progress of a long copy of the state. */
   #copying: string | null = null;
   #isOver = false;
@@ -178,6 +188,7 @@ export class ReplicaLife {
     const { cluster, name } = this.#init;
     // If the cluster has formed already, its members end this identity, and the process joins.
     if (cluster.listed.length > 0) return this.#serve(await this.#makeFirst(null));
+    this.#restored = (await this.#init.restored?.()) ?? null;
     if (cluster.founds) return this.#foundOrJoin(cluster);
     if (cluster.seeds === null) {
       const problem = `${name} has no data in ${this.#components.place.where}`;
@@ -210,7 +221,8 @@ export class ReplicaLife {
       void this.#join({ initialHash: await this.#wantedHash(), isPatient: true });
     } else {
       const residence = await this.#makeFirst(clusterId ?? undefined);
-      sink.say('info', `has founded cluster ${residence.identity.clusterId}`);
+      const from = this.#restored === null ? '' : ` from ${describeRestored(this.#restored)}`;
+      sink.say('info', `has founded cluster ${residence.identity.clusterId}${from}`);
       await this.#serve(residence);
     }
   }
@@ -233,6 +245,12 @@ export class ReplicaLife {
     if (driver === null || cluster.listed.length > 0 || cluster.clusterId !== null) return;
     const first = clusterMissing(name, this.#components.service.name, hello);
     if (first === null || driver.written === null || this.#isCheckingStranger) return;
+    if (hello.role === 'replica' && isRestoredBeside(residence.identity, hello)) {
+      if (!this.#hasReportedOldCluster)
+        this.#components.sink.say('error', describeOldCluster(first));
+      this.#hasReportedOldCluster = true;
+      return;
+    }
     this.#isCheckingStranger = true;
     const isStillMissed = await isMissed(this.#components, name, first, [hello]);
     this.#isCheckingStranger = false;
@@ -241,6 +259,7 @@ export class ReplicaLife {
     this.#driver = null;
     try {
       const takeOver = await giveUpSecond(driver, written, first, residence, this.#asker);
+      this.#restored = (await this.#init.restored?.()) ?? null;
       if (!this.#isOver) await this.#rejoin(first, takeOver);
     } catch (error) {
       this.#halt(fatal(error));
@@ -404,8 +423,21 @@ export class ReplicaLife {
     const listed = cluster.listed.filter((each) => each.name !== name).map((each) => each.address);
     const seeds = new AddressBook(cluster.seeds, [...listed, ...addresses]);
     const download = new SnapshotDownload(() => this.#components.place.newSpool());
+    const restored = this.#restored;
+    this.#restored = null;
+    // The launcher that drew the cluster's id starts all replicas on one restored folder.
+    if (restored !== null && cluster.clusterId === null)
+      this.#components.sink.say('warn', describeJoinWithBackup(restored));
+    const initialHash = wish.initialHash ?? restored?.stateHash ?? null;
     try {
-      this.#joiner = new Joiner({ ...this.#asker, seeds, download, isPatient: false, ...wish });
+      this.#joiner = new Joiner({
+        ...this.#asker,
+        seeds,
+        download,
+        isPatient: false,
+        ...wish,
+        initialHash,
+      });
       const joined = await this.#joiner.join();
       if (joined === null || this.#isOver) return;
       this.#joiner = null;
@@ -423,7 +455,7 @@ export class ReplicaLife {
       );
       await this.#serve(residence);
     } catch (error) {
-      this.#halt(fatal(error));
+      this.#halt(fatal(withRestoreRemedy(error, restored)));
     } finally {
       download.close();
     }
