@@ -27,7 +27,17 @@ const MESSAGES = ['messages', 'forced-messages', 'membership-messages'].map((fil
 const REPLICA_TYPES = ['effects', 'events', 'identity'].map((file) => typesOf(`replica/${file}`));
 const LAYERS = ['replica/gossip', 'replica/order', 'replica/members'];
 
-const SERVER = ['base', 'timestamp', 'log', 'wire', 'ports', 'observe', 'service', 'runtime'];
+const SERVER = [
+  'base',
+  'timestamp',
+  'log',
+  'wire',
+  'ports',
+  'observe',
+  'service',
+  'runtime',
+  'history',
+];
 const SERVER_ROOM = [
   ...SERVER,
   'type:server/flags',
@@ -53,6 +63,7 @@ const TABLE = {
   timestamp: { may: ['base'] },
   log: { may: ['base', 'timestamp'] },
   wire: { may: ['base', 'timestamp', 'type:log', 'log/record', 'zod', 'msgpackr'] },
+  history: { may: [...CORE, 'wire'] },
   // The layers of a replica, each on those before it. What puts them together is above all of them.
   'replica/gossip': { may: [...CORE, ...MESSAGES, ...REPLICA_TYPES] },
   'replica/order': { may: [...CORE, ...MESSAGES, ...REPLICA_TYPES, 'replica/gossip'] },
@@ -128,7 +139,17 @@ const TABLE = {
   'service/powers': { may: ['base', 'node:v8'] },
   'service/hungry': { may: ['base', 'ports', 'service', 'zod', 'postcode'] },
   // What clients and servers both need around their cores.
-  runtime: { may: ['base', 'ports', 'wire', 'transport/words', 'service/failure-text'] },
+  runtime: {
+    may: [
+      'base',
+      'ports',
+      'wire',
+      'transport/words',
+      'service/failure-text',
+      'history',
+      'type:timestamp',
+    ],
+  },
   'runtime/session-text': {
     may: ['base', 'timestamp', 'wire', 'frontend/past', 'service/messages'],
   },
@@ -168,6 +189,7 @@ const TABLE = {
   },
   client: {
     may: [
+      'history',
       'jose',
       'runtime',
       'runtime/session-text',
@@ -217,7 +239,9 @@ const TABLE = {
   'offline-node': { may: ['client/connect', 'offline', 'offline/folder', 'type:service/define'] },
   'offline-browser': { may: ['client/browser-connect', 'offline', 'type:service/define'] },
   react: { may: ['base/errors', 'type:offline/api'] },
-  browser: { may: ['base', 'client', 'client/browser-connect', 'type:wire/messages'] },
+  browser: {
+    may: ['base', 'client', 'client/browser-connect', 'type:wire/messages', 'type:history'],
+  },
   // What is promised, judged by what clients saw: it knows nothing of how it comes about.
   'lab/check': { may: ['base', 'zod'] },
   'lab/invariants': { may: ['base', 'timestamp', 'log', 'type:wire/messages'] },
@@ -257,6 +281,7 @@ const TABLE = {
   },
   launch: {
     may: [
+      'history',
       'storage/pages',
       ...['base', 'client', 'client/connect', 'client/session', 'service', 'storage', 'ports'],
       ...[
@@ -301,6 +326,7 @@ const TABLE = {
         'lab/check',
         'discovery/dns-name',
       ],
+      'history',
       ...['storage/memory', 'lab/network', 'lab/faults', 'lab/invariants', 'transport/dialer'],
       ...['storage/pages', 'launch/both-servers', 'transport/forwarding-connection', 'zod'],
     ],

@@ -36,6 +36,7 @@ export type {
   UpdateResult,
 } from './client/api.js';
 export type { ClientEvent, ClientEvents, ClientListener } from './client/events.js';
+export type { Change, ChangesOptions, WrittenKey } from './history/change.js';
 export type { ReconnectOptions } from './client/frontend-connection.js';
 export type { Database, Edition, SqlRow, SqlValue, StateDatabase } from './ports/database.js';
 export type { Source, SourceRow } from './ports/source.js';

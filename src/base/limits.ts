@@ -50,6 +50,12 @@ export const LIMITS = {
   logBytes: 256 * 1024 * 1024,
   /** Compacted logs that a member keeps in a temporary file for a joiner. A larger state allows its own size. */
   archiveBytes: 1024 * 1024 * 1024,
+  /** The default size of the history that a replica keeps for the change feed. */
+  historyBytes: 1024 * 1024 * 1024,
+  /** A cursor of the change feed. It fits a timestamp with all its entries. */
+  cursorLength: 256 * 1024,
+  /** The memory of the row keys that the feed lists for one record; beyond, it names only the tables. */
+  changeKeyBytes: 4 * 1024 * 1024,
   /** How long the cluster awaits the updates of a member that was retired at a log's limit (rule D10). */
   absenceMs: 7 * 24 * 3_600_000,
   /** The default quota of a state in memory; beyond, updates that add data are TOO_LARGE. */

@@ -2,6 +2,8 @@
 
 /// <reference lib="esnext.disposable" preserve="true" />
 
+import type { Change, ChangesOptions } from '../history/change.js';
+import type { ChangePage } from '../history/page.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import type { Service, TypedService } from '../service/define.js';
 import type { FailedUpdatesPage } from '../wire/failed-updates.js';
@@ -151,6 +153,12 @@ export interface MemberStatus extends ProcessVersions {
   readonly lagRecords: number | null;
   /** Causal updates whose `apply` failed at this member, and that wait for a retry or a discard. */
   readonly failedUpdates?: number | null;
+  /** Null if the replica keeps no history. While `isCopying`, a peer may have older history that this replica lacks. */
+  readonly history?: {
+    readonly sinceMs: number;
+    readonly bytes: number;
+    readonly isCopying: boolean;
+  } | null;
   /** The replica counts for fresh queries; false while it catches up after its start. */
   readonly counted: boolean | null;
   /** How far the member's clock is ahead of the median of all members' clocks; null if it hears no other member. */
@@ -277,6 +285,12 @@ export interface Client {
    */
   send(update: PreparedUpdate, options?: UpdateOptions): Promise<UpdateResult>;
 
+  /**
+   * Yields each executed update once, after its dependencies. The replicas need `--keep-history`, and a token needs the
+   * role admin. Throws HearsayError: EXPIRED if the cursor is too old, INVALID if it belongs to another cluster.
+   */
+  changes(options?: ChangesOptions): AsyncIterableIterator<Change>;
+
   /** Returns the status of the cluster. `hash` also computes the state hashes. */
   status(options?: { readonly hash?: boolean }): Promise<ClusterStatus>;
   setStatus(
@@ -344,6 +358,8 @@ export interface BackupClient extends Client {
   readonly cluster: Pick<ClusterIdentity, 'clusterId' | 'service' | 'schemaHash'> | null;
   /** Returns the next piece of a snapshot of the replica `name`. If `resume` is null, a new download starts. */
   snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart>;
+  /** Like `changes`, but yields whole pages, with all that a replay needs. */
+  changePages(options?: ChangesOptions): AsyncIterableIterator<ChangePage>;
   /** A page of the failed updates at the replica `name`. `after` is empty, or `next` of the previous page. */
   failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage>;
 }

@@ -6,7 +6,7 @@
 
 import { unreachable } from '../base/assert.js';
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
-import { newSessionId, type SessionId } from '../base/ids.js';
+import { newSessionId, type Origin, type SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { NOW } from '../base/operation-description.js';
 import type { Random } from '../base/random.js';
@@ -15,11 +15,15 @@ import type { Discovery } from '../ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 import type { Transport } from '../ports/transport.js';
 import { withoutScheme } from '../runtime/address-book.js';
+import type { PageSource } from '../runtime/change-pages.js';
 import { CoreLoop } from '../runtime/core-loop.js';
+import { PageQuestions } from '../runtime/page-questions.js';
 import { ABOVE_CORE_IDS, Questions } from '../runtime/questions.js';
+import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { copyArguments } from '../wire/arguments.js';
 import { DURABILITY_PROTOCOL, durabilityOf } from '../wire/durability.js';
 import { FAILED_UPDATES_PROTOCOL, type FailedUpdatesPage } from '../wire/failed-updates.js';
+import { HISTORY_PROTOCOL } from '../wire/history-messages.js';
 import type {
   BackupPart,
   ClientToFrontend,
@@ -48,6 +52,7 @@ import type {
   UpdateOptions,
   UpdateResult,
 } from './api.js';
+import { readChanges, readPages } from './changes.js';
 import { checkCall, nameOf, namesOf, withDefaults } from './checks.js';
 import { type ClientEvent, type ClientListener, ConnectionEvents } from './events.js';
 import { FrontendConnection } from './frontend-connection.js';
@@ -96,6 +101,7 @@ export class SessionClient implements PageClient, BackupClient {
   readonly #questions = new Questions<unknown>(ABOVE_CORE_IDS);
   /** Sends the questions that were asked between two connections, as during a move to a nearer front end. */
   readonly #unsent = new Map<number, () => void>();
+  readonly #pages: PageQuestions;
   readonly #aborted: number[] = [];
   /** The call whose promise the program has not received yet, or 0. */
   #beginning = 0;
@@ -121,6 +127,7 @@ export class SessionClient implements PageClient, BackupClient {
   ) {
     this.#components = components;
     this.#defaults = withDefaults(options);
+    this.#pages = new PageQuestions(components.scheduler);
     this.user = this.#defaults.user;
     this.#state = newSession({
       session,
@@ -294,6 +301,36 @@ export class SessionClient implements PageClient, BackupClient {
   readonly watchQuery: PageClient['watchQuery'] = (operation, args, options) =>
     this.#watched.watch((watch) => this.#query(operation, args, options, watch), options?.signal);
 
+  readonly changes: PageClient['changes'] = (options) => readChanges(this.#pageSource(), options);
+
+  readonly changePages: BackupClient['changePages'] = (options) =>
+    readPages(this.#pageSource(), options);
+
+  #pageSource(): PageSource {
+    return {
+      scheduler: this.#components.scheduler,
+      isOpen: () => !this.#loop.isStopped,
+      now: async () => {
+        const { timestamp } = await this.query(NOW.name, {}, { consistency: 'fresh' });
+        return VectorTimestamp.of(Object.entries(timestamp) as [Origin, number][]);
+      },
+      page: async (request) => {
+        const { frontend, address } = this.#connection;
+        this.#login.beforeRequest();
+        if (frontend === null || address === null)
+          throw new HearsayError('UNAVAILABLE', 'no front end can be reached');
+        if (frontend.protocol[1] < HISTORY_PROTOCOL)
+          throw new HearsayError(
+            'VERSION',
+            `upgrade the front end ${frontend.name} to read changes`,
+          );
+        return this.#pages.askPage(this.#defaults.timeoutMs, (requestId) =>
+          this.#connection.send({ kind: 'get-changes', requestId, ...request }),
+        );
+      },
+    };
+  }
+
   async status(options: { readonly hash?: boolean } = {}): Promise<ClusterStatus> {
     const hash = options.hash ?? false;
     return await this.#ask<ClusterStatus>((requestId) => ({
@@ -382,6 +419,7 @@ export class SessionClient implements PageClient, BackupClient {
     this.#closedWhy = why;
     this.#watched.close();
     this.#questions.failAll(why);
+    this.#pages.failAll(why);
     this.#unsent.clear();
     this.#events.closed(why);
     await Promise.all([this.#connection.close(), this.#components.discovery?.close() ?? null]);
@@ -499,6 +537,7 @@ export class SessionClient implements PageClient, BackupClient {
   #onDown(why: string): void {
     this.#events.down(why);
     this.#questions.failAll('the front end disconnected');
+    this.#pages.failAll('the front end disconnected');
     this.#cluster.lost(this.#loop.nowMs());
     this.#loop.handle({ kind: 'disconnected', nowMs: this.#loop.nowMs() });
   }
@@ -515,7 +554,7 @@ export class SessionClient implements PageClient, BackupClient {
       case 'failed': {
         const { requestId, code, definite } = message;
         const error = new HearsayError(code, message.message, { definite });
-        if (this.#questions.end(requestId, error)) return;
+        if (this.#questions.end(requestId, error) || this.#pages.end(requestId, error)) return;
         return this.#loop.handle({ kind: 'message', message, nowMs: this.#loop.nowMs() });
       }
       case 'status-report':
@@ -525,6 +564,8 @@ export class SessionClient implements PageClient, BackupClient {
         const change: MembersChange = { epoch, message: words };
         return void this.#questions.end(message.requestId, change);
       }
+      case 'changes':
+        return this.#pages.onPiece(message);
       case 'backup-part':
       case 'time':
         return void this.#questions.end(message.requestId, message);

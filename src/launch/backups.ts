@@ -9,6 +9,7 @@ import { FatalError, HearsayError, thrownText } from '../base/errors.js';
 import { NOW } from '../base/operation-description.js';
 import { printable, printableJson } from '../base/printable.js';
 import type { BackupClient, MemberStatus, PlainTimestamp } from '../client/api.js';
+import { cursorOfSnapshot } from '../history/cursor.js';
 import type { StateDatabase } from '../ports/database.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import { pause } from '../runtime/retry.js';
@@ -185,6 +186,8 @@ export interface BackupContent extends Pick<BackupHeader, 'awaited'> {
   readonly replica: string;
   readonly guarantee: 'causal' | 'fresh';
   readonly hash: string;
+  /** The change feed after this cursor has exactly the updates that the backup lacks. */
+  readonly cursor: string;
   /** Number of sessions that the backup remembers to deduplicate retries. */
   readonly sessions: number;
   /** Number of rows by table. */
@@ -201,7 +204,8 @@ export async function contentOf(
   const known = [...state.executed, ...state.results.sessions].map(([session]) => session);
   const rows = await inDatabase(database, transfer.progressOf('counting rows'), rowsOf);
   const told = { service, takenAt, clusterId, replica, guarantee, hash };
-  return { ...told, sessions: new Set(known).size, rows, ...(awaited && { awaited }) };
+  const cursor = cursorOfSnapshot(clusterId, state);
+  return { ...told, cursor, sessions: new Set(known).size, rows, ...(awaited && { awaited }) };
 }
 
 /** Opens the state of a backup while `use` runs. Throws HearsayError INVALID if the state is damaged. */
@@ -262,6 +266,7 @@ export function shown(title: string, content: BackupContent, json: boolean): str
     `  rows     ${all}${counts.length > 1 ? ` (${each})` : ''}`,
     `  sessions ${sessions}`,
     `  sha256   ${hash}`,
+    `  cursor   ${content.cursor}`,
   ];
   if (guarantee === 'causal') {
     lines.push('  too few replicas answered to know whether the last updates are in it');

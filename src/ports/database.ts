@@ -40,6 +40,8 @@ export interface StatementDatabase extends Database {
   readonly edition?: Edition;
   /** Called in both editions, each time that a service runs such a statement. */
   onDifference?: (difference: EditionDifference) => void;
+  /** Called for each write to a merged table, with the row's key columns. */
+  onMergedWrite?: (table: string, key: Readonly<Record<string, string | number>>) => void;
   /** `integers` lists the large whole parameters that a reading statement binds as INTEGER in edition 1 too. */
   all<Row = SqlRow>(sql: string, params?: readonly SqlValue[], integers?: readonly number[]): Row[];
   get<Row = SqlRow>(

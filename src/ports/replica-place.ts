@@ -5,6 +5,7 @@
 
 import type { ByteSource, Spool } from '../base/byte-source.js';
 import type { UpdateBody } from '../log/record.js';
+import type { HistoryStore } from './history-store.js';
 import type { Journal } from './journal.js';
 
 /** The identity of a replica's data, for all their life. */
@@ -24,6 +25,7 @@ export interface Residence {
   readonly identity: Identity;
   /** Closing the journal lets go of the lock. */
   readonly journal: Journal;
+  readonly history: HistoryStore;
 }
 
 export interface Beginning {

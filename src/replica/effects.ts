@@ -6,7 +6,7 @@
 import type { Name } from '../base/ids.js';
 import type { ForcedTransition } from '../log/forced-log.js';
 import type { Final } from '../log/membership.js';
-import type { TravellingRecord, UpdateBody } from '../log/record.js';
+import type { LogRecord, TravellingRecord, UpdateBody } from '../log/record.js';
 import type {
   Answer,
   Query,
@@ -38,6 +38,13 @@ export type ReplicaEffect =
   | { readonly kind: 'apply'; readonly body: UpdateBody }
   /** Execute a forced update, after all other effects of this step; an `executed` event follows at once. */
   | { readonly kind: 'execute'; readonly body: UpdateBody }
+  /** Add an executed record, or a forced update under its reserved origin, to the history (rule A30). */
+  | {
+      readonly kind: 'history';
+      readonly record: LogRecord;
+      /** The updates that had executed before, or `body` if another record had the same body. */
+      readonly repeats: readonly UpdateBody[] | 'body';
+    }
   /** Check whether a process listens at a peer's address. If not, a `refused` event follows. */
   | { readonly kind: 'probe'; readonly peer: Name }
   /** Run a query, or an update's precondition, on the state as it is now and send the answer. */

@@ -25,6 +25,9 @@ export const DRIVER_KINDS = [
   'state-cut',
   'snapshot-turn',
   'hold-log',
+  'get-changes',
+  'get-segment',
+  'segment',
 ] as const;
 
 /** The core receives every other message unchanged. */

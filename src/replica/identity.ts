@@ -26,6 +26,8 @@ export interface ReplicaTuning {
   readonly recoversPair: boolean;
   /** How long the primary waits before it ends the forming of its cluster, ms. Null: as rule C7 says. */
   readonly formingMs: number | null;
+  /** Emit `history` effects. */
+  readonly keepsHistory: boolean;
   /** Emit `trace` effects. */
   readonly trace: boolean;
 }

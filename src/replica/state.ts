@@ -52,6 +52,7 @@ export const DEFAULT_TUNING: ReplicaTuning = {
   quotaBytes: LIMITS.quotaBytes,
   recoversPair: false,
   formingMs: null,
+  keepsHistory: false,
   trace: false,
 };
 

@@ -19,6 +19,7 @@ import {
   address,
   byteSize,
   discoverySource,
+  duration,
   either,
   listOf,
   oneOf,
@@ -100,6 +101,17 @@ const network = valueType('an IP address or a network, such as 10.0.0.0/8', (typ
   if (!URL.canParse(url) || Number(bits) > (v4 === undefined ? 128 : 32)) return undefined;
   return v4 === undefined || new URL(url).host === v4 ? typed : undefined;
 });
+
+const keepingTime: ValueType<number> = {
+  ...duration,
+  // The smallest unit would exceed nine digits after eleven days.
+  format: (ms) => `${Math.ceil(ms / 1000)}s`,
+  parse(typed, label) {
+    const ms = duration.parse(typed, label);
+    if (ms < 1000 || ms > TEN_YEARS_MS) throw wrongValue(label, 'from 1s to 3650d', typed);
+    return ms;
+  },
+};
 
 const zoneName = valueType(
   'up to 63 letters, digits, ".", "_" or "-", such as eu-west-1a',
@@ -249,6 +261,16 @@ export const REPLICA_FLAGS = {
     `keep this many records for members that are away (default: ${LIMITS.logRecords})`,
     wholeNumber(100, 100_000_000),
   ),
+  keepHistoryMs: flag(
+    '--keep-history DURATION',
+    'keep executed updates this long for "hearsay changes", such as 7d (default: keep none)',
+    keepingTime,
+  ),
+  historyBytes: flag(
+    '--history-size SIZE',
+    'remove the oldest history beyond this size (default: 1GiB)',
+    byteSize,
+  ),
   importFrom: flag('--import DIR', 'build the initial state from this folder or zip file').default(
     null,
   ),
@@ -325,13 +347,16 @@ export function locatesCluster(given: Given): boolean {
   return true;
 }
 
-export const checkStorageFlags = (given: Given): void =>
+export function checkStorageFlags(given: Given): void {
+  if (given.has('--history-size') && !given.has('--keep-history'))
+    throw usageError('--history-size needs --keep-history');
   forbid(
     given,
     '--ephemeral',
     ['--data', '--state', '--previous-state'],
     'an ephemeral replica stores nothing',
   );
+}
 
 /** The flag for a setting of a service: `postcodesIo` becomes `--postcodes-io`. */
 export const settingFlag = (setting: string): `--${string}` =>

@@ -111,7 +111,7 @@ export class MemoryJournal implements Journal {
 /** Kept besides the initial one, as on disk. */
 const SNAPSHOTS_KEPT = 2;
 
-export type WriteKind = 'group' | 'snapshot' | 'metadata' | 'trim';
+export type WriteKind = 'group' | 'snapshot' | 'metadata' | 'trim' | 'segment';
 
 /**
  * What a crash does to a write in progress. A torn group is dropped silently, since it was never acknowledged. A
@@ -139,6 +139,11 @@ export class MemoryDisk {
   /** Intact snapshots, by `throughGroup`. */
   readonly snapshots = new Map<number, Uint8Array>();
   readonly metadata = new Map<string, Uint8Array>();
+  /** The history, by the number of each segment. */
+  readonly segments = new Map<
+    number,
+    { readonly head: Uint8Array; readonly content: Uint8Array }
+  >();
   damage: JournalDamage | null = null;
   /** While set, all reading fails with it (`EIO: i/o error, read`). */
   readFault: string | null = null;
@@ -186,6 +191,7 @@ export class MemoryDisk {
     other.trimmed = this.trimmed;
     for (const [throughGroup, bytes] of this.snapshots) other.snapshots.set(throughGroup, bytes);
     for (const [key, value] of this.metadata) other.metadata.set(key, value);
+    for (const [number, segment] of this.segments) other.segments.set(number, segment);
     other.damage = this.damage;
   }
 

@@ -15,6 +15,7 @@ import type {
   ReplicaPlace,
   Residence,
 } from '../ports/replica-place.js';
+import { MemoryHistory } from './memory-history.js';
 import { MemoryDisk, MemoryJournal } from './memory-journal.js';
 
 /** An identity and its disk. */
@@ -89,6 +90,6 @@ export class MemoryPlace implements ReplicaPlace {
   #opened(): Residence | null {
     if (this.present === null) return null;
     const { identity, disk } = this.present;
-    return { identity, journal: new MemoryJournal(disk) };
+    return { identity, journal: new MemoryJournal(disk), history: new MemoryHistory(disk) };
   }
 }

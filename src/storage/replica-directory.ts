@@ -27,6 +27,7 @@ import {
   writeFileAtomically,
 } from './atomic-file.js';
 import { FileSpool } from './file-bytes.js';
+import { HistoryFolder } from './history-folder.js';
 import { MOVE_AWAY } from './journal/group-recovery.js';
 import { type LevelJournal, openLevelJournal } from './journal/level-journal.js';
 import { reasonOf } from './remedies.js';
@@ -118,8 +119,8 @@ export class ReplicaDirectory implements ReplicaPlace {
   }
 }
 
-function residenceOf({ identity, journal }: DataDirectory): Residence | null {
-  return identity === null ? null : { identity, journal };
+function residenceOf({ identity, journal, history }: DataDirectory): Residence | null {
+  return identity === null ? null : { identity, journal, history };
 }
 
 async function readKept(file: string): Promise<readonly UpdateBody[]> {
@@ -152,6 +153,7 @@ function freshName(path: string): string {
 
 const IDENTITY_FILE = 'hearsay.json';
 const JOURNAL_FOLDER = 'journal';
+const HISTORY_FOLDER = 'history';
 const FORMAT = 1;
 
 export interface DataDirectoryInit {
@@ -202,12 +204,14 @@ export async function openDataDirectory(init: DataDirectoryInit): Promise<DataDi
 
 export class DataDirectory {
   readonly journal: LevelJournal;
+  readonly history: HistoryFolder;
   readonly #init: DataDirectoryInit;
   #identity: Identity | null;
 
   constructor(init: DataDirectoryInit, journal: LevelJournal, identity: Identity | null) {
     this.#init = init;
     this.journal = journal;
+    this.history = new HistoryFolder(join(init.path, HISTORY_FOLDER));
     this.#identity = identity;
   }
 

@@ -46,6 +46,7 @@ import { entries, FORCED_MESSAGES, requestedUpdate, standing, tip } from './forc
 import { HELLO_MESSAGES } from './hello-messages.js';
 import { offeredUpdate, record } from './log-fields.js';
 import { MEMBERSHIP_MESSAGES } from './membership-messages.js';
+import { HISTORY_MESSAGES } from './history-messages.js';
 import { OVERRUN_MESSAGES } from './overrun-messages.js';
 
 const STATUS_VALUES = ['ACTIVE', 'OVERLOADED', 'OFFLINE'] as const;
@@ -484,6 +485,7 @@ export const MESSAGES = {
   ...FORCED_MESSAGES,
   ...MEMBERSHIP_MESSAGES,
   ...OVERRUN_MESSAGES,
+  ...HISTORY_MESSAGES,
 };
 
 type Messages = MessagesOf<typeof MESSAGES>;

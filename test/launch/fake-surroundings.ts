@@ -115,6 +115,12 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
     }),
     cluster: { clusterId: 'c', service: 'fake', schemaHash: '' },
     failedUpdatesAt: () => Promise.reject(new Error('no failed updates were expected')),
+    changes: () => {
+      throw new Error('no changes were expected');
+    },
+    changePages: () => {
+      throw new Error('no changes were expected');
+    },
     snapshotPart: () => Promise.reject(new Error('no snapshot was expected')),
     setStatus: async () => {},
     retire: async (name) => ({ epoch: 2, message: `${name} is retired` }),

@@ -16,6 +16,7 @@ const FROM_FRONTENDS: readonly MessageKind[] = [
     'follow-table',
     'get-backup',
     'get-failed-updates',
+    'get-changes',
     'rebuild',
   ] as const),
 ];
@@ -24,7 +25,7 @@ const FROM_REPLICAS: readonly MessageKind[] = [
   ...(['forward', 'forwarded', 'pre-vote', 'vote', 'vote-answered'] as const),
   ...(['prepare', 'prepare-ok', 'nack', 'get-state', 'state', 'handover'] as const),
   ...(['frozen', 'claim-granted', 'claim-refused', 'retired', 'leave', 'state-check'] as const),
-  ...(['state-cut', 'snapshot-turn', 'hold-log', 'overrun'] as const),
+  ...(['state-cut', 'snapshot-turn', 'hold-log', 'overrun', 'get-segment', 'segment'] as const),
   ...(['recover-halt', 'recover-halted', 'recover-release'] as const),
 ];
 const SENT: Readonly<Record<Hello['role'], readonly MessageKind[]>> = {

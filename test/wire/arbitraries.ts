@@ -413,6 +413,24 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     report: fc.constantFrom('stuck', 'gave-up', 'executed', 'failed'),
     stuckAt: fc.option(updateMark),
   }),
+  'get-changes': of('get-changes', {
+    requestId,
+    after: fc.option(fc.string()),
+    until: fc.option(aTimestamp),
+  }),
+  changes: of('changes', {
+    requestId,
+    bytes: fc.uint8Array(),
+    isLast: fc.boolean(),
+    isIdle: fc.boolean(),
+  }),
+  'get-segment': of('get-segment', { requestId, before: fc.string() }),
+  segment: of('segment', {
+    requestId,
+    bytes: fc.uint8Array(),
+    isLast: fc.boolean(),
+    outcome: fc.constantFrom('found', 'none', 'later'),
+  }),
   'hold-log': of('hold-log', { name, forMs: whole }),
   'state-check': of('state-check', {
     position: digest,

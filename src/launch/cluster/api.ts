@@ -21,6 +21,10 @@ export interface ClusterOptions {
   readonly state?: 'memory' | 'disk';
   /** The size of the state at which replicas refuse updates that add data. @default 2 GiB in memory */
   readonly quotaBytes?: number;
+  /** How long replicas keep executed updates for `client.changes`. @default they keep none */
+  readonly keepHistoryMs?: number;
+  /** The size beyond which a replica removes its oldest history. @default 1 GiB */
+  readonly historyBytes?: number;
   /** The user who may run the service's administrator operations. @default 'admin' */
   readonly administrator?: string;
   /** A key file. With it, clients need a token from `createToken`. @default no tokens */

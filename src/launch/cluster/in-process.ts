@@ -34,6 +34,7 @@ export async function startInProcess(
     ...shared
   } = options;
   expectState(options);
+  expectHistory(options);
   expectCount('replicas', replicas, REPLICAS_MAX);
   expectCount('frontends', frontends, FRONTENDS_MAX);
   const allowOrigins = (options.allowOrigins ?? []).map((each) =>
@@ -75,6 +76,13 @@ const ownToken = ({ tokenKey: keyFile }: ClusterOptions): string | (() => Promis
 function expectState({ state = 'memory', dataDir }: ClusterOptions): void {
   if (state === 'memory' || (state === 'disk' && dataDir !== undefined)) return;
   throw new HearsayError('INVALID', "state must be 'memory', or 'disk' together with dataDir");
+}
+
+function expectHistory({ keepHistoryMs, historyBytes }: ClusterOptions): void {
+  if (keepHistoryMs !== undefined && !(keepHistoryMs >= 1000))
+    throw new HearsayError('INVALID', `keepHistoryMs must be at least 1000, not ${keepHistoryMs}`);
+  if (historyBytes !== undefined && !(historyBytes > 0 && keepHistoryMs !== undefined))
+    throw new HearsayError('INVALID', 'historyBytes must be above 0, and needs keepHistoryMs');
 }
 
 function expectCount(what: string, count: number, most: number): void {

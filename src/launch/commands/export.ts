@@ -5,6 +5,7 @@ import { HearsayError } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { argument, flag, type Values } from '../../flags/options.js';
 import { oneOf } from '../../flags/values.js';
+import { cursorOfSnapshot } from '../../history/cursor.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import type { StateDatabase } from '../../ports/database.js';
 import { csvLine } from '../../service/csv/text.js';
@@ -59,9 +60,14 @@ export const exportCommand = command({
       );
     }
     const exportFrom = (load: (transfer: Transfer) => Promise<TakenBackup>): Promise<string> =>
-      transferring(stream === null ? to : null, surroundings, async (transfer) =>
-        write(options, stream, await load(transfer), transfer),
-      );
+      transferring(stream === null ? to : null, surroundings, async (transfer) => {
+        const taken = await load(transfer);
+        const cursor = cursorOfSnapshot(
+          taken.header.clusterId,
+          decodeSnapshot(taken.snapshot).state,
+        );
+        return `${await write(options, stream, taken, transfer)}\ncursor ${cursor}`;
+      });
     if (backup !== undefined) {
       const words = await exportFrom((transfer) => loadBackup(backup, surroundings, transfer));
       reporting.stdout.write(`${words}\n`);

@@ -14,6 +14,7 @@ export const COMMANDS: Commands = {
   rebuild: async () => (await import('./rebuild.js')).rebuildCommand,
   recover: async () => (await import('./recover.js')).recoverCommand,
   failed: async () => (await import('./failed.js')).failedCommand,
+  changes: async () => (await import('./changes.js')).changesCommand,
   log: async () => (await import('./log.js')).logCommand,
   trace: async () => (await import('./trace.js')).traceCommand,
   import: async () => (await import('./import.js')).importCommand,

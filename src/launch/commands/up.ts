@@ -81,6 +81,8 @@ const optionsFor = (service: Service) => ({
   previousState: REPLICA_FLAGS.previousState,
   quotaBytes: REPLICA_FLAGS.quotaBytes,
   logLimit: REPLICA_FLAGS.logLimit,
+  keepHistoryMs: REPLICA_FLAGS.keepHistoryMs,
+  historyBytes: REPLICA_FLAGS.historyBytes,
   withClient: toggle('--no-client', 'open no client; run until SIGINT (Ctrl-C), SIGTERM or SIGHUP'),
   restart: toggle('--no-restart', 'do not restart a process that exits'),
   slowMs: flag(

@@ -47,6 +47,9 @@ export function executeStable(turn: Turn): Ticket[] {
 function execute(turn: Turn, record: LogRecord): void {
   const { state } = turn;
   const held = state.log.heldBy(record.origin, record.seq);
+  const repeats: UpdateBody[] | null = state.tuning.keepsHistory ? [] : null;
+  if (repeats !== null)
+    turn.effects.push({ kind: 'history', record, repeats: held.executed ? 'body' : repeats });
   if (held.executed && !state.tuning.trace) return;
   for (const body of updatesIn(record.body)) {
     const isRepeat = held.executed || wasExecuted(state, body);
@@ -61,6 +64,7 @@ function execute(turn: Turn, record: LogRecord): void {
         after: before.with(record.origin, record.seq),
       };
     });
+    if (isRepeat) repeats?.push(body);
     if (isRepeat) continue;
     state.executed.add(body.session, body.n, body.stamp);
     state.latest = laterStamp(state.latest, body.stamp);

@@ -67,10 +67,15 @@ export function onExecuted(turn: OrderTurn, result: ForcedResult): Ticket[] {
   const answer = { outcome: result, timestamp: placeOf(state, entry) };
   forced.results.add(entry, answer);
   state.latest = laterStamp(state.latest, entry.body.stamp);
-  return conclude(turn, entry, answer);
+  return conclude(turn, entry, answer, true);
 }
 
-function conclude(turn: OrderTurn, entry: UpdateEntry, answer: ForcedAnswer): Ticket[] {
+function conclude(
+  turn: OrderTurn,
+  entry: UpdateEntry,
+  answer: ForcedAnswer,
+  hasRun = false,
+): Ticket[] {
   const { state } = turn;
   traceRequest(turn, entry.body, () => ({
     event: `executed ${entry.body.operation}`,
@@ -82,6 +87,11 @@ function conclude(turn: OrderTurn, entry: UpdateEntry, answer: ForcedAnswer): Ti
   }));
   state.forced.unexecuted.delete(numberOf(entry.body));
   const order = state.membership.orderAt(entry.seq);
+  if (state.tuning.keepsHistory) {
+    const { seq, prev, body } = entry;
+    const repeats = hasRun ? [] : 'body';
+    turn.effects.push({ kind: 'history', record: { origin: order, seq, prev, body }, repeats });
+  }
   state.value.advance(order, entry.seq);
   state.unexecuted.moved(order, entry.seq);
   const woken = finish(turn, entry);

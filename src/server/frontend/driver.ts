@@ -45,6 +45,7 @@ import type { Address, FrontendFlags } from '../flags.js';
 import { figuresOf, type FrontendFigures, type OperationMeter } from './metrics.js';
 import { versionMismatch } from '../shared/handshake.js';
 import { EventLog } from '../shared/event-log.js';
+import { ChangeRelay } from './change-relay.js';
 import { Callers } from './callers.js';
 import { LocalClients } from './local-clients.js';
 import { FrontendCluster } from './cluster.js';
@@ -117,6 +118,7 @@ export class FrontendDriver {
   readonly #eventLog: EventLog;
   readonly #loop: CoreLoop<FrontendEvent, FrontendEffect>;
   readonly #operators: OperatorRequests;
+  readonly #changes: ChangeRelay;
   readonly #requests: RequestCheck;
   readonly #rollout: FrontendRollout;
   readonly #lookups: FrontendLookups;
@@ -211,8 +213,10 @@ export class FrontendDriver {
       run: (client, request) =>
         this.#loop.handle({ kind: 'client-query', client, request, nowMs: this.#loop.nowMs() }),
     });
+    this.#changes = new ChangeRelay({ ...context, access: this.#clients });
     this.here = new LocalClients({
       ...context,
+      changes: this.#changes,
       live: this.#live,
       clusterId: () => this.#cluster.identity.clusterId,
       explain: (request, error) => this.#rollout.explain(request, error),
@@ -286,6 +290,7 @@ export class FrontendDriver {
     this.#live.close();
     this.#moves.close();
     this.#operators.close();
+    this.#changes.questions.failAll('this front end is stopping');
     this.#links.closeAll('this front end is stopping');
     await this.#listener?.close();
   }
@@ -373,6 +378,8 @@ export class FrontendDriver {
       case 'rebuild':
       case 'control':
         return this.#operators.onRequest(link, message);
+      case 'get-changes':
+        return void this.#changes.onRequest(link, message);
       case 'renew-token':
         return this.#clients.visitorAt(link)?.renewToken?.(message.token);
       case 'unwatch':
@@ -429,10 +436,12 @@ export class FrontendDriver {
         return this.#loop.handle({ kind: 'replica-message', link, message, nowMs, wallMs });
       }
       case 'declined': {
-        if (this.#operators.onAnswer(message)) return;
+        if (this.#operators.onAnswer(message) || this.#changes.onDeclined(message)) return;
         const declined = this.#rollout.translate(link, message);
         return this.#loop.handle({ kind: 'replica-message', link, message: declined, nowMs });
       }
+      case 'changes':
+        return this.#changes.questions.onPiece(message);
       case 'table-changed':
         return this.#live.tables.onChanged(link, message, nowMs);
       case 'configuration':
@@ -511,6 +520,7 @@ export class FrontendDriver {
   #onDown(link: LinkId): void {
     if (this.#cluster.onDown(link)) {
       this.#live.onReplicaDown(link);
+      this.#changes.questions.failAll('a replica disconnected before it answered', link);
       return this.#operators.onReplicaDown(link);
     }
     this.#clients.delete(link);

@@ -7,10 +7,12 @@ import type { FrontendState } from '../../frontend/state.js';
 import type { Scheduler } from '../../ports/scheduler.js';
 import type { Visitor } from '../../ports/visitor.js';
 import type { LinkId } from '../../runtime/links.js';
+import type { PageReply } from '../../runtime/page-questions.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import type { LiveQueries } from './live/live-queries.js';
 import { type ClientAnswer, type ClientRequest, refusalOf } from './admission.js';
 import type { Callers } from './callers.js';
+import type { ChangeRelay, PageRequest } from './change-relay.js';
 import type { FrontendRollout } from './rollout.js';
 
 export interface LocalClientsInit {
@@ -18,6 +20,7 @@ export interface LocalClientsInit {
   readonly state: FrontendState;
   readonly callers: Pick<Callers, 'add'>;
   readonly live: LiveQueries;
+  readonly changes: Pick<ChangeRelay, 'pageFor'>;
   /** The cluster that is served, as it is known now. */
   readonly clusterId: () => string;
   readonly explain: FrontendRollout['explain'];
@@ -74,6 +77,11 @@ export class LocalClients {
       signal.addEventListener('abort', giveUp);
       this.#init.begin(id, request, visitor);
     });
+  }
+
+  /** Returns a page of the change feed. Rejects with HearsayError. */
+  pageFor(request: PageRequest): Promise<PageReply> {
+    return this.#init.changes.pageFor(request);
   }
 
   /** Refuses all later requests. */

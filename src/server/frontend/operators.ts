@@ -234,7 +234,15 @@ function assemble(
           return { ...unreachable(name, address), ...seen, roundTripMs: null };
         const { frontendZones: _, frontendVersions: __, ...shown } = report;
         const lagRecords = lagOf(report['replicaTS'], merged);
-        return { epoch: null, waitsFor: null, failedUpdates: null, ...shown, ...seen, lagRecords };
+        return {
+          epoch: null,
+          waitsFor: null,
+          failedUpdates: null,
+          history: null,
+          ...shown,
+          ...seen,
+          lagRecords,
+        };
       }),
     frontends: known.frontends.map((frontend) => ({
       ...frontend,
@@ -297,6 +305,7 @@ function unreachable(name: Name, address: string): Report {
     stateHash: null,
     logRecords: null,
     lagRecords: null,
+    history: null,
     failedUpdates: null,
     counted: null,
     clockAheadMs: null,

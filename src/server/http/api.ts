@@ -27,6 +27,9 @@ const OPTIONS: Readonly<Record<Route, readonly (keyof HttpOptions)[]>> = {
   watch: ['args', 'lastEventId', 'user', 'consistency'],
 };
 
+/** The routes that name no operation. */
+const WORDS = ['key', 'changes', 'openapi.json'];
+
 const isRoute = (what: string): what is Route => Object.hasOwn(OPTIONS, what);
 
 export interface ApiInit extends CallInit {
@@ -68,7 +71,7 @@ export class Api implements HttpService {
     const isWord = name === undefined;
     const isOperation = name !== undefined && isRoute(what);
     const allowed = isOperation && what !== 'watch' ? 'POST' : 'GET';
-    if (!isOperation && !(isWord && (what === 'key' || what === 'openapi.json'))) {
+    if (!isOperation && !(isWord && WORDS.includes(what))) {
       const message = `there is no ${path} here; /v1/openapi.json lists all routes`;
       return errorAnswer(new HearsayError('INVALID', message), {}, 404);
     }
@@ -77,8 +80,18 @@ export class Api implements HttpService {
       return errorAnswer(error, { Allow: allowed }, 405);
     }
     if (isOperation) return this.#call(request, what, name);
+    if (what === 'changes') return this.#changes(request);
     userOf(request, readOptions(query, ['user']).user);
     return what === 'key' ? this.#calls.key(request) : jsonAnswer(openApiOf(this.#init.service));
+  }
+
+  #changes(request: HttpRequest): Promise<HttpAnswer> {
+    const options = readOptions(request.query, ['after', 'follow', 'user']);
+    const user = userOf(request, options.user);
+    expectRoom(request);
+    return whileAuthorized(request, this.#calls.changes(request, options, user), {
+      mayWrite: false,
+    });
   }
 
   async #call(request: HttpRequest, what: Route, name: string): Promise<HttpAnswer> {
@@ -94,17 +107,20 @@ export class Api implements HttpService {
       if (error.code === 'VERSION') throw error;
       return errorAnswer(error, {}, 404);
     }
-    expectOpen(request);
-    if (!request.accepted()) {
-      const message = 'no room for another connection: try again in 1 s';
-      throw new HearsayError('OVERLOADED', message, { definite: true });
-    }
+    expectRoom(request);
     if (what !== 'watch') await waves?.join();
     // A client that has left meanwhile may still want its update, so only the end of the token stops the request.
     expectAuthorized(request);
     const answer = this.#calls[what]({ request, operation, args, options, user });
     return whileAuthorized(request, answer, { mayWrite: what === 'update' });
   }
+}
+
+function expectRoom(request: HttpRequest): void {
+  expectOpen(request);
+  if (request.accepted()) return;
+  const message = 'no room for another connection: try again in 1 s';
+  throw new HearsayError('OVERLOADED', message, { definite: true });
 }
 
 /** Returns the service's own error, which suggests similar names. */

@@ -19,12 +19,16 @@ import type { Answered, Arguments, ClientQuery, Failed } from '../../wire/messag
 import type { LocalClients } from '../frontend/local-clients.js';
 import type { ClientAnswer, ClientRequest } from '../frontend/admission.js';
 import { dataEvent, errorAnswer, eventStream, jsonAnswer } from './answers.js';
+import { changeStream } from './changes.js';
 import type { HttpOptions } from './request.js';
 import { type UpdateIdentity, UpdateNumbers, type UpdateNumbersInit } from './sessions.js';
 
 export interface CallInit extends Omit<UpdateNumbersInit, 'stamps'> {
   readonly service: Service;
-  readonly frontend: Pick<LocalClients, 'ask' | 'clusterId' | 'explain' | 'follow' | 'stamps'>;
+  readonly frontend: Pick<
+    LocalClients,
+    'ask' | 'clusterId' | 'explain' | 'follow' | 'stamps' | 'pageFor'
+  >;
 }
 
 export interface Call {
@@ -102,6 +106,29 @@ export class Calls {
     return eventStream(request, first.value, answers, (body) =>
       dataEvent(seenText(this.#init.frontend.clusterId, seen), body),
     );
+  }
+
+  /** Streams the change feed to an administrator. */
+  changes(request: HttpRequest, options: HttpOptions, user: string): Promise<HttpAnswer> {
+    const { scheduler, frontend } = this.#init;
+    if (request.visitor?.isAdministrator === false)
+      throw new HearsayError('UNAUTHORIZED', 'the change feed needs a token with the role admin');
+    const now = async (): Promise<Seen['prev']> => {
+      const seen = this.#seenBy(request);
+      const fresh = { ...options, consistency: 'fresh' } as const;
+      const answer = await this.#read(
+        { request, operation: NOW, args: {}, options: fresh, user },
+        seen,
+      );
+      if (answer.kind === 'failed') throw new HearsayError(answer.code, answer.message);
+      return seen.prev;
+    };
+    return changeStream(request, options, {
+      scheduler,
+      now,
+      page: (wanted) => frontend.pageFor(wanted),
+      isOpen: () => !this.#isClosed,
+    });
   }
 
   close(): void {

@@ -141,6 +141,33 @@ export function openApiOf(service: Service): Json {
         },
       },
     },
+    '/v1/changes': {
+      get: {
+        operationId: 'changes',
+        summary: 'The executed updates, for administrators',
+        parameters: [
+          {
+            name: 'after',
+            in: 'query',
+            description: 'The cursor of a change or of a backup.',
+            schema: { type: 'string' },
+          },
+          {
+            name: 'follow',
+            in: 'query',
+            description: 'Waits for new changes.',
+            schema: { type: 'boolean' },
+          },
+        ],
+        responses: {
+          200: {
+            description: 'One JSON object a line. A last line without `id` reports an error.',
+            content: { 'application/x-ndjson': { schema: { type: 'string' } } },
+          },
+          default: ref('responses', 'Error'),
+        },
+      },
+    },
   };
   const schemas: Record<string, unknown> = { ...SCHEMAS };
   for (const operation of service.operations) {

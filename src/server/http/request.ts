@@ -21,6 +21,9 @@ export interface HttpOptions {
   readonly args: string;
   /** Replaces the header `Last-Event-ID`, which a new EventSource cannot set. */
   readonly lastEventId: string;
+  /** A cursor of the change feed. */
+  readonly after: string | null;
+  readonly follow: boolean;
 }
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
@@ -39,6 +42,8 @@ export function readOptions(query: string, allowed: readonly (keyof HttpOptions)
     const message = `consistency must be auto, causal or fresh, not ${show(consistency)}`;
     throw new HearsayError('INVALID', message);
   }
+  if (given.follow !== undefined && given.follow !== 'true' && given.follow !== 'false')
+    throw new HearsayError('INVALID', `follow must be true or false, not ${show(given.follow)}`);
   return {
     user,
     consistency: consistency as Consistency,
@@ -48,6 +53,8 @@ export function readOptions(query: string, allowed: readonly (keyof HttpOptions)
     copies: whole('copies', given.copies, 2) ?? 2,
     args: given.args ?? '',
     lastEventId: given.lastEventId ?? '',
+    after: given.after ?? null,
+    follow: given.follow === 'true',
   };
 }
 

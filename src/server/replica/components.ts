@@ -8,6 +8,7 @@ import type { LogRecord, UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../ports/database.js';
 import type { FollowDisturbance } from '../../ports/disturbance.js';
 import type { EventSink } from '../../ports/event-sink.js';
+import type { HistoryStore } from '../../ports/history-store.js';
 import type { Journal } from '../../ports/journal.js';
 import type { Scheduler } from '../../ports/scheduler.js';
 import type { HttpAnswer, KeepConnected, Transport } from '../../ports/transport.js';
@@ -37,6 +38,8 @@ export interface ReplicaComponents {
   readonly transport: Transport;
   readonly keepConnected: KeepConnected;
   readonly journal: Journal;
+  /** @default the replica keeps no history */
+  readonly history?: HistoryStore;
   readonly database: StateDatabase;
   readonly loading?: StateLoading;
   /** Temporary storage for logs that a joiner needs. @default in memory */

@@ -34,6 +34,7 @@ import { identityEnd } from './succession/own-updates.js';
 import { Rebuilder } from './succession/rebuild.js';
 import { Resubmission } from './succession/resubmission.js';
 import { type Written, writtenToFounder } from './succession/second-cluster.js';
+import { ChangeFeed, type RecoveredHistory, recoverHistory } from './history/feed.js';
 import { ReplicaMeetings } from './meetings.js';
 import {
   identityOf,
@@ -75,6 +76,7 @@ export class ReplicaDriver {
   readonly #service: ServiceState;
   readonly #work: ServiceWork;
   readonly #disk: ReplicaDisk;
+  readonly #feed: ChangeFeed;
   readonly #links: Links;
   readonly #eventLog: EventLog;
   readonly #status: StatusKeeper;
@@ -110,9 +112,20 @@ export class ReplicaDriver {
     const nowMs = components.scheduler.monotonicMs();
     const random = components.random.child('core');
     const found = { ...recovered, willResubmit: (init.resubmit ?? []).length > 0 };
-    const { state, effects } = startReplica(identity, init.tuning, found, nowMs, random);
+    const keepsHistory = components.history !== undefined && init.keepHistoryMs !== undefined;
+    const tuning = keepsHistory ? { ...init.tuning, keepsHistory } : init.tuning;
+    const { state, effects } = startReplica(identity, tuning, found, nowMs, random);
+    const history = await recoverHistory(components, init, state, recovered.snapshot);
     const rollout = await Rollout.open(components, state, effects);
-    const driver = new ReplicaDriver(components, init, state, recovered, standings, rollout);
+    const driver = new ReplicaDriver(
+      components,
+      init,
+      state,
+      recovered,
+      standings,
+      rollout,
+      history,
+    );
     if (init.tuning.trace) driver.#eventLog.note({ event: STARTED });
     driver.#work.queue.replay(() => driver.#loop.perform(effects));
     driver.#loop.flush();
@@ -128,6 +141,7 @@ export class ReplicaDriver {
     recovered: RecoveredReplica,
     standings: Standings,
     rollout: Rollout,
+    history: RecoveredHistory,
   ) {
     const { scheduler, sink } = components;
     this.#components = components;
@@ -207,9 +221,13 @@ export class ReplicaDriver {
       troubles: this.#troubles,
       acknowledge: (effect) => this.#acknowledge(effect),
       forget: (beforeMs) => this.#forget(beforeMs),
-      onExecuted: (result) => this.#onExecuted(result),
+      onExecuted: (result, body, isGivenUp) => {
+        this.#feed.history?.recorder.onExecuted(body, result, isGivenUp);
+        this.#onExecuted(result);
+      },
     });
-    this.#disk = new ReplicaDisk(context, recovered);
+    this.#feed = new ChangeFeed(context, history);
+    this.#disk = new ReplicaDisk(context, recovered, this.#feed.history);
     this.#eventLog = new EventLog({ ...context, host: init.name });
     const { schemaHash, visibleStatements } = components.service;
     const definition = JSON.stringify([schemaHash, visibleStatements]);
@@ -241,6 +259,7 @@ export class ReplicaDriver {
       this.#work.verdicts,
       this.#meetings,
       this.#disk,
+      this.#feed,
       this.#status,
       new StatusRequests(context, { status: this.#status, report: (hash) => this.report(hash) }),
       this.#comparison,
@@ -341,7 +360,8 @@ export class ReplicaDriver {
 
   async #release(): Promise<void> {
     await this.#listener?.close();
-    // The journal's lock also guards a state on disk.
+    // The journal's lock also guards the history, and a state on disk.
+    if (this.#feed.history !== null) await this.#components.history?.close();
     this.#service.close();
     await this.#components.journal.close();
   }
@@ -430,6 +450,10 @@ export class ReplicaDriver {
         case 'execute':
           this.#queue(effect);
           hasForced = true;
+          break;
+        case 'history':
+          this.#feed.history?.recorder.onRecord(effect);
+          this.#loop.flushSoon();
           break;
         case 'wake':
           this.#loop.wakeAt(effect.atMs);
@@ -521,6 +545,7 @@ export class ReplicaDriver {
 
   #flush(): void {
     this.#service.commit();
+    this.#feed.history?.catchUp();
     this.#disk.flush(this.#executed);
     this.#links.flush();
   }
@@ -541,6 +566,7 @@ export class ReplicaDriver {
       peerVersions: this.#rollout.peers,
       waitsFor: this.waitsFor,
       rebuildsFrom: this.#rebuilder.donor,
+      history: this.#feed.report,
       withHash,
     });
   }

@@ -10,6 +10,7 @@ import type { ReplicaState } from '../../replica/state.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import type { ReplicaStatus } from '../../wire/messages.js';
 import type { ReplicaDisk } from './disk/disk.js';
+import type { ChangeFeed } from './history/feed.js';
 import type { ReplicaContext } from './components.js';
 import type { SlowOperations } from './work/slow-operations.js';
 import type { PeerVersions } from './peer-versions.js';
@@ -23,6 +24,7 @@ interface ReportBasis {
   readonly peerVersions: PeerVersions;
   readonly waitsFor: string | null;
   readonly rebuildsFrom: string | null;
+  readonly history: ChangeFeed['report'];
   readonly withHash: boolean;
 }
 
@@ -55,6 +57,7 @@ export function replicaReport(
     editionDiffersFrom: basis.peerVersions.membersOfOtherEdition,
     rebuildsFrom: basis.rebuildsFrom,
     logRecords: state.log.size,
+    history: basis.history,
     failedUpdates: service.failedCount,
     counted: state.counted,
     clockAheadMs: clockAheadMs(state),

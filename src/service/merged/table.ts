@@ -87,6 +87,14 @@ export class MergedTable {
     return this.#key.map((column) => column.parse(fields[column.name]));
   }
 
+  /** The inverse of `keyOf`, with the values as SQLite stores them. */
+  fieldsOf(key: RowKey): Record<string, string | number> {
+    const fields: Record<string, string | number> = {};
+    for (const [index, { name }] of this.#key.entries())
+      fields[name] = key[index] as string | number;
+    return fields;
+  }
+
   has(db: Database, key: RowKey): boolean {
     return db.get(`SELECT 1 FROM "${this.name}" ${this.#where}`, key) !== undefined;
   }

@@ -1,7 +1,7 @@
 /** All merged tables of a service, and the methods by which its updates write them. */
 
 import { assert, InvariantError } from '../../base/assert.js';
-import type { Database } from '../../ports/database.js';
+import type { Database, StatementDatabase } from '../../ports/database.js';
 import type { Schema } from '../contract.js';
 import { alternatives, show } from '../messages.js';
 import { tablesMadeBy } from '../sql/schema.js';
@@ -32,11 +32,18 @@ export class TableWriter {
   readonly #tables: MergedTables;
   readonly #db: Database;
   readonly #schedule: WriteSchedule;
+  readonly #onWrite: StatementDatabase['onMergedWrite'];
 
-  constructor(tables: MergedTables, db: Database, schedule: WriteSchedule) {
+  constructor(
+    tables: MergedTables,
+    db: Database,
+    schedule: WriteSchedule,
+    onWrite?: StatementDatabase['onMergedWrite'],
+  ) {
     this.#tables = tables;
     this.#db = db;
     this.#schedule = schedule;
+    this.#onWrite = onWrite;
   }
 
   put(name: string, row: Fields): void {
@@ -80,7 +87,7 @@ export class TableWriter {
     const table = this.#table(name);
     table.expectFields(method, fields);
     const values = table.columns.map((column) => column.parse(fields[column.name]));
-    const row = new MergedRow(this.#db, table, table.keyOf(fields));
+    const row = this.#rowToWrite(table, fields);
     this.#schedule.add((stamp) => row[method](stamp, values));
   }
 
@@ -93,6 +100,12 @@ export class TableWriter {
 
   #row(table: MergedTable, key: Fields): MergedRow {
     table.expectFields('key', key);
-    return new MergedRow(this.#db, table, table.keyOf(key));
+    return this.#rowToWrite(table, key);
+  }
+
+  #rowToWrite(table: MergedTable, fields: Fields): MergedRow {
+    const key = table.keyOf(fields);
+    this.#onWrite?.(table.name, table.fieldsOf(key));
+    return new MergedRow(this.#db, table, key);
   }
 }

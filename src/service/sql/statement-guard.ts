@@ -116,7 +116,7 @@ export class StatementGuard {
    * `use` may write merged tables.
    */
   lend<Result>(
-    db: Database,
+    db: StatementDatabase,
     access: Access,
     operation: string,
     use: (guarded: Database) => Result,
@@ -124,7 +124,12 @@ export class StatementGuard {
   ): Result {
     const guarded = this.#open(db, access, operation);
     if (schedule !== null && this.#merged.size > 0) {
-      guarded.writer = new TableWriter(this.#merged, this.#open(db, 'merge', operation), schedule);
+      guarded.writer = new TableWriter(
+        this.#merged,
+        this.#open(db, 'merge', operation),
+        schedule,
+        db.onMergedWrite,
+      );
     }
     try {
       return use(guarded);

@@ -135,6 +135,10 @@ export class FakeClient implements Client {
   prepare = () => Promise.reject(new Error('no prepared update was expected'));
   send = this.prepare;
 
+  changes(): never {
+    throw new Error('no changes were expected');
+  }
+
   watchQuery: Client['watchQuery'] = (operation, args, options) =>
     new ChangingAnswers({
       scheduler: new RealScheduler(),

@@ -18,6 +18,7 @@ import { describeForming } from '../../../replica/members/forming.js';
 import type { Message } from '../../../wire/messages.js';
 import { declined } from '../state/service-state.js';
 import type { ReplicaContext } from '../components.js';
+import type { History } from '../history/history.js';
 import { JournalWriter } from './journal-writer.js';
 import { LogHold } from './log-hold.js';
 import type { RecoveredReplica } from './recovery.js';
@@ -53,7 +54,11 @@ export class ReplicaDisk implements DriverPart {
   readonly #snapshots: SnapshotSaver;
   #savedFailures = { count: 0, atMs: Number.NEGATIVE_INFINITY };
 
-  constructor(context: ReplicaContext, recovered: RecoveredReplica) {
+  constructor(
+    context: ReplicaContext,
+    recovered: RecoveredReplica,
+    history: History | null = null,
+  ) {
     const {
       journal,
       scheduler,
@@ -100,7 +105,9 @@ export class ReplicaDisk implements DriverPart {
       mayTake: () => this.#mayCopy(),
       take: () => {
         this.#savedFailures = { count: service.failures, atMs: scheduler.monotonicMs() };
-        return takeOwn(context, writer);
+        history?.cut();
+        const historySaved = history === null ? undefined : () => history.closed.saved();
+        return { ...takeOwn(context, writer), historySaved };
       },
       isFull: () => service.isFull || this.#hasUnsavedFailure(context),
       every: context.init.snapshotEvery,

@@ -23,6 +23,8 @@ export interface TakenSnapshot {
   readonly bytes: ByteSource;
   /** Saves the snapshot with the state's pages. @default in the journal */
   readonly save?: (bytes: Uint8Array) => Promise<void>;
+  /** Resolves when the history up to this snapshot is durable. A start cannot record those updates again. */
+  readonly historySaved?: (() => Promise<void>) | undefined;
   /** Items given to the journal when it was taken. */
   readonly items: number;
   /** A start from this snapshot reads the journal from this position. */
@@ -122,6 +124,7 @@ export class SnapshotSaver {
   async #save(taken: TakenSnapshot, throughGroup: number): Promise<void> {
     const { bytes, place, reflected, save } = taken;
     const { journal, marks, onSaved } = this.#init;
+    if (taken.historySaved !== undefined) await taken.historySaved();
     if (save === undefined) await journal.saveSnapshot({ throughGroup, bytes });
     else await save(wholeOf(bytes));
     this.#lastSize = bytes.length;

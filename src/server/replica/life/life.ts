@@ -324,6 +324,7 @@ export class ReplicaLife {
           ...this.#components,
           transport: this.#door.transport(),
           journal,
+          history: residence.history,
           database,
           loading,
           newSpool: () => place.newSpool(),

@@ -5,6 +5,7 @@ import { bytesOf } from '../../../base/bytes.js';
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { NOW } from '../../../base/operation-description.js';
+import type { WrittenKey } from '../../../history/change.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../../ports/database.js';
@@ -65,6 +66,7 @@ export class ServiceState {
   #hashRestarts = 0;
   #copy: StateCopy | null = null;
   #isClosed = false;
+  #writtenKeys: WrittenKey[] = [];
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
 
   /** `troubles` logs each error of the service's code, with its place in the source. */
@@ -98,6 +100,20 @@ export class ServiceState {
   /** How often `apply` or `forget` has thrown since the start. */
   get failures(): number {
     return this.#runner.failures;
+  }
+
+  /** Starts to fill `writtenKeys`. */
+  recordKeys(): void {
+    this.#database.onMergedWrite = (table, key) => void this.#writtenKeys.push({ table, key });
+  }
+
+  /** The merged rows that the last update wrote, even if its writes were undone. */
+  get writtenKeys(): readonly WrittenKey[] {
+    return this.#writtenKeys;
+  }
+
+  #forgetKeys(): void {
+    if (this.#writtenKeys.length > 0) this.#writtenKeys = [];
   }
 
   /** Executes a causal update. Throws FatalError if the machine fails. */
@@ -146,6 +162,7 @@ export class ServiceState {
 
   /** Returns what an update would add to the state, and leaves the state as it is. Throws HearsayError. */
   growthBy(body: UpdateBody): Growth {
+    this.#forgetKeys();
     this.#stopHashing();
     return this.supervision.supervisor.attempt(body.operation, () => this.#runner.growthBy(body));
   }
@@ -178,6 +195,7 @@ export class ServiceState {
   }
 
   #begin(): void {
+    this.#forgetKeys();
     this.#usedBytes = null;
     this.#hash = null;
     this.#stopHashing();

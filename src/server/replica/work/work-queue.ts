@@ -41,7 +41,7 @@ export interface WorkQueueInit {
   readonly acknowledge: (effect: EffectOf<'send'>) => void;
   readonly forget: (beforeMs: number) => void;
   /** Called after each update, with its result if it is forced. */
-  readonly onExecuted: (result: ForcedResult | null) => void;
+  readonly onExecuted: (result: ForcedResult | null, body: UpdateBody, isGivenUp: boolean) => void;
   readonly onWriteFailure: (error: unknown) => void;
 }
 
@@ -159,7 +159,7 @@ export class WorkQueue {
     const { body } = work;
     const standing = standings.of(body);
     if (standing === 'gave-up') return this.#awaitVerdict(work);
-    if (standing === 'failed') return this.#finish(work, service.fail(body, work.kind));
+    if (standing === 'failed') return this.#finish(work, service.fail(body, work.kind), true);
     supervisor.allowUpdate(this.#factors.get(work) ?? this.#margin);
     const result = work.kind === 'apply' ? service.apply(body) : service.execute(body);
     const tookMs = scheduler.monotonicMs() - beganMs;
@@ -169,11 +169,11 @@ export class WorkQueue {
     this.#finish(work, result ?? null);
   }
 
-  #finish(work: Write, result: ForcedResult | null): void {
+  #finish(work: Write, result: ForcedResult | null, isGivenUp = false): void {
     if (work.kind === 'apply') this.#next++;
     else this.#forced = null;
     this.#unexecuted--;
-    this.#init.onExecuted(result);
+    this.#init.onExecuted(result, work.body, isGivenUp);
   }
 
   /** The work that overran is still the next work. */

@@ -1,0 +1,126 @@
+/** Connects a replica's history to its driver, its front ends and its peers (rule A30). */
+
+import { HearsayError } from '../../../base/errors.js';
+import { positionOfSnapshot } from '../../../history/cursor.js';
+import { encodePage } from '../../../history/page.js';
+import { Positions } from '../../../history/position.js';
+import { isMember } from '../../../replica/gossip/label.js';
+import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
+import type { LinkId } from '../../../runtime/links.js';
+import { type GetChanges, type GetSegment, splitReply } from '../../../wire/history-messages.js';
+import type { MessageOf } from '../../../wire/messages.js';
+import type { ReplicaComponents, ReplicaContext, ReplicaInit } from '../components.js';
+import type { DriverPart } from '../parts.js';
+import { declined } from '../state/service-state.js';
+import { HistoryCopier, segmentFor } from './copier.js';
+import { History, type HistoryInit } from './history.js';
+import { readPage, START_AGAIN } from './pages.js';
+import { recoverSegments } from './segments.js';
+
+const KINDS = ['get-changes', 'get-segment', 'segment'] as const;
+
+export type RecoveredHistory = Omit<HistoryInit, 'onShortened'> | null;
+
+/** Opens the stored history. If the replica keeps none, removes what an earlier start has kept. */
+export async function recoverHistory(
+  { history: store }: ReplicaComponents,
+  { keepHistoryMs: keepMs }: ReplicaInit,
+  { membership }: ReplicaState,
+  state: SnapshotState,
+): Promise<RecoveredHistory> {
+  if (store === undefined) return null;
+  const snapshot = positionOfSnapshot(state);
+  const positions = new Positions(membership.dropped);
+  const recovered = await recoverSegments(store, positions, keepMs === undefined ? null : snapshot);
+  return keepMs === undefined ? null : { keepMs, store, snapshot, recovered };
+}
+
+export class ChangeFeed implements DriverPart {
+  readonly kinds = KINDS;
+  /** Null without `--keep-history`. */
+  readonly history: History | null;
+  readonly #copier: HistoryCopier | null;
+  readonly #context: ReplicaContext;
+
+  constructor(context: ReplicaContext, recovered: RecoveredHistory) {
+    this.#context = context;
+    const onShortened = (): void => this.#copier?.restart();
+    this.history = recovered && new History(context, { ...recovered, onShortened });
+    this.#copier = this.history && new HistoryCopier(context, this.history);
+  }
+
+  /** The field `history` of this replica's status. */
+  get report(): { sinceMs: number; bytes: number; isCopying: boolean } | null {
+    if (this.history === null) return null;
+    const { oldest, closed } = this.history;
+    return {
+      sinceMs: oldest.openedMs,
+      bytes: closed.bytes,
+      isCopying: this.#copier?.isCopying === true,
+    };
+  }
+
+  onMessage(link: LinkId, message: MessageOf<(typeof KINDS)[number]>): void {
+    if (message.kind === 'segment') this.#copier?.onPiece(link, message);
+    else if (message.kind === 'get-segment') void this.#sendSegment(link, message);
+    else void this.#sendPage(link, message);
+  }
+
+  eachSecond(): void {
+    this.history?.expire();
+    this.#copier?.advance();
+  }
+
+  async #sendPage(link: LinkId, request: GetChanges): Promise<void> {
+    const { links } = this.#context;
+    const { requestId } = request;
+    try {
+      const page = await this.#pageFor(link, request);
+      const isIdle = page.entries.length === 0 && !page.isEnd;
+      for (const piece of splitReply(encodePage(page)))
+        links.send(link, { kind: 'changes', requestId, ...piece, isIdle });
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      links.send(link, declined(requestId, error));
+    }
+  }
+
+  async #pageFor(link: LinkId, request: GetChanges) {
+    const { history } = this;
+    const { init, state, links } = this.#context;
+    const { name } = init;
+    if (history === null) throw new HearsayError('REFUSED', `${name} keeps no history`);
+    if (!isMember(state)) throw new HearsayError('UNAVAILABLE', `${name} is not a member`);
+    if (links.isCongested(link))
+      throw new HearsayError('OVERLOADED', `${name} has too many answers waiting to be sent`);
+    const isCopying = this.#copier?.isCopying === true;
+    const page =
+      isCopying && request.after === null ? null : await readPage(this.#context, history, request);
+    if (page !== null) return page;
+    if (isCopying) throw new HearsayError('UNAVAILABLE', `${name} is still copying older history`);
+    const since = new Date(history.oldest.openedMs).toISOString();
+    throw new HearsayError(
+      'EXPIRED',
+      `this cursor is too old: the history of ${name} begins at ${since}; ${START_AGAIN}`,
+    );
+  }
+
+  async #sendSegment(link: LinkId, request: GetSegment): Promise<void> {
+    const found =
+      this.history === null
+        ? 'none'
+        : await segmentFor(this.#context, this.history, request).catch((error: unknown) => {
+            if (!(error instanceof HearsayError)) throw error;
+            return error.retriable ? ('later' as const) : ('none' as const);
+          });
+    const [outcome, content] =
+      typeof found === 'string' ? [found, new Uint8Array()] : ['found' as const, found];
+    for (const piece of splitReply(content))
+      this.#context.links.send(link, {
+        kind: 'segment',
+        requestId: request.requestId,
+        ...piece,
+        outcome,
+      });
+  }
+}
