@@ -25,6 +25,8 @@ export interface Execution {
   readonly error?: string | undefined;
   /** The members gave the update up (rule A26), so a replay must not run it. */
   readonly isGivenUp?: boolean | undefined;
+  /** For a forced update: the session has got its results up to this number, so a replay frees them. */
+  readonly answered?: number | undefined;
 }
 
 /** The least and greatest physical part of some stamps. All records of an update have the same stamp. */
@@ -63,6 +65,7 @@ const execution = fields<Execution>({
   result: optional(anything),
   error: optional(longText),
   isGivenUp: optional(flag),
+  answered: optional(whole()),
 });
 
 export const STAMP_RANGE = { earliestMs: whole(), latestMs: whole() };

@@ -88,11 +88,11 @@ function updatesOf({ record, executions }: HistoryEntry, end: Cursor): FeedUpdat
   for (const [index, body] of updatesIn(record.body).entries()) {
     const execution = executions[index] ?? null;
     if (execution === null) continue;
-    const { keys, error, isGivenUp } = execution;
+    const { keys, error, isGivenUp, answered } = execution;
     // The encoding does not tell the result null from no result.
     const result = isForced && error === undefined ? (execution.result ?? null) : undefined;
     const text = `${index === last ? 0 : index + 1}${ending}`;
-    updates.push({ body, keys, result, error, isGivenUp, cursor: text });
+    updates.push({ body, keys, result, error, isGivenUp, answered, cursor: text });
   }
   return updates;
 }

@@ -20,6 +20,13 @@ export interface Transfer {
   warn(line: string): void;
 }
 
+export interface DiskTransfer extends Transfer {
+  /** The folder for temporary files. */
+  readonly folder: string;
+  /** Registers a cleanup. Cleanups run in reverse order. */
+  onEnd(cleanUp: () => void): void;
+}
+
 /**
  * Runs `action`, then frees its spools and clears the display. Spools go to the disk of `target`, because the
  * system's temporary folder is often small or in memory.
@@ -27,19 +34,23 @@ export interface Transfer {
 export async function transferring<Result>(
   target: string | null,
   { stderr, scheduler }: Pick<Surroundings, 'stderr' | 'scheduler'>,
-  action: (transfer: Transfer) => Promise<Result>,
+  action: (transfer: DiskTransfer) => Promise<Result>,
 ): Promise<Result> {
-  const spools: Spool[] = [];
+  const cleanUps: (() => void)[] = [];
+  const onEnd = (cleanUp: () => void): void => void cleanUps.unshift(cleanUp);
+  const folder = target === null ? tmpdir() : nearestFolder(resolve(target));
   const [before, after, periodMs] =
     stderr.isTTY === true ? [CLEAR_LINE, '', TERMINAL_MS] : ['', '\n', LOG_MS];
   let shownAtMs = scheduler.monotonicMs();
   try {
     return await action({
       newSpool() {
-        const spool = new FileSpool(target === null ? tmpdir() : nearestFolder(resolve(target)));
-        spools.push(spool);
+        const spool = new FileSpool(folder);
+        onEnd(() => spool.close());
         return spool;
       },
+      folder,
+      onEnd,
       progressOf: (step) => (words) => {
         if (scheduler.monotonicMs() - shownAtMs < periodMs) return;
         shownAtMs = scheduler.monotonicMs();
@@ -49,7 +60,7 @@ export async function transferring<Result>(
     });
   } finally {
     if (stderr.isTTY === true) stderr.write(CLEAR_LINE);
-    for (const spool of spools) spool.close();
+    for (const cleanUp of cleanUps) cleanUp();
   }
 }
 

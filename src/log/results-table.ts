@@ -123,7 +123,10 @@ export class ResultsTable {
   }
 
   /** Stores an entry's result, and frees the results that its session has confirmed. */
-  add(entry: Extract<ForcedEntry, { kind: 'update' }>, answer: ForcedAnswer): void {
+  add(
+    entry: Pick<Extract<ForcedEntry, { kind: 'update' }>, 'body' | 'answered'>,
+    answer: ForcedAnswer,
+  ): void {
     const { session: id, n, stamp, digest } = entry.body;
     if (answer.outcome.kind !== 'expired') {
       let session = this.#sessions.get(id);

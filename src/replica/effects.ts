@@ -44,6 +44,8 @@ export type ReplicaEffect =
       readonly record: LogRecord;
       /** The updates that had executed before, or `body` if another record had the same body. */
       readonly repeats: readonly UpdateBody[] | 'body';
+      /** The `answered` of a forced entry. */
+      readonly answered?: number;
     }
   /** Check whether a process listens at a peer's address. If not, a `refused` event follows. */
   | { readonly kind: 'probe'; readonly peer: Name }

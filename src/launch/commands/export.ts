@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { withProgress } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
-import { argument, flag, type Values } from '../../flags/options.js';
+import { argument, flag, usageError, type Values } from '../../flags/options.js';
 import { oneOf } from '../../flags/values.js';
 import { cursorOfSnapshot } from '../../history/cursor.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
@@ -11,10 +11,10 @@ import type { StateDatabase } from '../../ports/database.js';
 import { csvLine } from '../../service/csv/text.js';
 import { exportsOf } from '../../service/csv/exports.js';
 import { makeDirectory, writeFileAtomically } from '../../storage/atomic-file.js';
+import { loadRestorePoint, POINT_FLAGS, type RestorePoint } from '../archive/restore-point.js';
 import {
   BACKUP_OPTIONS,
   inDatabase,
-  loadBackup,
   tablesIn,
   takeBackup,
   type TakenBackup,
@@ -23,7 +23,7 @@ import {
 import { command } from '../command.js';
 import { CLUSTER, printAnswer } from '../reach.js';
 import { binaryOutputStream, type OutputStream, reportingBeside } from '../streams.js';
-import { type Transfer, transferring } from '../transfer.js';
+import { type DiskTransfer, type Transfer, transferring } from '../transfer.js';
 
 /** Characters that are written at once. */
 const PIECE_LENGTH = 1_000_000;
@@ -35,11 +35,17 @@ const OPTIONS = {
     'one SQLite file, or a folder of CSV files',
     oneOf(['sqlite', 'csv']),
   ).default('sqlite'),
-  backup: flag('--backup FILE', 'export this backup instead of a running cluster'),
+  backup: flag('--backup FILE', 'export this backup or archive instead of a running cluster'),
+  ...POINT_FLAGS,
   cluster: CLUSTER,
 };
 
 type ExportOptions = Values<typeof OPTIONS>;
+
+type Exported = TakenBackup & Pick<RestorePoint, 'report'>;
+
+const cursorOf = ({ header, snapshot }: TakenBackup): string =>
+  cursorOfSnapshot(header.clusterId, decodeSnapshot(snapshot).state);
 
 export const exportCommand = command({
   about: "writes a service's data as an SQLite file or as CSV files",
@@ -47,6 +53,11 @@ export const exportCommand = command({
     'Files with content are never replaced. "hearsay import" can read the CSV files of movies and hungry.',
   ],
   options: OPTIONS,
+
+  check({ backup, until, leftOut }) {
+    if (backup === undefined && (until ?? leftOut) !== undefined)
+      throw usageError('--until and --left-out need an archive: name its folder with --backup');
+  },
 
   async run(options, surroundings) {
     const { to, format, backup, cluster } = options;
@@ -59,17 +70,18 @@ export const exportCommand = command({
         `--format csv writes several files: name a folder, not ${stream.name}`,
       );
     }
-    const exportFrom = (load: (transfer: Transfer) => Promise<TakenBackup>): Promise<string> =>
+    const exportFrom = (load: (transfer: DiskTransfer) => Promise<Exported>): Promise<string> =>
       transferring(stream === null ? to : null, surroundings, async (transfer) => {
         const taken = await load(transfer);
-        const cursor = cursorOfSnapshot(
-          taken.header.clusterId,
-          decodeSnapshot(taken.snapshot).state,
-        );
-        return `${await write(options, stream, taken, transfer)}\ncursor ${cursor}`;
+        // The cut of a replay is no position in the feed, so its report replaces the cursor.
+        const details = taken.report ?? `cursor ${cursorOf(taken)}`;
+        return `${await write(options, stream, taken, transfer)}\n${details}`;
       });
     if (backup !== undefined) {
-      const words = await exportFrom((transfer) => loadBackup(backup, surroundings, transfer));
+      const wanted = { ...options, service: cluster.service };
+      const words = await exportFrom((transfer) =>
+        loadRestorePoint(backup, wanted, surroundings, transfer),
+      );
       reporting.stdout.write(`${words}\n`);
       return 0;
     }

@@ -19,6 +19,7 @@ export const COMMANDS: Commands = {
   trace: async () => (await import('./trace.js')).traceCommand,
   import: async () => (await import('./import.js')).importCommand,
   backup: async () => (await import('./backup.js')).backupCommand,
+  archive: async () => (await import('./archive.js')).archiveCommand,
   restore: async () => (await import('./restore.js')).restoreCommand,
   export: async () => (await import('./export.js')).exportCommand,
   verify: async () => (await import('./verify.js')).verifyCommand,

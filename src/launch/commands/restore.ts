@@ -10,13 +10,15 @@ import { HearsayError } from '../../base/errors.js';
 import { clusterIdAfter } from '../../base/ids.js';
 import { printable } from '../../base/printable.js';
 import type { Random } from '../../base/random.js';
-import { argument, flag } from '../../flags/options.js';
+import { argument, flag, group } from '../../flags/options.js';
+import { serviceName } from '../../server/flags.js';
 import { pastOf } from '../../server/replica/disk/restored-past.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import { services } from '../../service/registry.js';
+import { isFolder } from '../../storage/archive-folder.js';
 import type { Backup } from '../../storage/backup-file.js';
 import { readInitialState, writeInitialState } from '../../storage/initial-state.js';
-import { loadBackup } from '../backups.js';
+import { loadRestorePoint, POINT_FLAGS } from '../archive/restore-point.js';
 import { command } from '../command.js';
 import { defaultData } from '../default-data.js';
 import { nameCluster, lockDataFolder } from '../cluster/plan.js';
@@ -29,34 +31,51 @@ const CLUSTER_NONCE = 16;
 const STATE_HASH = 32;
 
 export const restoreCommand = command({
-  about: 'prepares a data folder for a new cluster from a backup',
+  about: 'prepares a data folder for a new cluster from a backup or an archive',
   notes: [
     'Afterwards, start a cluster of any size on that folder with "hearsay up" or "hearsay replica --init". ' +
       'A folder that already holds a cluster is never changed.',
   ],
   options: {
-    file: argument('FILE', 'the file to restore, or - for standard input').required(),
+    file: argument(
+      'FILE',
+      'the file to restore, the folder of an archive, or - for standard input',
+    ).required(),
     data: flag('--data DIR', 'folder to restore into (default: the folder of "hearsay up")'),
+    point: group(
+      {
+        ...POINT_FLAGS,
+        service: flag(
+          '--service NAME|FILE',
+          "the code that replays an archive (default: the archive's built-in service)",
+          serviceName,
+        ),
+      },
+      (values) => values,
+    ),
   },
 
-  async run({ file, data: wanted }, surroundings) {
+  async run({ file, data: wanted, point }, surroundings) {
     const { stdout, random } = surroundings;
-    const { data, service, takenAt } = await transferring(
+    // A replay can take long, so a used folder fails first.
+    if (wanted !== undefined && isFolder(wanted)) expectNoCluster(resolve(wanted));
+    const { data, service, takenAt, report } = await transferring(
       wanted ?? null,
       surroundings,
       async (transfer) => {
-        const backup = await loadBackup(file, surroundings, transfer);
+        const backup = await loadRestorePoint(file, point, surroundings, transfer);
         const say = (line: string): void => transfer.warn(printable(line));
         const folder =
           wanted === undefined ? await defaultData(backup.header.service, say) : resolve(wanted);
         await restore(backup, folder, random, transfer);
-        return { ...backup.header, data: folder };
+        return { ...backup.header, data: folder, report: backup.report };
       },
     );
     const where = wanted === undefined ? '' : ` --data ${wanted}`;
-    const chosen = services.has(service) ? service : 'FILE';
+    const chosen = services.has(service) ? service : (point.service ?? 'FILE');
     const next = `start it with as many replicas as you like: hearsay up 1 3 --service ${chosen}${where}`;
     stdout.write(`${printable(`${data} begins with ${service} as of ${takenAt}; ${next}`)}\n`);
+    if (report !== undefined) stdout.write(`${report}\n`);
     return 0;
   },
 });
@@ -82,8 +101,7 @@ async function restore(
   }
 }
 
-/** Rejects a folder that holds data. Restoring the same backup again is allowed until a cluster starts. */
-async function expectFree(data: string, stateHash: string): Promise<void> {
+function expectNoCluster(data: string): void {
   if (existsSync(join(data, 'hearsay.json'))) {
     const message = `${data} is the folder of a replica and was not changed: restore into a new folder, and start with that --data`;
     throw new HearsayError('INVALID', message);
@@ -93,6 +111,11 @@ async function expectFree(data: string, stateHash: string): Promise<void> {
     const message = `${data} holds a cluster (${replicas.join(', ')}) and was not changed: choose another --data, or move it away`;
     throw new HearsayError('INVALID', message);
   }
+}
+
+/** Rejects a folder that holds data. Restoring the same backup again is allowed until a cluster starts. */
+async function expectFree(data: string, stateHash: string): Promise<void> {
+  expectNoCluster(data);
   const begun = await readInitialState(data);
   if (begun === null || begun.stateHash === stateHash) return;
   const message = `${data} holds an initial state already and was not changed: choose another --data, or move it away`;

@@ -88,9 +88,14 @@ function conclude(
   state.forced.unexecuted.delete(numberOf(entry.body));
   const order = state.membership.orderAt(entry.seq);
   if (state.tuning.keepsHistory) {
-    const { seq, prev, body } = entry;
+    const { seq, prev, body, answered } = entry;
     const repeats = hasRun ? [] : 'body';
-    turn.effects.push({ kind: 'history', record: { origin: order, seq, prev, body }, repeats });
+    turn.effects.push({
+      kind: 'history',
+      record: { origin: order, seq, prev, body },
+      repeats,
+      answered,
+    });
   }
   state.value.advance(order, entry.seq);
   state.unexecuted.moved(order, entry.seq);

@@ -65,7 +65,7 @@ export class Recorder {
     const [records, executions] = [this.#records, this.#executions];
     this.#records = [];
     if (executions.size > 0) this.#executions = new Map();
-    for (const { record, repeats } of records) {
+    for (const { record, repeats, answered } of records) {
       const updates = updatesIn(record.body);
       let [earliestMs, latestMs] = [Number.MAX_SAFE_INTEGER, 0];
       for (const { stamp } of updates) {
@@ -88,7 +88,7 @@ export class Recorder {
         const size = bytesOf(execution);
         const kept = bytes + size > LIMITS.changeKeyBytes ? withTablesOnly(execution) : execution;
         bytes += kept === execution ? size : bytesOf(kept);
-        return kept;
+        return answered === undefined ? kept : { ...kept, answered };
       });
       bytes += bytesOfBody(record.body) + OVERHEAD_BYTES * (1 + updates.length);
       add({ record, executions: own, earliestMs, latestMs }, bytes);

@@ -124,7 +124,7 @@ export class UpdateBodies {
     for (const record of records) {
       if (isAlias(record)) continue;
       for (const update of updatesIn(record.body)) {
-        const why = this.#objectionTo(update, 'causal', isPeerNewer);
+        const why = this.objectionTo(update, 'causal', isPeerNewer);
         if (why !== null) throw notExecutable(`record ${record.origin}:${record.seq}`, why);
       }
     }
@@ -134,19 +134,19 @@ export class UpdateBodies {
   checkEntries(entries: readonly ForcedEntry[], isPeerNewer: boolean): void {
     for (const entry of entries) {
       if (entry.kind !== 'update') continue;
-      const why = this.#objectionTo(entry.body, 'forced', isPeerNewer);
+      const why = this.objectionTo(entry.body, 'forced', isPeerNewer);
       if (why !== null) throw notExecutable(`record !:${entry.seq}`, why);
     }
   }
 
   /** The same for a forwarded update. */
   checkForward(forward: Forward, isPeerNewer: boolean): void {
-    const why = this.#objectionTo(forward, 'forced', isPeerNewer);
+    const why = this.objectionTo(forward, 'forced', isPeerNewer);
     if (why !== null) throw notExecutable(`update ${numberOf(forward)}`, why);
   }
 
   /** Parses only arguments that this version of the service may not know. An upgrade ends such an objection. */
-  #objectionTo(call: Call, ordering: Ordering, isPeerNewer: boolean): string | null {
+  objectionTo(call: Call, ordering: Ordering, isPeerNewer: boolean): string | null {
     try {
       if (isPeerNewer || !this.#knowsNames(call)) this.#parse(call, call.args);
     } catch (error) {

@@ -24,6 +24,8 @@ const NO_GROWTH: Growth = { rows: 0, bytes: 0, deletedRows: 0 };
 /** Every replica stores the same text, whichever limit the update exceeded there. */
 const OVERRAN = `it exceeded the limit of ${LIMITS.applyMs} ms or of memory; look for an endless loop, or split the update`;
 
+const WRITES_REMAIN = '(its writes before refuse() remain)';
+
 /** Runs service code within its allowance. */
 type Limit = <Result>(work: () => Result) => Result;
 
@@ -56,9 +58,15 @@ export class UpdateRunner {
     } catch (error) {
       const text = this.#report(body.operation, error);
       if (error instanceof ReturnedRefusal && this.#redoUpToRefusal(body))
-        this.failed.keepErrorOnly(body, `${text} (its writes before refuse() remain)`);
+        this.failed.keepErrorOnly(body, `${text} ${WRITES_REMAIN}`);
       else this.failed.keep(body, text);
     }
+  }
+
+  /** Repeats a failure from the change feed. A fixed service must not execute an update that was later discarded. */
+  repeatCausalFailure(body: UpdateBody, error: string): void {
+    if (error.endsWith(WRITES_REMAIN)) this.applyCausal(body);
+    else this.failed.keep(body, error);
   }
 
   #apply(body: UpdateBody): void {
@@ -121,8 +129,17 @@ export class UpdateRunner {
   }
 
   #refusalOf(operation: string, error: unknown): ForcedResult {
-    const what = `${operation} of the service ${this.#service.name} failed and changed nothing`;
-    return { kind: 'refused', message: `${what}: ${this.#report(operation, error)}` };
+    const message = `${this.#describeForcedFailure(operation)}: ${this.#report(operation, error)}`;
+    return { kind: 'refused', message };
+  }
+
+  /** Whether a refusal stands for an `apply` that threw or overran, and so wrote nothing. */
+  isForcedFailure({ operation }: UpdateBody, refusal: string): boolean {
+    return refusal.startsWith(this.#describeForcedFailure(operation));
+  }
+
+  #describeForcedFailure(operation: string): string {
+    return `${operation} of the service ${this.#service.name} failed and changed nothing`;
   }
 
   /** Fails an update without running it, as if its `apply` had thrown. */

@@ -27,7 +27,7 @@ type Write = EffectOf<'apply' | 'execute'>;
 export type Work = EffectOf<'apply' | 'execute' | 'read' | 'send' | 'forget'>;
 
 /** A replay may be this much slower than the first run, and must not fail an update that succeeded then. */
-const REPLAY_MARGIN = 8;
+export const REPLAY_MARGIN = 8;
 
 export interface WorkQueueInit {
   readonly state: ReplicaState;

@@ -1,0 +1,83 @@
+/** Counts what a restore replayed and left out, and describes it. Memory does not grow with the archive. */
+
+import { numberOf, type UpdateBody } from '../../log/record.js';
+import type { Choice } from './cut.js';
+import { describeTime, isoTime } from './point-in-time.js';
+
+/** The number of updates that a report lists, and the length at which it cuts a line. */
+const EXAMPLES = 5;
+const LINE_LENGTH = 200;
+
+const counted = (count: number): string => `${count} ${count === 1 ? 'update' : 'updates'}`;
+
+function example(body: UpdateBody, detail: string): string {
+  const line = `    ${isoTime(body.stamp.physicalMs)} ${numberOf(body)} ${body.operation} ${detail}`;
+  return line.length <= LINE_LENGTH ? line : `${line.slice(0, LINE_LENGTH)}…`;
+}
+
+export class ReplayReport {
+  replayed = 0;
+  #failed = 0;
+  #lastMs = 0;
+  #leftOut = 0;
+  #dependent = 0;
+  #earliestDependentMs = Number.POSITIVE_INFINITY;
+  readonly #leftOutByOperation = new Map<string, number>();
+  readonly #firstLeftOut: string[] = [];
+  #differing = 0;
+  readonly #firstDiffering: string[] = [];
+
+  note({ update: { body, error }, isForced, reason }: Choice): void {
+    const { operation, args, user, stamp } = body;
+    if (reason === null) {
+      this.replayed++;
+      if (!isForced && error !== undefined) this.#failed++;
+      this.#lastMs = Math.max(this.#lastMs, stamp.physicalMs);
+      return;
+    }
+    if (++this.#leftOut <= EXAMPLES)
+      this.#firstLeftOut.push(example(body, `${user && `by ${user} `}${JSON.stringify(args)}`));
+    this.#leftOutByOperation.set(operation, (this.#leftOutByOperation.get(operation) ?? 0) + 1);
+    if (reason === 'later') return;
+    this.#dependent++;
+    this.#earliestDependentMs = Math.min(this.#earliestDependentMs, stamp.physicalMs);
+  }
+
+  noteDifference(body: UpdateBody, how: string): void {
+    if (++this.#differing <= EXAMPLES) this.#firstDiffering.push(example(body, how));
+  }
+
+  lines(): string[] {
+    const last = this.replayed === 0 ? '' : `, the latest from ${describeTime(this.#lastMs)}`;
+    const failed = this.#failed === 0 ? '' : `; ${this.#failed} had failed in the cluster`;
+    return [
+      `  replayed ${counted(this.replayed)}${last}${failed}`,
+      ...this.#leftOutLines(),
+      ...this.#differenceLines(),
+    ];
+  }
+
+  #leftOutLines(): string[] {
+    if (this.#leftOut === 0) return ['  left out nothing'];
+    const operations = [...this.#leftOutByOperation]
+      .sort(([, one], [, other]) => other - one)
+      .map(([operation, count]) => `${operation} ${count}`);
+    const lines = [
+      `  left out ${counted(this.#leftOut)} (${operations.join(', ')}), beginning with`,
+      ...this.#firstLeftOut,
+    ];
+    if (this.#dependent === 0) return lines;
+    const earliest = `the earliest is from ${describeTime(this.#earliestDependentMs)}`;
+    const why = 'written earlier, but may depend on an update that is left out';
+    return [...lines, `  of those, ${counted(this.#dependent)} ${why}; ${earliest}`];
+  }
+
+  #differenceLines(): string[] {
+    if (this.#differing === 0) return [];
+    const remedy = 'check that --service names the code that the cluster ran';
+    return [
+      `  warning: ${counted(this.#differing)} had another outcome in the cluster; ${remedy}`,
+      ...this.#firstDiffering,
+    ];
+  }
+}

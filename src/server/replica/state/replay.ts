@@ -1,0 +1,191 @@
+/**
+ * Executes updates of the change feed on a backup's state, outside any cluster. It uses a replica's runner, limits
+ * and tables of ids, so the result is a snapshot like any other. Tombstones are never swept, because an old update of
+ * a late site may still follow.
+ */
+
+import { assert } from '../../../base/assert.js';
+import type { HeldBytes } from '../../../base/byte-source.js';
+import { HearsayError } from '../../../base/errors.js';
+import type { FeedUpdate } from '../../../history/page.js';
+import { ExecutedTable } from '../../../log/executed-table.js';
+import { numberOf, type UpdateBody } from '../../../log/record.js';
+import { type ForcedResult, ResultsTable } from '../../../log/results-table.js';
+import type { KeptState, StateDatabase } from '../../../ports/database.js';
+import type { Watchdog } from '../../../ports/watchdog.js';
+import { DEFAULT_TUNING, type SnapshotState } from '../../../replica/state.js';
+import type { Service } from '../../../service/define.js';
+import { laterStamp, type Stamp } from '../../../timestamp/stamp.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { RESOLUTIONS } from '../../../wire/failed-updates.js';
+import { NO_DATABASE } from '../disk/snapshot.js';
+import { Supervisor } from '../work/supervisor.js';
+import { REPLAY_MARGIN } from '../work/work-queue.js';
+import { UpdateBodies } from './update-bodies.js';
+import { UpdateRunner } from './update-runner.js';
+
+const { resultTtlMs } = DEFAULT_TUNING;
+/** Old sessions are forgotten whenever the write times have advanced this far. */
+const FORGET_EVERY_MS = 3_600_000;
+
+export interface ReplayedUpdate {
+  readonly update: FeedUpdate;
+  readonly isForced: boolean;
+}
+
+export interface ReplayInit {
+  readonly service: Service;
+  /** The backup's state, in pages. */
+  readonly database: StateDatabase;
+  readonly state: SnapshotState;
+  readonly watchdog: Watchdog | undefined;
+  /** Called for an update whose outcome differs from its outcome in the cluster. */
+  readonly onDifference: (body: UpdateBody, how: string) => void;
+}
+
+export class Replay {
+  readonly #init: ReplayInit;
+  readonly #kept: KeptState;
+  readonly #supervisor: Supervisor;
+  readonly #runner: UpdateRunner;
+  readonly #bodies: UpdateBodies;
+  readonly #executed: ExecutedTable;
+  readonly #results: ResultsTable;
+  #latest: Stamp;
+  #floorMs: number;
+  #recovering: { resolve(): void; reject(error: unknown): void } | null = null;
+
+  /** Migrates the state first, which equals migrating it after any of the updates. Rejects with FatalError. */
+  static async open(init: ReplayInit): Promise<Replay> {
+    init.service.bringForward(init.database);
+    await init.database.recovery?.prepare();
+    return new Replay(init);
+  }
+
+  private constructor(init: ReplayInit) {
+    const { service, database, state, watchdog } = init;
+    assert(database.kept !== undefined, 'a replay has its state in pages');
+    this.#init = init;
+    this.#kept = database.kept;
+    this.#supervisor = new Supervisor({
+      watchdog,
+      recovery: database.recovery,
+      operations: { onStopped: () => {} },
+      onInterrupted: () => {},
+      onReady: () => this.#recovering?.resolve(),
+      onFailure: (error) => this.#recovering?.reject(error),
+    });
+    this.#supervisor.allowUpdate(REPLAY_MARGIN);
+    this.#runner = new UpdateRunner(service, database, { tellFault: () => {} }, (work) =>
+      this.#supervisor.limit(work),
+    );
+    this.#bodies = new UpdateBodies(service);
+    this.#executed = new ExecutedTable(state.executed);
+    this.#results = new ResultsTable(resultTtlMs, state.results);
+    this.#latest = state.latest;
+    this.#floorMs = state.forced?.floorMs ?? 0;
+  }
+
+  /** Rejects with HearsayError INVALID if the service cannot execute an update. */
+  async execute(updates: readonly ReplayedUpdate[]): Promise<void> {
+    const { database } = this.#init;
+    const kept = this.#kept;
+    let next = 0;
+    while (next < updates.length) {
+      const overrun = this.#supervisor.run(() => {
+        do this.#execute(updates[next] as ReplayedUpdate);
+        while (++next < updates.length && !kept.isDue);
+      });
+      if (overrun !== null) {
+        await new Promise<void>((resolve, reject) => (this.#recovering = { resolve, reject }));
+        const { update } = updates[next++] as ReplayedUpdate;
+        // A replica undoes a retry that overruns, and continues (rule A19).
+        if (!RESOLUTIONS.has(update.body.operation))
+          throw unexecutable(update.body, `it ${this.#supervisor.describe(overrun)}`);
+        this.#noteResult(update, { kind: 'value', value: null });
+      }
+      database.commit();
+      if (kept.isDue) await kept.freeze()(NO_DATABASE);
+    }
+    this.#forgetOldSessions();
+  }
+
+  /** Returns the state so far. Its vector timestamp is still the backup's, which a restored cluster ignores. */
+  snapshot(): { readonly state: SnapshotState; readonly image: HeldBytes } {
+    const { state } = this.#init;
+    return {
+      state: {
+        ...state,
+        executed: this.#executed.entries(),
+        results: this.#results.kept(),
+        latest: this.#latest,
+        forced: state.forced && { ...state.forced, floorMs: this.#floorMs },
+      },
+      image: this.#kept.view(),
+    };
+  }
+
+  #execute({ update, isForced }: ReplayedUpdate): void {
+    const { body } = update;
+    const objection = this.#bodies.objectionTo(body, isForced ? 'forced' : 'causal', false);
+    if (objection !== null) throw unexecutable(body, objection);
+    if (isForced) return this.#executeForced(update);
+    this.#executeCausal(update);
+    this.#executed.add(body.session, body.n, body.stamp);
+    this.#latest = laterStamp(this.#latest, body.stamp);
+  }
+
+  #executeCausal({ body, error }: FeedUpdate): void {
+    if (error !== undefined) return this.#runner.repeatCausalFailure(body, error);
+    const { failures } = this.#runner;
+    this.#runner.applyCausal(body);
+    if (this.#runner.failures === failures) return;
+    this.#init.onDifference(
+      body,
+      `failed only in the replay: ${this.#runner.failed.errorOf(body)}`,
+    );
+  }
+
+  /** A retry gets the result that the cluster returned, whatever this version of the service returns. */
+  #executeForced(update: FeedUpdate): void {
+    const { body, error, result: value = null } = update;
+    const original: ForcedResult =
+      error === undefined ? { kind: 'value', value } : { kind: 'refused', message: error };
+    if (error === undefined || !this.#runner.isForcedFailure(body, error)) {
+      const [replayed, wanted] = [
+        outcomeText(this.#runner.applyForced(body)),
+        outcomeText(original),
+      ];
+      if (replayed !== wanted)
+        this.#init.onDifference(
+          body,
+          `gave ${replayed} in the replay, and ${wanted} in the cluster`,
+        );
+    }
+    this.#noteResult(update, original);
+  }
+
+  #noteResult({ body, answered = 0 }: FeedUpdate, outcome: ForcedResult): void {
+    this.#results.add({ body, answered }, { outcome, timestamp: VectorTimestamp.zero });
+    this.#latest = laterStamp(this.#latest, body.stamp);
+  }
+
+  /** Bounds memory as a replica does. The floor makes the restored cluster reject a forgotten update (rule A8). */
+  #forgetOldSessions(): void {
+    const floorMs = this.#latest.physicalMs - resultTtlMs - FORGET_EVERY_MS;
+    if (this.#init.state.forced === null || floorMs < this.#floorMs + FORGET_EVERY_MS) return;
+    this.#floorMs = floorMs;
+    this.#executed.forgetBefore(floorMs);
+  }
+}
+
+const outcomeText = (result: ForcedResult): string =>
+  result.kind === 'value'
+    ? JSON.stringify(result.value ?? null)
+    : `the refusal "${result.message}"`;
+
+function unexecutable(body: UpdateBody, cause: string): HearsayError {
+  const update = `update ${numberOf(body)} (${body.operation})`;
+  const remedy = `give --service a version that can run it, or stop before it with --until ${body.stamp.physicalMs}`;
+  return new HearsayError('INVALID', `${update} cannot be replayed: ${cause}; ${remedy}`);
+}
