@@ -93,6 +93,15 @@ groups:
           summary: The disk of {{ $labels.process }} has {{ $value | humanizePercentage }} left
           description: A replica that cannot write exits. Free space, or move its data to a larger disk.
 
+      - alert: HearsayDiskNearReserve
+        expr: hearsay_disk_low == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The free disk space of {{ $labels.process }} is near or below its reserve
+          description: Below the reserve, updates that add data fail. Delete data, free space or enlarge the disk.
+
       - alert: HearsayQuotaNearlyUsed
         expr: hearsay_state_bytes / (hearsay_state_quota_bytes > 0) > 0.8
         for: 1m

@@ -36,6 +36,10 @@ export const LIMITS = {
   gossipBytes: 512 * 1024,
   /** A piece of a snapshot that a new replica is sent: one message. */
   snapshotPartBytes: 512 * 1024,
+  /** A replica returns the free pages of its state once they take this much. */
+  reclaimedBytes: 4 * 1024 * 1024,
+  /** The free disk space that a replica keeps for its journal, besides the space for its state. */
+  diskMarginBytes: 256 * 1024 * 1024,
   /** Out-of-order records that wait in memory. Further records are dropped, and fetched later. */
   earlyRecords: 20_000,
   /**
@@ -179,3 +183,7 @@ export const LIMITS = {
   /** A stamp this far ahead of the replica's clock is refused (rule A8). */
   stampAheadMs: 60_000,
 } as const;
+
+/** The space that stays free for a replica's journal. It takes at most a quarter of a small disk. */
+export const diskMarginOf = (sizeBytes: number): number =>
+  Math.min(LIMITS.diskMarginBytes, sizeBytes / 4);

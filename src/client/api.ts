@@ -159,6 +159,13 @@ export interface MemberStatus extends ProcessVersions {
     readonly bytes: number;
     readonly isCopying: boolean;
   } | null;
+  /** The member's data disk; null if unknown. At the level `full` the member refuses updates that add data. */
+  readonly disk?: {
+    readonly level: 'ok' | 'low' | 'full';
+    readonly freeBytes: number;
+    readonly sizeBytes: number;
+    readonly reserveBytes: number;
+  } | null;
   /** The replica counts for fresh queries; false while it catches up after its start. */
   readonly counted: boolean | null;
   /** How far the member's clock is ahead of the median of all members' clocks; null if it hears no other member. */

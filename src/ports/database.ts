@@ -59,6 +59,8 @@ export interface KeptState {
   readonly head: Uint8Array | null;
   /** Unsaved changes have grown large enough to save. */
   readonly isDue: boolean;
+  /** False while a save is due, or while an open view would copy the pages that `shrink` cuts off. */
+  readonly mayShrink: boolean;
   /**
    * Captures the current state, and returns a function that saves it atomically with its head. Call the returned
    * functions in order, each after the previous one has resolved.
@@ -134,10 +136,21 @@ export interface StateDatabase extends StatementDatabase {
   growthBy(work: () => void): Growth;
   /** The size of tables and indexes, without free pages. */
   usedBytes(): number;
+  /** The size of the database file as of the last commit, with its free pages. */
+  fileBytes(): number;
+  /** Estimates the share of the file that is unused space in sparse pages. Reads a few pages. */
+  sparseShare(): number;
+  /**
+   * Takes a bounded step of a pass that removes free space from the file; commits first. No `walk` may be open.
+   * Returns false when the pass has ended.
+   */
+  shrink(): boolean;
   /** Commits the open transaction, if there is one. */
   commit(): void;
   /** The whole database as bytes; commits first. */
   export(): Uint8Array;
+  /** The database file as it is now, without free pages and deleted values. Later writes do not change the result. */
+  liveView(): HeldBytes;
   /**
    * Opens a private copy on the same build of SQLite and with the same settings; commits first. Neither database sees
    * the other's later writes. Close the copy before this database.

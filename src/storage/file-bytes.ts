@@ -1,11 +1,23 @@
 /** Files as byte sources, so that their size is not bounded by memory. */
 
 import { randomUUID } from 'node:crypto';
-import { close, closeSync, fstatSync, openSync, readSync, unlinkSync, writeSync } from 'node:fs';
+import {
+  close,
+  closeSync,
+  fdatasyncSync,
+  fstatSync,
+  ftruncate,
+  openSync,
+  readSync,
+  unlinkSync,
+  writeSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { type ByteSource, MemorySpool, type Spool, wholeOf } from '../base/byte-source.js';
 import { FatalError } from '../base/errors.js';
+import { diskMarginOf } from '../base/limits.js';
 import { reasonOf } from './remedies.js';
+import { spaceIn } from './space/disk-space.js';
 
 /** Up to this size, bytes are simply kept in memory. */
 export const SMALL_BYTES = 16 * 1024 * 1024;
@@ -64,11 +76,24 @@ function reading<Result>(path: string, use: (file: number) => Result): Result {
   }
 }
 
+/** A spool is flushed in pieces of this size. Gigabytes of unflushed data would hold up every journal on the disk. */
+const SPOOL_FLUSH_BYTES = 4 * 1024 * 1024;
+/** For the same reason it is freed in pieces. */
+const SPOOL_RELEASE_BYTES = 64 * 1024 * 1024;
+
+/** Frees and closes a file in the background. */
+function release(file: number, length: number): void {
+  const rest = length - SPOOL_RELEASE_BYTES;
+  if (rest <= 0) close(file, () => {});
+  else ftruncate(file, rest, () => release(file, rest));
+}
+
 /** A spool that moves to a file once it is large. The file has no name, so not even a crash leaves it behind. */
 export class FileSpool implements Spool {
   readonly #folder: string;
   readonly #beginning = new MemorySpool();
   #file: number | null = null;
+  #flushedBytes = 0;
   length = 0;
 
   constructor(folder: string) {
@@ -79,7 +104,7 @@ export class FileSpool implements Spool {
   append(bytes: Uint8Array): void {
     try {
       if (this.length + bytes.length <= SMALL_BYTES) this.#beginning.append(bytes);
-      else writeAt(this.#file ?? this.#moveToFile(), this.length, bytes);
+      else this.#write(bytes);
     } catch (cause) {
       const message = `cannot write a temporary file in ${this.#folder}: ${reasonOf(cause)}`;
       throw new FatalError(message, { cause });
@@ -93,10 +118,27 @@ export class FileSpool implements Spool {
   }
 
   close(): void {
-    // Freeing gigabytes takes the file system a while, so it happens in the background.
-    if (this.#file !== null) close(this.#file, () => {});
+    if (this.#file !== null) release(this.#file, this.length);
     this.#file = null;
     this.#beginning.close();
+  }
+
+  #write(bytes: Uint8Array): void {
+    const isFlushDue = this.length - this.#flushedBytes >= SPOOL_FLUSH_BYTES;
+    if (isFlushDue) this.#expectRoom();
+    const file = this.#file ?? this.#moveToFile();
+    writeAt(file, this.length, bytes);
+    if (!isFlushDue) return;
+    fdatasyncSync(file);
+    this.#flushedBytes = this.length;
+  }
+
+  /** Leaves half of a replica's margin free, since a journal that cannot write ends its replica. */
+  #expectRoom(): void {
+    const { freeBytes, sizeBytes } = spaceIn(this.#folder);
+    const neededBytes = this.length - this.#flushedBytes;
+    if (sizeBytes > 0 && freeBytes - neededBytes < diskMarginOf(sizeBytes) / 2)
+      throw new Error('the disk is nearly full; free some space');
   }
 
   #moveToFile(): number {

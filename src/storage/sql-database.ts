@@ -4,6 +4,8 @@
  * a missing parameter also throws, although sql.js would ignore it.
  */
 
+import { assert } from '../base/assert.js';
+import type { HeldBytes } from '../base/byte-source.js';
 import { FatalError } from '../base/errors.js';
 import { isLargeInteger } from '../base/large-integer.js';
 import type {
@@ -15,6 +17,10 @@ import type {
   StateDatabase,
 } from '../ports/database.js';
 import { GrowthMeter } from './growth-meter.js';
+import { SqliteFile } from './space/file-format.js';
+import { sparseShare } from './space/page-merging.js';
+import { FileShrinker } from './space/file-shrinker.js';
+import { liveImage } from './space/live-image.js';
 import { expectClockUnread, resetClockReads } from './sql-clock.js';
 import {
   expectStackRoom,
@@ -61,6 +67,12 @@ const PRAGMAS = `
   PRAGMA temp_store = MEMORY;
   PRAGMA cache_size = -${CACHE_KIBIBYTES};
 `;
+
+/** The pages that one step of shrinking reads or moves: 2 MB. */
+const SHRUNK_PAGES = 512;
+
+/** Makes SQLite take or release its lock. With a new lock it notices that its file was changed. */
+const READ_SCHEMA = 'SELECT count(*) FROM sqlite_schema';
 
 const NONE: readonly number[] = [];
 
@@ -111,6 +123,9 @@ export class SqlDatabase implements StateDatabase {
   #statementsRun = 0;
   /** Stays installed from one `growthBy` to the next, until something is written for good. */
   #meter: GrowthMeter | null = null;
+  readonly #shrinker = new FileShrinker(SHRUNK_PAGES);
+  /** The statements of unfinished walks. */
+  readonly #walks = new Set<SqlStatement>();
 
   constructor(engine: SqlEngine, edition: Edition = 1, bytes: Uint8Array | null = null) {
     this.edition = edition;
@@ -187,6 +202,7 @@ export class SqlDatabase implements StateDatabase {
     // Match the rows of `all`: of two columns with the same name, the last wins.
     const places = Object.values(Object.fromEntries(columns.map((name, place) => [name, place])));
     const isPlain = places.length === columns.length && places.every((at, place) => at === place);
+    this.#walks.add(statement);
     try {
       this.tracking.onRead(statement);
       while (this.#naming(sql, () => statement.step())) {
@@ -194,6 +210,7 @@ export class SqlDatabase implements StateDatabase {
         yield isPlain ? values : places.map((place) => values[place] ?? null);
       }
     } finally {
+      this.#walks.delete(statement);
       statement.free();
     }
   }
@@ -298,6 +315,32 @@ export class SqlDatabase implements StateDatabase {
     return (read('page_count') - read('freelist_count')) * read('page_size');
   }
 
+  fileBytes(): number {
+    return this.#open().file.length;
+  }
+
+  sparseShare(): number {
+    this.commit();
+    const { file } = this.#open();
+    return file.length === 0 ? 0 : sparseShare(new SqliteFile(file));
+  }
+
+  shrink(): boolean {
+    assert(this.#walks.size === 0, 'no statement reads pages while they move');
+    this.commit();
+    this.#removeMeter();
+    const connection = this.#open();
+    try {
+      connection.exec(`PRAGMA locking_mode = NORMAL; ${READ_SCHEMA}`);
+      const isUnfinished = this.#shrinker.step(connection.file);
+      connection.exec(`PRAGMA locking_mode = EXCLUSIVE; ${READ_SCHEMA}`);
+      return isUnfinished;
+    } catch (cause) {
+      // The file may be half changed, and must not be saved.
+      throw this.#fail(cause);
+    }
+  }
+
   commit(): void {
     this.#expectSound();
     if (!this.#inTransaction) return;
@@ -309,6 +352,10 @@ export class SqlDatabase implements StateDatabase {
   export(): Uint8Array {
     this.commit();
     return this.#connection.export();
+  }
+
+  liveView(): HeldBytes {
+    return Object.assign(liveImage(this.export()), { close: () => {} });
   }
 
   copy(): SqlDatabase {
@@ -366,6 +413,7 @@ export class SqlDatabase implements StateDatabase {
     this.#meter = null;
     this.#inTransaction = false;
     this.#redo = null;
+    this.#walks.clear();
     this.#prepared.clear();
   }
 
@@ -520,7 +568,7 @@ function openConnection(engine: SqlEngine, bytes: Uint8Array | null): SqlConnect
   const connection = engine.open(bytes);
   try {
     connection.exec(PRAGMAS);
-    connection.exec('SELECT count(*) FROM sqlite_schema');
+    connection.exec(READ_SCHEMA);
     return connection;
   } catch (error) {
     connection.close();

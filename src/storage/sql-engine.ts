@@ -1,9 +1,11 @@
 /** The interface between `SqlDatabase` and a build of SQLite, and its implementation on sql.js. */
 
-import type { Database, Statement } from 'sql.js';
+import type { Statement } from 'sql.js';
+import { wholeOf } from '../base/byte-source.js';
 import { FatalError, isMachineFailure, thrownText } from '../base/errors.js';
 import type { Edition, SqlValue } from '../ports/database.js';
 import { ReplaceableModule } from './replaceable-module.js';
+import type { EditableFile } from './space/file-shrinker.js';
 import { loadSqlJsModule, openWithFile, type SqlJsModule } from './sql-js-module.js';
 
 export interface SqlStatement {
@@ -25,6 +27,7 @@ export interface SqlStatement {
 }
 
 export interface SqlConnection {
+  readonly file: EditableFile;
   prepare(sql: string): SqlStatement;
   exec(sql: string): unknown;
   create_function(name: string, call: (first: number, second: number) => void): unknown;
@@ -74,17 +77,11 @@ export async function loadSqlJs({
   const loading = shared.get(edition) ?? load();
   shared.set(edition, loading);
   const sqlJs = await loading;
-  return { open: (bytes) => connectionOf(sqlJs, new sqlJs.Database(bytes)) };
+  return { open: (bytes) => connectionOf(sqlJs, bytes) };
 }
 
 function interruptibleEngine(module: ReplaceableModule<SqlJsModule>): SqlEngine {
-  const files = new WeakMap<SqlConnection, () => Buffer>();
-  function open(bytes: Uint8Array | null): SqlConnection {
-    const { database, file } = openWithFile(module.current, bytes);
-    const connection = connectionOf(module.current, database);
-    files.set(connection, file);
-    return connection;
-  }
+  const open = (bytes: Uint8Array | null): SqlConnection => connectionOf(module.current, bytes);
   return {
     open,
     spare: {
@@ -92,15 +89,17 @@ function interruptibleEngine(module: ReplaceableModule<SqlJsModule>): SqlEngine 
       takeOver(connection) {
         module.replace();
         // sql.js copies by `slice`, which shares the memory of a Buffer. So even a large state moves at once.
-        return open(files.get(connection)?.() ?? null);
+        return open(wholeOf(connection.file));
       },
     },
   };
 }
 
 /** Wraps sql.js so that it returns text exactly as stored. */
-function connectionOf(sqlJs: SqlJsModule, database: Database): SqlConnection {
+function connectionOf(sqlJs: SqlJsModule, bytes: Uint8Array | null): SqlConnection {
+  const { database, file } = openWithFile(sqlJs, bytes);
   return {
+    file,
     prepare: (sql) => exactStatement(database.prepare(sql) as FullStatement, sqlJs),
     exec: (sql) => database.exec(sql),
     create_function: (name, call) => database.create_function(name, call),

@@ -6,6 +6,7 @@ import { dirname } from 'node:path';
 import { compileFunction } from 'node:vm';
 import type { Database, SqlJsStatic } from 'sql.js';
 import { assert } from '../base/assert.js';
+import type { EditableFile } from './space/file-shrinker.js';
 import { withoutClock } from './sql-clock.js';
 import { boundPatterns, type PatternModule } from './sql-internals.js';
 import { SqlJsBinder } from './sql-js-binder.js';
@@ -14,9 +15,9 @@ import { type Imports, type Instance, type Memory, wasm } from './webassembly.js
 /** A file of Emscripten's memory file system, under its minified names. The version of sql.js is pinned. */
 interface MemoryFile {
   /** The content, followed by spare capacity. */
-  readonly Ua: Uint8Array;
+  Ua: Uint8Array;
   /** The length of the content. */
-  readonly Wa: number;
+  Wa: number;
 }
 
 export type SqlJsModule = SqlJsStatic & {
@@ -87,16 +88,30 @@ function withoutWarning(imports: Imports): Imports {
   return imports;
 }
 
-/** Opens a database, and returns a reader of its file that does not call the WebAssembly module. */
+/** Opens a database, and returns its file, which does not call the WebAssembly module. */
 export function openWithFile(
   sqlJs: SqlJsModule,
   bytes: Uint8Array | null,
-): { readonly database: Database; readonly file: () => Buffer } {
+): { readonly database: Database; readonly file: EditableFile } {
   const files: MemoryFile[] = [];
   sqlJs.onFile = (created) => void files.push(created);
   const database = new sqlJs.Database(bytes);
   sqlJs.onFile = undefined;
   const [file] = files;
   assert(file?.Ua instanceof Uint8Array, 'this version of sql.js keeps its files differently');
-  return { database, file: () => Buffer.from(file.Ua.buffer, file.Ua.byteOffset, file.Wa) };
+  return { database, file: editable(file) };
 }
+
+const editable = (file: MemoryFile): EditableFile => ({
+  get length() {
+    return file.Wa;
+  },
+  subarray: (start, end) =>
+    Buffer.from(file.Ua.buffer, file.Ua.byteOffset, file.Wa).subarray(start, end),
+  write: (offset, bytes) => file.Ua.set(bytes, offset),
+  truncate(length) {
+    file.Wa = length;
+    // Only a copy returns the memory.
+    if (length <= file.Ua.length / 2) file.Ua = new Uint8Array(file.Ua.subarray(0, length));
+  },
+});

@@ -160,7 +160,12 @@ describe('a replica that comes back from its disk', () => {
       membership: founded([{ name: nameOf(ORIGIN), id: memberOf(ORIGIN), address: 'a:1' }], 3),
     };
     const kept = {
-      ...{ where: 'rm-1/state', head: encodeSnapshot(state, NO_DATABASE), isDue: false },
+      ...{
+        where: 'rm-1/state',
+        head: encodeSnapshot(state, NO_DATABASE),
+        isDue: false,
+        mayShrink: true,
+      },
       ...{ freeze: failed, view: failed },
       replace: () => expect.fail('the last copy of an update was overwritten'),
     };

@@ -1,5 +1,6 @@
 /** Formats the status of a cluster as a table. */
 
+import { describeBytes } from '../../base/bytes.js';
 import { NEAR_MS } from '../../base/distance.js';
 import { compareNames } from '../../base/ids.js';
 import type { ClusterStatus, MemberStatus, PlainTimestamp } from '../api.js';
@@ -36,6 +37,7 @@ export function statusTable(service: string, status: ClusterStatus): string {
     ...waits(members),
     ...majorityNotes(members),
     ...failures(members),
+    ...diskWarnings(members),
     ...absenceNotes(members),
     ...clockWarnings(members),
     ...divergenceLines(members),
@@ -91,6 +93,19 @@ function failures(members: readonly MemberStatus[]): string[] {
   return counts.length === 0
     ? []
     : ['', `failed updates: ${counts.join(', ')}; "hearsay failed" lists them`];
+}
+
+function diskWarnings(members: readonly MemberStatus[]): string[] {
+  const lines = members.flatMap(({ name, disk }) => {
+    if (disk == null || disk.level === 'ok') return [];
+    const [free, reserve] = [disk.freeBytes, disk.reserveBytes].map((bytes) =>
+      describeBytes(bytes),
+    );
+    return disk.level === 'low'
+      ? [`DISK LOW: ${name} has ${free} free, and will refuse updates that add data at ${reserve}`]
+      : [`DISK FULL: ${name} has ${free} free, and refuses updates that add data below ${reserve}`];
+  });
+  return lines.length === 0 ? [] : ['', ...lines, 'delete data, free space or enlarge the disk'];
 }
 
 function memberRow(member: MemberStatus): string[] {

@@ -10,7 +10,9 @@ import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import type { StateDatabase } from '../../ports/database.js';
 import { csvLine } from '../../service/csv/text.js';
 import { exportsOf } from '../../service/csv/exports.js';
+import { RECENT_WRITES } from '../../service/merged/recent-writes.js';
 import { makeDirectory, writeFileAtomically } from '../../storage/atomic-file.js';
+import { liveImage } from '../../storage/space/live-image.js';
 import { loadRestorePoint, POINT_FLAGS, type RestorePoint } from '../archive/restore-point.js';
 import {
   BACKUP_OPTIONS,
@@ -117,7 +119,8 @@ async function write(
   transfer: Transfer,
 ): Promise<string> {
   const { service, takenAt } = header;
-  const { database } = decodeSnapshot(snapshot);
+  // Recent writes hold the keys of removed rows and overwritten values. An older backup also has free pages.
+  const database = liveImage(decodeSnapshot(snapshot).database, [RECENT_WRITES]);
   const onProgress = transfer.progressOf('writing');
   const what = `${service} as of ${takenAt}`;
   if (stream !== null) {

@@ -6,6 +6,7 @@ import type { MemberId, Name, Origin } from '../../base/ids.js';
 import type { Random } from '../../base/random.js';
 import type { LogRecord, UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../ports/database.js';
+import type { DiskSpace } from '../../ports/disk-space.js';
 import type { FollowDisturbance } from '../../ports/disturbance.js';
 import type { EventSink } from '../../ports/event-sink.js';
 import type { HistoryStore } from '../../ports/history-store.js';
@@ -44,6 +45,8 @@ export interface ReplicaComponents {
   readonly loading?: StateLoading;
   /** Temporary storage for logs that a joiner needs. @default in memory */
   readonly newSpool?: () => Spool;
+  /** Returns null if the space is unknown. @default the disk never fills */
+  readonly measureDisk?: () => DiskSpace | null;
   readonly service: Service;
   readonly sink: EventSink;
   /** 99th percentile of the event loop's delay since the last call, ms. */

@@ -227,7 +227,12 @@ export class ReplicaDriver {
       },
     });
     this.#feed = new ChangeFeed(context, history);
-    this.#disk = new ReplicaDisk(context, recovered, this.#feed.history);
+    this.#disk = new ReplicaDisk(
+      context,
+      recovered,
+      () => this.#comparison.isHashing,
+      this.#feed.history,
+    );
     this.#eventLog = new EventLog({ ...context, host: init.name });
     const { schemaHash, visibleStatements } = components.service;
     const definition = JSON.stringify([schemaHash, visibleStatements]);
@@ -242,6 +247,7 @@ export class ReplicaDriver {
       ...context,
       name: init.name,
       bytes: state.tuning.quotaBytes,
+      disk: this.#disk.reserve,
     });
     this.#admission = new Admission(context, { work: this.#work, rollout, quota });
     this.#rebuilder = new Rebuilder(context);
@@ -567,6 +573,7 @@ export class ReplicaDriver {
       waitsFor: this.waitsFor,
       rebuildsFrom: this.#rebuilder.donor,
       history: this.#feed.report,
+      disk: this.#disk.reserve.reading,
       withHash,
     });
   }

@@ -3,13 +3,12 @@
 import type { MemberLag, ReplicaFigures } from './report.js';
 import type { MemberComparison } from './state/comparison-results.js';
 import { type Metric, metricsOf, oldNames, type Sample } from '../metrics/metric.js';
+import type { DiskReading } from './disk/disk-reserve.js';
 import type { ReplicaMeter } from './meter.js';
 
 export interface ReplicaReading {
   readonly figures: ReplicaFigures;
   readonly meter: ReplicaMeter;
-  /** The file system of the data directory; null without a data directory. */
-  readonly disk: { readonly freeBytes: number; readonly sizeBytes: number } | null;
 }
 
 const { counter, gauge, histogram } = metricsOf<ReplicaReading>();
@@ -33,9 +32,9 @@ const ofOperations =
     [...figures[key]].map(([operation, value]) => ({ labels: { operation }, value }));
 
 const ofDisk =
-  (key: 'freeBytes' | 'sizeBytes') =>
-  ({ disk }: ReplicaReading): readonly Sample[] =>
-    disk === null ? [] : [{ labels: {}, value: disk[key] }];
+  (value: (disk: DiskReading) => number) =>
+  ({ figures: { disk } }: ReplicaReading): readonly Sample[] =>
+    disk === null ? [] : [{ labels: {}, value: value(disk) }];
 
 export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   // The state and the members.
@@ -248,12 +247,22 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   gauge(
     'hearsay_disk_free_bytes',
     'Free space on the data disk; absent with --ephemeral.',
-    ofDisk('freeBytes'),
+    ofDisk(({ freeBytes }) => freeBytes),
   ),
   gauge(
     'hearsay_disk_size_bytes',
     'Size of the data disk; absent with --ephemeral.',
-    ofDisk('sizeBytes'),
+    ofDisk(({ sizeBytes }) => sizeBytes),
+  ),
+  gauge(
+    'hearsay_disk_reserve_bytes',
+    'Free space at which updates that add data are refused; absent with --ephemeral.',
+    ofDisk(({ reserveBytes }) => reserveBytes),
+  ),
+  gauge(
+    'hearsay_disk_low',
+    '1 while the free space is near or below the reserve, else 0; absent with --ephemeral.',
+    ofDisk(({ level }) => (level === 'ok' ? 0 : 1)),
   ),
   // Connections.
   gauge(

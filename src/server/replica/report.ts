@@ -11,6 +11,7 @@ import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import type { ReplicaStatus } from '../../wire/messages.js';
 import type { ReplicaDisk } from './disk/disk.js';
 import type { ChangeFeed } from './history/feed.js';
+import type { DiskReading } from './disk/disk-reserve.js';
 import type { ReplicaContext } from './components.js';
 import type { SlowOperations } from './work/slow-operations.js';
 import type { PeerVersions } from './peer-versions.js';
@@ -25,6 +26,7 @@ interface ReportBasis {
   readonly waitsFor: string | null;
   readonly rebuildsFrom: string | null;
   readonly history: ChangeFeed['report'];
+  readonly disk: DiskReading | null;
   readonly withHash: boolean;
 }
 
@@ -59,6 +61,7 @@ export function replicaReport(
     logRecords: state.log.size,
     history: basis.history,
     failedUpdates: service.failedCount,
+    disk: basis.disk,
     counted: state.counted,
     clockAheadMs: clockAheadMs(state),
     floorAheadMs: floorAheadMs(state, loop.nowMs()),
@@ -86,7 +89,7 @@ export type ReplicaFigures = Readonly<ReturnType<typeof replicaFigures>>;
 /** Reads all figures at one moment. The table in metrics.ts explains each. */
 export function replicaFigures(
   { state, service, links, journal, scheduler }: ReplicaContext,
-  { writer, donor }: ReplicaDisk,
+  { writer, donor, reserve }: ReplicaDisk,
   comparison: StateComparison,
   executed: number,
   operations: SlowOperations,
@@ -103,6 +106,7 @@ export function replicaFigures(
     logLimit: state.tuning.logLimit,
     stateBytes: service.usedBytes,
     quotaBytes: state.tuning.quotaBytes,
+    disk: reserve.reading,
     logBytes: logBytes(state),
     logBytesLimit: state.tuning.logBytesLimit,
     waitingRequests: state.waitingById.size,

@@ -4,7 +4,6 @@
  */
 
 import { existsSync } from 'node:fs';
-import { statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { monitorEventLoopDelay, performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
@@ -24,11 +23,12 @@ import {
 } from '../../storage/initial-state.js';
 import { MemoryPlace } from '../../storage/memory-place.js';
 import { ReplicaDirectory } from '../../storage/replica-directory.js';
+import { spaceOfReplica } from '../../storage/space/disk-space.js';
 import { openSqlDatabase } from '../../storage/sql-database.js';
 import { threadWatchdog } from '../../watchdog/thread-watchdog.js';
 import { processEndpoints } from '../shared/endpoints.js';
 import { ReplicaMeter } from './meter.js';
-import { REPLICA_METRICS, type ReplicaReading } from './metrics.js';
+import { REPLICA_METRICS } from './metrics.js';
 import { EditionWarnings } from './state/edition-warnings.js';
 import { serveMetrics } from '../metrics/serve.js';
 import { announceReadiness } from '../shared/announce.js';
@@ -113,6 +113,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         transport,
         keepConnected: keepConnectedWith(transport, scheduler, random),
         place: data === null ? new MemoryPlace() : placeIn(data, service, name),
+        measureDisk: () => (data === null ? null : spaceOfReplica(join(data, name))),
         ...stateStorage(options, (warning) => sinks.sink.say('warn', warning)),
         service,
         sink: sinks.sink,
@@ -151,9 +152,8 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
           isReady,
           meter &&
             serveMetrics(name, REPLICA_METRICS, async () => {
-              const disk = data === null ? null : await spaceIn(data);
               const figures = life?.driver?.figures;
-              return figures === undefined ? null : { figures, meter, disk };
+              return figures === undefined ? null : { figures, meter };
             }),
           waitsFor,
         ),
@@ -284,16 +284,6 @@ class LoopDelay {
 
   close(): void {
     this.#delays.disable();
-  }
-}
-
-/** Returns null if the folder cannot be inspected, so that the other metrics are still served. */
-async function spaceIn(folder: string): Promise<ReplicaReading['disk']> {
-  try {
-    const { bsize, bavail, blocks } = await statfs(folder);
-    return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
-  } catch {
-    return null;
   }
 }
 

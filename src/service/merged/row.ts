@@ -64,7 +64,8 @@ export class MergedRow {
 
   patch(stamp: string, changes: readonly (readonly [string, SqlValue])[]): void {
     const lastPut = this.#writes.last('put');
-    if (stamp < lastPut) return;
+    // After a later remove the values could never show, and must not stay in the state.
+    if (stamp < lastPut || (lastPut === '' && stamp < this.#writes.last('remove'))) return;
     const existed = lastPut !== '' || stamp >= this.#writes.last('create');
     for (const [column, value] of changes) {
       if (stamp < this.#writes.last('patch', column)) continue;

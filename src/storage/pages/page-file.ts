@@ -33,6 +33,7 @@ export class PageFile {
   /** Where the last trip to the store ended. */
   #readUpTo = 0;
   #frozenPages = 0;
+  #cutPages = 0;
   /** Cached pages of the store, least recently used first. */
   readonly #clean = new Map<number, Uint8Array>();
   /** Called with the number of a page that is about to be overwritten or cut off. */
@@ -50,6 +51,11 @@ export class PageFile {
   /** Bytes that were written since the last `freeze`. */
   get writtenBytes(): number {
     return this.#written.size * PAGE_BYTES;
+  }
+
+  /** Bytes that were cut off since the last `freeze`. */
+  get cutBytes(): number {
+    return this.#cutPages * PAGE_BYTES;
   }
 
   /** Bytes that are frozen but not yet saved. */
@@ -100,6 +106,7 @@ export class PageFile {
     for (const preserve of this.beforeChange) {
       for (let number = pageCount; number < this.#pageCount; number++) preserve(number);
     }
+    this.#cutPages += Math.max(this.#pageCount - pageCount, 0);
     this.#pageCount = pageCount;
     for (const number of this.#written.keys()) {
       if (number >= this.#pageCount) this.#written.delete(number);
@@ -110,6 +117,7 @@ export class PageFile {
   freeze(): Frozen {
     const frozen = { pages: this.#written, pageCount: this.#pageCount };
     this.#written = new Map();
+    this.#cutPages = 0;
     this.#frozen = [frozen, ...this.#frozen];
     this.#frozenPages += frozen.pages.size;
     return frozen;

@@ -13,6 +13,7 @@ import {
 import { FatalError, thrownText } from '../../base/errors.js';
 import type { Edition, KeptState, StateDatabase } from '../../ports/database.js';
 import { ReplaceableModule } from '../replaceable-module.js';
+import { liveImage } from '../space/live-image.js';
 import { SqlDatabase } from '../sql-database.js';
 import type { SqlEngine, SqlEngineOptions } from '../sql-engine.js';
 import { headOf, NO_STATE, PAGE_BYTES, PageFile, type PageStore, pagesIn } from './page-file.js';
@@ -85,6 +86,12 @@ export const UNSAVED_LIMITS: UnsavedLimits = {
   dueBytes: 16 * 1024 * 1024,
   mostBytes: 96 * 1024 * 1024,
 };
+
+/** Freeing gigabytes at once would hold up the journal on the same disk. */
+const CUT_BYTES = 64 * 1024 * 1024;
+
+const hasManyChanges = ({ writtenBytes, cutBytes }: PageFile, limits: UnsavedLimits): boolean =>
+  writtenBytes >= limits.dueBytes || cutBytes >= CUT_BYTES;
 
 /** A whole state enters a store in saves of this size. */
 const BATCH_BYTES = 8 * 1024 * 1024;
@@ -172,8 +179,10 @@ class PagedDatabase extends SqlDatabase {
       where: store.where,
       head: headOf(store),
       get isDue() {
-        const { writtenBytes, frozenBytes } = fileNow();
-        return frozenBytes === 0 && writtenBytes >= limits.dueBytes;
+        return fileNow().frozenBytes === 0 && hasManyChanges(fileNow(), limits);
+      },
+      get mayShrink() {
+        return fileNow().beforeChange.size === 0 && !hasManyChanges(fileNow(), limits);
       },
       freeze: () => this.#freeze(),
       view: () => {
@@ -188,6 +197,16 @@ class PagedDatabase extends SqlDatabase {
     const { writtenBytes, frozenBytes } = this.#file;
     if (writtenBytes + frozenBytes >= this.#limits.mostBytes) this.#store.wait();
     super.begin();
+  }
+
+  override liveView(): HeldBytes {
+    const view = this.kept.view();
+    const image = liveImage(view);
+    return {
+      length: image.length,
+      subarray: (start, end) => image.subarray(start, end),
+      close: () => view.close(),
+    };
   }
 
   override load(bytes: Uint8Array): void {

@@ -5,8 +5,10 @@
  */
 
 import type { Sqlite3Static } from '@sqlite.org/sqlite-wasm';
+import { wholeOf } from '../../base/byte-source.js';
 import { UTF8_BYTES_MAX } from '../../base/bytes.js';
 import type { SqlValue } from '../../ports/database.js';
+import type { EditableFile } from '../space/file-shrinker.js';
 import type { SqlConnection, SqlStatement } from '../sql-engine.js';
 import type { PageFile } from './page-file.js';
 import { type SqliteFiles, VFS_NAME } from './sqlite-files.js';
@@ -58,12 +60,12 @@ export class PagedConnection implements SqlConnection {
   readonly #files: SqliteFiles;
   readonly #db: Connection;
   readonly #heap: Heap;
-  readonly file: PageFile;
+  readonly file: EditableFile;
 
   constructor(sqlite: Sqlite3Static, files: SqliteFiles, file: PageFile) {
     this.#sqlite = sqlite;
     this.#files = files;
-    this.file = file;
+    this.file = editable(file);
     const name = files.name(file);
     try {
       this.#db = this.#trying(
@@ -105,9 +107,7 @@ export class PagedConnection implements SqlConnection {
   }
 
   export(): Uint8Array {
-    const bytes = new Uint8Array(this.file.size);
-    this.file.read(0, bytes);
-    return bytes;
+    return wholeOf(this.file);
   }
 
   close(): void {
@@ -133,6 +133,18 @@ export class PagedConnection implements SqlConnection {
     return new Error(this.#sqlite.capi.sqlite3_errmsg(this.#pointer));
   }
 }
+
+const editable = (file: PageFile): EditableFile => ({
+  get length() {
+    return file.size;
+  },
+  subarray(start, end) {
+    const bytes = new Uint8Array(end - start);
+    return bytes.subarray(0, file.read(start, bytes));
+  },
+  write: (offset, bytes) => file.write(offset, bytes),
+  truncate: (length) => file.truncate(length),
+});
 
 class PagedStatement implements SqlStatement {
   readonly #functions: Functions;

@@ -24,6 +24,7 @@ const clock = of('hearsay_clock_ahead_seconds', 'process="rm-1"');
 const floor = of('hearsay_floor_ahead_seconds', 'process="rm-1"');
 const primary = of('hearsay_primary', 'process="rm-1"');
 const free = of('hearsay_disk_free_bytes', 'process="rm-1"');
+const diskLow = of('hearsay_disk_low', 'process="rm-1"');
 const log = of('hearsay_log_records', 'process="rm-1"');
 const logBytes = of('hearsay_log_bytes', 'process="rm-1"');
 const state = of('hearsay_state_bytes', 'process="rm-1"');
@@ -41,6 +42,7 @@ const WELL: SeriesOfValues = {
   [reachable('fe-1', 'rm-2')]: '1x40',
   [reachable('rm-1', 'rm-2')]: '0x40',
   [up]: '1x40',
+  [diskLow]: '0x40',
   'up{job="another-program"}': '0x40',
   [lag]: '25x40',
   [diverged]: '0x40',
@@ -118,6 +120,11 @@ const CASES: readonly Case[] = [
       [syncs]: '5x40',
     },
     fires: ['HearsayDiskSlow'],
+  },
+  {
+    when: 'a disk nears its reserve',
+    but: { [diskLow]: '1x40' },
+    fires: ['HearsayDiskNearReserve'],
   },
   { when: 'a disk is nearly full', but: { [free]: '9x40' }, fires: ['HearsayDiskFull'] },
   {

@@ -1,4 +1,4 @@
-/** Connects a replica's journal writer, snapshot saver and snapshot donor. */
+/** Connects a replica's journal writer, snapshot saver and snapshot donor, and the care for its disk space. */
 
 import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
@@ -19,6 +19,7 @@ import type { Message } from '../../../wire/messages.js';
 import { declined } from '../state/service-state.js';
 import type { ReplicaContext } from '../components.js';
 import type { History } from '../history/history.js';
+import { DiskReserve } from './disk-reserve.js';
 import { JournalWriter } from './journal-writer.js';
 import { LogHold } from './log-hold.js';
 import type { RecoveredReplica } from './recovery.js';
@@ -26,6 +27,7 @@ import { type Donation, SnapshotDonor } from './snapshot-donor.js';
 import { SnapshotSaver, type TakenSnapshot } from './snapshot-saver.js';
 import { SnapshotLock } from './snapshot-lock.js';
 import { packSnapshot } from './snapshot.js';
+import { SpaceReclaimer } from './space-reclaimer.js';
 import type { DriverPart } from '../parts.js';
 
 /** A failed `apply` causes a snapshot, but no sooner than this after the previous snapshot. */
@@ -51,12 +53,16 @@ export class ReplicaDisk implements DriverPart {
   readonly #queued = new Map<LinkId, GetSnapshot | GetBackup>();
   readonly writer: JournalWriter;
   readonly donor: SnapshotDonor;
+  readonly reserve: DiskReserve;
   readonly #snapshots: SnapshotSaver;
+  readonly #reclaimer: SpaceReclaimer;
+  #isSnapshotRequested = false;
   #savedFailures = { count: 0, atMs: Number.NEGATIVE_INFINITY };
 
   constructor(
     context: ReplicaContext,
     recovered: RecoveredReplica,
+    isHashing: () => boolean,
     history: History | null = null,
   ) {
     const {
@@ -90,6 +96,7 @@ export class ReplicaDisk implements DriverPart {
       onDurable: (length, transitions) => {
         loop.handle({ kind: 'durable', length, transitions, nowMs: loop.nowMs() });
         this.donor.serve();
+        if (this.#isSnapshotRequested) loop.flushSoon();
       },
     });
     const { writer } = this;
@@ -105,11 +112,16 @@ export class ReplicaDisk implements DriverPart {
       mayTake: () => this.#mayCopy(),
       take: () => {
         this.#savedFailures = { count: service.failures, atMs: scheduler.monotonicMs() };
+        this.#isSnapshotRequested = false;
         history?.cut();
         const historySaved = history === null ? undefined : () => history.closed.saved();
         return { ...takeOwn(context, writer), historySaved };
       },
-      isFull: () => service.isFull || this.#hasUnsavedFailure(context),
+      isFull: () =>
+        service.isFull ||
+        this.#hasUnsavedFailure(context) ||
+        (this.#isSnapshotRequested && !writer.isGroupDue),
+      bytesApartMost: () => this.reserve.snapshotAfterBytes,
       every: context.init.snapshotEvery,
       logLimit: state.tuning.logLimit,
       logBytesLimit: state.tuning.logBytesLimit,
@@ -124,6 +136,26 @@ export class ReplicaDisk implements DriverPart {
       durable: () => writer.durable,
       links,
     });
+    this.reserve = new DiskReserve({
+      ...context,
+      name: state.self.name,
+      measure: context.measureDisk ?? (() => null),
+      onFull: () => this.#reclaimer.renewSnapshots(),
+    });
+    this.#reclaimer = new SpaceReclaimer({
+      ...{ service, scheduler, isHashing },
+      isDiskLow: () => (this.reserve.reading?.level ?? 'ok') !== 'ok',
+      onStep: () => loop.flushSoon(),
+      requestSnapshot: () => this.#requestSnapshot(),
+      onFailure: (error) => loop.fail(error),
+    });
+  }
+
+  #requestSnapshot(): boolean {
+    if (this.#isSnapshotRequested || this.#snapshots.isBusy) return false;
+    this.#isSnapshotRequested = true;
+    this.writer.writeGroup();
+    return true;
   }
 
   /** After a crash a fixed service would replay the update with another outcome than its client got (rule A19). */
@@ -182,6 +214,12 @@ export class ReplicaDisk implements DriverPart {
   eachSecond(): void {
     this.hold.releaseIfDue();
     this.donor.serve();
+    try {
+      this.reserve.eachSecond();
+      this.#reclaimer.eachSecond();
+    } catch (error) {
+      this.#context.loop.fail(error);
+    }
   }
 
   /** `executed` counts the updates executed since the start. */
@@ -199,6 +237,7 @@ export class ReplicaDisk implements DriverPart {
   stop(): void {
     this.lock.release();
     this.hold.stop();
+    this.#reclaimer.stop();
     this.donor.stop();
     this.writer.stop();
   }

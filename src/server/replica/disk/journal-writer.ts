@@ -61,6 +61,7 @@ export class JournalWriter {
   /** Transitions since then, durable or not. */
   #transitions: number;
   #isWriting = false;
+  #isGroupDue = false;
   #hasFailed = false;
   #timer: TimerHandle | null = null;
   #drains: { readonly appended: number; readonly resolve: () => void }[] = [];
@@ -98,6 +99,20 @@ export class JournalWriter {
     if (item.kind === 'transition') this.#transitions++;
   }
 
+  /**
+   * Writes a group even if no item waits. Snapshots are named after their last group, and that group is never trimmed.
+   * So an idle replica needs new groups to get rid of its old snapshots and records.
+   */
+  writeGroup(): void {
+    this.#isGroupDue = true;
+    this.#write();
+  }
+
+  /** Whether the group of `writeGroup` is still to be written. */
+  get isGroupDue(): boolean {
+    return this.#isGroupDue;
+  }
+
   /** Starts a write unless one is in flight: at once if a request waits for it, otherwise after a delay. */
   flush(): void {
     if (!this.#canWrite) return;
@@ -115,7 +130,7 @@ export class JournalWriter {
   }
 
   get #canWrite(): boolean {
-    return this.#waiting.length > 0 && !this.#isWriting && !this.#hasFailed;
+    return (this.#waiting.length > 0 || this.#isGroupDue) && !this.#isWriting && !this.#hasFailed;
   }
 
   #write(): void {
@@ -130,17 +145,20 @@ export class JournalWriter {
     this.#isWriting = true;
     const place = this.#place;
     const onWritten = this.#init.meter?.startWrite(items.length);
-    this.#init.journal.append(encodeGroup({ records, transitions, place })).then(
+    const bytes = encodeGroup({ records, transitions, place });
+    const isMarked = this.#isGroupDue || bytes.length >= MARKED_BYTES;
+    this.#init.journal.append(bytes).then(
       () => {
         onWritten?.();
         this.#isWriting = false;
+        this.#isGroupDue = false;
         this.#durable += items.length;
         this.#place = {
           records: place.records + records.length,
           transitions: place.transitions + transitions.length,
         };
         this.lastGroup++;
-        this.#init.marks.note(this.lastGroup, this.#place);
+        this.#init.marks.note(this.lastGroup, this.#place, isMarked);
         this.written.groups++;
         this.written.records += records.length;
         this.#init.onDurable(this.#place.records, transitions.length);
@@ -172,6 +190,8 @@ export class JournalWriter {
 
 /** Records and transitions between two marks, at least. */
 const APART = 64;
+/** A group of this size gets a mark of its own, so that a few large records are trimmed too. */
+const MARKED_BYTES = 64 * 1024;
 
 interface Mark extends JournalPlace {
   readonly group: number;
@@ -183,9 +203,9 @@ export class JournalMarks {
   #marks: Mark[] = [];
 
   /** Records the position at which a group ends. */
-  note(group: number, { records, transitions }: JournalPlace): void {
+  note(group: number, { records, transitions }: JournalPlace, isForced = false): void {
     const last = this.#marks.at(-1) ?? { records: 0, transitions: 0 };
-    if (records - last.records + transitions - last.transitions < APART) return;
+    if (!isForced && records - last.records + transitions - last.transitions < APART) return;
     this.#marks.push({ group, records, transitions });
   }
 

@@ -27,6 +27,8 @@ const SHARED_MS = 1000;
 const OFFERED_MS = 10_000;
 /** A snapshot is dropped after this time without a request. */
 const KEPT_MS = 60_000;
+/** The same once its last piece was sent. A held snapshot keeps the state from shrinking. */
+const KEPT_AFTER_END_MS = 3000;
 const HELD_MOST = 2;
 /** For this long after a request, an unfinished download keeps its snapshot from being displaced. */
 const ACTIVE_MS = 5000;
@@ -171,7 +173,10 @@ export class SnapshotDonor {
   /** Answers the requests whose snapshot is ready, and drops unused snapshots. */
   serve(): void {
     const nowMs = this.#init.scheduler.monotonicMs();
-    for (const held of this.#held) if (nowMs - held.askedAtMs > KEPT_MS) this.#drop(held);
+    for (const held of this.#held) {
+      const keptMs = held.sent === 'last' ? KEPT_AFTER_END_MS : KEPT_MS;
+      if (nowMs - held.askedAtMs > keptMs) this.#drop(held);
+    }
     for (const [link, wanted] of this.#waiting) {
       const { held } = wanted;
       const { hash, sent, taken } = held;

@@ -47,6 +47,8 @@ export interface SnapshotSaverInit {
   readonly take: () => TakenSnapshot;
   /** Whether a snapshot is due regardless of the counts. @default never */
   readonly isFull?: () => boolean;
+  /** Shortens the interval in bytes of arguments. @default no bound */
+  readonly bytesApartMost?: () => number;
   /** Asked while a snapshot is due. @default always */
   readonly mayTake?: () => boolean;
   /** How much of the journal is durable: items, and the group that holds the last of them. */
@@ -85,7 +87,11 @@ export class SnapshotSaver {
   /** Takes a snapshot if enough has happened since the previous one. Both counts run from the start. */
   saveWhenDue(executed: number, items: number): void {
     const { logBytesLimit, reflectedBytes } = this.#init;
-    const bytesApart = Math.min(Math.max(BYTES_APART, this.#lastSize), logBytesLimit / 2);
+    const bytesApart = Math.min(
+      Math.max(BYTES_APART, this.#lastSize),
+      logBytesLimit / 2,
+      this.#init.bytesApartMost?.() ?? Number.POSITIVE_INFINITY,
+    );
     const isDue =
       reflectedBytes() - this.#takenAtBytes >= bytesApart ||
       executed - this.#takenAt >= this.#every ||

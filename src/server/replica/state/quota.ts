@@ -10,6 +10,7 @@ import type { UpdateBody } from '../../../log/record.js';
 import type { Growth } from '../../../ports/database.js';
 import type { EventSink } from '../../../ports/event-sink.js';
 import type { Objection } from '../../../replica/events.js';
+import type { DiskReserve } from '../disk/disk-reserve.js';
 import type { ServiceState } from './service-state.js';
 
 /** The log warns at this share of the quota, as does the alert in deploy/alerts.yml. */
@@ -44,6 +45,8 @@ interface QuotaInit {
   readonly name: string;
   readonly bytes: number;
   readonly service: Pick<ServiceState, 'usedBytes' | 'growthBy'>;
+  /** A nearly full disk has the same effect as the quota. @default the disk never fills */
+  readonly disk?: Pick<DiskReserve, 'shortageFor'>;
   readonly sink: Pick<EventSink, 'say'>;
 }
 
@@ -60,27 +63,35 @@ export class Quota {
 
   /** Explains why the update does not fit; undefined if it does. */
   objectionTo(body: UpdateBody): Objection | undefined {
+    const { service, disk } = this.#init;
+    const shortage = this.#shortage() ?? disk?.shortageFor(body) ?? null;
+    if (shortage === null) this.#tombstoneBytes = 0;
+    if (shortage === null || this.#grant(service.growthBy(body), service.usedBytes))
+      return undefined;
+    return { code: 'TOO_LARGE', message: `${body.operation} would add data, and ${shortage}` };
+  }
+
+  /** Describes the state's size if it has reached the quota; null otherwise. */
+  #shortage(): string | null {
     const { name, bytes, service, sink } = this.#init;
     if (this.#unmeasuredUpdates > 0) {
       this.#unmeasuredUpdates--;
-      return undefined;
+      return null;
     }
     const { usedBytes } = service;
     if (bytes * WARNING_SHARE - usedBytes >= AMPLE_ROOM_BYTES)
       this.#unmeasuredUpdates = UPDATES_BETWEEN_MEASUREMENTS;
     const share = usedBytes / bytes;
-    if (share < 1) this.#tombstoneBytes = 0;
     if (share < WARNING_SHARE) {
       this.#hasWarned = false;
-      return undefined;
+      return null;
     }
     const usage = (): string =>
       `the state of ${name} takes ${describeBytes(usedBytes)} of a quota of ${describeBytes(bytes)}; ` +
       'delete data, or restart the replicas with a larger --quota';
     if (!this.#hasWarned) sink.say('warn', usage());
     this.#hasWarned = true;
-    if (share < 1 || this.#grant(service.growthBy(body), usedBytes)) return undefined;
-    return { code: 'TOO_LARGE', message: `${body.operation} would add data, and ${usage()}` };
+    return share < 1 ? null : usage();
   }
 
   #grant({ rows, bytes, deletedRows }: Growth, usedBytes: number): boolean {

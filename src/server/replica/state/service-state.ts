@@ -43,6 +43,9 @@ const UNSUPERVISED: Supervision = {
   queue: { isCurrent: true, run: () => {} },
 };
 
+/** `postponed`: nothing was done, because a view is open or the changed pages must be saved first. */
+type ShrinkOutcome = 'postponed' | 'unfinished' | 'finished';
+
 export interface FrozenState {
   readonly image: Uint8Array;
   /** Saves the state with the snapshot that has this image. @default the image is the state */
@@ -63,6 +66,7 @@ export class ServiceState {
   #uncommittedMs = 0;
   /** Null after a write. */
   #usedBytes: number | null = null;
+  #sparseShare: number | null = null;
   #hashRestarts = 0;
   #copy: StateCopy | null = null;
   #isClosed = false;
@@ -187,6 +191,26 @@ export class ServiceState {
     return this.#usedBytes;
   }
 
+  /** The size of the database file, with its free pages. */
+  get fileBytes(): number {
+    return this.#isClosed ? 0 : this.#database.fileBytes();
+  }
+
+  /** The estimated share of the file that is unused space in sparse pages. */
+  get sparseShare(): number {
+    this.#sparseShare ??= this.#database.sparseShare();
+    return this.#sparseShare;
+  }
+
+  /** Takes a step towards a file without free pages. No query sees a difference. */
+  shrink(): ShrinkOutcome {
+    if (this.#database.kept?.mayShrink === false) return 'postponed';
+    this.#usedBytes = null;
+    this.#sparseShare = null;
+    this.#stopHashing();
+    return this.#database.shrink() ? 'unfinished' : 'finished';
+  }
+
   /** Deletes tombstones older than this time. No query sees a difference. */
   forget(beforeMs: number): void {
     this.#usedBytes = null;
@@ -197,6 +221,7 @@ export class ServiceState {
   #begin(): void {
     this.#forgetKeys();
     this.#usedBytes = null;
+    this.#sparseShare = null;
     this.#hash = null;
     this.#stopHashing();
     this.#uncommitted++;
@@ -308,9 +333,10 @@ export class ServiceState {
       : { image: NO_DATABASE, save: kept.freeze() };
   }
 
-  /** The database file as it is now. Only a state in memory has to be copied for that. */
+  /** The live data as an SQLite file, as they are now. Only a state in memory has to be copied for that. */
   view(): HeldBytes {
-    return this.#database.kept?.view() ?? Object.assign(this.export(), { close: () => {} });
+    if (this.isInMemory) this.#stopHashing();
+    return this.#database.liveView();
   }
 
   /** Takes a private copy that learns of all later updates, and closes an earlier copy. Throws CopyFailure. */

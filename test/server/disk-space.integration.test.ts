@@ -1,0 +1,93 @@
+import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect } from 'chai';
+import { ProcessCluster } from '../../lab/processes/cluster.js';
+import { deleteNineTenths } from '../../lab/processes/deletion.js';
+import { HearsayError } from '../../src/base/errors.js';
+import { PROGRAM } from '../../src/launch/package.js';
+
+const REPLICAS = ['rm-1', 'rm-2', 'rm-3'];
+const STATES = ['memory', 'disk'];
+
+/** Runs the words that follow with a small file system of their own. Needs the right to mount (root, Linux). */
+const onSmallDisk = (folder: string): string[] => [
+  ...['unshare', '--mount', 'sh', '-c'],
+  ...['mount -t tmpfs -o size=48m none "$0" && exec "$@"', folder],
+];
+
+function hearsay(cluster: ProcessCluster, ...words: string[]): string {
+  const all = [PROGRAM, ...words, '--frontend', cluster.urls.join()];
+  const { status, stdout, stderr } = spawnSync(process.execPath, all, { encoding: 'utf8' });
+  expect(status, stderr).to.equal(0);
+  return stdout;
+}
+
+describe('the disk space of replicas', () => {
+  let cluster: ProcessCluster | undefined;
+  afterEach(() => cluster?.close());
+
+  it('shrinks below twice the live data after nine tenths are deleted', async () => {
+    cluster = await ProcessCluster.start({
+      replicas: 2,
+      frontends: 1,
+      replicaWords: ['--state', 'disk'],
+    });
+    const deletion = { bytes: 30e6, valueBytes: 20_000, patienceMs: 60_000 };
+    const { liveBytes, fullBytes, finalBytes } = await deleteNineTenths(cluster, deletion);
+    expect(fullBytes).to.be.above(deletion.bytes);
+    expect(finalBytes).to.be.below(2 * liveBytes);
+  });
+
+  for (const state of STATES) {
+    it(`refuses growth before three equal disks are full, and recovers by deletes (${state})`, async function () {
+      if (spawnSync('env', [...onSmallDisk(tmpdir()), 'true']).status !== 0) this.skip();
+      const small = await ProcessCluster.open({
+        replicas: 3,
+        frontends: 1,
+        replicaWords: ['--state', state],
+      });
+      cluster = small;
+      for (const name of REPLICAS) small.part(name).startBy(onSmallDisk(small.dataDir));
+      await small.start('fe-1');
+      await small.formed();
+      const client = await small.client();
+      const keys: string[] = [];
+      const isStored = async (word: string): Promise<boolean> => {
+        const key = `key-${keys.length}`;
+        keys.push(key);
+        try {
+          await client.update('set', { key, value: word + randomBytes(30_000).toString('base64') });
+          return true;
+        } catch (error) {
+          if (!(error instanceof HearsayError) || error.code !== 'TOO_LARGE') throw error;
+          expect(error.message).to.match(/the disk of rm-\d is nearly full/);
+          return false;
+        }
+      };
+      const fill = async (): Promise<void> => {
+        while (await isStored('private-note'));
+      };
+      await Promise.all(Array.from({ length: 8 }, fill));
+      expect(keys.length).to.be.above(100);
+      for (const name of REPLICAS) await small.part(name).says(/the disk of rm-\d is nearly full/);
+      expect(hearsay(small, 'status')).to.match(/DISK (LOW|FULL): rm-1 has/);
+      expect(await small.part('rm-1').metric('hearsay_disk_low')).to.equal(1);
+      expect((await client.query('get', { key: 'key-0' })).value).to.match(/^private-note/);
+      const backup = join(small.dataDir, 'backup');
+      hearsay(small, 'backup', backup);
+      expect(readFileSync(backup).includes('private-note')).to.equal(true);
+
+      for (const key of keys) await client.update('delete', { key });
+      while ((await client.status()).members.some(({ disk }) => disk?.level !== 'ok'))
+        await sleep(100);
+      expect(await isStored('later')).to.equal(true);
+      hearsay(small, 'backup', backup);
+      expect(readFileSync(backup).includes('private-note')).to.equal(false);
+      for (const name of REPLICAS) expect(small.part(name).pid, name).to.not.equal(null);
+    });
+  }
+});
