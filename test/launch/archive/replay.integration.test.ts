@@ -121,6 +121,14 @@ describe('a replay', function () {
     expect(ids()).to.eql(['new']);
   });
 
+  it('leaves no deleted value in its snapshot', async () => {
+    const { replay, run } = await open(ledgerOf(1));
+    await run(write(1, 'a', 'secret'.repeat(5000)));
+    await run(updateAt(2, 'remove', { tag: '', id: 'a' }));
+    const { image } = replay.snapshot();
+    expect(Buffer.from(image.subarray(0, image.length)).includes('secretsecret')).to.equal(false);
+  });
+
   it('moves changed pages out of memory', async () => {
     const { replay, run } = await open(ledgerOf(1));
     const text = 'x'.repeat(10_000);

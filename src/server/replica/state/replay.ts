@@ -121,7 +121,7 @@ export class Replay {
         latest: this.#latest,
         forced: state.forced && { ...state.forced, floorMs: this.#floorMs },
       },
-      image: this.#kept.view(),
+      image: this.#init.database.liveView(),
     };
   }
 
