@@ -37,6 +37,8 @@ export interface BenchClusterInit {
   readonly service?: string;
   /** @default 1 */
   readonly frontends?: number;
+  /** Without `serve`. @default no history */
+  readonly keepHistoryMs?: number;
   /** @default 3 */
   readonly replicas?: number;
 }
@@ -44,6 +46,7 @@ export interface BenchClusterInit {
 /** Resolves when all parts are ready; rejects, with none left, when they cannot be. */
 export async function startBenchCluster(init: BenchClusterInit): Promise<BenchCluster> {
   const { gossipLog, say, frontends: frontendCount = 1, replicas = 3, service = kv.name } = init;
+  const { keepHistoryMs } = init;
   const data = join(init.data, 'cluster');
   if (init.serve === true) return startServeCluster(data, replicas, gossipLog, service);
   const random = new SystemRandom();
@@ -63,7 +66,14 @@ export async function startBenchCluster(init: BenchClusterInit): Promise<BenchCl
       { restart: false },
     );
   const cluster = new LocalCluster(
-    { frontends: frontendCount, service: kv.name, data, gossipLog, page: false },
+    {
+      frontends: frontendCount,
+      service: kv.name,
+      data,
+      gossipLog,
+      page: false,
+      ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
+    },
     plan,
     { newRunner, connect: connectForCommand, findFreePorts, scheduler, random },
   );

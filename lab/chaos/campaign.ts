@@ -14,6 +14,7 @@ import { LAST_STEPS, Watches, watchUser } from '../sim/watches.js';
 import { WORKLOADS } from '../sim/workloads/all.js';
 import type { Play } from '../sim/workloads/workload.js';
 import type { ChaosCluster } from './cluster.js';
+import { ChaosConsumer } from './consumer.js';
 import { FAULT_KINDS } from './faults.js';
 import { type ChaosFigures, forcedFigures, requestFigures, spreadOf } from './figures.js';
 import { namedFrontends } from './history.js';
@@ -77,6 +78,7 @@ export class Campaign {
   readonly #nemesis: Nemesis<ChaosScene>;
   readonly #recoveries: Recoveries;
   readonly #quiet: QuietRequests;
+  readonly #consumer: ChaosConsumer | null;
   /** Faults and clients stop when it is over. */
   readonly #over = new AbortController();
   #work: Promise<unknown> = Promise.resolve();
@@ -112,6 +114,9 @@ export class Campaign {
         thinkMs: thinkMs(options),
       });
     });
+    this.#consumer = options.changes
+      ? new ChaosConsumer(cluster.entrance, random.child('feed'))
+      : null;
     this.#recoveries = new Recoveries(cluster.entrance);
     this.#scene = new ChaosScene({
       ...{ cluster, isOver, pause },
@@ -147,6 +152,7 @@ export class Campaign {
     const load = this.#players.map((player) => player.play());
     const faults = this.#nemesis.strikeUntil(() => this.#over.signal.aborted);
     const work = [...load, faults, this.#keepTime(), this.#sampleMemory()];
+    if (this.#consumer !== null) work.push(this.#consumer.follow(() => this.#over.signal.aborted));
     this.#work = Promise.allSettled(work);
     await Promise.all(work);
     this.#init.story.note('all is mended');
@@ -155,6 +161,7 @@ export class Campaign {
     await this.#quiet.serveEverybody();
     await this.#rest('after everybody was served');
     await this.#quiet.readEverything();
+    for (const problem of (await this.#consumer?.finish()) ?? []) this.#init.onProblem(problem);
     await this.#scene.diskLosses.forgetSurvivors(this.#cluster.entrance);
     await this.#recoveries.stop();
     await this.#cluster.end();
@@ -198,7 +205,8 @@ export class Campaign {
       hasForced,
       requestsMeant: options.minutes * 60 * requestsPerSecond(options),
     });
-    return { ...verdict, figures, memoryLines: memory.lines, history };
+    const notes = [...verdict.notes, ...(this.#consumer === null ? [] : [this.#consumer.summary])];
+    return { ...verdict, notes, figures, memoryLines: memory.lines, history };
   }
 
   #startWatches(): Watches | null {

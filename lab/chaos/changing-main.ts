@@ -26,6 +26,7 @@ const FLAGS = {
   seed: CHAOS.seed,
   minutes: CHAOS.minutes,
   isSecure: CHAOS.secure,
+  hasConsumer: CHAOS.changes,
   keep: CHAOS.keep,
 };
 
@@ -39,12 +40,22 @@ async function main(words: readonly string[]): Promise<number> {
     return 0;
   }
   const values = readValues(FLAGS, given);
-  const { service, isSecure, minutes, seed = new SystemRandom().below(1_000_000) } = values;
+  const {
+    service,
+    isSecure,
+    minutes,
+    hasConsumer,
+    seed = new SystemRandom().below(1_000_000),
+  } = values;
   const scenario = SCENARIOS[values.scenario] as Scenario;
   for (const name of END_SIGNALS) process.once(name, () => process.exit(130));
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-members-'));
   say(`${values.scenario}, ${service}, seed ${seed}: ${scenario.about}`);
-  const result = await runChanging({ scenario, service, isSecure, seed, minutes }, folder, say);
+  const result = await runChanging(
+    { scenario, service, isSecure, seed, minutes, hasConsumer },
+    folder,
+    say,
+  );
   const { figures, problems, putAway, history, changes } = result;
   const { updated, answered, fresh, failed, unknown, waits } = figures;
   say(

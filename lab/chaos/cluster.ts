@@ -3,6 +3,7 @@
 import { join } from 'node:path';
 import { type Entrance, ProcessCluster } from '../processes/cluster.js';
 import type { PartProcess, PartWatch } from '../processes/part-process.js';
+import { KEEP_HISTORY } from './consumer.js';
 import { Links } from './links.js';
 
 export interface ChaosClusterInit {
@@ -20,6 +21,7 @@ export interface ChaosClusterInit {
   readonly importFrom: string | null;
   /** More words for each front end's command line. */
   readonly frontendWords: readonly string[];
+  readonly keepsHistory: boolean;
   /** An empty folder. */
   readonly folder: string;
   readonly watch: PartWatch;
@@ -38,8 +40,9 @@ export class ChaosCluster {
 
   /** Opens all links and starts nothing yet. */
   static async open(init: ChaosClusterInit): Promise<ChaosCluster> {
-    const { clients, importFrom, ...rest } = init;
+    const { clients, importFrom, keepsHistory, ...rest } = init;
     const replicaWords = importFrom === null ? [] : ['--import', importFrom];
+    if (keepsHistory) replicaWords.push(...KEEP_HISTORY);
     const processes = await ProcessCluster.open({ ...rest, replicaWords });
     const links = await Links.open({
       replicas: processes.names('replica'),

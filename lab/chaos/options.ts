@@ -33,6 +33,10 @@ export const FLAGS = {
   ).default('kv'),
   serve: toggle('--serve', 'run each replica with its own front end, as "hearsay serve"'),
   watches: toggle('--watches', 'let clients also watch some of their queries'),
+  changes: toggle(
+    '--changes',
+    'keep history, and let a consumer that often crashes follow the change feed',
+  ),
   secure: toggle('--secure', 'use a cluster key, tokens, and TLS on every connection'),
   states: flag(
     '--states KIND,…',

@@ -70,6 +70,7 @@ async function runCampaign(
   const cluster = await ChaosCluster.open({
     ...{ replicas, frontends, clients, isSecure, isServe, states, folder, importFrom },
     service: file ?? service,
+    keepsHistory: options.changes,
     frontendWords: outsideServer?.words ?? [],
     watch: { note: (what) => story.note(what), onProblem },
   });

@@ -30,6 +30,8 @@ import {
 
 export type RecordName = Pick<TravellingRecord, 'origin' | 'seq'>;
 
+export type StoredRecord = Pick<TravellingRecord, 'origin' | 'seq' | 'prev'>;
+
 /** Counts the `members` that have `entry` on disk. */
 export type CountHolders = (entry: ForcedEntry, members: readonly Member[]) => number;
 
@@ -62,7 +64,7 @@ export class InvariantBook {
   /** Whether a cut may lack this acknowledged update, under the exemption `declared lost`. */
   isWaived = (_update: string): boolean => false;
   #membership: Membership | null = null;
-  readonly #recordsByUpdate = new Map<string, RecordName[]>();
+  readonly #recordsByUpdate = new Map<string, StoredRecord[]>();
   readonly #holders = new MemberSets();
   readonly #promises = new MemberSets();
   readonly #acknowledgements = new MemberSets();
@@ -86,16 +88,16 @@ export class InvariantBook {
   /** I1: a log has stored `record`. */
   storeRecord(record: TravellingRecord): Violation {
     if (!this.names.hasRecord(record)) {
-      const { origin, seq } = record;
+      const { origin, seq, prev } = record;
       for (const id of idsIn(record)) {
         const update = numberOf(id);
-        this.#recordsByUpdate.set(update, [...this.recordsOf(update), { origin, seq }]);
+        this.#recordsByUpdate.set(update, [...this.recordsOf(update), { origin, seq, prev }]);
       }
     }
     return this.names.addRecord(record);
   }
 
-  recordsOf(update: string): readonly RecordName[] {
+  recordsOf(update: string): readonly StoredRecord[] {
     return this.#recordsByUpdate.get(update) ?? [];
   }
 
@@ -122,6 +124,14 @@ export class InvariantBook {
   /** Whether `timestamp` covers a record of `update`. */
   isCovered(update: string, timestamp: VectorTimestamp): boolean {
     return this.recordsOf(update).some((record) => this.#covers(timestamp, record));
+  }
+
+  /** Lists the causal updates of which `timestamp` covers a record, each with those records. */
+  coveredRecords(timestamp: VectorTimestamp): [string, readonly StoredRecord[]][] {
+    return [...this.#recordsByUpdate].flatMap(([update, records]): [string, StoredRecord[]][] => {
+      const covered = records.filter((record) => this.#covers(timestamp, record));
+      return covered.length === 0 ? [] : [[update, covered]];
+    });
   }
 
   /** Timestamps omit a dropped origin, because every member holds its records. */

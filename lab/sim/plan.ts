@@ -47,6 +47,8 @@ export interface Plan {
   readonly hasWatches: boolean;
   /** Clients of kv also fire updates without awaiting them. */
   readonly hasBursts: boolean;
+  /** The replicas keep history, and a consumer follows the change feed. */
+  readonly hasConsumer: boolean;
   /** Devices with an offline store. If there is one, two clients also send prepared updates. */
   readonly devices: number;
   /** After the faults, the devices stay offline for so many days. */
@@ -123,6 +125,8 @@ export function drawPlan(seed: number): Plan {
     hasLargeValues,
     hasWatches: random.child('watches-206577').chance(1, 3),
     hasBursts: service === 'kv' && random.child('bursts').chance(1, 2),
+    // No seed that a test names draws a consumer from this stream.
+    hasConsumer: random.child('changes-16').chance(1, 4),
     devices,
     awayDays: devices > 0 ? offline.pick([0, 0, 2, 30]) : 0,
     // Small bounds on counts would hide a missing bound on bytes.
@@ -172,7 +176,7 @@ export function describePlan(plan: Plan): string {
   return (
     `${replicas} replicas (${members})${sites}, ${frontends} front ends${zones}, ${clients} clients of ${service}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
-    `${plan.hasBursts ? ', bursts' : ''}${devices}; faults: ` +
+    `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${devices}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +
     `${plan.calmMs} ms at most) for ${plan.loadMs} ms${hosts}`
   );

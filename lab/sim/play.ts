@@ -11,6 +11,7 @@ import { BurstAudit } from './audit/burst-audit.js';
 import { killUnderLoad } from './dead-replica.js';
 import { CONVERGENCE_MS, converge, shrinks } from './liveness.js';
 import { leastReplicas } from './faults/fault.js';
+import { FeedAudit, KEEP_HISTORY_MS } from './feed-audit.js';
 import { judge, type PlayReport } from './judge.js';
 import { awaitSmallLogs, LOG_BYTES_LIMIT, VALUE_BYTES_MAX, watchLogBytes } from './log-bytes.js';
 import { withLosses } from './losses.js';
@@ -88,6 +89,7 @@ class Run {
   readonly #plays: readonly Play[];
   readonly #steps: readonly Step[];
   readonly #bursts: BurstAudit | null;
+  readonly #feed: FeedAudit | null;
   readonly #ledger = new Ledger();
   #offline: OfflineClients | null = null;
   #offlineLosses: readonly Loss[] = [];
@@ -117,6 +119,7 @@ class Run {
       {
         ...{ seed, service, initialState, members, replicas, frontends, serves: plan.serves },
         ...(plan.hasPages ? { usesPages: () => storage.chance(5, 6) } : {}),
+        ...(plan.hasConsumer ? { keepHistoryMs: KEEP_HISTORY_MS } : {}),
         frontendTurnMs: plan.frontendTurnMs,
         ...{ network, snapshotEvery, tuning, trace, hasKey, wallStartMs: MIDNIGHT_MS },
         ...(outside === undefined ? {} : { outside }),
@@ -129,6 +132,7 @@ class Run {
     if (minZones === 2) this.#world.features.add('--min-zones');
     if (plan.service === 'boards') this.#world.features.add('merged tables');
     this.#random = new SeededRandom(seed).child('play');
+    this.#feed = plan.hasConsumer ? new FeedAudit(this.#world, this.#random.child('feed')) : null;
     this.#recorder = new HistoryRecorder(
       plan.service,
       () => this.#world.scheduler.monotonicMs(),
@@ -152,6 +156,7 @@ class Run {
       await this.#sufferFaults(await world.client());
       await world.until(this.#heal());
       await this.#finishWatches(watches);
+      await this.#finishFeed();
       await this.#finishOffline();
       this.#recorder.markFinal();
       await this.#serveEverybody();
@@ -232,6 +237,11 @@ class Run {
     if (watches.changes > 0) this.#world.features.add('watches');
   }
 
+  async #finishFeed(): Promise<void> {
+    if (this.#feed === null || this.#scene === null || this.#problems.length > 0) return;
+    this.#problems.push(...(await this.#world.until(this.#feed.finish(this.#scene.lostDisks))));
+  }
+
   async #playOffline(): Promise<void> {
     if (this.#plan.devices === 0) return;
     const random = this.#random.child('offline');
@@ -266,6 +276,7 @@ class Run {
     this.#scene = scene;
     world.expectsHalt = (host) => scene.onHalt(host);
     const load = [...this.#players.map((player) => player.play()), this.#playOffline()];
+    if (this.#feed !== null) load.push(this.#feed.follow(() => this.#isOver()));
     await world.until(Promise.all([...load, this.#strike(scene), this.#watchLogs()]));
   }
 

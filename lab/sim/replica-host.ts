@@ -44,6 +44,7 @@ export interface ReplicaHostInit {
   readonly tuning: Partial<ReplicaTuning>;
   readonly initialState: Uint8Array | null;
   readonly snapshotEvery: number | undefined;
+  readonly keepHistoryMs: number | undefined;
   readonly serves: boolean;
   readonly usesPages: () => boolean;
   /** Looks at every write to the disks. */
@@ -204,7 +205,7 @@ export class ReplicaHost extends Host {
     assert(process.isAlive, 'a dead process starts no replica');
     const { trace, transportOf, keepConnected, sinkOf } = this.surroundings;
     const { name, replica, service, versions } = this;
-    const { tuning, snapshotEvery } = this.#init;
+    const { tuning, snapshotEvery, keepHistoryMs } = this.#init;
     const { scheduler } = process;
     const transport = transportOf(name, wrap);
     const life = await ReplicaLife.start(
@@ -230,6 +231,7 @@ export class ReplicaHost extends Host {
         pid: 1,
         tuning: { ...DEFAULT_TUNING, trace, ...tuning },
         ...(snapshotEvery === undefined ? {} : { snapshotEvery }),
+        ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
         initial: () => this.#initial(),
         expectsInitial: false,
         onHalt: (error) => {

@@ -60,6 +60,8 @@ export interface WorldInit {
   readonly initialState?: Uint8Array;
   /** Updates executed between two snapshots. @default that of production */
   readonly snapshotEvery?: number;
+  /** The `--keep-history` of all replicas. @default none */
+  readonly keepHistoryMs?: number;
   /** Keep what the processes trace. @default false */
   readonly trace?: boolean;
   /** Wall clocks begin here. @default 1,700,000,000,000 */
@@ -122,6 +124,7 @@ export class World {
   readonly frontends: readonly FrontendHost[];
   readonly clients: ClientHost[] = [];
   readonly dns = new SimulatedDns(REPLICA_PORT, () => this.replicas.map(({ name }) => name));
+  hasAcceptedLoss = false;
   /** The service of new machines. */
   service: Service;
   protected readonly init: WorldInit;
@@ -223,7 +226,13 @@ export class World {
 
   /** The operator is about to declare these replicas lost with `--force`. */
   acceptLoss(lost: readonly ReplicaHost[]): void {
+    this.hasAcceptedLoss = true;
     this.#audit.acceptLoss(this.#disksBesides(lost));
+  }
+
+  /** What has reached the disks so far. */
+  get book(): InvariantBook {
+    return this.#audit.book;
   }
 
   get updatesDeclaredLost(): number {
@@ -442,6 +451,7 @@ export class World {
       tuning: init.tuning ?? {},
       initialState: init.initialState ?? null,
       snapshotEvery: init.snapshotEvery,
+      keepHistoryMs: init.keepHistoryMs,
       serves: init.serves ?? false,
       usesPages: init.usesPages ?? (() => false),
       audit: this.#audit,

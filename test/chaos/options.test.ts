@@ -20,6 +20,7 @@ const DEFAULTS = {
   secure: false,
   serve: false,
   watches: false,
+  changes: false,
   states: ['memory'],
   flatMemory: false,
   faults: ['kill', 'bridge'],

@@ -36,6 +36,7 @@ const NAMED: Readonly<Record<string, Samples>> = {
   time: { good: [1, LIMITS.timeoutMs], bad: [0, LIMITS.timeoutMs + 1, 0.5] },
   flag: { good: [true, false], bad: [0, 'true', null] },
   text: texts(LIMITS.stringLength),
+  cursor: texts(LIMITS.cursorLength),
   'long text': texts(16 * LIMITS.stringLength),
   name: { good: ['rm-1', 'a'], bad: ['RM', '', '1a', 'a'.repeat(33), null] },
   'member id': { good: ['rm-1.x7', 'a.00'], bad: ['rm-1', 'rm-1.x', 'rm-1.x7~3f', 1, null] },

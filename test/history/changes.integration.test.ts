@@ -32,6 +32,11 @@ async function read(client: Client, options?: ChangesOptions): Promise<Change[]>
 
 const idsOf = (changes: readonly Change[]): string[] => changes.map(({ id }) => id).sort();
 
+const withoutIdentity = (change: Change): object =>
+  Object.fromEntries(
+    Object.entries(change).filter(([key]) => !['id', 'timeMs', 'cursor', 'user'].includes(key)),
+  );
+
 const linesIn = (text: string): Change[] =>
   text.split('\n').flatMap((line) => (line === '' ? [] : [JSON.parse(line) as Change]));
 
@@ -87,9 +92,7 @@ describe('the change feed', () => {
 
     const changes = await read(client);
     const keys = [{ table: 'items', key: { item: 'tea' } }];
-    expect(
-      changes.map(({ id: _, timeMs: __, cursor: ___, user: ____, ...rest }) => rest),
-    ).to.deep.equal([
+    expect(changes.map(withoutIdentity)).to.deep.equal([
       { operation: 'put', args: { item: 'tea', count: 2 }, keys },
       { operation: 'clear', args: { item: 'tea' }, result: { cleared: 'tea' }, keys },
       { operation: 'clear', args: { item: 'fixed' }, error: 'this item stays', keys: [] },

@@ -7,6 +7,7 @@ import { DISTANCE_MUTANTS } from './distance-mutants.js';
 import { EXCHANGE_MUTANTS } from './exchange-mutants.js';
 import { FORCED_MUTANTS } from './forced-mutants.js';
 import { FORCED_REQUEST_MUTANTS } from './forced-request-mutants.js';
+import { HISTORY_MUTANTS } from './history-mutants.js';
 import { IDENTITY_MUTANTS } from './identity-mutants.js';
 import { MEMBERSHIP_MUTANTS } from './membership-mutants.js';
 import type { Mutant } from './mutant.js';
@@ -29,6 +30,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...BURST_MUTANTS,
   ...GROUP_MUTANTS,
   ...OFFLINE_MUTANTS,
+  ...HISTORY_MUTANTS,
 ];
 
 /** Throws a RangeError where there is none of that name. */

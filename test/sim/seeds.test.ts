@@ -13,7 +13,14 @@ const drawn = Array.from({ length: 1000 }, (_, index) => drawPlan(index + 1));
 function traitsOf(plan: Plan): string[] {
   const { faults, workloads, members, replicas, minZones } = plan;
   const flags = (
-    ['serves', 'hasPages', 'hasWatches', 'hasLargeValues', 'healsInTwoSteps'] as const
+    [
+      'serves',
+      'hasPages',
+      'hasWatches',
+      'hasConsumer',
+      'hasLargeValues',
+      'healsInTwoSteps',
+    ] as const
   ).filter((flag) => plan[flag]);
   const names = [...faults, ...workloads].map(({ name }) => name);
   if (plan.awayDays > 0) names.push('days offline');

@@ -6,6 +6,7 @@
 import { connect } from '../../../src/client/connect.js';
 import { type Entrance, ProcessCluster } from '../../processes/cluster.js';
 import type { PartProcess, PartWatch } from '../../processes/part-process.js';
+import { KEEP_HISTORY } from '../consumer.js';
 import type { Reachable } from '../player.js';
 
 /** More replicas are never asked for. */
@@ -18,6 +19,7 @@ export interface ChangingInit {
   readonly service: string;
   readonly isSecure: boolean;
   readonly frontends: number;
+  readonly keepsHistory: boolean;
   readonly folder: string;
   readonly watch: PartWatch;
 }
@@ -32,7 +34,7 @@ export class ChangingCluster implements Reachable {
     return new ChangingCluster(
       await ProcessCluster.open({
         ...{ ...init, replicas: REPLICAS_MOST, meet: 'join' },
-        replicaWords: ['--replace'],
+        replicaWords: ['--replace', ...(init.keepsHistory ? KEEP_HISTORY : [])],
       }),
     );
   }

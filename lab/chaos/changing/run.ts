@@ -8,6 +8,7 @@ import { countPartialChecks, waiverLines } from '../../check/exemptions.js';
 import type { History } from '../../check/history.js';
 import { HistoryRecorder } from '../../sim/recorder.js';
 import { WORKLOADS } from '../../sim/workloads/all.js';
+import { ChaosConsumer } from '../consumer.js';
 import { requestFigures } from '../figures.js';
 import { DiskLosses } from '../losses.js';
 import { untilAtRest, untilMembers } from '../observer.js';
@@ -36,6 +37,8 @@ export interface ChangingOptions {
   readonly isSecure: boolean;
   readonly seed: number;
   readonly minutes: number;
+  /** A consumer follows the change feed. @default false */
+  readonly hasConsumer?: boolean;
 }
 
 export interface ChangingResult {
@@ -50,7 +53,7 @@ export interface ChangingResult {
 }
 
 export async function runChanging(
-  { scenario, service, isSecure, seed, minutes }: ChangingOptions,
+  { scenario, service, isSecure, seed, minutes, hasConsumer = false }: ChangingOptions,
   folder: string,
   say: (line: string) => void,
 ): Promise<ChangingResult> {
@@ -62,7 +65,7 @@ export async function runChanging(
   };
   const random = new SeededRandom(seed);
   const cluster = await ChangingCluster.open({
-    ...{ service, isSecure, folder, frontends: FRONTENDS },
+    ...{ service, isSecure, folder, frontends: FRONTENDS, keepsHistory: hasConsumer },
     watch: { note: (what) => story.note(what), onProblem },
   });
   const killNow = (): void => cluster.processes.killNow();
@@ -107,6 +110,8 @@ export async function runChanging(
     await quiet.readAtFirst();
     before = recorder.operations.length;
     const load = players.map((player) => player.play());
+    const consumer = hasConsumer ? new ChaosConsumer(cluster.entrance, random.child('feed')) : null;
+    if (consumer !== null) load.push(consumer.follow(() => isOver));
     await scenario.play({
       ...{ cluster, random: random.child('scenario'), minutes, settled, losses },
       note: (what) => story.note(what),
@@ -121,6 +126,8 @@ export async function runChanging(
     await quiet.serveEverybody();
     await rest('after everybody was served');
     await quiet.readEverything();
+    for (const problem of (await consumer?.finish()) ?? []) onProblem(problem);
+    if (consumer !== null) say(consumer.summary);
     await losses.forgetSurvivors(cluster.entrance);
     await cluster.processes.end();
   } catch (error) {

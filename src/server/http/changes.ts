@@ -19,7 +19,7 @@ export async function changeStream(
   source: PageSource,
 ): Promise<HttpAnswer> {
   let hasBegun = false;
-  /** Until the status is sent, a client can retry by itself, and should not wait without a word. */
+  // Before the status is sent, an error must reach the client instead of being retried.
   const failingAtOnce = <Result>(asked: Promise<Result>): Promise<Result> =>
     asked.catch((error: unknown) => {
       if (hasBegun || !(error instanceof HearsayError)) throw error;
@@ -52,7 +52,7 @@ export async function changeStream(
       }
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      yield String(errorAnswer(error).body);
+      yield errorAnswer(error).body;
     }
   }
   const answer = { status: 200, contentType: 'application/x-ndjson', body: linesOf(first) };

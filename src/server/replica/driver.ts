@@ -200,8 +200,10 @@ export class ReplicaDriver {
         signatures: () => rollout.peers.introduction,
       },
       seeds,
-      onLinkUp: (link, counterpart) =>
-        this.#loop.handle({ kind: 'link-up', link, counterpart, nowMs: this.#loop.nowMs() }),
+      onLinkUp: (link, counterpart) => {
+        this.#loop.handle({ kind: 'link-up', link, counterpart, nowMs: this.#loop.nowMs() });
+        if (counterpart.role === 'replica') this.#feed.onPeerUp();
+      },
       onStranger: init.onStranger,
     });
     const context: ReplicaContext = {
@@ -305,7 +307,10 @@ export class ReplicaDriver {
   /** Describes what a membership change or this start waits for; null if nothing. */
   get waitsFor(): string | null {
     return (
-      this.#rejections.waitsFor ?? this.#work.queue.waitsFor ?? waitsFor({ state: this.#state })
+      this.#rejections.waitsFor ??
+      this.#work.queue.waitsFor ??
+      waitsFor({ state: this.#state }) ??
+      this.#feed.waitsFor
     );
   }
 

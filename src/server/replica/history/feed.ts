@@ -60,6 +60,17 @@ export class ChangeFeed implements DriverPart {
     };
   }
 
+  /** A new replica is not ready before it has the history. Its peers may be replaced next. */
+  get waitsFor(): string | null {
+    return this.#copier?.isCopying === true ? 'the older history of its peers' : null;
+  }
+
+  onPeerUp(): void {
+    const { scheduler, loop } = this.#context;
+    // The handshake must end first.
+    if (this.#copier !== null) scheduler.soon(() => loop.isStopped || this.#copier?.advance());
+  }
+
   onMessage(link: LinkId, message: MessageOf<(typeof KINDS)[number]>): void {
     if (message.kind === 'segment') this.#copier?.onPiece(link, message);
     else if (message.kind === 'get-segment') void this.#sendSegment(link, message);
@@ -98,10 +109,10 @@ export class ChangeFeed implements DriverPart {
       isCopying && request.after === null ? null : await readPage(this.#context, history, request);
     if (page !== null) return page;
     if (isCopying) throw new HearsayError('UNAVAILABLE', `${name} is still copying older history`);
-    const since = new Date(history.oldest.openedMs).toISOString();
+    const keptMs = Math.max(0, this.#context.scheduler.wallMs() - history.oldest.openedMs);
     throw new HearsayError(
       'EXPIRED',
-      `this cursor is too old: the history of ${name} begins at ${since}; ${START_AGAIN}`,
+      `this cursor is too old: ${name} has the history of the last ${Math.round(keptMs / 1000)} s; ${START_AGAIN}`,
     );
   }
 
