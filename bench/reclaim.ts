@@ -13,7 +13,6 @@ const { values: flags } = parseArgs({
   options: {
     gigabytes: { type: 'string', default: '1' },
     'value-bytes': { type: 'string', default: '10000' },
-    state: { type: 'string', default: 'disk' },
   },
 });
 const [bytes, valueBytes] = [Number(flags.gigabytes) * 1e9, Number(flags['value-bytes'])];
@@ -23,7 +22,7 @@ assert(bytes > 0 && valueBytes >= 10, '--gigabytes is positive, and --value-byte
 const cluster = await ProcessCluster.start({
   replicas: 2,
   frontends: 1,
-  replicaWords: ['--state', flags.state],
+  replicaWords: ['--state', 'disk'],
 });
 try {
   const outcome = await deleteNineTenths(cluster, { bytes, valueBytes, patienceMs: 60_000 });
