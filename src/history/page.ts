@@ -39,6 +39,8 @@ export interface FeedRecord {
   readonly prev: VectorTimestamp;
   /** The greatest write time of the record's updates, including those that another record has delivered. */
   readonly latestMs: number;
+  /** The least write time of the record's updates, if another record has delivered some of them. */
+  readonly repeatsFromMs: number | null;
   /** The updates that no earlier record has delivered. */
   readonly updates: readonly FeedUpdate[];
 }
@@ -69,7 +71,9 @@ export function decodePage(bytes: Uint8Array): ChangePage {
     const { origin, seq, prev } = entry.record;
     counts = counts.with(origin, seq);
     const updates = updatesOf(entry, { ...first, counts });
-    return { origin, seq, prev, latestMs: entry.latestMs, updates };
+    const hasRepeats = isAlias(entry.record) || entry.executions.includes(null);
+    const repeatsFromMs = hasRepeats ? entry.earliestMs : null;
+    return { origin, seq, prev, latestMs: entry.latestMs, repeatsFromMs, updates };
   });
   return { ...bounds, bytes, records };
 }

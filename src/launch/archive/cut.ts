@@ -19,10 +19,10 @@ export interface Choice {
 export class Cut {
   readonly #untilMs: number;
   /**
-   * Falls to the write time of each update that is left out. A second record of that update does not name the
-   * update, so only its time keeps that record, and what depends on that record, out of the cut.
+   * The write times of the dependent updates that are left out, ascending. A second record does not name its update, so
+   * only the time keeps that record, and what depends on that record, out of the cut.
    */
-  #limitMs: number;
+  readonly #dependentMs: number[] = [];
   /** The first record of each origin that is not kept in full. */
   readonly #firstLeftOut = new Map<Origin, number>();
   /** The forced log changes its origin in a recovery, and still has one order. */
@@ -30,7 +30,6 @@ export class Cut {
 
   constructor(untilMs: number) {
     this.#untilMs = untilMs;
-    this.#limitMs = untilMs;
   }
 
   /** Decides on the updates of the feed's next record. */
@@ -38,17 +37,37 @@ export class Cut {
     const { origin, seq, latestMs, updates } = record;
     const isForced = isReservedOrigin(origin);
     const isBlocked = (isForced && this.#isForcedLogCut) || this.#followsLeftOut(record);
+    const limitMs = this.#limitFor(record);
     const choices = updates.map((update): Choice => {
       const timeMs = update.body.stamp.physicalMs;
-      if (!isBlocked && timeMs < this.#limitMs) return { update, isForced, reason: null };
-      this.#limitMs = Math.min(this.#limitMs, timeMs);
-      return { update, isForced, reason: timeMs < this.#untilMs ? 'dependent' : 'later' };
+      if (!isBlocked && timeMs < limitMs) return { update, isForced, reason: null };
+      if (timeMs >= this.#untilMs) return { update, isForced, reason: 'later' };
+      const at = this.#firstFrom(timeMs);
+      if (this.#dependentMs[at] !== timeMs) this.#dependentMs.splice(at, 0, timeMs);
+      return { update, isForced, reason: 'dependent' };
     });
-    if (isBlocked || latestMs >= this.#limitMs) {
+    if (isBlocked || latestMs >= limitMs) {
       if (!this.#firstLeftOut.has(origin)) this.#firstLeftOut.set(origin, seq);
       this.#isForcedLogCut ||= isForced;
     }
     return choices;
+  }
+
+  /** Returns the write time from which a record's updates may repeat or follow an update that is left out. */
+  #limitFor({ repeatsFromMs }: FeedRecord): number {
+    if (repeatsFromMs === null) return this.#untilMs;
+    return this.#dependentMs[this.#firstFrom(repeatsFromMs)] ?? this.#untilMs;
+  }
+
+  /** The index of the first dependent time that is at least `timeMs`. */
+  #firstFrom(timeMs: number): number {
+    let [low, high] = [0, this.#dependentMs.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if ((this.#dependentMs[middle] as number) < timeMs) low = middle + 1;
+      else high = middle;
+    }
+    return low;
   }
 
   #followsLeftOut({ origin, prev }: FeedRecord): boolean {

@@ -43,6 +43,18 @@ describe('the cut at time 100', () => {
     ).to.equal('10 kept, 500 later, 20 kept, 30 kept, 200 later');
   });
 
+  it('keeps the updates of a late site, although an older retry is left out', () => {
+    expect(
+      choices(
+        recordOf('a:1', [101]),
+        recordOf('a:2', [10]),
+        recordOf('c:1', [20]),
+        recordOf('d:1', [], {}, 20),
+        recordOf('d:2', [30]),
+      ),
+    ).to.equal('101 later, 10 dependent, 20 kept, 30 kept');
+  });
+
   it('leaves out an update that depends on a left-out update through its second record', () => {
     expect(
       choices(

@@ -30,6 +30,7 @@ export function recordOf(
     seq: Number(seq),
     prev: VectorTimestamp.of(Object.entries(prev) as [Origin, number][]),
     latestMs: Math.max(repeatedMs, ...times),
+    repeatsFromMs: repeatedMs === 0 ? null : Math.min(repeatedMs, ...times),
     updates: times.map((timeMs) => updateAt(timeMs)),
   };
 }

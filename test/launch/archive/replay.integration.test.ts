@@ -17,6 +17,7 @@ import { threadWatchdog } from '../../../src/watchdog/thread-watchdog.js';
 import { DISCARD, RETRY } from '../../../src/wire/failed-updates.js';
 import { refusalOf } from '../command-line.js';
 import { updateAt } from './feed.js';
+import { WRITES_REMAIN } from '../../../src/server/replica/state/update-runner.js';
 import { ledgerOf } from './ledger-service.js';
 
 const HOUR_MS = 3_600_000;
@@ -81,6 +82,14 @@ describe('a replay', function () {
     const outcomes = replay.snapshot().state.results.sessions.map(([, , , [kept]]) => kept?.[2]);
     expect(outcomes[0]).to.eql({ kind: 'refused', message: error });
     expect(outcomes[2]).to.eql({ kind: 'value', value: 9 });
+  });
+
+  it('reports an update that refused after a write, and succeeds with a fixed service', async () => {
+    const { run } = await open(ledgerOf(1, true));
+    await run(updateAt(1, 'fragile', { id: 'a' }, { error: `no ${WRITES_REMAIN}` }));
+    expect(differences).to.eql([
+      'succeeded in the replay, and refused after a write in the cluster',
+    ]);
   });
 
   it('migrates the backup, and then runs the updates', async () => {

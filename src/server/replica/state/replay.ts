@@ -136,8 +136,16 @@ export class Replay {
   }
 
   #executeCausal({ body, error }: FeedUpdate): void {
-    if (error !== undefined) return this.#runner.repeatCausalFailure(body, error);
     const { failures } = this.#runner;
+    if (error !== undefined) {
+      const hasRun = this.#runner.repeatCausalFailure(body, error);
+      if (hasRun && this.#runner.failures === failures)
+        this.#init.onDifference(
+          body,
+          'succeeded in the replay, and refused after a write in the cluster',
+        );
+      return;
+    }
     this.#runner.applyCausal(body);
     if (this.#runner.failures === failures) return;
     this.#init.onDifference(

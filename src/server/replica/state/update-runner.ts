@@ -24,7 +24,7 @@ const NO_GROWTH: Growth = { rows: 0, bytes: 0, deletedRows: 0 };
 /** Every replica stores the same text, whichever limit the update exceeded there. */
 const OVERRAN = `it exceeded the limit of ${LIMITS.applyMs} ms or of memory; look for an endless loop, or split the update`;
 
-const WRITES_REMAIN = '(its writes before refuse() remain)';
+export const WRITES_REMAIN = '(its writes before refuse() remain)';
 
 /** Runs service code within its allowance. */
 type Limit = <Result>(work: () => Result) => Result;
@@ -63,10 +63,15 @@ export class UpdateRunner {
     }
   }
 
-  /** Repeats a failure from the change feed. A fixed service must not execute an update that was later discarded. */
-  repeatCausalFailure(body: UpdateBody, error: string): void {
-    if (error.endsWith(WRITES_REMAIN)) this.applyCausal(body);
+  /**
+   * Repeats a failure from the change feed. A fixed service must not execute an update that was later discarded. So
+   * `apply` runs only if its writes remained, and the result says whether it ran.
+   */
+  repeatCausalFailure(body: UpdateBody, error: string): boolean {
+    const hasWritten = error.endsWith(WRITES_REMAIN);
+    if (hasWritten) this.applyCausal(body);
     else this.failed.keep(body, error);
+    return hasWritten;
   }
 
   #apply(body: UpdateBody): void {
