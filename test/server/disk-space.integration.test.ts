@@ -11,7 +11,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import { PROGRAM } from '../../src/launch/package.js';
 
 const REPLICAS = ['rm-1', 'rm-2', 'rm-3'];
-const STATES = ['memory', 'disk'];
+const STATES = [['memory'], ['disk', '--keep-history', '1h']];
 
 /** Runs the words that follow with a small file system of their own. Needs the right to mount (root, Linux). */
 const onSmallDisk = (folder: string): string[] => [
@@ -43,12 +43,12 @@ describe('the disk space of replicas', () => {
   });
 
   for (const state of STATES) {
-    it(`refuses growth before three equal disks are full, and recovers by deletes (${state})`, async function () {
+    it(`refuses growth before three equal disks are full, and recovers by deletes (${state.join(' ')})`, async function () {
       if (spawnSync('env', [...onSmallDisk(tmpdir()), 'true']).status !== 0) this.skip();
       const small = await ProcessCluster.open({
         replicas: 3,
         frontends: 1,
-        replicaWords: ['--state', state],
+        replicaWords: ['--state', ...state],
       });
       cluster = small;
       for (const name of REPLICAS) small.part(name).startBy(onSmallDisk(small.dataDir));
@@ -81,8 +81,16 @@ describe('the disk space of replicas', () => {
       hearsay(small, 'backup', backup);
       expect(readFileSync(backup).includes('private-note')).to.equal(true);
 
+      // An overwrite adds no data, but it adds to the history.
+      for (let left = state.length > 1 ? 500 : 0; left > 0; left--)
+        await client.update('set', { key: 'key-0', value: randomBytes(30_000).toString('base64') });
+
       for (const key of keys) await client.update('delete', { key });
-      while ((await client.status()).members.some(({ disk }) => disk?.level !== 'ok'))
+      // The history keeps its share of the disk.
+      const tooLow = state.length > 1 ? ['full'] : ['full', 'low'];
+      while (
+        (await client.status()).members.some(({ disk }) => tooLow.includes(disk?.level ?? 'full'))
+      )
         await sleep(100);
       expect(await isStored('later')).to.equal(true);
       hearsay(small, 'backup', backup);

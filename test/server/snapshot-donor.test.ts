@@ -93,6 +93,18 @@ describe('SnapshotDonor', () => {
     expect(sent.at(-1)?.part).to.include({ hash, offset: 100 });
   });
 
+  it('keeps a shared snapshot for the slower of two downloads', () => {
+    const { donor, scheduler, sent, log } = open();
+    donor.onRequest(1, NEW);
+    donor.onRequest(2, NEW);
+    pass(scheduler, 100);
+    const resume = { hash: sent[0]?.part.hash ?? '', offset: LIMITS.snapshotPartBytes * 2 };
+    donor.onRequest(1, { kind: 'get-snapshot', resume });
+    pass(scheduler, 10_000);
+    donor.serve();
+    expect([sent.length, log.closed]).to.deep.equal([3, 0]);
+  });
+
   it('makes no other while one is made, however long that takes', () => {
     const { donor, scheduler, sent, log } = open();
     donor.onRequest(1, NEW);

@@ -46,8 +46,8 @@ export interface DiskReserveInit {
   readonly service: Pick<ServiceState, 'usedBytes' | 'fileBytes' | 'isInMemory'>;
   readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
   readonly sink: Pick<EventSink, 'say'>;
-  /** Called when the replica begins to refuse growth. */
-  readonly onFull: () => void;
+  /** Called when the replica begins or ceases to refuse growth. */
+  readonly onFullChange: (isFull: boolean) => void;
 }
 
 export class DiskReserve {
@@ -108,12 +108,11 @@ export class DiskReserve {
   }
 
   #assess(): void {
-    const before = this.#reading?.level;
+    const wasFull = this.#reading?.level === 'full';
     const reading = this.#space && this.#readingOf(this.#space);
     this.#reading = reading;
-    if (reading === null) return;
-    if (reading.level === 'full' && before !== 'full') this.#init.onFull();
-    this.#log(reading);
+    if ((reading?.level === 'full') !== wasFull) this.#init.onFullChange(!wasFull);
+    if (reading !== null) this.#log(reading);
   }
 
   #readingOf({ freeBytes, sizeBytes, snapshotBytes }: DiskSpace): DiskReading {

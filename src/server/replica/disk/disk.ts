@@ -140,7 +140,10 @@ export class ReplicaDisk implements DriverPart {
       ...context,
       name: state.self.name,
       measure: context.measureDisk ?? (() => null),
-      onFull: () => this.#reclaimer.renewSnapshots(),
+      onFullChange: (isFull) => {
+        history?.setDiskFull(isFull);
+        if (isFull) this.#reclaimer.renewSnapshots();
+      },
     });
     this.#reclaimer = new SpaceReclaimer({
       ...{ service, scheduler, isHashing },

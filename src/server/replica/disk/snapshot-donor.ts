@@ -27,7 +27,7 @@ const SHARED_MS = 1000;
 const OFFERED_MS = 10_000;
 /** A snapshot is dropped after this time without a request. */
 const KEPT_MS = 60_000;
-/** The same once its last piece was sent. A held snapshot keeps the state from shrinking. */
+/** The same once its only receiver has got the last piece. A held snapshot keeps the state from shrinking. */
 const KEPT_AFTER_END_MS = 3000;
 const HELD_MOST = 2;
 /** For this long after a request, an unfinished download keeps its snapshot from being displaced. */
@@ -73,6 +73,8 @@ interface Held {
   readonly isBackup: boolean;
   /** Otherwise the receiver is older, and needs the hash with the first piece. */
   readonly isStreamed: boolean;
+  /** More than one download has begun with this snapshot. */
+  isShared: boolean;
   /** The piece that was sent most recently. */
   sent: 'none' | 'middle' | 'last';
   /** When the snapshot was taken; once it is hashed, when hashing ended. */
@@ -141,7 +143,10 @@ export class SnapshotDonor {
     );
     // A backup must contain the updates that followed the previous backup.
     const mayShare = !isBackup || newest?.sent === 'none';
-    if (newest !== undefined && mayShare && !this.#isPast(newest, nowMs)) return newest;
+    if (newest !== undefined && mayShare && !this.#isPast(newest, nowMs)) {
+      newest.isShared = true;
+      return newest;
+    }
     if (this.#held.length >= HELD_MOST) {
       const idle = this.#held.find(
         ({ sent, askedAtMs }) => sent !== 'middle' || nowMs - askedAtMs > ACTIVE_MS,
@@ -174,7 +179,7 @@ export class SnapshotDonor {
   serve(): void {
     const nowMs = this.#init.scheduler.monotonicMs();
     for (const held of this.#held) {
-      const keptMs = held.sent === 'last' ? KEPT_AFTER_END_MS : KEPT_MS;
+      const keptMs = held.sent === 'last' && !held.isShared ? KEPT_AFTER_END_MS : KEPT_MS;
       if (nowMs - held.askedAtMs > keptMs) this.#drop(held);
     }
     for (const [link, wanted] of this.#waiting) {
@@ -209,7 +214,7 @@ export class SnapshotDonor {
     this.longestPauseMs = Math.max(this.longestPauseMs, nowMs - beganMs);
     const held: Held = {
       ...{ taken, isBackup, isStreamed, sent: 'none', sinceMs: nowMs, askedAtMs: nowMs },
-      ...{ running: new RunningHash(), hashed: 0, digest: null },
+      ...{ running: new RunningHash(), hashed: 0, digest: null, isShared: false },
       hash: isStreamed ? digestOf(new TextEncoder().encode(`${origin} ${this.#serial++}`)) : null,
     };
     this.#held = [...this.#held, held];

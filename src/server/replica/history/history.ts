@@ -34,7 +34,8 @@ export class History {
   readonly closed: Segments;
   readonly #context: ReplicaContext;
   readonly #keepMs: number;
-  readonly #keepBytes: number;
+  /** The size of the history when the disk became full. */
+  #frozenBytes = Number.POSITIVE_INFINITY;
   #positions = new Positions(new Map());
   /** The open segment. */
   #entries: HistoryEntry[] = [];
@@ -48,7 +49,6 @@ export class History {
     const { store, snapshot, recovered } = init;
     this.#context = context;
     this.#keepMs = init.keepMs;
-    this.#keepBytes = context.init.historyBytes ?? LIMITS.historyBytes;
     this.#openedMs = this.#wallMs;
     this.#before = snapshot;
     this.#needed = snapshot;
@@ -127,6 +127,17 @@ export class History {
     if (this.#isExpired(head) || this.closed.bytes + content.length > this.#keepBytes) return false;
     this.closed.prepend(head, content);
     return true;
+  }
+
+  /** Keeps the history from growing while the disk is full. Deletes and overwrites would use up the disk's reserve. */
+  setDiskFull(isFull: boolean): void {
+    if (!isFull) this.#frozenBytes = Number.POSITIVE_INFINITY;
+    else if (this.#frozenBytes === Number.POSITIVE_INFINITY)
+      this.#frozenBytes = Math.max(this.closed.bytes, SEGMENT_BYTES);
+  }
+
+  get #keepBytes(): number {
+    return Math.min(this.#context.init.historyBytes ?? LIMITS.historyBytes, this.#frozenBytes);
   }
 
   get #wallMs(): number {
