@@ -16,6 +16,8 @@ export class MemoryStore implements PageStore {
   readonly where = 'a store of the test';
   /** How often the process would have blocked for a save. */
   waits = 0;
+  /** How many round trips the reads would have taken. */
+  reads = 0;
   readonly #saved: SavedPages;
   readonly #write: (commit: () => void) => Promise<void>;
   #isClosed = false;
@@ -46,9 +48,14 @@ export class MemoryStore implements PageStore {
   }
 
   read(first: number, count: number): readonly Uint8Array[] {
+    return this.readScattered(Array.from({ length: count }, (_, index) => first + index));
+  }
+
+  readScattered(numbers: readonly number[]): readonly Uint8Array[] {
+    this.reads += 1;
     assert(!this.#isClosed, 'the store is open');
     const pages: Uint8Array[] = [];
-    for (let number = first; number < first + count; number++) {
+    for (const number of numbers) {
       const page = this.#saved.pages.get(number);
       if (page === undefined) break;
       pages.push(page.slice());

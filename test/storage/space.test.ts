@@ -88,6 +88,36 @@ describe('the live image of a database', function () {
     db.close();
   });
 
+  for (const [valueBytes, rows, mostReads] of [
+    [100, 40_000, 5],
+    [10_000, 600, 8],
+  ] as const) {
+    it(`reads a piece in few trips to the store (random keys, ${valueBytes} bytes)`, async () => {
+      const [store, random] = [new MemoryStore(), numbersFrom(8)];
+      const db = await openPagedDatabase(store);
+      db.exec('CREATE TABLE keyed (id PRIMARY KEY, body) WITHOUT ROWID');
+      db.begin();
+      for (let row = 0; row < rows; row++)
+        db.run('REPLACE INTO keyed VALUES (?, ?)', [random(1e9), `${row}`.padEnd(valueBytes)]);
+      await db.kept?.freeze()(Uint8Array.of(1));
+      // The view must combine saved, unsaved and preserved pages.
+      db.run("UPDATE keyed SET body = 'unsaved' WHERE id < 1e7");
+      const [expected, view] = [wholeOf(liveImage(db.export())), db.liveView()];
+      db.run('DELETE FROM keyed WHERE id > 99e7');
+      await db.kept?.freeze()(Uint8Array.of(1));
+      const pieceBytes = 512 * 1024;
+      expect(view.length).to.be.above(8 * pieceBytes);
+      for (let at = 0; at < view.length; at += pieceBytes) {
+        store.reads = 0;
+        const piece = view.subarray(at, at + pieceBytes);
+        expect(store.reads).to.be.at.most(mostReads);
+        expect(Buffer.compare(piece, expected.subarray(at, at + pieceBytes))).to.equal(0);
+      }
+      view.close();
+      db.close();
+    });
+  }
+
   it('empties a table with its indexes', async () => {
     const db = await openSqlDatabase();
     fillAndDelete(db, numbersFrom(5), 400);

@@ -17,6 +17,7 @@ const CLEAN_PAGES = 8192;
 const EVICTED_PAGES = 256;
 
 type Pages = ReadonlyMap<number, Uint8Array>;
+type PageReader = Pick<PageStore, 'read' | 'readScattered'>;
 
 /** The file as it was at one instant, until it is saved or replaced. */
 export interface Frozen {
@@ -25,7 +26,7 @@ export interface Frozen {
 }
 
 export class PageFile {
-  readonly #store: Pick<PageStore, 'read'>;
+  readonly #store: PageReader;
   #pageCount: number;
   #written = new Map<number, Uint8Array>();
   /** The newest first. */
@@ -39,7 +40,7 @@ export class PageFile {
   /** Called with the number of a page that is about to be overwritten or cut off. */
   readonly beforeChange = new Set<(number: number) => void>();
 
-  constructor(store: Pick<PageStore, 'read'>, pageCount: number) {
+  constructor(store: PageReader, pageCount: number) {
     this.#store = store;
     this.#pageCount = pageCount;
   }
@@ -151,6 +152,25 @@ export class PageFile {
     return bytes;
   }
 
+  /** Copies pages by number, in one trip to the store and without displacing the cache. */
+  copyOfScattered(numbers: readonly number[]): Map<number, Uint8Array> {
+    const pages = new Map<number, Uint8Array>();
+    for (const number of numbers) {
+      const unsaved = this.#unsaved(number);
+      if (unsaved !== undefined) pages.set(number, new Uint8Array(unsaved));
+    }
+    const saved = numbers.filter((number) => !pages.has(number)).sort((one, other) => one - other);
+    if (saved.length === 0) return pages;
+    const found =
+      this.#store.readScattered?.(saved) ?? saved.flatMap((number) => this.#store.read(number, 1));
+    for (const [index, number] of saved.entries()) {
+      const page = found[index];
+      assert(page !== undefined, `a page of ${this.#pageCount} is missing in the store`);
+      pages.set(number, page);
+    }
+    return pages;
+  }
+
   /** The result is valid until the next write. */
   page(number: number): Uint8Array {
     const unsaved = this.#unsaved(number);
@@ -236,6 +256,8 @@ export interface PageStore {
   readonly pageCount: number;
   /** Returns up to `count` saved pages, starting at `first`. Blocks the process. */
   read(first: number, count: number): readonly Uint8Array[];
+  /** Like `read`, for ascending page numbers in one round trip. @default one `read` for each page */
+  readScattered?(numbers: readonly number[]): readonly Uint8Array[];
   /** All or nothing; durable once the promise resolves. One at a time. */
   save(changes: PageChanges): Promise<void>;
   /** Blocks the process until the save in progress, if any, has ended. */

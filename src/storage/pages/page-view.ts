@@ -3,6 +3,7 @@
  * a page changes for the first time, its old content goes to a spool.
  */
 
+import { assert } from '../../base/assert.js';
 import type { HeldBytes, Spool } from '../../base/byte-source.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import { PAGE_BYTES, type PageFile } from './page-file.js';
@@ -31,11 +32,24 @@ export class PageView implements HeldBytes {
     const slots = this.#slots.subarray(first, Math.ceil(end / PAGE_BYTES));
     const bytes = this.#file.copyOfPages(first, slots.length);
     for (const [index, slot] of slots.entries()) {
-      if (slot === 0) continue;
-      const page = this.#spool.subarray((slot - 1) * PAGE_BYTES, slot * PAGE_BYTES);
-      bytes.set(page, index * PAGE_BYTES);
+      if (slot !== 0) bytes.set(this.#preserved(first + index), index * PAGE_BYTES);
     }
     return bytes.subarray(start - first * PAGE_BYTES, end - first * PAGE_BYTES);
+  }
+
+  /** Returns pages by their numbers, which count from 0. Throws like `subarray`. */
+  pagesAt(numbers: readonly number[]): Uint8Array[] {
+    if (this.#failure !== null) throw new HearsayError('UNAVAILABLE', this.#failure);
+    const unchanged = this.#file.copyOfScattered(
+      numbers.filter((number) => this.#slots[number] === 0),
+    );
+    return numbers.map((number) => unchanged.get(number) ?? this.#preserved(number));
+  }
+
+  #preserved(number: number): Uint8Array {
+    const slot = this.#slots[number];
+    assert(slot !== undefined, `page ${number} is in the view`);
+    return this.#spool.subarray((slot - 1) * PAGE_BYTES, slot * PAGE_BYTES);
   }
 
   close(): void {

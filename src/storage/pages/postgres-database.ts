@@ -75,8 +75,12 @@ class PostgresStore implements PageStore {
   }
 
   read(first: number, count: number): readonly Uint8Array[] {
+    return this.readScattered(Array.from({ length: count }, (_, index) => first + index));
+  }
+
+  readScattered(numbers: readonly number[]): readonly Uint8Array[] {
     const before = Atomics.load(this.#answered, READS);
-    this.#reads.postMessage({ first, count } satisfies ReadRequest);
+    this.#reads.postMessage({ numbers } satisfies ReadRequest);
     Atomics.wait(this.#answered, READS, before);
     const { message } = receiveMessageOnPort(this.#reads) as { readonly message: ReadAnswer };
     if (message.kind === 'failed') throw this.#failure('read', message);

@@ -34,9 +34,9 @@ function tell(answer: ThreadAnswer): void {
   parentPort?.postMessage(answer);
 }
 
-async function read({ first, count }: ReadRequest): Promise<ReadAnswer> {
+async function read({ numbers }: ReadRequest): Promise<ReadAnswer> {
   try {
-    return { kind: 'pages', bytes: await tables.read(first, count) };
+    return { kind: 'pages', bytes: await tables.read(numbers) };
   } catch (error) {
     return failed(error);
   }

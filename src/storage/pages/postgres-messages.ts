@@ -23,8 +23,8 @@ export interface ThreadData extends PostgresPlace {
 }
 
 export interface ReadRequest {
-  readonly first: number;
-  readonly count: number;
+  /** Ascending page numbers. */
+  readonly numbers: readonly number[];
 }
 
 export type ReadAnswer =

@@ -72,15 +72,15 @@ export class PostgresTables {
         head bytea NOT NULL, page_count integer NOT NULL, saves integer NOT NULL)`);
   }
 
-  /** Reads consecutive pages. The same statement reads the id of their save, since any connection may reach a standby. */
-  async read(first: number, count: number): Promise<Uint8Array> {
+  /** Reads pages in ascending order. The same statement reads the id of their save, since any connection may reach a standby. */
+  async read(numbers: readonly number[]): Promise<Uint8Array> {
     return this.#reader.run(async (client) => {
       const savedBefore = this.#savedId;
       const { rows } = await client.query<{ bytes: Uint8Array | null; saves: number | null }>({
         name: 'read',
         text: `SELECT string_agg(bytes, '' ORDER BY number) AS bytes, (SELECT saves FROM ${this.#table('head')})
-          FROM ${this.#table('pages')} WHERE number >= $1 AND number < $2`,
-        values: [first, first + count],
+          FROM ${this.#table('pages')} WHERE number = ANY($1::integer[])`,
+        values: [numbers],
       });
       expectSave(rows[0]?.saves ?? 0, [savedBefore, this.#begunId]);
       return rows[0]?.bytes ?? new Uint8Array();

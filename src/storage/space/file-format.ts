@@ -24,7 +24,7 @@ export const POINTER_BYTES = 4;
 /** SQLite never uses the page at this offset. */
 const LOCK_OFFSET = 2 ** 30;
 
-const bufferOf = ({ buffer, byteOffset, length }: Uint8Array): Buffer =>
+export const bufferOf = ({ buffer, byteOffset, length }: Uint8Array): Buffer =>
   Buffer.from(buffer, byteOffset, length);
 
 export interface Cell {

@@ -9,6 +9,7 @@
 import { assert } from '../../base/assert.js';
 import type { ByteSource } from '../../base/byte-source.js';
 import {
+  bufferOf,
   digitsFor,
   emptyRoot,
   HEADER,
@@ -21,12 +22,23 @@ import {
 /** A sequential read fetches this much at once, since a store's round trip dominates the cost. */
 const READ_AHEAD_BYTES = 128 * 1024;
 
+/** One batch fetches at most this many scattered pages. */
+const BATCH_PAGES = 256;
+/** Each page of a chain costs a batch, so reading ahead is faster for a longer chain. */
+const BATCHED_CHAIN_PAGES = 8;
+
+interface Original extends ByteSource {
+  /** Reads scattered pages in one round trip. The numbers count from 0. */
+  pagesAt?(numbers: readonly number[]): readonly Uint8Array[];
+}
+
 /** `original` must not change. The rows of `emptiedTables` are left out. */
-export function liveImage(original: ByteSource, emptiedTables: readonly string[] = []): ByteSource {
+export function liveImage(original: Original, emptiedTables: readonly string[] = []): ByteSource {
   return original.length === 0 ? original : new LiveImage(original, emptiedTables);
 }
 
 class LiveImage implements ByteSource {
+  readonly #original: Original;
   readonly #file: SqliteFile;
   /** By new number, the page of the original. */
   readonly #sources: Uint32Array;
@@ -41,7 +53,7 @@ class LiveImage implements ByteSource {
   #nextNumber = 2;
   readonly length: number;
 
-  constructor(original: ByteSource, emptiedTables: readonly string[]) {
+  constructor(original: Original, emptiedTables: readonly string[]) {
     const file = new SqliteFile(readingAhead(original));
     const roots = file.roots().sort((one, other) => one.page - other.page);
     let { usedCount } = file;
@@ -51,6 +63,7 @@ class LiveImage implements ByteSource {
       usedCount -= pagesBelow(file, page);
     }
     const pageCount = file.lengthFor(usedCount);
+    this.#original = original;
     this.#file = file;
     this.length = pageCount * file.pageBytes;
     this.#sources = new Uint32Array(pageCount + 1);
@@ -70,19 +83,43 @@ class LiveImage implements ByteSource {
     if (end <= start) return new Uint8Array();
     const [first, last] = [Math.floor(start / pageBytes) + 1, Math.ceil(end / pageBytes)];
     const bytes = new Uint8Array((last - first + 1) * pageBytes);
+    const fetched = new Map<number, Buffer>();
     for (let number = Math.min(first, this.#readUpTo + 1); number <= last; number++) {
-      const page = this.#page(number);
+      if (!fetched.has(number)) this.#fetch(number, last, fetched);
+      const page = this.#page(number, fetched.get(number));
+      fetched.delete(number);
       this.#readUpTo = Math.max(this.#readUpTo, number);
       if (number >= first) bytes.set(page, (number - first) * pageBytes);
     }
     return bytes.subarray(start % pageBytes, (start % pageBytes) + end - start);
   }
 
-  #page(number: number): Buffer {
+  /** Adds the known sources of a range to `fetched` in one read, since random keys scatter the pages of a tree. */
+  #fetch(first: number, last: number, fetched: Map<number, Buffer>): void {
+    if (this.#original.pagesAt === undefined) return;
+    const numbers: number[] = [];
+    for (let number = first; number <= last && number < first + BATCH_PAGES; number++) {
+      const isShort = this.#file.chainLength(this.#chainBytes[number] ?? 0) <= BATCHED_CHAIN_PAGES;
+      if (isShort && this.#sources[number] !== 0 && !fetched.has(number)) numbers.push(number);
+    }
+    // A single page may be part of a sequential read.
+    if (numbers[0] !== first || numbers.length === 1) return;
+    const pages = this.#original.pagesAt(numbers.map((number) => (this.#sources[number] ?? 0) - 1));
+    for (const [index, number] of numbers.entries()) {
+      const page = pages[index];
+      assert(page !== undefined, 'a batch returns each of its pages');
+      const original = bufferOf(page);
+      fetched.set(number, original);
+      // The next batch then continues all chains at once.
+      this.#followChain(number, original);
+    }
+  }
+
+  #page(number: number, fetched: Buffer | undefined): Buffer {
     const source = this.#sources[number] ?? 0;
     // The lock page has no source.
     if (source === 0) return Buffer.alloc(this.#file.pageBytes);
-    const original = this.#file.page(source);
+    const original = fetched ?? this.#file.page(source);
     if (this.#emptiedRoots.has(source)) return emptyRoot(original);
     const chainBytes = this.#chainBytes[number] ?? 0;
     const page =
@@ -121,13 +158,19 @@ class LiveImage implements ByteSource {
   /** The pages of a chain have consecutive numbers. The end of the last page may hold deleted values. */
   #overflowPage(number: number, original: Buffer, chainBytes: number): Buffer {
     const page = Buffer.alloc(original.length);
-    const copied = original.copy(page, POINTER_BYTES, POINTER_BYTES, POINTER_BYTES + chainBytes);
-    if (copied === chainBytes) return page;
+    original.copy(page, POINTER_BYTES, POINTER_BYTES, POINTER_BYTES + chainBytes);
+    page.writeUInt32BE(this.#followChain(number, original), 0);
+    return page;
+  }
+
+  /** Records the source of the next page in a chain, and returns its new number; 0 if there is no next page. */
+  #followChain(number: number, original: Buffer): number {
+    const restBytes = (this.#chainBytes[number] ?? 0) - (original.length - POINTER_BYTES);
+    if (restBytes <= 0) return 0;
     const next = this.#after(number, 1);
     this.#sources[next] = original.readUInt32BE(0);
-    this.#chainBytes[next] = chainBytes - copied;
-    page.writeUInt32BE(next, 0);
-    return page;
+    this.#chainBytes[next] = restBytes;
+    return next;
   }
 
   #after(number: number, count: number): number {

@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { LonePostgres } from '../../../bench/beside/lone-postgres.js';
+import { wholeOf } from '../../../src/base/byte-source.js';
 import { FatalError } from '../../../src/base/errors.js';
 import { connect } from '../../../src/client/connect.js';
 import { withDefaults } from '../../../src/flags/options.js';
@@ -15,7 +16,7 @@ import { runFrontend } from '../../../src/server/frontend/run.js';
 import { runReplica } from '../../../src/server/replica/run.js';
 import type { Running } from '../../../src/server/shared/options.js';
 import { kv } from '../../../src/service/kv/kv.js';
-import { openPagedDatabase } from '../../../src/storage/pages/paged-database.js';
+import { openImage, openPagedDatabase } from '../../../src/storage/pages/paged-database.js';
 import { openPostgresStore } from '../../../src/storage/pages/postgres-database.js';
 import { databaseContract } from '../../contract/database-contract.js';
 
@@ -59,6 +60,33 @@ describe('a state in PostgreSQL (left out where that is not installed)', () => {
       expect(second.get('SELECT count(*) AS n FROM item')).to.deep.equal({ n: 20_000 });
     } finally {
       second.close();
+    }
+  });
+
+  it('shrinks, and returns the same rows after a restart and in a live view', async () => {
+    const first = await open('shrinking');
+    first.exec(`CREATE TABLE item (id PRIMARY KEY, text) WITHOUT ROWID;
+      WITH RECURSIVE row (n) AS (SELECT 0 UNION ALL SELECT n + 1 FROM row LIMIT 4000)
+      INSERT INTO item SELECT n * 7919 % 4001, format('%*d', iif(n % 9, 700, 9000), n) FROM row`);
+    first.run('DELETE FROM item WHERE id % 10 > 0');
+    const [rows, bytes] = [first.all('SELECT * FROM item'), first.fileBytes()];
+    const save = () => first.kept?.freeze()(Uint8Array.of(1));
+    do await save();
+    while (first.shrink());
+    await save();
+    first.close();
+
+    const second = await open('shrinking');
+    const view = second.liveView();
+    const image = await openImage(wholeOf(view));
+    try {
+      expect(second.fileBytes()).to.be.below(bytes / 4);
+      for (const each of [second, image]) {
+        expect(each.all('PRAGMA integrity_check')).to.deep.equal([{ integrity_check: 'ok' }]);
+        expect(each.all('SELECT * FROM item')).to.deep.equal(rows);
+      }
+    } finally {
+      for (const each of [image, view, second]) each.close();
     }
   });
 
