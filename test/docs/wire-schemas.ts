@@ -108,6 +108,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   count,
   flag,
   text,
+  cursor: textOf(LIMITS.cursorLength),
   name,
   session,
   code,
