@@ -18,9 +18,10 @@ const HOST = '127.0.0.1';
 
 /**
  * Below the range that systems take ports of outgoing connections from: while a part is down nobody else gets
- * its port by chance. Apart for each process, since several may run at once.
+ * its port by chance. Apart for each process, since several may run at once. They start above 10080, which
+ * `fetch` refuses as a "bad port".
  */
-const FIRST_PORT = 10_000 + (process.pid % 1000) * 20;
+const FIRST_PORT = 10_100 + (process.pid % 1000) * 20;
 
 /** Between two looks at all members: each replica has to hash its state for it. */
 const STATUS_LOOK_MS = 50;
