@@ -45,8 +45,9 @@ export function cacheAnswer(
   const mayHaveUntracked =
     lastClaimed !== null && lastClaimed.n > settled && lastClaimed.session !== tracked?.session;
   if (entry.era !== state.era || mayHaveUntracked || includes < state.forgotten) return false;
-  if (mayBeOlder(entry, state.answers.get(key))) return false;
+  // Later queries also depend on an ignored answer, because another tab may have used that answer.
   see(state, seen);
+  if (mayBeOlder(entry, state.answers.get(key))) return false;
   const answer: CachedAnswer = {
     operation,
     args: frozen(args),
@@ -63,13 +64,19 @@ export function cacheAnswer(
   return true;
 }
 
-/** Another tab may have cached a later answer while this query was under way. */
+/**
+ * Another tab may have cached a later answer while this query was under way. The log decides that, because timestamps
+ * omit dropped origins (rule D9), so an older answer's timestamp can cover a later answer's.
+ */
 function mayBeOlder(
-  { after, seen }: Extract<Entry, { kind: 'answer' }>,
+  { after, readUpTo, text, seen }: Extract<Entry, { kind: 'answer' }>,
   cached: CachedAnswer | undefined,
 ): boolean {
   if (after === (cached?.position ?? 0)) return false;
-  return cached === undefined || !timestampOf(cached.timestamp).leq(timestampOf(seen.prev));
+  if (cached === undefined) return true;
+  // An unstored answer has no position in the log.
+  if (cached.position < 0) return !timestampOf(cached.timestamp).leq(timestampOf(seen.prev));
+  return cached.position > readUpTo && cached.text !== text;
 }
 
 /** Carries the answers that a tab could not store over to another tab's summary, unless that has later answers. */

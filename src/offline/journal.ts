@@ -45,6 +45,11 @@ export class Journal {
     return this.#state;
   }
 
+  /** The position of the last entry that this tab has applied. */
+  get position(): number {
+    return this.#position;
+  }
+
   /** The latest failure of the storage, until a write succeeds. */
   get error(): HearsayError | null {
     return this.#error;

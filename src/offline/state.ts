@@ -123,6 +123,8 @@ export interface Asked {
   readonly era: number;
   /** The position of the answer that was cached, or 0. */
   readonly after: number;
+  /** The query's dependencies cover the log's answers up to this position. */
+  readonly readUpTo: number;
   /** The query's dependencies cover all updates up to this number that take effect. */
   readonly settled: number;
 }

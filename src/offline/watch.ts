@@ -125,7 +125,7 @@ export class Watch {
     const { key, operation, args } = this.#query;
     const after = state.answers.get(key)?.position ?? 0;
     const settled = settledOf(state);
-    const asked = { key, era: state.era, after, settled };
+    const asked = { key, era: state.era, after, readUpTo: journal.position, settled };
     const session = (state.pending[0]?.session ?? state.session) as SessionId;
     const past = { ...state.past };
     const { connections: connection } = link;

@@ -22,12 +22,12 @@ describe('simulated devices', function () {
   it('give each update one effect, through crashes and days offline', async () => {
     const components = await makeComponents();
     const summary = new Summary();
-    for (const seed of [1, 2, 3, 4]) {
+    for (const seed of [1, 2, 3, 4, 5]) {
       const report = await playSeed(seed, components, { trace: false, plan: PLAN });
       expect(report.problems, `seed ${seed}`).to.deep.equal([]);
       summary.add(resultOf(report));
     }
-    expect(summary.features).to.include({ 'offline stores': 4, 'days offline': 4 });
+    expect(summary.features).to.include({ 'offline stores': 5, 'days offline': 5 });
     const crashes = ['queue', 'claim', 'report', 'answer'].flatMap((step) => [
       `crash before ${step}`,
       `crash after ${step}`,
@@ -37,5 +37,11 @@ describe('simulated devices', function () {
       ...['frozen with a claim', 'sent again', 'summaries', 'opened offline', 'prepared and done'],
       ...crashes,
     ]);
+  });
+
+  it("ignore a frozen tab's answer from before an origin was dropped", async () => {
+    const report = await playSeed(723, await makeComponents(), { trace: false });
+    expect(report.problems).to.deep.equal([]);
+    expect(resultOf(report).features).to.include('offline stores');
   });
 });
