@@ -40,7 +40,7 @@ export class Journal {
     this.#onChange = onChange;
   }
 
-  /** Read this anew after each wait, because a summary replaces the object. */
+  /** A summary replaces this object, so callers must read the property again after each `await`. */
   get state(): StoreState {
     return this.#state;
   }
