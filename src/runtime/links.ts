@@ -156,7 +156,7 @@ export class Links {
   /** Sends the queued messages: one frame per link, or several if they exceed the frame limits. */
   flush(): void {
     let last: Encoded | null = null;
-    for (const link of this.#dirty) {
+    for (const link of this.#dirty.sort(frontendsFirst)) {
       const { outbox: messages, version } = link;
       if (messages.length === 0) continue;
       link.outbox = [];
@@ -289,6 +289,10 @@ export class Links {
     this.#handlers.onTrouble?.({ level, place: name ?? remote, words, line: `${who}${words}` });
   }
 }
+
+/** A client waits for the frame to its front end, so that frame leaves before the turn's gossip. */
+const frontendsFirst = (one: Link, other: Link): number =>
+  Number(other.role === 'frontend') - Number(one.role === 'frontend');
 
 interface Encoded {
   readonly messages: readonly Message[];

@@ -1,12 +1,26 @@
 import { expect } from 'chai';
+import type { Name } from '../../src/base/ids.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { Links } from '../../src/runtime/links.js';
 import type { Connection } from '../../src/ports/transport.js';
+import { foundedCluster } from '../../src/server/shared/handshake.js';
+import { kv } from '../../src/service/kv/kv.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { ZERO_STAMP } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import { decodeFrame } from '../../src/wire/codec.js';
+import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
 import type { Message } from '../../src/wire/messages.js';
+import { PROTOCOL_VERSIONS } from '../../src/wire/versions.js';
+
+const IDLE_CONNECTION: Connection = {
+  ...{ remote: 'peer', bufferedBytes: 0 },
+  ...{ onFrame() {}, onClose() {}, send() {}, accepted() {}, close() {} },
+};
+
+const FRONTEND: Message = {
+  ...{ kind: 'hello', role: 'frontend', protocol: PROTOCOL_VERSIONS, name: 'fe-1' as Name },
+  ...{ address: 'h:7100', cluster: foundedCluster(kv, 'c', 0), operations: [] },
+};
 
 describe('links', () => {
   let links: Links;
@@ -69,14 +83,7 @@ describe('links', () => {
     const received = outboxes.map((messages) => {
       const decoded: Message[] = [];
       const id = links.add({
-        ...{
-          remote: 'peer',
-          bufferedBytes: 0,
-          onFrame() {},
-          onClose() {},
-          accepted() {},
-          close() {},
-        },
+        ...IDLE_CONNECTION,
         send: (frame) => void decoded.push(...decodeFrame(frame)),
       });
       for (const message of messages) links.send(id, message);
@@ -84,6 +91,19 @@ describe('links', () => {
     });
     links.flush();
     expect(received).to.deep.equal(outboxes);
+  });
+
+  it('send to a front end before the other peers', () => {
+    const sentTo: string[] = [];
+    const ids = ['first peer', 'front end', 'second peer'].map((remote) => {
+      const connection = { ...IDLE_CONNECTION, remote, send: () => void sentTo.push(remote) };
+      const id = links.add(connection);
+      if (remote === 'front end') encodeFrames([FRONTEND]).forEach(connection.onFrame);
+      return id;
+    });
+    for (const id of ids) links.send(id, { kind: 'cancel', requestIds: [1] });
+    links.flush();
+    expect(sentTo).to.deep.equal(['front end', 'first peer', 'second peer']);
   });
 
   it('queue nothing more on a connection that is cut off for what is queued', () => {
