@@ -13,6 +13,8 @@ import type { ServiceState } from '../state/service-state.js';
 
 const GIB = 2 ** 30;
 const MEASURED_FOR_MS = 100;
+/** With this much room the measurement of each second is enough, and no update waits for the file system. */
+const AMPLE_ROOM_BYTES = 2 * GIB;
 
 /** While space is low, a snapshot is due after this share of the margin. The journal holds three such intervals. */
 const SNAPSHOT_SHARE = 0.125;
@@ -83,13 +85,14 @@ export class DiskReserve {
 
   /** Explains why the disk has no room if this update adds data; null if it has. */
   shortageFor({ args }: Pick<UpdateBody, 'args'>): string | null {
+    if (this.#reading !== null && this.#roomBytes >= AMPLE_ROOM_BYTES) return null;
     const isNew = this.#measureIfDue();
-    // Assessing takes three statements, which a replica with ample room saves.
+    // Assessing takes three statements.
     if (isNew || this.#roomBytes < GIB) this.#assess();
     const reading = this.#reading;
     if (reading === null) return null;
     if (this.#roomBytes <= this.#promisedBytes) return this.#describe(reading);
-    if (this.#roomBytes < 2 * GIB) this.#promisedBytes += COPIES_OF_ARGUMENTS * bytesOf(args);
+    this.#promisedBytes += COPIES_OF_ARGUMENTS * bytesOf(args);
     return null;
   }
 
