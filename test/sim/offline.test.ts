@@ -16,27 +16,33 @@ const PLAN: Partial<Plan> = {
   faults: FAULT_KINDS.filter(({ name }) => /^(lost frames|slow network)$/.test(name)),
 };
 
+const SEEDS = { least: 5, most: 20 };
+
+const EVENTS = [
+  ...['done', 'rejected', 'refused (service)', 'refused (dependant)', 'unknown (expired)'],
+  ...['frozen with a claim', 'sent again', 'summaries', 'opened offline', 'prepared and done'],
+  ...['queue', 'claim', 'report', 'answer'].flatMap((step) => [
+    `crash before ${step}`,
+    `crash after ${step}`,
+  ]),
+];
+
 describe('simulated devices', function () {
   this.timeout(60_000);
 
   it('give each update one effect, through crashes and days offline', async () => {
     const components = await makeComponents();
     const summary = new Summary();
-    for (const seed of [1, 2, 3, 4, 5]) {
-      const report = await playSeed(seed, components, { trace: false, plan: PLAN });
+    const hasAllEvents = () => EVENTS.every((event) => event in summary.figures.offline);
+    let seed = 0;
+    // Any change of timing alters what a seed does, so further seeds run until each event has occurred.
+    while (seed < SEEDS.least || (seed < SEEDS.most && !hasAllEvents())) {
+      const report = await playSeed(++seed, components, { trace: false, plan: PLAN });
       expect(report.problems, `seed ${seed}`).to.deep.equal([]);
       summary.add(resultOf(report));
     }
-    expect(summary.features).to.include({ 'offline stores': 5, 'days offline': 5 });
-    const crashes = ['queue', 'claim', 'report', 'answer'].flatMap((step) => [
-      `crash before ${step}`,
-      `crash after ${step}`,
-    ]);
-    expect(summary.figures.offline).to.include.keys([
-      ...['done', 'rejected', 'refused (service)', 'refused (dependant)', 'unknown (expired)'],
-      ...['frozen with a claim', 'sent again', 'summaries', 'opened offline', 'prepared and done'],
-      ...crashes,
-    ]);
+    expect(summary.features).to.include({ 'offline stores': seed, 'days offline': seed });
+    expect(summary.figures.offline).to.include.keys(EVENTS);
   });
 
   it("ignore a frozen tab's answer from before an origin was dropped", async () => {
