@@ -11,10 +11,7 @@ import { programsOf } from './peers.js';
 import { homeIn, postgres, PostgresServer } from './postgres.js';
 import { USER } from './postgres-client.js';
 import { Servers } from './servers.js';
-import { findFreePorts } from '../../src/launch/ports.js';
-
-/** Below the range that systems take outgoing ports from, and apart for each test process. */
-const FIRST_PORT = 10_000 + (process.pid % 400);
+import { reservePort } from '../../lab/processes/ports.js';
 
 const CONFIGURATION = `
 listen_addresses = '${HOST}'
@@ -34,7 +31,7 @@ export class LonePostgres {
   static async start(): Promise<LonePostgres | null> {
     const program = programsOf('postgres');
     if (program === null) return null;
-    const [[port = 0] = []] = await findFreePorts(HOST, [{ from: FIRST_PORT, count: 1 }]);
+    const port = await reservePort();
     const root = await mkdtemp(join(tmpdir(), 'hearsay-postgres-'));
     const server = new LonePostgres(root, port, randomUUID());
     await server.#server.make(CONFIGURATION);

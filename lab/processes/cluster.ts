@@ -9,19 +9,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Client, ClientOptions, MemberStatus } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
-import { findFreePorts } from '../../src/launch/ports.js';
+import { reservePorts } from './ports.js';
 import { type Credentials, makeCredentials } from './credentials.js';
 import { PartProcess, type PartWatch } from './part-process.js';
 import { until } from './until.js';
 
 const HOST = '127.0.0.1';
-
-/**
- * Below the range that systems take ports of outgoing connections from: while a part is down nobody else gets
- * its port by chance. Apart for each process, since several may run at once. They start above 10080, which
- * `fetch` refuses as a "bad port".
- */
-const FIRST_PORT = 10_100 + (process.pid % 1000) * 20;
 
 /** Between two looks at all members: each replica has to hash its state for it. */
 const STATUS_LOOK_MS = 50;
@@ -91,12 +84,12 @@ export class ProcessCluster {
 
   /** Nothing runs yet. */
   static async open(init: ClusterInit): Promise<ProcessCluster> {
-    const [replicas = [], frontends = []] = await findFreePorts(HOST, [
-      { from: FIRST_PORT, count: init.replicas },
-      { from: FIRST_PORT + init.replicas, count: init.frontends },
-    ]);
-    const addressesOf = (ports: readonly number[]) => ports.map((port) => `${HOST}:${port}`);
-    const addresses = { replica: addressesOf(replicas), frontend: addressesOf(frontends) };
+    const reserve = async (count: number) =>
+      (await reservePorts(count)).map((port) => `${HOST}:${port}`);
+    const addresses = {
+      replica: await reserve(init.replicas),
+      frontend: await reserve(init.frontends),
+    };
     const folder = init.folder ?? mkdtempSync(join(tmpdir(), 'hearsay-cluster-'));
     const isSecure = init.isSecure === true;
     const credentials = isSecure ? await makeCredentials(join(folder, 'keys')) : null;

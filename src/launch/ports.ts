@@ -32,7 +32,7 @@ export async function findFreePorts(
       const ports: number[] = [];
       for (let port = from; ports.length < count; port++) {
         if (port > PORT_MAX) throw new FatalError(`no ${count} free ports from ${from} upward`);
-        const server = await bind(host, port);
+        const server = await bindIfFree(host, port);
         if (server === null) continue;
         bound.push(server);
         ports.push(port);
@@ -45,8 +45,8 @@ export async function findFreePorts(
   }
 }
 
-/** Null when the port is busy. */
-function bind(host: string, port: number): Promise<Server | null> {
+/** Listens on a port, and drops every connection. Returns null if the port is busy. */
+export function bindIfFree(host: string, port: number): Promise<Server | null> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy());
     server.once('error', (error: NodeJS.ErrnoException) => {

@@ -9,14 +9,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TlsFiles } from '../../src/access/tls-files.js';
-import { findFreePorts } from '../../src/launch/ports.js';
+import { reservePorts } from '../../lab/processes/ports.js';
 import { until } from '../../lab/processes/until.js';
 
 const PROGRAM = 'etcd';
 const HOST = '127.0.0.1';
-
-/** Below the range that systems take outgoing ports from, and apart for each test process. */
-const FIRST_PORT = 9000 + (process.pid % 300) * 3;
 
 /** Where etcd's settings are: from a file it leaves out its JSON gateway unless that says otherwise. */
 type Settings = 'flags' | 'config-file';
@@ -34,9 +31,7 @@ export class RealEtcd {
 
   /** Starts one without data; resolves once it answers. From a file it takes its settings, and no flags. */
   static async start(settings: Settings = 'flags', tls: TlsFiles | null = null): Promise<RealEtcd> {
-    const [[clientPort = 0, peerPort = 0, healthPort = 0] = []] = await findFreePorts(HOST, [
-      { from: FIRST_PORT, count: 3 },
-    ]);
+    const [clientPort, peerPort, healthPort] = await reservePorts(3);
     const dataDir = await mkdtemp(join(tmpdir(), 'hearsay-etcd-'));
     const peer = `http://${HOST}:${peerPort}`;
     const etcd = new RealEtcd(`${HOST}:${clientPort}`, peer, dataDir, settings, tls);

@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { findFreePorts } from '../../src/launch/ports.js';
+import { reservePort } from '../../lab/processes/ports.js';
 import { type Ended, HearsayProcess, hearsay } from '../launch/hearsay-process.js';
 import { until } from '../../lab/processes/until.js';
 
@@ -17,10 +17,7 @@ describe('a replica on data that it cannot use', function () {
   /** Makes a whole data directory once; each test works on a copy. */
   before(async () => {
     made = mkdtempSync(join(tmpdir(), 'hearsay-made-'));
-    const [ports = []] = await findFreePorts('127.0.0.1', [
-      { from: 12_000 + (process.pid % 7000), count: 1 },
-    ]);
-    [port = 0] = ports;
+    port = await reservePort();
     const replica = new HearsayProcess(...words(made));
     await serves();
     replica.kill('SIGTERM');

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { expect } from 'chai';
+import { reservePort } from '../../lab/processes/ports.js';
 import type { ClusterStatus } from '../../src/client/api.js';
 import { HearsayProcess, hearsay, PROGRAM, until } from './hearsay-process.js';
 
@@ -134,7 +135,7 @@ describe('hearsay commands', function () {
 
     for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
       it(`end well on ${signal} when they were started by hand`, async () => {
-        const port = 20_000 + (process.pid % 10_000);
+        const port = await reservePort();
         const part = new HearsayProcess(...replica(`127.0.0.1:${port}`, '--ephemeral'));
         for (let answers = false; !answers; ) {
           answers = await fetch(`http://127.0.0.1:${port}/readyz`).then(

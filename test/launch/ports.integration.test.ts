@@ -2,6 +2,7 @@
 
 import { type AddressInfo, createServer, type Server } from 'node:net';
 import { expect } from 'chai';
+import { reservePort } from '../../lab/processes/ports.js';
 import { FatalError } from '../../src/base/errors.js';
 import { findFreePorts } from '../../src/launch/ports.js';
 
@@ -38,7 +39,7 @@ describe('finding free ports', () => {
   });
 
   it('leaves the ports it found free', async () => {
-    const [[port = 0] = []] = await findFreePorts(HOST, [{ from: 21_000, count: 1 }]);
+    const [[port = 0] = []] = await findFreePorts(HOST, [{ from: await reservePort(), count: 1 }]);
     expect(await take(port)).to.equal(port);
   });
 

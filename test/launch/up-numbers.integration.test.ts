@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { findFreePorts } from '../../src/launch/ports.js';
+import { reservePort } from '../../lab/processes/ports.js';
 import { HearsayProcess, hearsay, until } from './hearsay-process.js';
 
 describe('hearsay up on data of before', function () {
@@ -99,7 +99,7 @@ describe('hearsay up on data of before', function () {
   });
 
   it('goes on with members that --members gave', async () => {
-    const [[port = 0] = []] = await findFreePorts('127.0.0.1', [{ from: 7300, count: 1 }]);
+    const port = await reservePort();
     const address = `127.0.0.1:${port}`;
     const place = ['--name', 'rm-1', '--listen', address, '--service', 'kv', '--data', folder];
     const given = new HearsayProcess('replica', ...place, '--members', `rm-1=${address}`);

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { cpSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import { findFreePorts } from '../../src/launch/ports.js';
+import { reservePorts } from '../../lab/processes/ports.js';
 import { type Nginx, startNginx } from '../integration/support/nginx.js';
 import { until } from '../launch/hearsay-process.js';
 import { PROJECT, ProjectCopy } from '../tooling/project-copy.js';
@@ -50,8 +50,7 @@ export class BoardSite {
     }
     await this.#run('npm', 'run', 'build');
     await this.#run(process.execPath, HEARSAY, 'key', 'make', 'tokens.key');
-    const wanted = { from: 30_300, count: PROCESSES.length };
-    this.#ports = (await findFreePorts('127.0.0.1', [wanted])).flat();
+    this.#ports = await reservePorts(PROCESSES.length);
   }
 
   /** Leaves fe-2 stopped, so that all pages connect through fe-1. */

@@ -4,10 +4,10 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
-import { type AddressInfo, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { makeAuthority, makeCertificate } from '../../../lab/processes/certificates.js';
+import { reservePort } from '../../../lab/processes/ports.js';
 import { PACKAGE_ROOT } from '../../../src/runtime/package-root.js';
 import { eventually } from '../../transport/support.js';
 
@@ -38,7 +38,7 @@ export interface Nginx {
 }
 
 export async function startNginx(init: NginxInit): Promise<Nginx> {
-  const { frontends, path = '', port = await freePort(), more = '' } = init;
+  const { frontends, path = '', port = await reservePort(), more = '' } = init;
   const folder = await mkdtemp(join(tmpdir(), 'hearsay-nginx-'));
   const authority = await makeAuthority('proxy authority');
   const { cert, key } = await makeCertificate(authority);
@@ -77,12 +77,4 @@ export async function startNginx(init: NginxInit): Promise<Nginx> {
       await rm(folder, { recursive: true });
     },
   };
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return port;
 }

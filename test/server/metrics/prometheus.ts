@@ -7,12 +7,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { until } from '../../../lab/processes/until.js';
-import { findFreePorts } from '../../../src/launch/ports.js';
+import { reservePort } from '../../../lab/processes/ports.js';
 
 const HOST = '127.0.0.1';
-
-/** Below the range that systems take outgoing ports from, and apart for each test process. */
-const FIRST_PORT = 9800 + (process.pid % 100);
 
 /** Without it these tests are left out. */
 export const isInstalled = (process.env['PATH'] ?? '')
@@ -48,7 +45,7 @@ export class RealPrometheus {
     targets: readonly string[],
     { ca, token }: ScrapeAccess,
   ): Promise<RealPrometheus> {
-    const [[port = 0] = []] = await findFreePorts(HOST, [{ from: FIRST_PORT, count: 1 }]);
+    const port = await reservePort();
     const folder = await mkdtemp(join(tmpdir(), 'hearsay-prometheus-'));
     const caFile = join(folder, 'ca.pem');
     await writeFile(caFile, ca);

@@ -9,7 +9,7 @@ import { wholeOf } from '../../../src/base/byte-source.js';
 import { FatalError } from '../../../src/base/errors.js';
 import { connect } from '../../../src/client/connect.js';
 import { withDefaults } from '../../../src/flags/options.js';
-import { findFreePorts } from '../../../src/launch/ports.js';
+import { reservePort } from '../../../lab/processes/ports.js';
 import type { StateDatabase } from '../../../src/ports/database.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../../src/server/flags.js';
 import { runFrontend } from '../../../src/server/frontend/run.js';
@@ -118,7 +118,7 @@ describe('a state in PostgreSQL (left out where that is not installed)', () => {
 
   it('is what a replica goes on with after a crash, a restart of PostgreSQL, and a failover', async () => {
     const data = await mkdtemp(join(tmpdir(), 'hearsay-kept-'));
-    const [[port = 0] = []] = await findFreePorts('127.0.0.1', [{ from: 10_900, count: 1 }]);
+    const port = await reservePort();
     const address = `127.0.0.1:${port}`;
     const common = {
       ...({ service: 'kv', logDirectory: null, gossipLog: 'off', metrics: false } as const),
