@@ -3,6 +3,7 @@
 import { expect } from 'chai';
 import { makeComponents } from '../../lab/sim/components.js';
 import { FAULT_KINDS } from '../../lab/sim/faults.js';
+import type { FaultKind } from '../../lab/sim/faults/fault.js';
 import { drawPlan, type Plan } from '../../lab/sim/plan.js';
 import { type PlayComponents, type PlayOptions, playSeed } from '../../lab/sim/play.js';
 import { resultOf, Summary } from '../../lab/sim/summary.js';
@@ -106,9 +107,29 @@ describe('a seed', function () {
   });
 
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {
-    const { problems, events } = await playSeed(1825, await makeComponents(), { trace: true });
+    const breakAfterMs = 20_000;
+    let breaksAtMs = Infinity;
+    const lateBreak: FaultKind = {
+      ...{ name: 'late break', replicasAtLeast: 3 },
+      async strike({ world }) {
+        world.network.cut('rm-1', 'rm-2', { breakAfterMs });
+        breaksAtMs = world.scheduler.wallMs() + breakAfterMs;
+        await world.pause(100);
+        world.network.mend('rm-1', 'rm-2');
+        return true;
+      },
+    };
+    const plan = {
+      replicas: 3,
+      sites: null,
+      loadMs: 1000,
+      healsInTwoSteps: true,
+      faults: [lateBreak],
+    };
+    const { problems, events } = await play({ trace: true, plan });
     expect(problems).to.deep.equal([]);
-    expect(JSON.stringify(events)).to.include('about to die');
+    const death = events.find(({ event }) => event.includes('about to die'));
+    expect(death?.at).to.be.at.least(breaksAtMs);
   });
 
   it('plays the same run each time, with and without a trace', async () => {
