@@ -5,21 +5,13 @@
 
 import type { EventSink } from '../ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import { failureText } from '../service/failure-text.js';
+import { faultWords } from '../service/failure-text.js';
 
 const PERIOD_MS = 1000;
 const LINES_A_PERIOD = 50;
 
 /** Marks the log lines about errors in a user's service. */
 export const SERVICE_FAILED = ' of the service failed: ';
-
-/** How many stack frames to show for an error in a user's service. */
-const FRAMES = 3;
-/** Matches the frames of Node.js and of any copy of this package, which reveal nothing about the service. */
-const OF_OTHERS =
-  /[\\/]node_modules[\\/]hearsay[\\/]|[\\/]dist[\\/]src[\\/](?:program|library)[\\/]|\(?node:|(?:^|\()<anonymous>/;
-/** Matches the names of this package's errors. In the log they would suggest a bug in hearsay. */
-const OWN_NAME = /^(?:InvariantError|HearsayError): /;
 
 /** The same message about the same peer is logged again after this long. */
 const AGAIN_MS = 60_000;
@@ -89,13 +81,4 @@ export class TroubleLog {
     const [oldest] = this.#last.keys();
     if (oldest !== undefined && this.#last.size > PLACES) this.#last.delete(oldest);
   }
-}
-
-/** Describes what was thrown, and where in the service's own files. An error's `hint` is for the log only. */
-export function faultWords(error: unknown): string {
-  if (!(error instanceof Error)) return failureText(error);
-  const [what = error.message, ...frames] = failureText(error.stack ?? error).split(/\n +at /);
-  const own = frames.filter((frame) => !OF_OTHERS.test(frame));
-  const hint = 'hint' in error ? ` (${failureText(error.hint)})` : '';
-  return [what.replace(OWN_NAME, '') + hint, ...own.slice(0, FRAMES)].join(' at ');
 }

@@ -1,5 +1,6 @@
 /** The convergence kit for a service's own tests, with all that it needs. */
 
+import type { Source } from '../ports/source.js';
 import type { ConvergenceInit, ConvergenceSummary } from '../service/convergence/kit.js';
 import type { Service } from '../service/define.js';
 import type { PromisesOf } from './workload.js';
@@ -24,6 +25,7 @@ export async function checkConvergence<Known extends Service>(
   const { convergenceProperty } = await import('../service/convergence/kit.js');
   const { ProcessEnvironment } = await import('./environment.js');
   const { SeededRandom } = await import('../base/random.js');
+  if (init.source !== undefined) await trySeed(init.earlier ?? service, init.source);
   const versions = init.earlier === undefined ? [service] : [service, init.earlier];
   const environment = await ProcessEnvironment.open(versions);
   try {
@@ -31,5 +33,17 @@ export async function checkConvergence<Known extends Service>(
     return convergenceProperty(service, { ...init, database, environment, random });
   } finally {
     environment.close();
+  }
+}
+
+/** Throws what the start of a replica would throw. The synchronous property would miss the failure of an `async` seed. */
+async function trySeed(service: Service, source: Source): Promise<void> {
+  const { fillTables } = await import('../service/fill-tables.js');
+  const { openSqlDatabase } = await import('../storage/sql-database.js');
+  const database = await openSqlDatabase({ edition: service.edition });
+  try {
+    await fillTables(service, database, source, () => {});
+  } finally {
+    database.close();
   }
 }

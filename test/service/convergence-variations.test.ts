@@ -3,9 +3,10 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { SeededRandom } from '../../src/base/random.js';
+import type { Database } from '../../src/ports/database.js';
 import { refuse, type Update } from '../../src/service/contract.js';
 import { convergenceProperty, type RandomUpdate } from '../../src/service/convergence/kit.js';
-import { defineService, type Service } from '../../src/service/define.js';
+import { defineService, inputOfService, type Service } from '../../src/service/define.js';
 import type { TableDefinitions } from '../../src/service/merged/definition.js';
 import { checkConvergence } from '../../src/testing.js';
 import { ProcessEnvironment } from '../../src/testing/environment.js';
@@ -190,6 +191,13 @@ describe('checkConvergence, on what differs between replicas', function () {
     const service = till({ check: () => (Date.now() < untilMs ? undefined : refuse('closed')) });
     expect(await reportOn(service)).to.equal('nothing found');
     expect(state()).to.deep.equal(before);
+  });
+
+  it('rejects a seed that writes after an await, as a replica does', async () => {
+    const seed: (db: Database) => unknown = async (db) =>
+      db.run('INSERT INTO shelves VALUES (?)', [await Promise.resolve('a')]);
+    const service = defineService({ ...inputOfService(till({})), seed });
+    expect(await reportOn(service)).to.match(/seed of the service till failed.*remove async/);
   });
 
   const ENDLESS =

@@ -8,9 +8,9 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { wholeOf } from '../../../base/byte-source.js';
 import { FatalError, HearsayError } from '../../../base/errors.js';
-import type { StateDatabase } from '../../../ports/database.js';
 import type { Source } from '../../../ports/source.js';
 import type { Service } from '../../../service/define.js';
+import { fillTables } from '../../../service/fill-tables.js';
 import { filesOfFolder, findImportFiles } from '../../../storage/import/find.js';
 import { sourceOf } from '../../../storage/import/source.js';
 import type { FoundFiles } from '../../../storage/import/files.js';
@@ -22,7 +22,6 @@ import {
 } from '../../../storage/initial-state.js';
 import { openSqlDatabase } from '../../../storage/sql-database.js';
 import { PACKAGE_ROOT } from '../../../runtime/package-root.js';
-import { faultWords } from '../../../runtime/trouble-log.js';
 
 /** The folders of initial data that come with the program, by the service's name. */
 const SHIPPED_DATA = new URL('db/', PACKAGE_ROOT);
@@ -178,7 +177,7 @@ async function build(
 ): Promise<InitialState> {
   const database = await openSqlDatabase({ edition: service.edition });
   try {
-    await fill(service, database, source, (done) => onProgress(done * SEED_SHARE));
+    await fillTables(service, database, source, (done) => onProgress(done * SEED_SHARE));
     return {
       service: service.name,
       schemaHash: service.schemaHash,
@@ -187,33 +186,6 @@ async function build(
     };
   } finally {
     database.close();
-  }
-}
-
-/** Creates and seeds the tables. Throws FatalError for a mistake in the service. */
-async function fill(
-  service: Service,
-  database: StateDatabase,
-  source: Source,
-  onProgress: (done: number) => void,
-): Promise<void> {
-  let part = 'schema or visibleState';
-  let remedy = '';
-  try {
-    service.createTables(database);
-    part = 'seed';
-    const returned = service.seed(database, source, onProgress);
-    if (!(returned instanceof Promise)) return;
-    remedy = '; seed cannot use `db` after an await, so remove async and await from it';
-    await returned;
-  } catch (cause) {
-    if (cause instanceof HearsayError || cause instanceof FatalError) throw cause;
-    throw new FatalError(
-      `${part} of the service ${service.name} failed: ${faultWords(cause)}${remedy}`,
-      {
-        cause,
-      },
-    );
   }
 }
 
@@ -226,7 +198,7 @@ async function asksForFiles(service: Service): Promise<boolean> {
   };
   const database = await openSqlDatabase({ edition: service.edition });
   try {
-    await fill(service, database, { label: 'no files', has: ask, rows: ask }, () => {});
+    await fillTables(service, database, { label: 'no files', has: ask, rows: ask }, () => {});
   } catch (error) {
     if (!isAsked) throw error;
   } finally {
