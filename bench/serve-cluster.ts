@@ -2,7 +2,8 @@
 
 import { join } from 'node:path';
 import { PartProcess } from '../lab/processes/part-process.js';
-import { freePorts, HOST } from './beside/peer.js';
+import { reservePorts } from '../lab/processes/ports.js';
+import { HOST } from './beside/peer.js';
 import type { BenchProcess } from './figures.js';
 
 interface ServeCluster {
@@ -18,7 +19,7 @@ export async function startServeCluster(
   gossipLog: string,
   service: string,
 ): Promise<ServeCluster> {
-  const addresses = (await freePorts(2 * count)).map((port) => `${HOST}:${port}`);
+  const addresses = (await reservePorts(2 * count)).map((port) => `${HOST}:${port}`);
   const [clients, peers] = [addresses.slice(0, count), addresses.slice(count)];
   const machines = peers.map((address, index) => {
     const name = `rm-${index + 1}`;

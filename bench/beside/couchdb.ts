@@ -4,7 +4,8 @@ import { mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { openJson } from '../http-client.js';
 import { CREATED, DATABASE } from './couchdb-client.js';
-import { freePorts, HOST, type PeerInit, type PeerNodes, type PeerServers } from './peer.js';
+import { reservePorts } from '../../lab/processes/ports.js';
+import { HOST, type PeerInit, type PeerNodes, type PeerServers } from './peer.js';
 import { startPortMapper } from './port-mapper.js';
 
 interface CouchNode {
@@ -59,7 +60,7 @@ function releaseOf(program: PeerInit['program']): Record<'root' | 'version', str
 async function start({ folder, servers, program, password }: PeerInit): Promise<PeerNodes> {
   const { root } = releaseOf(program);
   const mapperPort = await startPortMapper();
-  const free = await freePorts(6);
+  const free = await reservePorts(6);
   const ports = free.slice(0, 3);
   for (const [index, port] of ports.entries()) {
     const home = join(folder, `couchdb-${port}`);

@@ -2,7 +2,8 @@
 
 import { join } from 'node:path';
 import { openEtcd } from './etcd-client.js';
-import { freePorts, HOST, type PeerInit, type PeerNodes, type PeerServers } from './peer.js';
+import { reservePorts } from '../../lab/processes/ports.js';
+import { HOST, type PeerInit, type PeerNodes, type PeerServers } from './peer.js';
 
 export interface EtcdMember {
   readonly clientPort: number;
@@ -44,7 +45,7 @@ export interface EtcdStatus {
 }
 
 async function start({ folder, servers, program }: PeerInit): Promise<PeerNodes> {
-  const ports = await freePorts(6);
+  const ports = await reservePorts(6);
   const members = [0, 1, 2].map(
     (index): EtcdMember => ({
       clientPort: ports[index] ?? 0,

@@ -1,6 +1,5 @@
 /** What there is to know of another store, so that it can be measured beside ours. */
 
-import { findFreePorts } from '../../src/launch/ports.js';
 import type { Shape } from '../plan.js';
 import type { Requester } from '../workloads.js';
 import type { Servers } from './servers.js';
@@ -62,10 +61,3 @@ export interface PeerClient {
 }
 
 export const HOST = '127.0.0.1';
-const FIRST_PORT = 7500;
-
-/** So many free ports for servers. */
-export async function freePorts(count: number): Promise<number[]> {
-  const [ports = []] = await findFreePorts(HOST, [{ from: FIRST_PORT, count }]);
-  return ports;
-}

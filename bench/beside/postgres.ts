@@ -2,7 +2,8 @@
 
 import { appendFileSync, chmodSync, chownSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { freePorts, HOST, type PeerInit, type PeerNodes, type PeerServers } from './peer.js';
+import { reservePorts } from '../../lab/processes/ports.js';
+import { HOST, type PeerInit, type PeerNodes, type PeerServers } from './peer.js';
 import { openPostgres, TABLE, USER } from './postgres-client.js';
 import { versionFolders } from './programs.js';
 import type { Servers } from './servers.js';
@@ -105,7 +106,7 @@ export const homeIn = (folder: string, port: number): string => join(folder, `da
 
 async function start(init: PeerInit): Promise<PeerNodes> {
   const { folder, servers, program, password } = init;
-  const [primary = 0, ...replicas] = await freePorts(3);
+  const [primary = 0, ...replicas] = await reservePorts(3);
   const server = new PostgresServer(init, primary);
   await server.make(postgresConfiguration());
   const from = ['-h', HOST, '-p', String(primary), '-U', USER];

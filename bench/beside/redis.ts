@@ -2,7 +2,8 @@
 
 import { writeFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts, HOST, type PeerInit, type PeerNodes, type PeerServers } from './peer.js';
+import { reservePorts } from '../../lab/processes/ports.js';
+import { HOST, type PeerInit, type PeerNodes, type PeerServers } from './peer.js';
 import { openRedis } from './redis-client.js';
 
 export interface RedisNode {
@@ -30,7 +31,7 @@ export function redisConfiguration({ port, password, primary }: RedisNode): stri
 }
 
 async function start({ folder, servers, program, password }: PeerInit): Promise<PeerNodes> {
-  const [primary = 0, ...replicas] = await freePorts(3);
+  const [primary = 0, ...replicas] = await reservePorts(3);
   for (const port of [primary, ...replicas]) {
     const name = port === primary ? 'redis-primary' : `redis-${port}`;
     const home = join(folder, name);

@@ -6,7 +6,7 @@ import { connect } from '../../src/client/connect.js';
 import { PROGRAM } from '../../src/launch/package.js';
 import { openEtcd } from '../beside/etcd-client.js';
 import { type EtcdMember, type EtcdStatus, etcdWords } from '../beside/etcd.js';
-import { freePorts } from '../beside/peer.js';
+import { reservePorts } from '../../lab/processes/ports.js';
 import { folderWith, foldersOnPath } from '../beside/programs.js';
 import { Servers, type ServersInit } from '../beside/servers.js';
 import { FAR_HOST, NEAR_HOST, WideArea } from './wide-area.js';
@@ -46,7 +46,7 @@ export class Sites {
     const etcdFolder = folderWith(['etcd'], foldersOnPath());
     if (etcdFolder === null)
       throw new Error('--regions needs etcd on the PATH; on Debian, install etcd-server');
-    const free = await freePorts(REGIONS * PORTS_A_REGION);
+    const free = await reservePorts(REGIONS * PORTS_A_REGION);
     const all = Array.from({ length: REGIONS }, (): Ports => {
       const [frontend = 0, clientPort = 0, memberPort = 0, ...replicas] = free.splice(
         0,
