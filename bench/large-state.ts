@@ -16,7 +16,7 @@ import type { Client } from '../src/client/api.js';
 import { PROGRAM } from '../src/launch/package.js';
 import { kv } from '../src/service/kv/kv.js';
 import { writeInitialState } from '../src/storage/initial-state.js';
-import { openStateIn } from '../src/storage/pages/state-places.js';
+import { openStateIn } from '../src/engine/sqlite/pages/state-places.js';
 import { mebibytesIn } from './memory.js';
 import { type Column, markdownOf, rounded, type Table, tableOf } from './table.js';
 

@@ -2,7 +2,7 @@
 
 import type { StateDatabase } from '../src/ports/database.js';
 import { kv } from '../src/service/kv/kv.js';
-import { openPostgresDatabase } from '../src/storage/pages/postgres-database.js';
+import { openPostgresDatabase } from '../src/engine/sqlite/pages/postgres-database.js';
 import { LonePostgres } from './beside/lone-postgres.js';
 import { casesOn } from './micro-kv.js';
 import type { MicroCase } from './stopwatch.js';

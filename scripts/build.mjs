@@ -100,8 +100,8 @@ function bundlePage() {
 
 /** The threads in which the command plays seeds, saves pages, limits service code and tries a changed service, and what npm runs before an update (keep-data.mjs). */
 const besides = [
-  ...['lab/sim/worker-main.ts', 'src/launch/default-data.ts', 'src/watchdog/watchdog-main.ts'],
-  ...['src/storage/pages/disk-main.ts', 'src/storage/pages/postgres-main.ts'],
+  ...['lab/sim/worker-main.ts', 'src/launch/default-data.ts', 'src/engine/limits/watchdog-main.ts'],
+  ...['src/engine/sqlite/pages/disk-main.ts', 'src/engine/sqlite/pages/postgres-main.ts'],
   'src/launch/watch/trial-main.ts',
 ].filter((path) => existsSync(join(root, path)));
 const program = join(dist, PROGRAM);
@@ -116,9 +116,9 @@ const entries = [
   'src/offline-node.ts',
   'src/react.ts',
   // Webpack fails if a thread's file is missing, even if the program never starts that thread.
-  'src/storage/pages/disk-main.ts',
-  'src/storage/pages/postgres-main.ts',
-  'src/watchdog/watchdog-main.ts',
+  'src/engine/sqlite/pages/disk-main.ts',
+  'src/engine/sqlite/pages/postgres-main.ts',
+  'src/engine/limits/watchdog-main.ts',
 ].filter((path) => existsSync(join(root, path)));
 if (entries.length > 0) await bundleLibrary(entries, LIBRARY, 'node');
 if (existsSync(join(root, 'src/browser.ts'))) {

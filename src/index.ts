@@ -11,7 +11,7 @@ export type { TokenOptions } from './access/create-token.js';
 export type { Random } from './base/random.js';
 export { checkConvergence } from './testing/check-convergence.js';
 export type { ConvergenceOptions } from './testing/check-convergence.js';
-export type { ConvergenceSummary, RandomUpdate } from './service/convergence/kit.js';
+export type { ConvergenceSummary, RandomUpdate } from './testing/convergence/kit.js';
 export { HearsayError } from './base/errors.js';
 export type { ErrorCode } from './base/errors.js';
 export type { Cluster, ClusterOptions } from './launch/cluster/api.js';
@@ -42,9 +42,9 @@ export type { ReconnectOptions } from './client/frontend-connection.js';
 export type { Database, Edition, SqlRow, SqlValue, StateDatabase } from './ports/database.js';
 export type { Source, SourceRow } from './ports/source.js';
 export type { Claims } from './base/claims.js';
-export type { PermissionsOutline } from './service/permissions.js';
+export type { PermissionsOutline } from './engine/contract/permissions.js';
 export type { ArgumentDescription, OperationDescription } from './base/operation-description.js';
-export { defineQuery, defineUpdate, refuse } from './service/contract.js';
+export { defineQuery, defineUpdate, refuse } from './engine/contract/contract.js';
 export type {
   Attempt,
   CallerContext,
@@ -62,11 +62,11 @@ export type {
   Update,
   UpdateContext,
   ApplyContext,
-} from './service/contract.js';
-export { defineService } from './service/define.js';
-export type { CallsOf, Decision, Service, TypedService } from './service/define.js';
-export { defineTable } from './service/merged/definition.js';
-export type { MergedDatabase, TableDefinition } from './service/merged/definition.js';
+} from './engine/contract/contract.js';
+export { defineService } from './engine/contract/define.js';
+export type { CallsOf, Decision, Service, TypedService } from './engine/contract/define.js';
+export { defineTable } from './engine/merged/definition.js';
+export type { MergedDatabase, TableDefinition } from './engine/merged/definition.js';
 export type { OrderLine, Shortage } from './service/hungry/cart.js';
 export type { Delivery } from './service/hungry/cart.js';
 export { hungry } from './service/hungry/hungry.js';

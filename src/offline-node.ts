@@ -8,7 +8,7 @@ import { networkFor } from './client/connect.js';
 import type { OperationsOf, StoreOf, StoreOptions } from './offline/api.js';
 import { openFolder } from './offline/folder.js';
 import { OfflineStore } from './offline/store.js';
-import type { Service } from './service/define.js';
+import type { Service } from './engine/contract/define.js';
 
 export * from './offline/exports.js';
 

@@ -5,13 +5,13 @@
  */
 
 import { HearsayError } from './base/errors.js';
-import type { Service } from './service/define.js';
+import type { Service } from './engine/contract/define.js';
 import type { Workload } from './testing/workload.js';
 
 export { checkConvergence } from './testing/check-convergence.js';
 export type { ConvergenceOptions } from './testing/check-convergence.js';
 export type { Random } from './base/random.js';
-export type { ConvergenceSummary, RandomUpdate } from './service/convergence/kit.js';
+export type { ConvergenceSummary, RandomUpdate } from './testing/convergence/kit.js';
 export type { AskOf, PromisesOf, UpdateOf, Workload } from './testing/workload.js';
 
 export interface SimulationOptions {

@@ -1,7 +1,7 @@
 /** What a run needs of each service, and how much of it its checkers can take. */
 
 import { fileURLToPath } from 'node:url';
-import type { Outside } from '../../src/service/contract.js';
+import type { Outside } from '../../src/engine/contract/contract.js';
 import { hungryOutside, hungrySource } from '../sim/workloads/hungry.js';
 import { movieSource } from '../sim/workloads/movies.js';
 import type { ServiceName, Step } from '../sim/workloads/workload.js';

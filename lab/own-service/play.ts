@@ -5,10 +5,10 @@
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Source } from '../../src/ports/source.js';
-import type { RandomUpdate } from '../../src/service/convergence/kit.js';
-import type { Service } from '../../src/service/define.js';
-import type { Promises } from '../../src/service/convergence/promises.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import type { RandomUpdate } from '../../src/testing/convergence/kit.js';
+import type { Service } from '../../src/engine/contract/define.js';
+import type { Promises } from '../../src/testing/convergence/promises.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { clockFaults } from '../sim/faults/clocks.js';
 import type { FaultKind } from '../sim/faults/fault.js';

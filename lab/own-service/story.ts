@@ -4,17 +4,17 @@
  */
 
 import type { Source } from '../../src/ports/source.js';
-import type { History, HistoryUpdate, Order } from '../../src/service/convergence/history.js';
+import type { History, HistoryUpdate, Order } from '../../src/testing/convergence/history.js';
 import {
   linesMissing,
   mistakeWords,
   nameOf,
   namesOf,
-} from '../../src/service/convergence/report.js';
-import type { Promises } from '../../src/service/convergence/promises.js';
-import { Trial, withoutOne } from '../../src/service/convergence/trial.js';
-import type { Service } from '../../src/service/define.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+} from '../../src/testing/convergence/report.js';
+import type { Promises } from '../../src/testing/convergence/promises.js';
+import { Trial, withoutOne } from '../../src/testing/convergence/trial.js';
+import type { Service } from '../../src/engine/contract/define.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import type { Finding, Sight } from './witness.js';
 
 /** Something that befell the cluster, ms since clients began. */

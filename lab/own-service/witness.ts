@@ -6,12 +6,12 @@
 
 import { HearsayError } from '../../src/base/errors.js';
 import type { Database, StateDatabase } from '../../src/ports/database.js';
-import type { Arguments, Ordering, UpdateContext } from '../../src/service/contract.js';
-import type { HistoryUpdate } from '../../src/service/convergence/history.js';
-import { brokenPromise, type Promises } from '../../src/service/convergence/promises.js';
-import { rowsChanged } from '../../src/service/convergence/replica.js';
-import { rowsOf } from '../../src/service/convergence/trial.js';
-import type { Service } from '../../src/service/define.js';
+import type { Arguments, Ordering, UpdateContext } from '../../src/engine/contract/contract.js';
+import type { HistoryUpdate } from '../../src/testing/convergence/history.js';
+import { brokenPromise, type Promises } from '../../src/testing/convergence/promises.js';
+import { rowsChanged } from '../../src/testing/convergence/replica.js';
+import { rowsOf } from '../../src/testing/convergence/trial.js';
+import type { Service } from '../../src/engine/contract/define.js';
 
 /** What one replica had executed at one moment, in its order, and what was to be seen there then. */
 export interface Sight {

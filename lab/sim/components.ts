@@ -1,11 +1,11 @@
 /** What the simulator is given from outside: SQLite, and a turn of the event loop. */
 
 import type { Source } from '../../src/ports/source.js';
-import type { Service } from '../../src/service/define.js';
+import type { Service } from '../../src/engine/contract/define.js';
 import { hungry } from '../../src/service/hungry/hungry.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { movies } from '../../src/service/movies/movies.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { withMarks } from './marks.js';
 import type { PlayComponents, SimulatedService } from './play.js';
 import { withTenants } from './tenants.js';

@@ -2,8 +2,8 @@
 
 import type { Edition, FormerState, StateDatabase } from '../../src/ports/database.js';
 import type { MemoryDisk } from '../../src/storage/memory-journal.js';
-import { formerStateIn } from '../../src/storage/pages/former-state.js';
-import { openPagedDatabase } from '../../src/storage/pages/paged-database.js';
+import { formerStateIn } from '../../src/engine/sqlite/pages/former-state.js';
+import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { MemoryStore, noPages, type SavedPages } from './memory-store.js';
 
 /** A few changed pages make a checkpoint due. */

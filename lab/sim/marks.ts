@@ -6,8 +6,13 @@
 import { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Database } from '../../src/ports/database.js';
-import { defineUpdate, type Ordering, type Refusal, refuse } from '../../src/service/contract.js';
-import { defineService, inputOfService, type Service } from '../../src/service/define.js';
+import {
+  defineUpdate,
+  type Ordering,
+  type Refusal,
+  refuse,
+} from '../../src/engine/contract/contract.js';
+import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
 import { withTraps } from './faults/failing-apply.js';
 import { spend } from './simulated-watchdog.js';
 import type { World } from './world.js';

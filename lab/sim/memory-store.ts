@@ -1,7 +1,7 @@
 /** A page store in memory. Like a real store, it copies pages, and saves atomically and later. */
 
 import { assert } from '../../src/base/assert.js';
-import type { PageChanges, PageStore } from '../../src/storage/pages/page-file.js';
+import type { PageChanges, PageStore } from '../../src/engine/sqlite/pages/page-file.js';
 
 /** What survives the process. A save replaces the map, so a shallow copy is independent. */
 export interface SavedPages {

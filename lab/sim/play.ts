@@ -29,8 +29,8 @@ import { LAST_STEPS, Watches, watchUser } from './watches.js';
 import { BURSTS } from './workloads/bursts.js';
 import { userOf } from './workloads/movies.js';
 import type { Play, Step } from './workloads/workload.js';
-import type { Outside } from '../../src/service/contract.js';
-import type { Service } from '../../src/service/define.js';
+import type { Outside } from '../../src/engine/contract/contract.js';
+import type { Service } from '../../src/engine/contract/define.js';
 import { World, type WorldComponents } from './world.js';
 
 /** What a service needs to be simulated. */

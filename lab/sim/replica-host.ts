@@ -27,7 +27,7 @@ import type { LogAudit } from './audit/log-audit.js';
 import { copyPages, openFormerPages, openPages } from './disk-pages.js';
 import { newFrontend } from './frontend-host.js';
 import { Host, type Surroundings } from './host.js';
-import type { Service } from '../../src/service/define.js';
+import type { Service } from '../../src/engine/contract/define.js';
 import { SimulatedWatchdog } from './simulated-watchdog.js';
 
 export interface ReplicaHostInit {

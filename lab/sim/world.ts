@@ -15,8 +15,8 @@ import type { StateDatabase } from '../../src/ports/database.js';
 import type { EventSink } from '../../src/ports/event-sink.js';
 import type { KeepConnected, Transport } from '../../src/ports/transport.js';
 import type { ReplicaTuning } from '../../src/replica/state.js';
-import type { Outside } from '../../src/service/contract.js';
-import type { Service } from '../../src/service/define.js';
+import type { Outside } from '../../src/engine/contract/contract.js';
+import type { Service } from '../../src/engine/contract/define.js';
 import { keepConnected } from '../../src/transport/dialer.js';
 import {
   MemoryNetwork,

@@ -5,7 +5,7 @@
 import type { Change, ChangesOptions } from '../history/change.js';
 import type { ChangePage } from '../history/page.js';
 import type { OperationDescription } from '../base/operation-description.js';
-import type { Service, TypedService } from '../service/define.js';
+import type { Service, TypedService } from '../engine/contract/define.js';
 import type { FailedUpdatesPage } from '../wire/failed-updates.js';
 import type {
   BackupPart,

@@ -4,7 +4,7 @@ import { nanoid } from 'nanoid';
 import { HearsayError } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
 import { RealScheduler, SystemRandom } from '../runtime/system.js';
-import type { Service } from '../service/define.js';
+import type { Service } from '../engine/contract/define.js';
 import { webSocketUrl } from '../transport/address.js';
 import { BrowserTransport, type BrowserWebSocket } from '../transport/browser.js';
 import { unlessAborted } from './abortable.js';

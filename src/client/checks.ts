@@ -3,7 +3,7 @@
 import { HearsayError } from '../base/errors.js';
 import { isName, type Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
-import { show } from '../service/messages.js';
+import { show } from '../base/phrases.js';
 import { checkArguments } from '../wire/arguments.js';
 import type { ClientOptions } from './api.js';
 import type { SessionCall } from './session-events.js';

@@ -7,7 +7,7 @@ import { openDiscovery } from '../discovery/open.js';
 import { dnsNameIn } from '../discovery/place.js';
 import type { Transport } from '../ports/transport.js';
 import { RealScheduler, SystemRandom } from '../runtime/system.js';
-import type { Service } from '../service/define.js';
+import type { Service } from '../engine/contract/define.js';
 import { webSocketUrl } from '../transport/address.js';
 import { bunTransport, IS_BUN } from '../transport/bun.js';
 import { SharedTransport } from '../transport/shared.js';

@@ -6,7 +6,7 @@ import type { Random } from '../base/random.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import { pause } from '../runtime/retry.js';
 import { keyText, nothingSeen, readKey, readSeen, seenText } from '../runtime/session-text.js';
-import { alternatives, show } from '../service/messages.js';
+import { alternatives, show } from '../base/phrases.js';
 import { laterStamp, nextStamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
 import type { ClientToFrontend, FrontendHello, LookedUp, MessageOf } from '../wire/messages.js';

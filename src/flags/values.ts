@@ -4,7 +4,7 @@ import { areClaims, type Claims, CLAIMS_FORM } from '../base/claims.js';
 import { HearsayError } from '../base/errors.js';
 import { isName, NAME_FORM } from '../base/ids.js';
 import { readPlace } from '../discovery/place.js';
-import { show } from '../service/messages.js';
+import { show } from '../base/phrases.js';
 import { ADDRESS_FORM, formatAddress, parseAddress } from '../transport/address.js';
 
 export interface ValueType<Value> {

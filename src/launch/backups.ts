@@ -22,8 +22,8 @@ import {
   mayBeBackup,
   readBackup,
 } from '../storage/backup-file.js';
-import { RECENT_WRITES } from '../service/merged/recent-writes.js';
-import { openImage } from '../storage/pages/paged-database.js';
+import { RECENT_WRITES } from '../engine/merged/recent-writes.js';
+import { openImage } from '../engine/sqlite/pages/paged-database.js';
 import { reasonOf } from '../storage/remedies.js';
 import { inputStream, isStdin } from './streams.js';
 import type { Surroundings } from './surroundings.js';

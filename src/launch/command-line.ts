@@ -14,8 +14,8 @@ import {
 } from '../flags/options.js';
 import { splitWords } from '../flags/split.js';
 import { SERVICE, settingFlag } from '../server/flags.js';
-import type { Service } from '../service/define.js';
-import { alternatives, show } from '../service/messages.js';
+import type { Service } from '../engine/contract/define.js';
+import { alternatives, show } from '../base/phrases.js';
 import { type Command, type Commands, tableOf } from './command.js';
 import { commandHelp, overview, serviceHelp } from './help.js';
 import { loadService } from './own-service.js';

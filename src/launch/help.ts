@@ -4,7 +4,7 @@ import { usageOf } from '../client/lines/pairs.js';
 import { columns, helpText, type Row, rowOf } from '../flags/help.js';
 import { syntaxOf } from '../flags/options.js';
 import { settingFlagsOf } from '../server/flags.js';
-import type { Service } from '../service/define.js';
+import type { Service } from '../engine/contract/define.js';
 import { services } from '../service/registry.js';
 import { type Command, type Commands, loadAll, tableOf } from './command.js';
 

@@ -7,7 +7,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { HearsayError, thrownText } from '../base/errors.js';
-import type { Service } from '../service/define.js';
+import type { Service } from '../engine/contract/define.js';
 import { serviceByName, services } from '../service/registry.js';
 import { PACKAGE } from './package.js';
 import { afterRunning } from './running-time.js';

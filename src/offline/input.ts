@@ -6,7 +6,7 @@ import type { ClientOptions } from '../client/api.js';
 import { checkCall, withDefaults } from '../client/checks.js';
 import { reconnectOf } from '../client/frontend-connection.js';
 import { userOf } from '../client/login.js';
-import { alternatives, show } from '../service/messages.js';
+import { alternatives, show } from '../base/phrases.js';
 import { type Arguments, copyArguments } from '../wire/arguments.js';
 import { pack } from '../wire/msgpack.js';
 import type { StoreOptions } from './api.js';

@@ -15,7 +15,7 @@ import type { TimerHandle } from '../ports/scheduler.js';
 import { withoutScheme } from '../runtime/address-book.js';
 import { Questions } from '../runtime/questions.js';
 import { Backoff } from '../runtime/retry.js';
-import { show } from '../service/messages.js';
+import { show } from '../base/phrases.js';
 import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
 import type {
   ClientToFrontend,

@@ -2,7 +2,7 @@
 
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { OperationDescription } from '../base/operation-description.js';
-import { show } from '../service/messages.js';
+import { show } from '../base/phrases.js';
 import type { Predict } from './answers.js';
 import type { Optimistic } from './api.js';
 import type { CachedAnswer, StoreState } from './state.js';

@@ -9,7 +9,7 @@ import { isSessionId, parseOrigin, type SessionId } from '../base/ids.js';
 import { indexOrEnd } from '../base/index-or-end.js';
 import { LIMITS } from '../base/limits.js';
 import { learn, type Past } from '../frontend/past.js';
-import { show } from '../service/messages.js';
+import { show } from '../base/phrases.js';
 import { laterStamp, PHYSICAL_MAX_MS, type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { type FlatEntries, VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';

@@ -31,9 +31,9 @@ import {
   wholeNumber,
   wrongValue,
 } from '../flags/values.js';
-import type { Service } from '../service/define.js';
+import type { Service } from '../engine/contract/define.js';
 import { services } from '../service/registry.js';
-import { isWebAddress, settingsOf } from '../service/settings.js';
+import { isWebAddress, settingsOf } from '../engine/contract/settings.js';
 
 export const DEFAULT_SERVICE = 'movies';
 export const DEFAULT_ADMINISTRATOR = 'admin';

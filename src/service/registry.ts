@@ -1,10 +1,10 @@
 /** The services that can be chosen by name. */
 
 import { HearsayError } from '../base/errors.js';
-import type { Service } from './define.js';
+import type { Service } from '../engine/contract/define.js';
 import { hungry } from './hungry/hungry.js';
 import { kv } from './kv/kv.js';
-import { alternatives, show } from './messages.js';
+import { alternatives, show } from '../base/phrases.js';
 import { movies } from './movies/movies.js';
 
 export const services: ReadonlyMap<string, Service> = new Map(

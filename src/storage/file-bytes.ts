@@ -17,7 +17,7 @@ import { type ByteSource, MemorySpool, type Spool, wholeOf } from '../base/byte-
 import { FatalError } from '../base/errors.js';
 import { diskMarginOf } from '../base/limits.js';
 import { reasonOf } from './remedies.js';
-import { spaceIn } from './space/disk-space.js';
+import { spaceIn } from './disk-space.js';
 
 /** Up to this size, bytes are simply kept in memory. */
 export const SMALL_BYTES = 16 * 1024 * 1024;

@@ -1,8 +1,8 @@
 /** The convergence kit for a service's own tests, with all that it needs. */
 
 import type { Source } from '../ports/source.js';
-import type { ConvergenceInit, ConvergenceSummary } from '../service/convergence/kit.js';
-import type { Service } from '../service/define.js';
+import type { ConvergenceInit, ConvergenceSummary } from './convergence/kit.js';
+import type { Service } from '../engine/contract/define.js';
 import type { PromisesOf } from './workload.js';
 
 export interface ConvergenceOptions<Known extends Service = Service>
@@ -22,7 +22,7 @@ export async function checkConvergence<Known extends Service>(
   service: Known,
   { seed = 1, ...init }: ConvergenceOptions<Known>,
 ): Promise<ConvergenceSummary> {
-  const { convergenceProperty } = await import('../service/convergence/kit.js');
+  const { convergenceProperty } = await import('./convergence/kit.js');
   const { ProcessEnvironment } = await import('./environment.js');
   const { SeededRandom } = await import('../base/random.js');
   if (init.source !== undefined) await trySeed(init.earlier ?? service, init.source);
@@ -38,8 +38,8 @@ export async function checkConvergence<Known extends Service>(
 
 /** Throws what the start of a replica would throw. The synchronous property would miss the failure of an `async` seed. */
 async function trySeed(service: Service, source: Source): Promise<void> {
-  const { fillTables } = await import('../service/fill-tables.js');
-  const { openSqlDatabase } = await import('../storage/sql-database.js');
+  const { fillTables } = await import('../engine/contract/fill-tables.js');
+  const { openSqlDatabase } = await import('../engine/sqlite/sql-database.js');
   const database = await openSqlDatabase({ edition: service.edition });
   try {
     await fillTables(service, database, source, () => {});

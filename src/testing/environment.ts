@@ -4,11 +4,11 @@ import { url as debuggerUrl } from 'node:inspector';
 import { createContext, Script } from 'node:vm';
 import { assert } from '../base/assert.js';
 import type { StateDatabase } from '../ports/database.js';
-import type { Environment } from '../service/convergence/variation.js';
-import type { Service } from '../service/define.js';
-import type { PageStore } from '../storage/pages/page-file.js';
-import { openPagedDatabase } from '../storage/pages/paged-database.js';
-import { openSqlDatabase } from '../storage/sql-database.js';
+import type { Environment } from './convergence/variation.js';
+import type { Service } from '../engine/contract/define.js';
+import type { PageStore } from '../engine/sqlite/pages/page-file.js';
+import { openPagedDatabase } from '../engine/sqlite/pages/paged-database.js';
+import { openSqlDatabase } from '../engine/sqlite/sql-database.js';
 
 /** One update, with its check and the promises, may take this long. */
 const STEP_LIMIT_MS = 10_000;

@@ -3,8 +3,8 @@
 import type { Claims } from '../base/claims.js';
 import type { Random } from '../base/random.js';
 import type { Source } from '../ports/source.js';
-import type { RandomUpdate } from '../service/convergence/kit.js';
-import type { Service, TypedService } from '../service/define.js';
+import type { RandomUpdate } from './convergence/kit.js';
+import type { Service, TypedService } from '../engine/contract/define.js';
 
 /** What an operation takes and gives, by its name. */
 type Queries = Readonly<Record<string, { readonly args: unknown; readonly value: unknown }>>;

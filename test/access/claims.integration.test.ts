@@ -16,8 +16,8 @@ import {
 } from '../../src/index.js';
 import { startInProcess } from '../../src/launch/cluster/in-process.js';
 import { readUserClaims } from '../../src/access/user-claims.js';
-import { refuse } from '../../src/service/contract.js';
-import { defineService, inputOfService } from '../../src/service/define.js';
+import { refuse } from '../../src/engine/contract/contract.js';
+import { defineService, inputOfService } from '../../src/engine/contract/define.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { checkConvergence, simulate, type Workload } from '../../src/testing.js';
 

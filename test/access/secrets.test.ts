@@ -4,7 +4,7 @@ import { openKeys } from '../../src/access/key-files.js';
 import { openTls } from '../../src/access/tls-files.js';
 import { withoutSecrets } from '../../src/base/secrets.js';
 import { readPlace } from '../../src/discovery/place.js';
-import { show } from '../../src/service/messages.js';
+import { show } from '../../src/base/phrases.js';
 
 describe('secrets in messages', () => {
   const expectHidden = (fail: () => unknown): void => {

@@ -7,7 +7,7 @@ import { checkHistory } from '../../lab/check/check-history.js';
 import { hungry } from '../../src/service/hungry/hungry.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { smallSource } from '../service/hungry/small-data.js';
-import { openService, type OpenService } from '../service/support.js';
+import { openService, type OpenService } from '../engine/support.js';
 import { Script } from './support.js';
 
 type Args = Record<string, unknown>;

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import { splitLine } from '../../src/client/lines/split.js';
 import { parseCommand, quoteWord } from '../../src/client/lines/words.js';
-import { readArguments } from '../../src/service/arguments.js';
+import { readArguments } from '../../src/client/lines/arguments.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { tableRows } from './pages.js';
 

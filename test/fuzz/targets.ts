@@ -18,7 +18,7 @@ import { csvLine } from '../../src/service/csv/text.js';
 import { exportsOf } from '../../src/service/csv/exports.js';
 import { serviceByName } from '../../src/service/registry.js';
 import { MemoryDisk, MemoryJournal } from '../../src/storage/memory-journal.js';
-import { openSqlDatabase, type SqlDatabase } from '../../src/storage/sql-database.js';
+import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { tableRows } from '../../src/storage/import/table-rows.js';
 import { ZERO_STAMP } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';

@@ -9,10 +9,10 @@ import { wholeOf } from '../../src/base/byte-source.js';
 import { prepareInitialState } from '../../src/server/replica/disk/initial-state.js';
 import { encodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
-import type { Service } from '../../src/service/define.js';
+import type { Service } from '../../src/engine/contract/define.js';
 import { serviceByName } from '../../src/service/registry.js';
 import { writeBackup } from '../../src/storage/backup-file.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { runLine } from './command-line.js';
 import { PROGRAM } from './hearsay-process.js';
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { expect } from 'chai';
 import { loadService } from '../../src/launch/own-service.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { optionsOf } from './command-line.js';
 import { hearsay, HearsayProcess } from './hearsay-process.js';
 import { tickets } from './tickets-service.js';

@@ -7,8 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { compileService } from '../../src/launch/service-file/compile.js';
 import { examine } from '../../src/launch/service-file/examine.js';
-import type { Service } from '../../src/service/define.js';
-import { defineService } from '../../src/service/define.js';
+import type { Service } from '../../src/engine/contract/define.js';
+import { defineService } from '../../src/engine/contract/define.js';
 import { services } from '../../src/service/registry.js';
 import { z } from 'zod';
 

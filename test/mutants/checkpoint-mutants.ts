@@ -1,11 +1,11 @@
 /** Bugs in the checkpoints of a state on pages (rule A14). */
 
 import type * as recovery from '../../src/server/replica/disk/recovery.js';
-import type * as paged from '../../src/storage/pages/paged-database.js';
+import type * as paged from '../../src/engine/sqlite/pages/paged-database.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
 
-const PAGED = 'src/storage/pages/paged-database.ts';
+const PAGED = 'src/engine/sqlite/pages/paged-database.ts';
 const test = { file: 'test/world/checkpoints.test.ts', title: 'wherever it dies' };
 
 export const CHECKPOINT_MUTANTS: readonly Mutant[] = [

@@ -2,7 +2,7 @@
 
 import type * as groups from '../../src/frontend/query-groups.js';
 import type * as live from '../../src/server/frontend/live/live-queries.js';
-import type * as operations from '../../src/service/operations.js';
+import type * as operations from '../../src/engine/contract/operations.js';
 import type { Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
 
@@ -34,7 +34,7 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
     rule: 'A9',
     about: 'the rule does not run before an update that has no check',
     wrappers: [
-      wrap<typeof operations>('src/service/operations.ts', {
+      wrap<typeof operations>('src/engine/contract/operations.ts', {
         operationsOf: (operationsOf) => (definitions) => operationsOf(definitions),
       }),
     ],

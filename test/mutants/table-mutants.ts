@@ -3,9 +3,9 @@
 import type * as watches from '../../src/client/watches.js';
 import type * as horizon from '../../src/replica/gossip/horizon.js';
 import type * as notices from '../../src/server/replica/state/table-notices.js';
-import type * as row from '../../src/service/merged/row.js';
-import type * as tables from '../../src/service/merged/tables.js';
-import type * as schedule from '../../src/service/merged/write-schedule.js';
+import type * as row from '../../src/engine/merged/row.js';
+import type * as tables from '../../src/engine/merged/tables.js';
+import type * as schedule from '../../src/engine/merged/write-schedule.js';
 import type { Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
 
@@ -19,7 +19,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     rule: 'A8',
     about: 'an ensure replaces an existing row, at every replica alike',
     wrappers: [
-      wrap<typeof row>('src/service/merged/row.ts', {
+      wrap<typeof row>('src/engine/merged/row.ts', {
         MergedRow: (MergedRow) =>
           override(MergedRow, {
             ensure(stamp, values) {
@@ -35,7 +35,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     rule: 'A8',
     about: 'a put sets the counters to 0, at every replica alike',
     wrappers: [
-      wrap<typeof tables>('src/service/merged/tables.ts', {
+      wrap<typeof tables>('src/engine/merged/tables.ts', {
         TableWriter: (TableWriter) =>
           class extends TableWriter {
             override put(name: string, fields: Record<string, unknown>): void {
@@ -52,7 +52,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     rule: 'A8',
     about: 'a remove that arrives late deletes the row of a later put',
     wrappers: [
-      wrap<typeof row>('src/service/merged/row.ts', {
+      wrap<typeof row>('src/engine/merged/row.ts', {
         MergedRow: (MergedRow) =>
           class extends MergedRow {
             constructor(...[db, table, key]: ConstructorParameters<typeof MergedRow>) {
@@ -72,7 +72,7 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
     rule: 'B4',
     about: 'the writes of forced updates merge by their own stamps, against their total order',
     wrappers: [
-      wrap<typeof schedule>('src/service/merged/write-schedule.ts', {
+      wrap<typeof schedule>('src/engine/merged/write-schedule.ts', {
         ForcedWrites: (ForcedWrites) =>
           class extends ForcedWrites {
             override run(...[db, stamp]: Parameters<schedule.ForcedWrites['run']>): void {

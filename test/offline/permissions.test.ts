@@ -3,8 +3,8 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import type { Claims } from '../../src/base/claims.js';
-import { refuse } from '../../src/service/contract.js';
-import { defineService, inputOfService } from '../../src/service/define.js';
+import { refuse } from '../../src/engine/contract/contract.js';
+import { defineService, inputOfService } from '../../src/engine/contract/define.js';
 import { changesOf, Scene, type Tab } from './scene.js';
 import { SHOP } from './shop.js';
 

@@ -2,8 +2,8 @@
 
 import { z } from 'zod';
 import type { OperationsOf, Optimistic } from '../../src/offline/api.js';
-import { refuse } from '../../src/service/contract.js';
-import { defineService } from '../../src/service/define.js';
+import { refuse } from '../../src/engine/contract/contract.js';
+import { defineService } from '../../src/engine/contract/define.js';
 
 const ITEM = z.object({ item: z.string() });
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { strToU8, zipSync } from 'fflate';
 import { prepareInitialState } from '../../src/server/replica/disk/initial-state.js';
-import { defineService, type Service } from '../../src/service/define.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { movies } from '../../src/service/movies/movies.js';
 import { writeInitialState } from '../../src/storage/initial-state.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { MemorySpool } from '../../src/base/byte-source.js';
 import { LIMITS } from '../../src/base/limits.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { LifeWorld, type Machine } from './life-world.js';
 
 /** A snapshot is due after half as many updates. */

@@ -9,10 +9,10 @@ import { foundedCluster, UNKNOWN_CLUSTER } from '../../src/server/shared/handsha
 import type { BeginningState, WantedCluster } from '../../src/server/replica/life/components.js';
 import { ReplicaLife } from '../../src/server/replica/life/life.js';
 import { DEFAULT_TUNING } from '../../src/replica/state.js';
-import type { Service } from '../../src/service/define.js';
+import type { Service } from '../../src/engine/contract/define.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { MemoryPlace } from '../../src/storage/memory-place.js';
-import { openSqlDatabase, type SqlDatabase } from '../../src/storage/sql-database.js';
+import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { keepConnected } from '../../src/transport/dialer.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { PROTOCOL_VERSIONS } from '../../src/wire/codec.js';

@@ -19,7 +19,7 @@ import {
 } from '../../src/wire/journal-group.js';
 import { aBody, aNoOp, anUpdateEntry, aRecord, ballot, ORIGINS } from '../log/support.js';
 import { MemoryDisk, MemoryJournal } from '../../src/storage/memory-journal.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 
 const failed = (): never => {
   throw Object.assign(new Error('EIO: i/o error, read'), { code: 'EIO' });

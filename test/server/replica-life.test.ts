@@ -7,7 +7,7 @@ import { STARTED } from '../../src/observe/trace.js';
 import type { Residence } from '../../src/ports/replica-place.js';
 import { MemoryDisk } from '../../src/storage/memory-journal.js';
 import type { MemoryResidence } from '../../src/storage/memory-place.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { LifeWorld, type Machine } from './life-world.js';
 
 /** What a copy of a running replica's directory holds. */

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
 import { pastOf } from '../../src/server/replica/disk/restored-past.js';
 import { decodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { LifeWorld, type Machine, addressOf } from './life-world.js';
 
 const LOG_LIMIT = 5;

@@ -12,8 +12,8 @@ import {
   type Signature,
   signatureOf,
 } from '../../src/server/shared/signatures/signature.js';
-import { defineUpdate } from '../../src/service/contract.js';
-import { defineService, type Service } from '../../src/service/define.js';
+import { defineUpdate } from '../../src/engine/contract/contract.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { serviceByName } from '../../src/service/registry.js';
 
 function serviceWith(value: z.ZodType, found?: z.ZodObject): Service {

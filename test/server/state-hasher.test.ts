@@ -6,7 +6,7 @@ import { ServiceState } from '../../src/server/replica/state/service-state.js';
 import { StateHasher } from '../../src/server/replica/state/hasher.js';
 import { kv } from '../../src/service/kv/kv.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
-import { openSqlDatabase, type SqlDatabase } from '../../src/storage/sql-database.js';
+import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 
 const ROWS = 5000;
 

@@ -1,8 +1,8 @@
 /** Replicas of two versions of a service, whose tables differ, while one after the other is upgraded. */
 
 import { expect } from 'chai';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
-import { guestsOne, guestsTwo } from '../service/guest-versions.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { guestsOne, guestsTwo } from '../engine/guest-versions.js';
 import { LifeWorld, type Machine } from './life-world.js';
 
 describe('an upgrade of a service', function () {

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
 import { writeFileAtomically } from '../../src/storage/atomic-file.js';
-import { openDiskStore } from '../../src/storage/pages/disk-store.js';
-import { PAGE_BYTES } from '../../src/storage/pages/page-file.js';
-import { openFormerStateIn } from '../../src/storage/pages/state-places.js';
+import { openDiskStore } from '../../src/engine/sqlite/pages/disk-store.js';
+import { PAGE_BYTES } from '../../src/engine/sqlite/pages/page-file.js';
+import { openFormerStateIn } from '../../src/engine/sqlite/pages/state-places.js';
 
 const systemError = (code: string): Error => Object.assign(new Error(code), { code });
 

@@ -3,9 +3,9 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import type { StateDatabase } from '../../src/ports/database.js';
-import { defineService } from '../../src/service/define.js';
-import { openPagedDatabase } from '../../src/storage/pages/paged-database.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import { defineService } from '../../src/engine/contract/define.js';
+import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { MemoryStore } from '../../lab/sim/memory-store.js';
 import { World } from './world.js';
 

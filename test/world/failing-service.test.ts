@@ -6,8 +6,8 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { BackupClient } from '../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
 import type { Database } from '../../src/ports/database.js';
-import { refuse } from '../../src/service/contract.js';
-import { defineService } from '../../src/service/define.js';
+import { refuse } from '../../src/engine/contract/contract.js';
+import { defineService } from '../../src/engine/contract/define.js';
 import { World } from './world.js';
 
 /** Its author may mend it while it runs. */

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { Client } from '../../src/client/api.js';
 import type { Message } from '../../src/wire/messages.js';
-import { tillService } from '../service/merged/till.js';
+import { tillService } from '../engine/merged/till.js';
 import { expectRest } from './crowd.js';
 import { answersTo } from './forced-scene.js';
 import { sessionNumber } from './raw-frontend.js';

@@ -13,9 +13,9 @@ import { World } from '../../lab/sim/world.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Database } from '../../src/ports/database.js';
-import { type ApplyContext, refuse } from '../../src/service/contract.js';
-import { defineService, type Service } from '../../src/service/define.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import { type ApplyContext, refuse } from '../../src/engine/contract/contract.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 
 const RUNS = 32;
 const REPLICAS = ['rm-1', 'rm-2', 'rm-3'];

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Client, ClientOptions } from '../../src/client/api.js';
-import type { Outside } from '../../src/service/contract.js';
+import type { Outside } from '../../src/engine/contract/contract.js';
 import { PLACES } from './places.js';
 import { startWorld, type World } from './world.js';
 

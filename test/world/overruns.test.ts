@@ -8,7 +8,7 @@ import { LIMITS } from '../../src/base/limits.js';
 import type { BackupClient } from '../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
 import type { Database } from '../../src/ports/database.js';
-import { defineService } from '../../src/service/define.js';
+import { defineService } from '../../src/engine/contract/define.js';
 import { World } from './world.js';
 
 const ENDLESS = Number.POSITIVE_INFINITY;

@@ -7,9 +7,9 @@ import type { Claims } from '../../src/base/claims.js';
 import type { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Client, QueryResult } from '../../src/client/api.js';
-import { defineUpdate, refuse } from '../../src/service/contract.js';
-import { defineService, inputOfService, type Service } from '../../src/service/define.js';
-import { openSqlDatabase } from '../../src/storage/sql-database.js';
+import { defineUpdate, refuse } from '../../src/engine/contract/contract.js';
+import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { startWorld, type World } from './world.js';
 
 const NAME = z.object({ name: z.string() });

@@ -3,8 +3,8 @@
 import { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Database } from '../../src/ports/database.js';
-import { defineUpdate, type Outside } from '../../src/service/contract.js';
-import { defineService } from '../../src/service/define.js';
+import { defineUpdate, type Outside } from '../../src/engine/contract/contract.js';
+import { defineService } from '../../src/engine/contract/define.js';
 
 const CODE = z.object({ code: z.string() });
 const TOWN = z.object({ town: z.string() });

@@ -10,7 +10,7 @@ import type { Client } from '../../src/client/api.js';
 import { statusTable } from '../../src/client/lines/status-table.js';
 import { Api } from '../../src/server/http/api.js';
 import { SIGNATURES } from '../../src/server/replica/peer-versions.js';
-import { defineService, type Service } from '../../src/service/define.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
 import type { Message } from '../../src/wire/messages.js';
 import { ask } from '../server/api/support.js';
 import { between, cut, expectRest, mend } from './crowd.js';

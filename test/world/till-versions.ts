@@ -1,8 +1,8 @@
 /** Three stages of one service. The later two add operations, arguments and values to the first. */
 
 import { z } from 'zod';
-import { refuse } from '../../src/service/contract.js';
-import { defineService, type Service } from '../../src/service/define.js';
+import { refuse } from '../../src/engine/contract/contract.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
 
 function till(version: number, isExtended: boolean): Service {
   const more = <Added extends object>(added: Added): Added => (isExtended ? added : ({} as Added));

@@ -5,9 +5,9 @@
 
 import { z } from 'zod';
 import type { Database } from '../../../src/ports/database.js';
-import { type Json, refuse } from '../../../src/service/contract.js';
-import { defineService } from '../../../src/service/define.js';
-import type { MergedDatabase } from '../../../src/service/merged/definition.js';
+import { type Json, refuse } from '../../../src/engine/contract/contract.js';
+import { defineService } from '../../../src/engine/contract/define.js';
+import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import { INITIAL_WRITES, SEEDED_BOARDS, type TableWrite } from '../../check/boards-model.js';
 
 const BOARD = z.object({ board: z.int() });

@@ -4,7 +4,7 @@
  */
 
 import type { Source, SourceRow } from '../../../src/ports/source.js';
-import type { Outside } from '../../../src/service/contract.js';
+import type { Outside } from '../../../src/engine/contract/contract.js';
 import { queryOptions, type Step, updateOptions, type Workload } from './workload.js';
 
 /** Dishes with few portions run out, those with many do not. */

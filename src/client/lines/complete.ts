@@ -1,6 +1,6 @@
 /** Tab completion for operations, their arguments and commands. */
 
-import { named } from '../../service/arguments.js';
+import { named } from './arguments.js';
 import type { OperationDescription } from '../../wire/messages.js';
 
 const OTHERS = ['help', 'status', 'watch', 'exit'];

@@ -4,7 +4,7 @@
  */
 
 import { HearsayError } from '../../base/errors.js';
-import { readArguments } from '../../service/arguments.js';
+import { readArguments } from './arguments.js';
 import type { OperationDescription } from '../../wire/messages.js';
 import type { Client, QueryResult } from '../api.js';
 import type { DegradedResults } from './degraded-results.js';

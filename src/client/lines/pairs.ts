@@ -4,9 +4,9 @@
  */
 
 import { HearsayError } from '../../base/errors.js';
-import { named } from '../../service/arguments.js';
-import { show } from '../../service/messages.js';
-import { readJson } from '../../service/read-json.js';
+import { named } from './arguments.js';
+import { show } from '../../base/phrases.js';
+import { readJson } from '../../runtime/read-json.js';
 import type { OperationDescription } from '../../wire/messages.js';
 import type { Word } from './split.js';
 

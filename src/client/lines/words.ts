@@ -1,8 +1,8 @@
 /** Parses a line into a command. Every mistake throws HearsayError INVALID, with the correct way to write it. */
 
 import { HearsayError } from '../../base/errors.js';
-import { named } from '../../service/arguments.js';
-import { alternatives, show } from '../../service/messages.js';
+import { named } from './arguments.js';
+import { alternatives, show } from '../../base/phrases.js';
 import type { OperationDescription } from '../../wire/messages.js';
 import { type Pair, readPairs } from './pairs.js';
 import { splitLine, type Word } from './split.js';

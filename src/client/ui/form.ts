@@ -1,7 +1,7 @@
 /** Edits and submits the form of an operation. Drafts are stored by operation, so both screens share them. */
 
 import { HearsayError } from '../../base/errors.js';
-import { readArguments } from '../../service/arguments.js';
+import { readArguments } from '../lines/arguments.js';
 import type { OperationDescription } from '../../wire/messages.js';
 import type { Pair } from '../lines/words.js';
 import { callAndRecord, only, type Step } from './request.js';

@@ -13,7 +13,7 @@ import { FRONTEND_FLAGS, REPLICA_FLAGS, webOrigin } from '../../server/flags.js'
 import { runFrontend } from '../../server/frontend/run.js';
 import { runReplica } from '../../server/replica/run.js';
 import type { Running } from '../../server/shared/options.js';
-import type { Service } from '../../service/define.js';
+import type { Service } from '../../engine/contract/define.js';
 import { expectNodeForServers } from '../../transport/bun.js';
 import { findFreePorts } from '../ports.js';
 import type { Cluster, ClusterOptions } from './api.js';

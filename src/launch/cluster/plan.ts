@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import type { Random } from '../../base/random.js';
 import { prepareInitialState } from '../../server/replica/disk/initial-state.js';
-import type { Service } from '../../service/define.js';
+import type { Service } from '../../engine/contract/define.js';
 import { hasCode, makeDirectory, writeFileAtomically } from '../../storage/atomic-file.js';
 import { readIdentity } from '../../storage/replica-directory.js';
 import { lockFolder } from '../../storage/journal/level-database.js';

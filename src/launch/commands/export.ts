@@ -10,9 +10,9 @@ import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import type { StateDatabase } from '../../ports/database.js';
 import { csvLine } from '../../service/csv/text.js';
 import { exportsOf } from '../../service/csv/exports.js';
-import { RECENT_WRITES } from '../../service/merged/recent-writes.js';
+import { RECENT_WRITES } from '../../engine/merged/recent-writes.js';
 import { makeDirectory, writeFileAtomically } from '../../storage/atomic-file.js';
-import { liveImage } from '../../storage/space/live-image.js';
+import { liveImage } from '../../engine/sqlite/space/live-image.js';
 import { loadRestorePoint, POINT_FLAGS, type RestorePoint } from '../archive/restore-point.js';
 import {
   BACKUP_OPTIONS,

@@ -25,8 +25,8 @@ import {
   serviceSettings,
 } from '../../server/flags.js';
 import { readUserClaims } from '../../access/user-claims.js';
-import type { Service } from '../../service/define.js';
-import { settingsOf } from '../../service/settings.js';
+import type { Service } from '../../engine/contract/define.js';
+import { settingsOf } from '../../engine/contract/settings.js';
 import { checkReadiness, spawnChild } from '../cluster/child-process.js';
 import { LocalCluster } from '../cluster/local-cluster.js';
 import {

@@ -1,7 +1,7 @@
 /** Checks what can be known of a service before its first call. */
 
-import type { Service } from '../../service/define.js';
-import { openSqlDatabase } from '../../storage/sql-database.js';
+import type { Service } from '../../engine/contract/define.js';
+import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import type { CompiledService } from './compiled.js';
 import { statementWarnings } from './statements.js';
 

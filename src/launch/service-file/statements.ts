@@ -9,7 +9,7 @@
 import { runInNewContext } from 'node:vm';
 import { thrownText } from '../../base/errors.js';
 import type { Database } from '../../ports/database.js';
-import { quoted } from '../../service/sql/schema.js';
+import { quoted } from '../../engine/sql/schema.js';
 import { type CompiledService, sourceFinder, sourcePositionText } from './compiled.js';
 
 const NAME = String.raw`[A-Za-z_$][\w$]*`;

@@ -3,8 +3,8 @@
 import { parentPort, workerData } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
 import { prepareInitialState } from '../../server/replica/disk/initial-state.js';
-import type { Service } from '../../service/define.js';
-import { openSqlDatabase } from '../../storage/sql-database.js';
+import type { Service } from '../../engine/contract/define.js';
+import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { loadCompiled, preload } from '../own-service.js';
 import { examine } from '../service-file/examine.js';
 import type { TrialInput, Verdict } from './trial.js';

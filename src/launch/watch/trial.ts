@@ -2,7 +2,7 @@
 
 import { Worker } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
-import type { Service } from '../../service/define.js';
+import type { Service } from '../../engine/contract/define.js';
 import { LOAD_LIMIT_MS, STILL_LOADING } from '../own-service.js';
 import { LoadError } from '../service-file/load-error.js';
 import { afterRunning } from '../running-time.js';

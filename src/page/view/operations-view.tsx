@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { HearsayError } from '../../browser.js';
-import { readArguments } from '../../service/arguments.js';
+import { readArguments } from '../../client/lines/arguments.js';
 import type { Consistency, OperationDescription } from '../../wire/messages.js';
 import type { Cluster } from './cluster.js';
 

@@ -3,8 +3,8 @@
 import type { Claims } from '../../base/claims.js';
 import type { HttpRequest } from '../../ports/transport.js';
 import type { Scheduler } from '../../ports/scheduler.js';
-import type { Service } from '../../service/define.js';
-import { alternatives, show } from '../../service/messages.js';
+import type { Service } from '../../engine/contract/define.js';
+import { alternatives, show } from '../../base/phrases.js';
 import { TroubleLog } from '../../runtime/trouble-log.js';
 
 const REQUIRE_TOKENS = 'run "hearsay serve" or "hearsay frontend" with --token-key FILE';

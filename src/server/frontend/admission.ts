@@ -9,8 +9,8 @@ import { NOW } from '../../base/operation-description.js';
 import { expectSqlAccess, SQL } from '../../base/sql-query.js';
 import type { Visitor } from '../../ports/visitor.js';
 import type { LinkId } from '../../runtime/links.js';
-import type { Service } from '../../service/define.js';
-import { show } from '../../service/messages.js';
+import type { Service } from '../../engine/contract/define.js';
+import { show } from '../../base/phrases.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type {
   Answered,

@@ -4,8 +4,8 @@ import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Visitor } from '../../ports/visitor.js';
-import type { Service } from '../../service/define.js';
-import { selectClaims } from '../../service/permissions.js';
+import type { Service } from '../../engine/contract/define.js';
+import { selectClaims } from '../../engine/contract/permissions.js';
 import type { CallerClaims } from '../../wire/messages.js';
 import type { ClientRequest } from './admission.js';
 

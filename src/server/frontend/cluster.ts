@@ -15,7 +15,7 @@ import type { EventSink } from '../../ports/event-sink.js';
 import type { Scheduler } from '../../ports/scheduler.js';
 import type { KeepConnected, Transport } from '../../ports/transport.js';
 import type { LinkId, Links } from '../../runtime/links.js';
-import type { Service } from '../../service/define.js';
+import type { Service } from '../../engine/contract/define.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type {
   Answered,

@@ -31,8 +31,8 @@ import type { Visitor } from '../../ports/visitor.js';
 import { CoreLoop } from '../../runtime/core-loop.js';
 import { type LinkId, Links } from '../../runtime/links.js';
 import { TroubleLog } from '../../runtime/trouble-log.js';
-import type { Outside } from '../../service/contract.js';
-import type { Service } from '../../service/define.js';
+import type { Outside } from '../../engine/contract/contract.js';
+import type { Service } from '../../engine/contract/define.js';
 import { PROTOCOL_VERSIONS } from '../../wire/codec.js';
 import type {
   CallerClaims,

@@ -4,8 +4,8 @@ import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Scheduler } from '../../ports/scheduler.js';
 import type { Watchdog } from '../../ports/watchdog.js';
-import type { Service } from '../../service/define.js';
-import { restoreRealTime } from '../../service/update-time.js';
+import type { Service } from '../../engine/contract/define.js';
+import { restoreRealTime } from '../../engine/environment/update-time.js';
 import { type Call, Probation, schemaOverrun } from '../shared/probation.js';
 
 export function withLimitedSchemas(

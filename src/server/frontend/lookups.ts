@@ -9,9 +9,9 @@ import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { WithCaller } from '../../frontend/state.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
-import type { Outside } from '../../service/contract.js';
-import type { Service } from '../../service/define.js';
-import { isLookFault } from '../../service/look.js';
+import type { Outside } from '../../engine/contract/contract.js';
+import type { Service } from '../../engine/contract/define.js';
+import { isLookFault } from '../../engine/contract/look.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { checkArguments, copyArguments } from '../../wire/arguments.js';
 import type {

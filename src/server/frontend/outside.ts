@@ -1,7 +1,7 @@
 /** The HTTP client for lookups. It returns a response of any status, and throws a readable Error otherwise. */
 
 import { thrownText } from '../../base/errors.js';
-import type { Outside } from '../../service/contract.js';
+import type { Outside } from '../../engine/contract/contract.js';
 import { describeDialError, errorCodeOf, describeLoss } from '../../transport/words.js';
 
 /** A lookup's answers are a few KiB; more is a mistake or an attack. */

@@ -5,8 +5,8 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { RealScheduler, SystemRandom } from '../../runtime/system.js';
-import { settingsOf } from '../../service/settings.js';
-import { threadWatchdog } from '../../watchdog/thread-watchdog.js';
+import { settingsOf } from '../../engine/contract/settings.js';
+import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { withLimitedSchemas } from './limited-schemas.js';
 import { Api } from '../http/api.js';
 import { Waves } from '../http/waves.js';

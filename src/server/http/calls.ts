@@ -9,8 +9,8 @@ import { NOW, type OperationDescription } from '../../base/operation-description
 import type { HttpAnswer, HttpRequest } from '../../ports/transport.js';
 import { ChangingAnswers } from '../../runtime/changing-answers.js';
 import { keyText, readKey, readSeen, type Seen, seenText } from '../../runtime/session-text.js';
-import type { Service } from '../../service/define.js';
-import { atTime } from '../../service/update-time.js';
+import type { Service } from '../../engine/contract/define.js';
+import { atTime } from '../../engine/environment/update-time.js';
 import { forgetClosed, learn, needsTrimming } from '../../frontend/past.js';
 import { compareStamps, laterStamp } from '../../timestamp/stamp.js';
 import { durabilityOf } from '../../wire/durability.js';

@@ -4,8 +4,8 @@ import { HearsayError } from '../../base/errors.js';
 import { indexOrEnd } from '../../base/index-or-end.js';
 import { LIMITS } from '../../base/limits.js';
 import type { HttpRequest } from '../../ports/transport.js';
-import { alternatives, show } from '../../service/messages.js';
-import { readJson } from '../../service/read-json.js';
+import { alternatives, show } from '../../base/phrases.js';
+import { readJson } from '../../runtime/read-json.js';
 import { checkArguments } from '../../wire/arguments.js';
 import type { Arguments, Consistency } from '../../wire/messages.js';
 

@@ -25,7 +25,7 @@ import type {
 import type { AddressSource } from '../../runtime/address-book.js';
 import type { CoreLoop } from '../../runtime/core-loop.js';
 import type { Links } from '../../runtime/links.js';
-import type { Service } from '../../service/define.js';
+import type { Service } from '../../engine/contract/define.js';
 import type { Boot } from '../../wire/membership-messages.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';
 import type { ReplicaFlags } from '../flags.js';

@@ -50,7 +50,7 @@ import { StatusRequests } from './status-requests.js';
 import { type ReplicaFigures, replicaFigures, replicaReport } from './report.js';
 import { Rejections } from './rejections.js';
 import { Rollout } from './rollout.js';
-import { withFailures } from './state/failed-updates.js';
+import { withFailures } from '../../engine/execution/failed-updates.js';
 import { Quota } from './state/quota.js';
 import { ServiceState } from './state/service-state.js';
 import { StateComparison } from './state/comparison.js';

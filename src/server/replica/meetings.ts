@@ -12,7 +12,7 @@ import { isMember } from '../../replica/gossip/label.js';
 import type { Peer } from '../../replica/gossip/state.js';
 import { AddressBook, type AddressSource } from '../../runtime/address-book.js';
 import type { LinkId, Links } from '../../runtime/links.js';
-import type { Service } from '../../service/define.js';
+import type { Service } from '../../engine/contract/define.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';
 import { anonymous, askAll } from '../shared/ask.js';
 import { Dialled } from '../shared/dialled.js';

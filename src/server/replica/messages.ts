@@ -3,7 +3,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { type CoreMessage, DRIVER_KINDS } from '../../replica/events.js';
 import { type Hello, kindsSent, type Message } from '../../wire/messages.js';
-import type { UpdateBodies } from './state/update-bodies.js';
+import type { UpdateBodies } from '../../engine/execution/update-bodies.js';
 
 const ACCEPTED_FROM = {
   client: kindsSent('client > replica'),

@@ -13,7 +13,7 @@ import type { ReplicaDisk } from './disk/disk.js';
 import type { ChangeFeed } from './history/feed.js';
 import type { DiskReading } from './disk/disk-reserve.js';
 import type { ReplicaContext } from './components.js';
-import type { SlowOperations } from './work/slow-operations.js';
+import type { SlowOperations } from '../../engine/limits/slow-operations.js';
 import type { PeerVersions } from './peer-versions.js';
 import type { StateComparison } from './state/comparison.js';
 

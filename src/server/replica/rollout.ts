@@ -10,8 +10,8 @@ import { isAlias, type UpdateBody, updatesIn } from '../../log/record.js';
 import type { AnswerBasis, ReplicaEffect } from '../../replica/effects.js';
 import type { LinkId, Objection } from '../../replica/events.js';
 import type { ReplicaState } from '../../replica/state.js';
-import type { Service } from '../../service/define.js';
-import { failureText } from '../../service/failure-text.js';
+import type { Service } from '../../engine/contract/define.js';
+import { failureText } from '../../engine/contract/failure-text.js';
 import type { Message, Query, QueryCall } from '../../wire/messages.js';
 import {
   type Call,

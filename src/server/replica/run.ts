@@ -15,7 +15,7 @@ import type { Discovery } from '../../ports/discovery.js';
 import type { ReplicaPlace } from '../../ports/replica-place.js';
 import { DEFAULT_TUNING } from '../../replica/state.js';
 import { RealScheduler, SystemRandom } from '../../runtime/system.js';
-import type { Service } from '../../service/define.js';
+import type { Service } from '../../engine/contract/define.js';
 import {
   hasInitialState,
   initialStateFile,
@@ -23,13 +23,13 @@ import {
 } from '../../storage/initial-state.js';
 import { MemoryPlace } from '../../storage/memory-place.js';
 import { ReplicaDirectory } from '../../storage/replica-directory.js';
-import { spaceOfReplica } from '../../storage/space/disk-space.js';
-import { openSqlDatabase } from '../../storage/sql-database.js';
-import { threadWatchdog } from '../../watchdog/thread-watchdog.js';
+import { spaceOfReplica } from '../../storage/disk-space.js';
+import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { processEndpoints } from '../shared/endpoints.js';
 import { ReplicaMeter } from './meter.js';
 import { REPLICA_METRICS } from './metrics.js';
-import { EditionWarnings } from './state/edition-warnings.js';
+import { EditionWarnings } from '../../engine/execution/edition-warnings.js';
 import { serveMetrics } from '../metrics/serve.js';
 import { announceReadiness } from '../shared/announce.js';
 import type { ReplicaOptions, Running } from '../shared/options.js';
@@ -213,7 +213,7 @@ function stateStorage(
     warnings.observe(await openSqlDatabase({ edition, isInterruptible: true }));
   if (data === null) return { openDatabase: openInMemory };
   const folder = join(data, name, 'state');
-  const places = () => import('../../storage/pages/state-places.js');
+  const places = () => import('../../engine/sqlite/pages/state-places.js');
   return {
     openDatabase: async (member) =>
       state === 'memory'

@@ -4,7 +4,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import type { Scheduler } from '../../ports/scheduler.js';
 import type { Connection, Transport } from '../../ports/transport.js';
-import type { Service } from '../../service/define.js';
+import type { Service } from '../../engine/contract/define.js';
 import { errorCodeOf, isTlsTrouble } from '../../transport/words.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../wire/codec.js';
 import type { Message, ReplicaHello } from '../../wire/messages.js';

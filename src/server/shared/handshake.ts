@@ -2,7 +2,7 @@
 
 import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
-import type { Service } from '../../service/define.js';
+import type { Service } from '../../engine/contract/define.js';
 import { PROTOCOL_VERSIONS } from '../../wire/codec.js';
 import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
 import type { ClusterIdentity, Hello, ReplicaHello } from '../../wire/messages.js';

@@ -3,7 +3,7 @@
 import type { Claims } from '../../base/claims.js';
 import type { ControlProcess, FollowDisturbance } from '../../ports/disturbance.js';
 import type { Transport } from '../../ports/transport.js';
-import type { Service } from '../../service/define.js';
+import type { Service } from '../../engine/contract/define.js';
 import type { Address, FrontendFlags, ReplicaFlags } from '../flags.js';
 
 /** The options that a command line cannot express. */

@@ -1,8 +1,8 @@
 /** Prices a cart with its delivery, and checks the stock. Both `cost` and `order` use it. */
 
 import type { Database } from '../../ports/database.js';
-import { type Refusal, refuse } from '../contract.js';
-import { show } from '../messages.js';
+import { type Refusal, refuse } from '../../engine/contract/contract.js';
+import { show } from '../../base/phrases.js';
 
 /** The arguments of `cost` and `order`. */
 export interface Cart {

@@ -2,7 +2,7 @@
 
 import { fix, isValid, toNormalised, validOutcode } from 'postcode';
 import { z } from 'zod';
-import { show } from '../messages.js';
+import { show } from '../../base/phrases.js';
 import { DELIVERY_NAMES } from './cart.js';
 
 /** Control characters and lone surrogates. */

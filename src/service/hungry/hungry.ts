@@ -3,7 +3,7 @@
  * customers say of themselves is causal; the menu's stock and the orders are forced.
  */
 
-import { defineService } from '../define.js';
+import { defineService } from '../../engine/contract/define.js';
 import { USER } from './forms.js';
 import * as queries from './queries.js';
 import { CAUSAL_SCHEMA, FORCED_SCHEMA, seedHungry, VISIBLE_STATE } from './schema.js';

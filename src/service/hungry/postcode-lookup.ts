@@ -6,7 +6,7 @@
 
 import { z } from 'zod';
 import { HearsayError, thrownText } from '../../base/errors.js';
-import type { Outside } from '../contract.js';
+import type { Outside } from '../../engine/contract/contract.js';
 
 /** Each service has 3 s: both together stay well within a request's default deadline of 10 s. */
 const ANSWER_MS = 3000;

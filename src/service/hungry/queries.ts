@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { Database } from '../../ports/database.js';
-import { defineQuery, isRefusal } from '../contract.js';
+import { defineQuery, isRefusal } from '../../engine/contract/contract.js';
 import {
   DELIVERY_NAMES,
   type DeliveryName,

@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import { defineUpdate, isRefusal, refuse } from '../contract.js';
+import { defineUpdate, isRefusal, refuse } from '../../engine/contract/contract.js';
 import { priceCart, type Shortage } from './cart.js';
 import {
   ADDRESS,

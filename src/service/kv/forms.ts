@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import { UTF8_BYTES_MAX } from '../../base/bytes.js';
-import type { Json } from '../contract.js';
+import type { Json } from '../../engine/contract/contract.js';
 
 const VALUE_BYTES = 64 * 1024;
 

@@ -3,7 +3,7 @@
  * forced (values, stocks). It looks at no user.
  */
 
-import { defineService } from '../define.js';
+import { defineService } from '../../engine/contract/define.js';
 import * as causal from './causal.js';
 import * as forced from './forced.js';
 

@@ -3,7 +3,7 @@
  * The user is a number, as in MovieLens.
  */
 
-import { defineService } from '../define.js';
+import { defineService } from '../../engine/contract/define.js';
 import { USER } from './forms.js';
 import * as queries from './queries.js';
 import { SCHEMA, VISIBLE_STATE } from './schema.js';

@@ -8,7 +8,7 @@ import { expect } from 'chai';
 import { SeededRandom } from '../../../src/base/random.js';
 import { type Client, type Cluster, connect, startCluster } from '../../../src/index.js';
 import { readIndex } from '../../../src/storage/archive-folder.js';
-import { openImage } from '../../../src/storage/pages/paged-database.js';
+import { openImage } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { refusalOf, runLine } from '../command-line.js';
 import { hearsay, HearsayProcess, until } from '../hearsay-process.js';
 import { ledger } from './ledger-service.js';

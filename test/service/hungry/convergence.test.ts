@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { SeededRandom } from '../../../src/base/random.js';
-import { convergenceProperty } from '../../../src/service/convergence/kit.js';
+import { convergenceProperty } from '../../../src/testing/convergence/kit.js';
 import { hungry } from '../../../src/service/hungry/hungry.js';
-import { openSqlDatabase } from '../../../src/storage/sql-database.js';
+import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { randomHungryUpdate } from './random-hungry-update.js';
 import { smallSource } from './small-data.js';
 

@@ -1,8 +1,8 @@
 /** One replica's worth of hungry on the small menu, with forced updates in one call. */
 
-import type { Json } from '../../../src/service/contract.js';
+import type { Json } from '../../../src/engine/contract/contract.js';
 import { hungry } from '../../../src/service/hungry/hungry.js';
-import { type OpenService, openService } from '../support.js';
+import { type OpenService, openService } from '../../engine/support.js';
 import { smallSource } from './small-data.js';
 
 /** What `order` takes, in short: `{ soup: 2, pie: 1 }`. */

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
-import type { Outside } from '../../../src/service/contract.js';
+import type { Outside } from '../../../src/engine/contract/contract.js';
 import { hungry } from '../../../src/service/hungry/hungry.js';
 import {
   fakeOutside,

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { hungry } from '../../../src/service/hungry/hungry.js';
 import { openFolderSource } from '../../../src/storage/import/source.js';
-import { openService } from '../support.js';
+import { openService } from '../../engine/support.js';
 
 /** The repository's db/hungry, seen from the compiled test in dist/test/service/hungry. */
 const SHIPPED = fileURLToPath(new URL('../../../../db/hungry', import.meta.url));

@@ -1,8 +1,8 @@
 /** A menu of four dishes in two courses, one of them sold out, and answers of the postcode services. */
 
-import type { Outside } from '../../../src/service/contract.js';
+import type { Outside } from '../../../src/engine/contract/contract.js';
 import type { Source } from '../../../src/ports/source.js';
-import { sourceOf } from '../support.js';
+import { sourceOf } from '../../engine/support.js';
 
 type Files = Record<'menu.csv' | 'motd.csv', readonly string[][]>;
 

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { Json } from '../../../src/service/contract.js';
+import type { Json } from '../../../src/engine/contract/contract.js';
 import { kv } from '../../../src/service/kv/kv.js';
-import { type OpenService, openService } from '../support.js';
+import { type OpenService, openService } from '../../engine/support.js';
 
 describe('kv, the forced part', () => {
   let opened: OpenService;

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import fc from 'fast-check';
 import { HearsayError } from '../../../src/base/errors.js';
 import { kv } from '../../../src/service/kv/kv.js';
-import { type OpenService, openService } from '../support.js';
+import { type OpenService, openService } from '../../engine/support.js';
 
 describe('kv', () => {
   let opened: OpenService;

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
 import { movies } from '../../../src/service/movies/movies.js';
-import { type OpenService, openService } from '../support.js';
+import { type OpenService, openService } from '../../engine/support.js';
 import { smallSource } from './small-data.js';
 
 describe('movies', () => {

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Source, SourceRow } from '../../../src/ports/source.js';
 import { movies } from '../../../src/service/movies/movies.js';
-import { openService } from '../support.js';
+import { openService } from '../../engine/support.js';
 import { smallSource } from './small-data.js';
 
 /** Text files without headers, one string a line. */

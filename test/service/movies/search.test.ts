@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { movies } from '../../../src/service/movies/movies.js';
 import { foldTitle } from '../../../src/service/movies/schema.js';
-import { type OpenService, openService } from '../support.js';
+import { type OpenService, openService } from '../../engine/support.js';
 import { SMALL_FILES } from './small-data.js';
-import { sourceOf } from '../support.js';
+import { sourceOf } from '../../engine/support.js';
 
 const TITLES = [
   'American President, The (1995)',

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { movies } from '../../../src/service/movies/movies.js';
 import { openFolderSource } from '../../../src/storage/import/source.js';
-import { openService } from '../support.js';
+import { openService } from '../../engine/support.js';
 
 /** The repository's db/movies, seen from the compiled test in dist/test/service/movies. */
 const SHIPPED = fileURLToPath(new URL('../../../../db/movies', import.meta.url));

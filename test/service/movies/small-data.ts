@@ -1,7 +1,7 @@
 /** A MovieLens folder of three movies, three users and a few tags. */
 
 import type { Source } from '../../../src/ports/source.js';
-import { sourceOf } from '../support.js';
+import { sourceOf } from '../../engine/support.js';
 
 export type Files = Record<
   'movies.csv' | 'links.csv' | 'ratings.csv' | 'tags.csv',

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
 import { movies } from '../../../src/service/movies/movies.js';
 import { tableRows } from '../../../src/storage/import/table-rows.js';
-import { openService } from '../support.js';
+import { openService } from '../../engine/support.js';
 
 type File = 'movies.csv' | 'links.csv' | 'ratings.csv' | 'tags.csv';
 type Content = string | Uint8Array;

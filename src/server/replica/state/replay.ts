@@ -14,15 +14,15 @@ import { type ForcedResult, ResultsTable } from '../../../log/results-table.js';
 import type { KeptState, StateDatabase } from '../../../ports/database.js';
 import type { Watchdog } from '../../../ports/watchdog.js';
 import { DEFAULT_TUNING, type SnapshotState } from '../../../replica/state.js';
-import type { Service } from '../../../service/define.js';
+import type { Service } from '../../../engine/contract/define.js';
 import { laterStamp, type Stamp } from '../../../timestamp/stamp.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { RESOLUTIONS } from '../../../wire/failed-updates.js';
 import { NO_DATABASE } from '../disk/snapshot.js';
-import { Supervisor } from '../work/supervisor.js';
+import { Supervisor } from '../../../engine/limits/supervisor.js';
 import { REPLAY_MARGIN } from '../work/work-queue.js';
-import { UpdateBodies } from './update-bodies.js';
-import { UpdateRunner } from './update-runner.js';
+import { UpdateBodies } from '../../../engine/execution/update-bodies.js';
+import { UpdateRunner } from '../../../engine/execution/update-runner.js';
 
 const { resultTtlMs } = DEFAULT_TUNING;
 /** Old sessions are forgotten whenever the write times have advanced this far. */

@@ -13,19 +13,19 @@ import type { UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../../ports/database.js';
 import type { AnswerBasis } from '../../../replica/effects.js';
-import { mergesForcedWrites, type Service } from '../../../service/define.js';
-import { failureText } from '../../../service/failure-text.js';
-import { answerSql } from '../../../service/sql/read-only-sql.js';
+import { mergesForcedWrites, type Service } from '../../../engine/contract/define.js';
+import { failureText } from '../../../engine/contract/failure-text.js';
+import { answerSql } from '../../../engine/sql/read-only-sql.js';
 import { stampTextFrom } from '../../../timestamp/stamp.js';
 import type { Answer, Declined, Outcome, Query, QueryCall } from '../../../wire/messages.js';
 import { NO_DATABASE } from '../disk/snapshot.js';
-import type { FailedUpdates } from './failed-updates.js';
-import { RoundedIntegers } from './rounded-integers.js';
+import type { FailedUpdates } from '../../../engine/execution/failed-updates.js';
+import { RoundedIntegers } from '../../../engine/execution/rounded-integers.js';
 import { StateCopy } from './state-copy.js';
 import type { TroubleLog } from '../../../runtime/trouble-log.js';
-import type { Supervisor } from '../work/supervisor.js';
-import { UpdateBodies } from './update-bodies.js';
-import { UpdateRunner } from './update-runner.js';
+import type { Supervisor } from '../../../engine/limits/supervisor.js';
+import { UpdateBodies } from '../../../engine/execution/update-bodies.js';
+import { UpdateRunner } from '../../../engine/execution/update-runner.js';
 
 /** No other process reads the state, so many turns share a transaction and write each page once. */
 const UPDATES_A_TRANSACTION = 1000;

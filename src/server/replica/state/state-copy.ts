@@ -3,9 +3,9 @@
 import { thrownText } from '../../../base/errors.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { DatabaseCopy, StateDatabase } from '../../../ports/database.js';
-import type { Service } from '../../../service/define.js';
-import type { Supervisor } from '../work/supervisor.js';
-import { UpdateRunner } from './update-runner.js';
+import type { Service } from '../../../engine/contract/define.js';
+import type { Supervisor } from '../../../engine/limits/supervisor.js';
+import { UpdateRunner } from '../../../engine/execution/update-runner.js';
 
 export interface Execution {
   readonly body: UpdateBody;

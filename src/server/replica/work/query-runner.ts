@@ -7,12 +7,12 @@ import { SQL } from '../../../base/sql-query.js';
 import type { Scheduler } from '../../../ports/scheduler.js';
 import type { ReplicaEffect } from '../../../replica/effects.js';
 import type { LinkId, Links } from '../../../runtime/links.js';
-import { failureText } from '../../../service/failure-text.js';
+import { failureText } from '../../../engine/contract/failure-text.js';
 import type { CallOutcome, QueryCall } from '../../../wire/messages.js';
 import { declined, type ServiceState } from '../state/service-state.js';
 import { Probation, retryIn } from '../../shared/probation.js';
-import type { SlowOperations } from './slow-operations.js';
-import type { Supervisor } from './supervisor.js';
+import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
+import type { Supervisor } from '../../../engine/limits/supervisor.js';
 
 type Read = Extract<ReplicaEffect, { kind: 'read' }>;
 

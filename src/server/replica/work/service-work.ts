@@ -2,12 +2,12 @@
 
 import type { StateDatabase } from '../../../ports/database.js';
 import type { TroubleLog } from '../../../runtime/trouble-log.js';
-import type { Service } from '../../../service/define.js';
+import type { Service } from '../../../engine/contract/define.js';
 import type { ReplicaContext } from '../components.js';
 import { QueryRunner } from './query-runner.js';
-import { SlowOperations } from './slow-operations.js';
+import { SlowOperations } from '../../../engine/limits/slow-operations.js';
 import type { Standings } from './standings.js';
-import { Supervisor } from './supervisor.js';
+import { Supervisor } from '../../../engine/limits/supervisor.js';
 import { Verdicts } from './verdicts.js';
 import { WorkQueue, type WorkQueueInit } from './work-queue.js';
 

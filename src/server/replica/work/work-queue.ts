@@ -15,9 +15,9 @@ import { RESOLUTIONS } from '../../../wire/failed-updates.js';
 import type { UpdateMark } from '../../../wire/overrun-messages.js';
 import type { ServiceState } from '../state/service-state.js';
 import type { QueryRunner } from './query-runner.js';
-import type { SlowOperations } from './slow-operations.js';
+import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
 import { keyOf, type Standings } from './standings.js';
-import type { Overrun, Supervisor } from './supervisor.js';
+import type { Overrun, Supervisor } from '../../../engine/limits/supervisor.js';
 import type { Verdicts } from './verdicts.js';
 
 type EffectOf<Kind> = Extract<ReplicaEffect, { kind: Kind }>;

@@ -9,8 +9,8 @@ import { digestOf } from '../../../base/digest.js';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { OperationDescription } from '../../../base/operation-description.js';
-import type { Service } from '../../../service/define.js';
-import type { PermissionsOutline } from '../../../service/permissions.js';
+import type { Service } from '../../../engine/contract/define.js';
+import type { PermissionsOutline } from '../../../engine/contract/permissions.js';
 import { misfit, SCHEMA, type Schema, shortfall } from './schema.js';
 
 const CONTENT = z.object({

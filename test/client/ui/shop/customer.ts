@@ -12,7 +12,7 @@ import {
 import { update } from '../../../../src/client/ui/update.js';
 import { hungry } from '../../../../src/service/hungry/hungry.js';
 import { OXFORD, smallSource } from '../../../service/hungry/small-data.js';
-import { type OpenService, openService } from '../../../service/support.js';
+import { type OpenService, openService } from '../../../engine/support.js';
 import { press, SMALL, screenOf, typing } from '../support.js';
 
 const TIMESTAMP = { '!0': 3, 'rm-1.x7~3f': 2 };

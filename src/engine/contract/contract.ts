@@ -1,0 +1,326 @@
+/**
+ * The contract of a service: its tables, and the functions that every replica runs on them.
+ *
+ * An update's `apply` must be synchronous and deterministic. It does no I/O, and takes time and random numbers
+ * only from its context. If it throws, its writes are rolled back (rule A19).
+ *
+ * *Causal* updates reach replicas in different orders, so every causal order must produce the same state. *Forced*
+ * updates are totally ordered, but each replica interleaves them differently with causal updates. The two kinds
+ * therefore never use SQL on each other's tables. Both may write merged tables, because those writes commute.
+ * `checkConvergence` tests these rules.
+ */
+
+import type { z } from 'zod';
+import type { Claims } from '../../base/claims.js';
+import type { Database, Edition } from '../../ports/database.js';
+import type { Source } from '../../ports/source.js';
+import type { DatabaseWith, TableDefinitions } from '../merged/definition.js';
+
+/**
+ * The operation is well formed, but the state does not allow it. This is a class so that it cannot be confused
+ * with a JSON result that has a `refused` field.
+ */
+export class Refusal {
+  readonly refused: string;
+
+  constructor(message: string) {
+    this.refused = message;
+  }
+}
+
+/** Return this to refuse an operation. The client gets the error REFUSED with `message`. */
+export const refuse = (message: string): Refusal => new Refusal(message);
+
+export const isRefusal = (value: unknown): value is Refusal => value instanceof Refusal;
+
+export interface QueryContext {
+  /**
+   * The client's user, validated by the service's `user` schema. An `anonymous` operation gets the name unchecked,
+   * or the empty string if the client gave none.
+   */
+  readonly user: string;
+}
+
+/** The context of a query or check. `apply` gets no claims, because the log does not store them. */
+export interface CallerContext<Known = Claims> extends QueryContext {
+  /** The token's claims that the service declares in `claims`, validated. */
+  readonly claims: Known;
+}
+
+/** An operation that a caller wants to run, as `authorize` sees it. */
+export interface Attempt<Known = Claims, Name extends string = string>
+  extends CallerContext<Known> {
+  readonly operation: Name;
+  readonly kind: 'query' | 'update';
+  /** The validated arguments. Before a lookup, they lack what the lookup finds. */
+  readonly args: Arguments;
+}
+
+export interface UpdateContext extends QueryContext {
+  /**
+   * The update's write time, as sortable text. Comparing stamps with `<`, in JavaScript or SQL, orders any two
+   * updates the same way at every replica. A stamp is unique: it joins a hybrid logical clock, the session and the
+   * update's digest. Initial data has the empty stamp, which sorts first.
+   */
+  readonly stamp: string;
+  /** The update id, `session:n`. */
+  readonly id: string;
+}
+
+/** The context that `apply` gets. Every value in it is the same at every replica. */
+export interface ApplyContext extends UpdateContext {
+  /** The update's write time in ms since 1970, from its stamp. Use it instead of `Date.now()`. */
+  readonly timeMs: number;
+  /**
+   * Returns the next number, from 0 up to but not including 1, of a sequence that the update determines. Use it
+   * instead of `Math.random()`. The update's client can predict the numbers, so make no secrets from them.
+   */
+  readonly random: () => number;
+}
+
+/** A value that an operation may return. */
+export type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
+
+/** Validated arguments, with defaults applied. */
+export type Arguments = Readonly<Record<string, unknown>>;
+
+/** The argument schemas of several operations, by the operation's name. */
+export type Schemas = Readonly<Record<string, z.ZodObject>>;
+
+interface OperationBase<Args extends z.ZodObject> {
+  /** One line of help. */
+  readonly about: string;
+  /**
+   * The schema that validates the arguments, types the handler and generates the client's form. Unknown arguments
+   * are rejected; use `z.strictObject` for nested objects too.
+   *
+   * Give each argument a `.describe(…)` that completes "ARGUMENT must be …", for help and error messages. The
+   * message of a `refine` is shown as "ARGUMENT MESSAGE" instead, or alone if it refines the whole object.
+   * `.meta({ title })` states the argument's purpose.
+   */
+  readonly args: Args;
+  /** The operation needs no user. @default false */
+  readonly anonymous?: boolean;
+}
+
+export interface Query<
+  Args extends z.ZodObject = z.ZodObject,
+  Value extends Json = Json,
+  Known = Claims,
+> extends OperationBase<Args> {
+  run(db: Database, args: z.output<Args>, context: CallerContext<Known>): Value | Refusal;
+}
+
+/** A lookup's access to the world outside the cluster. */
+export interface Outside {
+  /** Sends an HTTP GET, and resolves for any status. Rejects on timeout, or if the body exceeds 64 KiB. */
+  get(url: string, timeoutMs: number): Promise<{ readonly status: number; readonly body: string }>;
+  /** The service's settings, with defaults applied. */
+  readonly settings: Readonly<Record<string, string>>;
+}
+
+/**
+ * Fetches outside data for an update, since replicas may not do I/O. The front end runs the lookup once, before
+ * the update gets its number. The result becomes part of the arguments, so every retry carries the same values.
+ */
+export interface Lookup<Args extends z.ZodObject, Found extends z.ZodObject> {
+  /** The schema of the additional arguments. Their names must differ from those in `args`. */
+  readonly found: Found;
+  /**
+   * Returns the additional arguments. Throw HearsayError INVALID for a wrong value, or UNAVAILABLE if the outside
+   * service is unreachable. Any other error becomes UNAVAILABLE, and is logged as a bug unless `outside.get` threw it.
+   */
+  look(args: z.output<Args>, outside: Outside): Promise<z.input<Found>>;
+}
+
+/** The arguments of `check` and `apply`: those of the client, and those that a lookup found. */
+type Complete<Args extends z.ZodObject, Found extends z.ZodObject> = z.ZodObject extends Found
+  ? z.output<Args>
+  : z.output<Args> & z.output<Found>;
+
+interface UpdateBase<Args extends z.ZodObject, Found extends z.ZodObject, Known>
+  extends OperationBase<Args> {
+  /** Fetches additional arguments from outside the cluster. Wrap such an update in `defineUpdate`. */
+  readonly lookup?: Lookup<Args, Found>;
+  /** A precondition, as a query that the front end runs first (rule A9); it may only read. */
+  check?(
+    db: Database,
+    args: Complete<Args, Found>,
+    context: CallerContext<Known>,
+  ): Refusal | undefined;
+  /**
+   * The read level of `check` and of the service's `authorize`. A `causal` check needs no round trip to other sites, but may miss other sessions'
+   * recent updates, such as a revoked permission.
+   * @default 'auto'
+   */
+  readonly checkConsistency?: 'auto' | 'causal';
+  /** Only the administrator (`--admin`) may send the update. Other users get UNAUTHORIZED. @default false */
+  readonly administrator?: boolean;
+}
+
+/**
+ * Executed in any causal order; gives no result. Touches causal tables only. Refuse in `check`: an `apply` that
+ * throws, or refuses before any write, leaves a failed update for an operator to retry or discard.
+ */
+export interface CausalUpdate<
+  Args extends z.ZodObject = z.ZodObject,
+  Found extends z.ZodObject = z.ZodObject,
+  Db extends Database = Database,
+  Known = Claims,
+> extends UpdateBase<Args, Found, Known> {
+  readonly ordering: 'causal';
+  apply(db: Db, args: Complete<Args, Found>, context: ApplyContext): void;
+}
+
+/**
+ * A totally ordered update. Its SQL touches only forced tables, and in edition 2 it may also write merged tables. Its
+ * result is the same at every replica, and is limited to `LIMITS.resultLength`. To refuse, `return refuse(…)` before
+ * any write. A refusal also has a position in the order.
+ */
+export interface ForcedUpdate<
+  Args extends z.ZodObject = z.ZodObject,
+  Found extends z.ZodObject = z.ZodObject,
+  Result extends Json = Json,
+  Db extends Database = Database,
+  Known = Claims,
+> extends UpdateBase<Args, Found, Known> {
+  readonly ordering: 'forced';
+  // TypeScript infers the parameters of `apply` only if both orderings have the same `db`.
+  apply(db: Db, args: Complete<Args, Found>, context: ApplyContext): Result | Refusal;
+}
+
+export type Update<
+  Args extends z.ZodObject = z.ZodObject,
+  Found extends z.ZodObject = z.ZodObject,
+  Result extends Json = Json,
+  Db extends Database = Database,
+  Known = Claims,
+> = CausalUpdate<Args, Found, Db, Known> | ForcedUpdate<Args, Found, Result, Db, Known>;
+
+/** How an update is ordered among others. */
+export type Ordering = Update['ordering'];
+
+/** Infers the types of a query that is defined outside `defineService`. */
+export const defineQuery = <Args extends z.ZodObject, Value extends Json = Json>(
+  query: Query<Args, Value>,
+): Query<Args, Value> => query;
+
+/** Infers the types of an update that is defined outside `defineService`, or that has a lookup. */
+export const defineUpdate = <
+  Args extends z.ZodObject,
+  Found extends z.ZodObject = z.ZodObject,
+  Result extends Json = Json,
+>(
+  update: Update<Args, Found, Result>,
+): Update<Args, Found, Result> => update;
+
+/** The SQL that creates the tables. An update's SQL may touch only the tables of its own ordering. */
+export type Schema = { readonly [Owner in Ordering]?: string };
+
+/** A setting of a service's lookups, given to front ends when they start. */
+export interface Setting {
+  readonly default: string;
+  /** One line of help. */
+  readonly about: string;
+}
+
+// oxlint-disable-next-line typescript/no-generated-empty-object-type -- only its lack of keys matters
+export type NoTables = Record<never, never>;
+
+/** A service as its author writes it; `defineService` infers the type parameters from the `args`. */
+export interface ServiceInput<
+  Queries extends Schemas,
+  Updates extends Schemas,
+  Tables extends TableDefinitions = NoTables,
+  ClaimsSchema extends z.ZodObject = z.ZodObject,
+> {
+  readonly name: string;
+  /** A whole number from 1, raised when tables change; replicas compare it in the handshake. */
+  readonly version: number;
+  /**
+   * Selects what the service's SQL means (docs/sql.md). Declare 2 in a new service. An existing service adopts it
+   * with a new version, and cannot go back. @default 1
+   */
+  readonly edition?: Edition;
+  /**
+   * For each version, the SQL that upgrades the previous version's tables: `{ 2: 'ALTER TABLE guests ADD COLUMN
+   * seats INTEGER' }`. Versions connected by migrations can run side by side.
+   *
+   * Replicas migrate at different moments, so updating and then migrating must equal migrating and then updating.
+   * `checkConvergence` tests this if you pass `earlier`.
+   * @default none: data of earlier versions are rejected
+   */
+  readonly migrations?: Readonly<Record<number, string>>;
+  /** Causal tables that merge by themselves. Updates write them with `db.put`, `ensure`, `patch`, `add` and `remove`. */
+  readonly tables?: Tables;
+  /** Forced tables, and causal tables that the service merges by hand. All table names must differ. */
+  readonly schema?: Schema;
+  /**
+   * Whether `REFERENCES` clauses are enforced, which is possible between forced tables only. The setting cannot change
+   * once data have foreign keys. @default they are ignored, with a warning
+   */
+  readonly foreignKeys?: boolean;
+  /**
+   * SELECT statements, each with a total ORDER BY, whose rows form the visible state. Replicas that executed the
+   * same updates must return the same rows. Exclude tombstones (rule A32). Merged tables are always included.
+   * @default all rows of all tables; a service with `forget` must give it
+   */
+  readonly visibleState?: readonly string[];
+  /** Validates the user's name. Give it a `.describe(…)`, as for an argument. @default any name */
+  readonly user?: z.ZodType<string>;
+  /**
+   * The claims of a token that queries, checks and `authorize` see. Claims with other names are dropped. A token that
+   * does not fit the schema gets UNAUTHORIZED for every operation. @default none
+   */
+  readonly claims?: ClaimsSchema;
+  /**
+   * The rule that runs before every query and update (rule A9). It may only read. Return `refuse(…)`, and the caller
+   * gets UNAUTHORIZED. @default every caller may run every operation
+   */
+  authorize?(
+    db: Database,
+    attempt: Attempt<z.output<ClaimsSchema>, NoInfer<(keyof Queries | keyof Updates) & string>>,
+  ): Refusal | undefined;
+  /** Settings for the service's lookups, by name. @default none */
+  readonly settings?: Readonly<Record<string, Setting>>;
+  /** Fills the tables before the first update. Call `progress` with the completed fraction, 0 to 1. */
+  seed?(db: DatabaseWith<Tables>, source: Source, progress: (done: number) => void): void;
+  /**
+   * Deletes tombstones whose stamp is less than `before`, since no older update can still arrive. It must not
+   * change the visible state. Only the tables of `schema.causal` need it.
+   */
+  forget?(db: Database, before: string): void;
+  readonly queries: {
+    readonly [Name in keyof Queries]: Query<Queries[Name], Json, z.output<ClaimsSchema>>;
+  };
+  readonly updates: {
+    readonly [Name in keyof Updates]: Update<
+      Updates[Name],
+      z.ZodObject,
+      Json,
+      DatabaseWith<Tables>,
+      z.output<ClaimsSchema>
+    >;
+  };
+}
+
+/** A service with hand-written tables only. Programs can rely on its `schema` and `visibleState`. */
+export interface ServiceDefinition<Queries extends Schemas, Updates extends Schemas>
+  extends ServiceInput<Queries, Updates> {
+  readonly schema: Schema;
+  readonly visibleState: readonly string[];
+}
+
+/** Lets TypeScript infer each query's answer, and each update's ordering and result. */
+export interface Outcomes<Values, Orderings, Results> {
+  readonly queries: {
+    readonly [Name in keyof Values]: { run(db: never, args: never, context: never): Values[Name] };
+  };
+  readonly updates: {
+    readonly [Name in keyof Orderings]: { readonly ordering: Orderings[Name] };
+  } & {
+    readonly [Name in keyof Results]: {
+      apply(db: never, args: never, context: never): Results[Name];
+    };
+  };
+}

@@ -1,0 +1,34 @@
+/** Runs a service's schema and `seed`, and names the step that failed. */
+
+import { FatalError, HearsayError } from '../../base/errors.js';
+import type { StateDatabase } from '../../ports/database.js';
+import type { Source } from '../../ports/source.js';
+import type { Service } from './define.js';
+import { faultWords } from './failure-text.js';
+
+/** Creates and seeds the tables. Throws FatalError for a mistake in the service. */
+export async function fillTables(
+  service: Service,
+  database: StateDatabase,
+  source: Source,
+  onProgress: (done: number) => void,
+): Promise<void> {
+  let part = 'schema or visibleState';
+  let remedy = '';
+  try {
+    service.createTables(database);
+    part = 'seed';
+    const returned = service.seed(database, source, onProgress);
+    if (!(returned instanceof Promise)) return;
+    remedy = '; seed cannot use `db` after an await, so remove async and await from it';
+    await returned;
+  } catch (cause) {
+    if (cause instanceof HearsayError || cause instanceof FatalError) throw cause;
+    throw new FatalError(
+      `${part} of the service ${service.name} failed: ${faultWords(cause)}${remedy}`,
+      {
+        cause,
+      },
+    );
+  }
+}

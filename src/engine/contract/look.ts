@@ -1,0 +1,58 @@
+/** Runs the `look` of a lookup, and tells the service's mistakes from failures outside the cluster. */
+
+import { HearsayError } from '../../base/errors.js';
+import type { Arguments, Outside, Update } from './contract.js';
+import { failureText } from './failure-text.js';
+
+/** An error for the caller that the front end also logs, because the service's author must see it. */
+interface LookFault extends HearsayError {
+  /** What the log shows. */
+  readonly fault: unknown;
+}
+
+/** Checks a field instead of a class, since a service may import another copy of this package. */
+export const isLookFault = (error: HearsayError): error is LookFault => 'fault' in error;
+
+const withFault = (error: HearsayError, fault: unknown): LookFault =>
+  Object.assign(error, { fault });
+
+/** Returns what `look` finds. Rejects with a definite HearsayError. */
+export async function runLook(
+  operation: string,
+  lookup: NonNullable<Update['lookup']>,
+  args: Arguments,
+  outside: Outside,
+): Promise<Arguments> {
+  const outsideErrors = new Set<unknown>();
+  const get: Outside['get'] = async (url, timeoutMs) => {
+    try {
+      return await outside.get(url, timeoutMs);
+    } catch (error) {
+      outsideErrors.add(error);
+      throw error;
+    }
+  };
+  try {
+    return await lookup.look(args, { settings: outside.settings, get });
+  } catch (cause) {
+    const options = { cause, definite: true };
+    if (cause instanceof HearsayError)
+      throw cause.definite ? cause : new HearsayError(cause.code, cause.message, options);
+    const why = failureText(cause);
+    if (outsideErrors.has(cause)) {
+      const message = `${operation} needs a lookup outside the cluster, which failed: ${why}; try again`;
+      throw new HearsayError('UNAVAILABLE', message, options);
+    }
+    // The code stays UNAVAILABLE: `look` may have thrown on an error page, and then a retry helps.
+    const message = `look of ${operation} threw: ${why}; this is a bug in the service, unless an outside service failed`;
+    throw withFault(new HearsayError('UNAVAILABLE', message, options), cause);
+  }
+}
+
+/** Returns the error for a result of `look` that its schema rejects, so that the caller's arguments are not blamed. */
+export function rejectedResult(operation: string, cause: HearsayError): HearsayError {
+  const message = failureText(
+    `look of ${operation} returned a result that \`found\` rejects: ${cause.message}`,
+  );
+  return withFault(new HearsayError(cause.code, message, { cause }), message);
+}

@@ -1,0 +1,241 @@
+/** The operations of a service by name, each with its compiled argument checks and its description. */
+
+import type { z } from 'zod';
+import { assert } from '../../base/assert.js';
+import { HearsayError } from '../../base/errors.js';
+import type { OperationDescription } from '../../base/operation-description.js';
+import { ArgumentCheck, describeArguments } from './argument-check.js';
+import type { Arguments, Outside, Query, Update } from './contract.js';
+import { GeneratedValues, isSame } from './generated-values.js';
+import { rejectedResult, runLook } from './look.js';
+import { alternatives, show } from '../../base/phrases.js';
+import { definitionOf, isPlain, partsOf, SAME, type AnySchema, schemasIn } from './schema-parts.js';
+
+export type OperationKind = OperationDescription['kind'];
+
+/** Commands of the terminal client. */
+const RESERVED_NAMES: readonly string[] = ['help', 'quit', 'status', 'log'];
+
+const OPERATION_NAME = /^[a-z][A-Za-z0-9]{0,31}$/;
+
+export interface Operation<Definition extends Query | Update> {
+  readonly definition: Definition;
+  readonly description: OperationDescription;
+  /** The arguments that the client gives. */
+  readonly given: ArgumentCheck;
+  /** All arguments: those that the client gives and those that a lookup finds. */
+  readonly complete: ArgumentCheck;
+  /** Whether `complete` has only types and bounds. */
+  readonly isPlain: boolean;
+  /** The values that the schemas of `given` and `complete` generate. Null for a query, which needs no fixed body. */
+  readonly generated: Readonly<Record<'given' | 'complete', GeneratedValues>> | null;
+}
+
+export type Operations<Definition extends Query | Update> = ReadonlyMap<
+  string,
+  Operation<Definition>
+>;
+
+/** Throws InvariantError for a malformed name, ordering or schema, or if a lookup repeats an argument's name. */
+export function operationsOf<Definition extends Query | Update>(
+  definitions: Readonly<Record<string, Definition>>,
+  isAlwaysChecked = false,
+): Operations<Definition> {
+  const operations = new Map<string, Operation<Definition>>();
+  for (const [name, definition] of Object.entries(definitions)) {
+    assert(
+      OPERATION_NAME.test(name) && !RESERVED_NAMES.includes(name),
+      `an operation's name is a lower-case letter, then up to 31 letters or digits, and none of ${RESERVED_NAMES.join(', ')}; not ${show(name)}`,
+    );
+    const update = updateOf(definition);
+    assert(
+      update === undefined || ['causal', 'forced'].includes(update.ordering),
+      `ordering of ${name} must be 'causal' or 'forced', not ${show(update?.ordering)}`,
+    );
+    const checkConsistency = update?.checkConsistency ?? 'auto';
+    assert(
+      ['auto', 'causal'].includes(checkConsistency),
+      `checkConsistency of ${name} must be auto or causal, not ${show(checkConsistency)}`,
+    );
+    expectObjectSchema(`args of ${name}`, definition.args);
+    const given = new ArgumentCheck(name, definition.args);
+    const found = update?.lookup?.found;
+    const whole = found === undefined ? definition.args : withFound(name, definition.args, found);
+    const complete = found === undefined ? given : new ArgumentCheck(name, whole);
+    let generated: Operation<Definition>['generated'] = null;
+    if (update !== undefined) {
+      const inGiven = new GeneratedValues(definition.args, (raw) => given.parse(raw));
+      const inWhole = found && new GeneratedValues(whole, (raw) => complete.parse(raw));
+      generated = { given: inGiven, complete: inWhole ?? inGiven };
+    }
+    const onlyGenerates = found === undefined && generated?.given.areExpected === true;
+    let described: OperationDescription['arguments'] | null = null;
+    const description: OperationDescription = {
+      name,
+      kind: update === undefined ? 'query' : 'update',
+      about: definition.about,
+      // Lazy, since every process loads all services but describes few.
+      get arguments() {
+        described ??= describeArguments(given.shape);
+        return described;
+      },
+      anonymous: definition.anonymous ?? false,
+      hasCheck: update !== undefined && (isAlwaysChecked || update.check !== undefined),
+      ordering: update?.ordering ?? null,
+      hasLookup: found !== undefined || onlyGenerates,
+      ...(onlyGenerates ? { onlyGenerates } : {}),
+      administrator: update?.administrator ?? false,
+      ...(checkConsistency === 'auto' ? {} : { checkConsistency }),
+    };
+    operations.set(name, {
+      definition,
+      description,
+      given,
+      complete,
+      generated,
+      isPlain: isPlain(whole),
+    });
+  }
+  return operations;
+}
+
+/** An update without an ordering is described as a query, as in earlier releases. See `expectOrdering`. */
+const updateOf = (definition: Query | Update): Update | undefined =>
+  'ordering' in definition && (definition.ordering ?? null) !== null ? definition : undefined;
+
+/** Checks a method instead of the class, since a service may import another copy of zod. */
+function expectObjectSchema(what: string, schema: z.ZodObject | undefined): void {
+  assert(
+    typeof schema?.strict === 'function',
+    `${what} must be an object schema of zod: write z.object({ … }), or z.object({}) for no fields`,
+  );
+}
+
+const noOrdering = (operation: string): string =>
+  `the update ${operation} has no \`ordering\`, so it cannot run: add ordering: 'causal' or 'forced'`;
+
+/** Throws HearsayError INVALID if the operation is an update without an ordering. */
+export function expectOrdering(updates: Operations<Update>, operation: string): void {
+  if (updates.get(operation)?.description.ordering === null)
+    throw new HearsayError('INVALID', noOrdering(operation));
+}
+
+/** Warns of operations that cannot run. Earlier releases served the rest of such a service, so it must load. */
+export function incompleteWarnings(
+  queries: Operations<Query>,
+  updates: Operations<Update>,
+): string[] {
+  const warnings: string[] = [];
+  for (const [name, { definition }] of queries) {
+    if (typeof definition.run !== 'function')
+      warnings.push(`the query ${name} has no function \`run\`, so every call fails`);
+  }
+  for (const [name, { definition, description }] of updates) {
+    if (description.ordering === null) warnings.push(noOrdering(name));
+    if (typeof definition.apply !== 'function')
+      warnings.push(`the update ${name} has no function \`apply\`, so every call fails`);
+  }
+  return warnings;
+}
+
+function withFound(operation: string, given: z.ZodObject, found: z.ZodObject): z.ZodObject {
+  expectObjectSchema(`lookup.found of ${operation}`, found);
+  for (const name of Object.keys(found.shape)) {
+    assert(
+      !(name in given.shape),
+      `${name} of ${operation} is both given and found: give what the lookup finds another name`,
+    );
+  }
+  return given.safeExtend(found.shape);
+}
+
+/** Returns an operation that must exist, because the caller has parsed its arguments. */
+export function known<Definition extends Query | Update>(
+  operations: Operations<Definition>,
+  name: string,
+): Operation<Definition> {
+  const operation = operations.get(name);
+  assert(operation !== undefined, `${name} was not parsed before it was run`);
+  return operation;
+}
+
+export function unknownOperation(
+  service: string,
+  kind: OperationKind,
+  operation: string,
+  queries: Operations<Query>,
+  updates: Operations<Update>,
+): HearsayError {
+  const other = kind === 'query' ? updates : queries;
+  if (other.has(operation)) {
+    const [is, not] = kind === 'query' ? ['an update', 'a query'] : ['a query', 'an update'];
+    return new HearsayError('INVALID', `${operation} is ${is}, not ${not}`);
+  }
+  // Suggest names of both kinds, since the user may have the kind wrong too.
+  const names = [...queries.keys(), ...updates.keys()];
+  const there = names.length === 0 ? 'it has no operations' : alternatives(operation, names);
+  return new HearsayError('INVALID', `${service} has no ${kind} ${show(operation)}; ${there}`);
+}
+
+/** Warns of arguments such as `DONE.optional()`, if `DONE` has a default: zod fills that default in. */
+export function defaultWarnings(updates: Operations<Update>): string[] {
+  return [...updates].flatMap(([name, { definition }]) =>
+    [...schemasIn(definition.args)]
+      .filter(([schema]) => definitionOf(schema).type === 'optional' && hasDefault(schema))
+      .map(
+        ([, place]) =>
+          `the argument ${place} of ${name} is optional but has a default, so apply gets the default if a caller omits it; ` +
+          'to leave it out, remove the default with .unwrap(), or else remove .optional()',
+      ),
+  );
+}
+
+function hasDefault(schema: AnySchema): boolean {
+  const definition = definitionOf(schema);
+  if (definition.type === 'lazy' || definition.type === 'object') return false;
+  return (
+    'defaultValue' in definition ||
+    partsOf(schema).some(([step, part]) => step === SAME && hasDefault(part))
+  );
+}
+
+/**
+ * Validates the client's arguments, and adds generated values and the lookup's results. The update has no number yet,
+ * so every error is definite. A lookup error that is not a HearsayError becomes UNAVAILABLE.
+ */
+export async function completeArguments(
+  { definition, description, given, complete, generated }: Operation<Update>,
+  rawArgs: unknown,
+  outside: Outside,
+): Promise<Arguments> {
+  assert(generated !== null, `${description.name} is an update`);
+  const raw = generated.given.complete(rawArgs as Arguments);
+  const args = given.parse(raw);
+  if (definition.lookup === undefined)
+    return generated.given.areExpected ? raw : stable(given, raw, args);
+  const found = await runLook(description.name, definition.lookup, args, outside);
+  const own = stable(given, raw, args);
+  try {
+    const all = generated.complete.complete({ ...own, ...found });
+    return stable(complete, all, complete.parse(all));
+  } catch (error) {
+    throw error instanceof HearsayError ? rejectedResult(description.name, error) : error;
+  }
+}
+
+/** Prefers each parsed argument, unless the replica's parse would transform it a second time. */
+function stable(check: ArgumentCheck, raw: Arguments, parsed: Arguments): Arguments {
+  let again: Arguments;
+  try {
+    again = check.parse(parsed);
+  } catch (error) {
+    if (error instanceof HearsayError) return raw;
+    throw error;
+  }
+  return Object.fromEntries(
+    Object.entries(parsed).map(([name, value]) => [
+      name,
+      isSame(value, again[name]) ? value : raw[name],
+    ]),
+  );
+}

@@ -1,0 +1,107 @@
+/** Decides whether a caller may run an operation: validates the claims, and runs the service's rule (rule A9). */
+
+import type { z } from 'zod';
+import { assert } from '../../base/assert.js';
+import { type Claims, NO_CLAIMS } from '../../base/claims.js';
+import { HearsayError } from '../../base/errors.js';
+import type { Database } from '../../ports/database.js';
+import type { Attempt, Refusal } from './contract.js';
+import { failureText } from './failure-text.js';
+import { expectSynchronous } from './returned-values.js';
+import { definitionOf } from './schema-parts.js';
+
+/** What a process must provide to enforce a service's permissions. */
+export interface PermissionsOutline {
+  /** The names of the claims that the service sees, sorted. */
+  readonly claims: readonly string[];
+  readonly hasRule: boolean;
+}
+
+interface PermissionsInit {
+  readonly name: string;
+  readonly claims?: z.ZodObject;
+  authorize?(db: Database, attempt: Attempt): Refusal | undefined;
+}
+
+export class Permissions {
+  readonly outline: PermissionsOutline;
+  readonly #init: PermissionsInit;
+
+  /** Returns null if the service has neither claims nor a rule. Throws InvariantError if either is malformed. */
+  static of(init: PermissionsInit): Permissions | null {
+    return init.claims === undefined && init.authorize === undefined ? null : new Permissions(init);
+  }
+
+  private constructor(init: PermissionsInit) {
+    const { name, claims } = init;
+    assert(
+      claims === undefined || ('_zod' in Object(claims) && definitionOf(claims).type === 'object'),
+      `claims of ${name} must be a zod object, such as z.object({ roles: z.array(z.string()).default([]) })`,
+    );
+    const hasRule = init.authorize !== undefined;
+    assert(
+      !hasRule || typeof init.authorize === 'function',
+      `authorize of ${name} must be a function that returns refuse(…) or nothing`,
+    );
+    this.#init = init;
+    this.outline = { claims: Object.keys(claims?.shape ?? {}).sort(), hasRule };
+  }
+
+  /** Returns the validated claims. Throws HearsayError UNAUTHORIZED if they are invalid or the rule refuses. */
+  admit(db: Database, attempt: Omit<Attempt, 'claims'>, given: Claims | undefined): Claims {
+    const { name } = this.#init;
+    if (given === undefined) {
+      // An earlier release calls a service without claims. A rule must not mistake that for an empty token.
+      const cause = `${name} has claims or a rule, and this release of hearsay passes no claims`;
+      throw new HearsayError('VERSION', `${cause}; upgrade all replicas and front ends`);
+    }
+    const claims = this.#parse(given);
+    const refusal = this.#init.authorize?.(db, { ...attempt, claims });
+    if (refusal === undefined) return claims;
+    expectSynchronous('authorize', refusal);
+    assert('refused' in Object(refusal), `authorize of ${name} must return refuse(…) or nothing`);
+    throw new HearsayError('UNAUTHORIZED', failureText(refusal.refused));
+  }
+
+  #parse(given: Claims): Claims {
+    const { name, claims: schema } = this.#init;
+    if (schema === undefined) return NO_CLAIMS;
+    const parsed = schema.safeParse(selectClaims(this.outline, given));
+    if (parsed.success) return parsed.data;
+    const { path = [], message = '' } = parsed.error.issues[0] ?? {};
+    const [claim] = path;
+    const cause =
+      claim === undefined
+        ? `${name} rejects the token's claims (${message})`
+        : Object.hasOwn(given, claim)
+          ? `${name} rejects the token's claim ${path.join('.')} (${message})`
+          : `${name} needs a token with the claim ${String(claim)}`;
+    const remedy = 'use another token, or --user-claims at a front end without tokens';
+    throw new HearsayError('UNAUTHORIZED', failureText(`${cause}; ${remedy}`));
+  }
+}
+
+/**
+ * Warns of a misspelt or misplaced rule, which would let every caller through. It is no error, because a service of an
+ * earlier release may use such a field for its own purpose.
+ */
+export function ignoredRuleWarnings(
+  definition: Readonly<Record<'queries' | 'updates', Readonly<Record<string, object>>>>,
+): string[] {
+  const rulesIn = (owner: object): string[] =>
+    Object.keys(owner).filter((field) => /^authori[sz]/i.test(field));
+  const misspelt = rulesIn(definition).filter((field) => field !== 'authorize');
+  const misplaced = Object.entries({ ...definition.queries, ...definition.updates }).flatMap(
+    ([name, operation]) => rulesIn(operation).map((field) => `${name}.${field}`),
+  );
+  return [...misspelt, ...misplaced].map(
+    (field) =>
+      `\`${field}\` never runs, so it keeps no caller out: write the rule as \`authorize\`, beside \`queries\``,
+  );
+}
+
+/** Returns the claims that a service declares. All others, such as `exp`, would make every token differ. */
+export const selectClaims = ({ claims: names }: PermissionsOutline, all: Claims): Claims =>
+  Object.fromEntries(
+    names.filter((name) => Object.hasOwn(all, name)).map((name) => [name, all[name]]),
+  );

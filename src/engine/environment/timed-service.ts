@@ -1,0 +1,18 @@
+/** Runs a service's writing code at the time of its update (rule A24). */
+
+import type { UpdateContext } from '../contract/contract.js';
+import type { Service } from '../contract/define.js';
+import { atTime, timeOfStamp } from './update-time.js';
+
+/** The caller pins the time, and not `defineService`, because an older copy of the package may have built the service. */
+export const atWriteTime = (service: Service): Service => ({
+  ...service,
+  apply: (db, operation, args, context) =>
+    during(context, () => service.apply(db, operation, args, context)),
+  applyForced: (db, operation, args, context) =>
+    during(context, () => service.applyForced(db, operation, args, context)),
+  forget: (db, before) => atTime(timeOfStamp(before), before, () => service.forget(db, before)),
+});
+
+const during = <Result>({ id, stamp }: UpdateContext, work: () => Result): Result =>
+  atTime(timeOfStamp(stamp), `${id} ${stamp}`, work);

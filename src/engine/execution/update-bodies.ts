@@ -1,0 +1,193 @@
+/**
+ * Makes the body of an update, and checks the bodies that peers send. The schema judges an update once, when a replica
+ * accepts it from a front end (rule A24).
+ */
+
+import { HearsayError } from '../../base/errors.js';
+import type { OperationDescription } from '../../base/operation-description.js';
+import type { ForcedEntry } from '../../log/forced-log.js';
+import {
+  isAlias,
+  numberOf,
+  type TravellingRecord,
+  type UpdateBody,
+  type UpdateId,
+  updatesIn,
+} from '../../log/record.js';
+import type { Service } from '../contract/define.js';
+import { differingArgument } from '../contract/generated-values.js';
+import { atPresent, atTime } from '../environment/update-time.js';
+import { checkArguments, copyArguments } from '../../wire/arguments.js';
+import { bodyDigest } from '../../wire/digest.js';
+import { RESOLUTIONS } from '../../wire/failed-updates.js';
+import type { Forward } from '../../wire/forced-messages.js';
+import type { Arguments, QueryCall } from '../../wire/messages.js';
+
+type Call = Omit<UpdateBody, 'digest'>;
+type Ordering = 'causal' | 'forced';
+
+export class UpdateBodies {
+  readonly #service: Service;
+  readonly #operations: ReadonlyMap<string, OperationDescription>;
+
+  constructor(service: Service) {
+    this.#service = service;
+    this.#operations = new Map(service.operations.map((each) => [each.name, each]));
+  }
+
+  /** How an update is ordered; undefined when the service has no such update. */
+  orderingOf(operation: string): Ordering | undefined {
+    return RESOLUTIONS.has(operation) ? 'forced' : this.#service.orderingOf(operation);
+  }
+
+  /** Whether `bodyOf` runs no service code for this update, and so needs neither a limit nor the write time. */
+  isPlain(operation: string): boolean {
+    return this.#service.parsesPlainly?.(operation) === true;
+  }
+
+  /** Checks an update's arguments and makes its body. Throws HearsayError INVALID. */
+  bodyOf(request: Call & { readonly kind?: 'update' | 'forward' }, hasPeers = true): UpdateBody {
+    const { operation, user, stamp, session, n } = request;
+    // The forwarding replica has parsed the arguments. A second parse could make another body.
+    const args = request.kind === 'forward' ? request.args : this.#judge(request, hasPeers);
+    const digest = bodyDigest(operation, args, user, stamp, session);
+    return { session, n, digest, stamp, operation, args, user };
+  }
+
+  /** Parses the arguments for an update's `check`, with the update's random numbers. */
+  argumentsOfCheck(
+    { operation, args, user }: QueryCall,
+    id: Pick<UpdateId, 'session' | 'n'>,
+  ): Arguments {
+    return atPresent(numberOf(id), () => this.#service.parse('update', operation, args, user));
+  }
+
+  #judge(call: Call, hasPeers: boolean): Arguments {
+    const parsed = this.#parse(call, call.args);
+    if (isUnchanged(parsed, call.args)) return parsed;
+    if (hasPeers) this.#expectRepeatable(call, parsed);
+    return this.#portable(call, parsed, hasPeers);
+  }
+
+  #parse(call: Call, args: Arguments): Arguments {
+    const { operation, user } = call;
+    if (this.isPlain(operation)) return this.#service.parse('update', operation, args, user);
+    if (!RESOLUTIONS.has(operation))
+      return during(call, () => this.#service.parse('update', operation, args, user));
+    const { id } = args;
+    if (typeof id === 'string') return { id };
+    throw new HearsayError('INVALID', `${operation} needs id: the id of a failed update`);
+  }
+
+  /** A second replica would make another body of these arguments, and both bodies would execute (rule A6). */
+  #expectRepeatable(call: Call, parsed: Arguments): void {
+    const { operation, args } = call;
+    const service = this.#service;
+    const name =
+      service.generatedArgument === undefined
+        ? differingArgument(parsed, this.#parse(call, args))
+        : during(call, () => service.generatedArgument?.(operation, args));
+    if (name === undefined) return;
+    const upgrade = service.generatedArgument
+      ? ''
+      : ' and upgrade the hearsay that the service imports';
+    throw new HearsayError(
+      'INVALID',
+      `the args schema of ${operation} generates another value for ${name} at each replica; ` +
+        `let the caller give the value, or generate it in .default(() => …)${upgrade}`,
+    );
+  }
+
+  /** The log stores parsed arguments. If peers could not decode those, or older peers not parse them, gossip would stop. */
+  #portable(call: Call, parsed: Arguments, hasPeers: boolean): Arguments {
+    try {
+      const args = copyArguments(parsed);
+      checkArguments(args);
+      if (hasPeers) this.#parse(call, args);
+      return args;
+    } catch (cause) {
+      if (!(cause instanceof HearsayError) || cause.code !== 'INVALID') throw cause;
+      const rule = `the args schema of ${call.operation} must return JSON that the schema itself accepts`;
+      throw new HearsayError(
+        'INVALID',
+        `${rule} (${cause.message}); move the transform into apply`,
+        { cause },
+      );
+    }
+  }
+
+  /**
+   * Checks that records from a peer can be executed, because every replica executes what is stored. `isPeerNewer` says
+   * that the peer runs a newer version of the service. Throws HearsayError INVALID naming the record.
+   */
+  checkRecords(records: readonly TravellingRecord[], isPeerNewer: boolean): void {
+    for (const record of records) {
+      if (isAlias(record)) continue;
+      for (const update of updatesIn(record.body)) {
+        const why = this.objectionTo(update, 'causal', isPeerNewer);
+        if (why !== null) throw notExecutable(`record ${record.origin}:${record.seq}`, why);
+      }
+    }
+  }
+
+  /** The same for entries of the forced log. */
+  checkEntries(entries: readonly ForcedEntry[], isPeerNewer: boolean): void {
+    for (const entry of entries) {
+      if (entry.kind !== 'update') continue;
+      const why = this.objectionTo(entry.body, 'forced', isPeerNewer);
+      if (why !== null) throw notExecutable(`record !:${entry.seq}`, why);
+    }
+  }
+
+  /** The same for a forwarded update. */
+  checkForward(forward: Forward, isPeerNewer: boolean): void {
+    const why = this.objectionTo(forward, 'forced', isPeerNewer);
+    if (why !== null) throw notExecutable(`update ${numberOf(forward)}`, why);
+  }
+
+  /** Parses only arguments that this version of the service may not know. An upgrade ends such an objection. */
+  objectionTo(call: Call, ordering: Ordering, isPeerNewer: boolean): string | null {
+    try {
+      if (isPeerNewer || !this.#knowsNames(call)) this.#parse(call, call.args);
+    } catch (error) {
+      if (error instanceof HearsayError) return error.message;
+      throw error;
+    }
+    const { operation } = call;
+    return this.orderingOf(operation) === ordering ? null : `${operation} is not ${ordering}`;
+  }
+
+  /** A service may get a new operation or argument without a new version. */
+  #knowsNames({ operation, args }: Call): boolean {
+    const known = this.#operations.get(operation);
+    if (known === undefined) return false;
+    // The description omits the arguments that a lookup finds.
+    if (known.hasLookup && known.onlyGenerates !== true) return true;
+    for (const given in args) if (!known.arguments.some(({ name }) => name === given)) return false;
+    return true;
+  }
+}
+
+const during = <Result>(call: Call, work: () => Result): Result =>
+  atTime(call.stamp.physicalMs, numberOf(call), work);
+
+const notExecutable = (what: string, reason: string): HearsayError =>
+  new HearsayError('INVALID', `${what} cannot be executed here: ${reason}`);
+
+/** Whether parsing added, changed and dropped no value. */
+function isUnchanged(parsed: unknown, given: unknown): boolean {
+  if (parsed === given) return parsed !== undefined;
+  if (Array.isArray(parsed)) {
+    if (!Array.isArray(given) || parsed.length !== given.length) return false;
+    for (let at = 0; at < parsed.length; at++)
+      if (!isUnchanged(parsed[at], given[at])) return false;
+    return true;
+  }
+  if (!isPlainObject(parsed) || !isPlainObject(given)) return false;
+  for (const key in parsed) if (!isUnchanged(parsed[key], given[key])) return false;
+  for (const key in given) if (!(key in parsed)) return false;
+  return true;
+}
+
+const isPlainObject = (value: unknown): value is Arguments =>
+  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;

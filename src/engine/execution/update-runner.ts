@@ -1,0 +1,225 @@
+/**
+ * Runs the service code that writes: `apply` and `forget` (rule A19). If that code throws, its writes are rolled
+ * back and the replica goes on. If the machine fails, every method throws FatalError, and the replica stops.
+ */
+
+import { bytesOf } from '../../base/bytes.js';
+import { FatalError, isMachineFailure } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import { numberOf, type UpdateBody } from '../../log/record.js';
+import type { ForcedResult } from '../../log/results-table.js';
+import type { Growth, StateDatabase } from '../../ports/database.js';
+import type { TroubleLog } from '../../runtime/trouble-log.js';
+import type { UpdateContext } from '../contract/contract.js';
+import type { Service } from '../contract/define.js';
+import { failureText } from '../contract/failure-text.js';
+import { ReturnedRefusal } from '../contract/returned-values.js';
+import { atWriteTime } from '../environment/timed-service.js';
+import { stampText } from '../../timestamp/stamp.js';
+import { DISCARD, RETRY } from '../../wire/failed-updates.js';
+import { FailedUpdates } from './failed-updates.js';
+
+const NO_GROWTH: Growth = { rows: 0, bytes: 0, deletedRows: 0 };
+
+/** Every replica stores the same text, whichever limit the update exceeded there. */
+const OVERRAN = `it exceeded the limit of ${LIMITS.applyMs} ms or of memory; look for an endless loop, or split the update`;
+
+export const WRITES_REMAIN = '(its writes before refuse() remain)';
+
+/** Runs service code within its allowance. */
+type Limit = <Result>(work: () => Result) => Result;
+
+export class UpdateRunner {
+  readonly failed: FailedUpdates;
+  /** How often the service's code has thrown since the start. */
+  failures = 0;
+  readonly #service: Service;
+  readonly #database: StateDatabase;
+  readonly #limit: Limit;
+  readonly #troubles: Pick<TroubleLog, 'tellFault'>;
+
+  constructor(
+    service: Service,
+    database: StateDatabase,
+    troubles: Pick<TroubleLog, 'tellFault'>,
+    limit: Limit,
+  ) {
+    this.#limit = limit;
+    this.#service = atWriteTime(service);
+    this.#database = database;
+    this.#troubles = troubles;
+    this.failed = new FailedUpdates(database);
+  }
+
+  /** Executes a causal update, or keeps it with its error. */
+  applyCausal(body: UpdateBody): void {
+    try {
+      this.#database.atomically(() => this.#apply(body));
+    } catch (error) {
+      const text = this.#report(body.operation, error);
+      if (error instanceof ReturnedRefusal && this.#redoUpToRefusal(body))
+        this.failed.keepErrorOnly(body, `${text} ${WRITES_REMAIN}`);
+      else this.failed.keep(body, text);
+    }
+  }
+
+  /**
+   * Repeats a failure from the change feed. A fixed service must not execute an update that was later discarded. So
+   * `apply` runs only if its writes remained, and the result says whether it ran.
+   */
+  repeatCausalFailure(body: UpdateBody, error: string): boolean {
+    const hasWritten = error.endsWith(WRITES_REMAIN);
+    if (hasWritten) this.applyCausal(body);
+    else this.failed.keep(body, error);
+    return hasWritten;
+  }
+
+  #apply(body: UpdateBody): void {
+    this.#limit(() =>
+      this.#service.apply(this.#database, body.operation, copyOf(body.args), contextOf(body)),
+    );
+  }
+
+  /**
+   * Repeats the writes of an `apply` that refused, and returns whether a row changed. Earlier builds keep such writes,
+   * so their logs must replay alike. A second run saves counting the rows of every update.
+   */
+  #redoUpToRefusal(body: UpdateBody): boolean {
+    const changes = (): unknown => this.#database.get('SELECT total_changes() AS count')?.['count'];
+    try {
+      return this.#database.atomically(() => {
+        const before = changes();
+        try {
+          this.#apply(body);
+        } catch (error) {
+          if (!(error instanceof ReturnedRefusal)) throw error;
+        }
+        return changes() !== before;
+      });
+    } catch (error) {
+      this.#report(body.operation, error);
+      return false;
+    }
+  }
+
+  #retry(body: UpdateBody): void {
+    try {
+      this.#database.atomically(() => this.#apply(body));
+    } catch (error) {
+      return this.failed.keep(body, this.#report(body.operation, error));
+    }
+    this.failed.remove(body);
+  }
+
+  /** Executes a forced update. An error becomes the update's result. */
+  applyForced(body: UpdateBody): ForcedResult {
+    const { operation } = body;
+    if (operation === RETRY.name || operation === DISCARD.name) return this.#resolve(body);
+    try {
+      return this.#database.atomically(() => this.#applyForced(body));
+    } catch (error) {
+      if (error instanceof ReturnedRefusal) return { kind: 'refused', message: error.message };
+      return this.#refusalOf(operation, error);
+    }
+  }
+
+  /** Throws ReturnedRefusal for a refusal whose writes must be rolled back. */
+  #applyForced(body: UpdateBody): ForcedResult {
+    const decision = this.#limit(() =>
+      this.#service.applyForced(this.#database, body.operation, copyOf(body.args), contextOf(body)),
+    );
+    if (decision.kind === 'refused' && decision.needsRollback === true)
+      throw new ReturnedRefusal('REFUSED', decision.message);
+    return decision;
+  }
+
+  #refusalOf(operation: string, error: unknown): ForcedResult {
+    const message = `${this.#describeForcedFailure(operation)}: ${this.#report(operation, error)}`;
+    return { kind: 'refused', message };
+  }
+
+  /** Whether a refusal stands for an `apply` that threw or overran, and so wrote nothing. */
+  isForcedFailure({ operation }: UpdateBody, refusal: string): boolean {
+    return refusal.startsWith(this.#describeForcedFailure(operation));
+  }
+
+  #describeForcedFailure(operation: string): string {
+    return `${operation} of the service ${this.#service.name} failed and changed nothing`;
+  }
+
+  /** Fails an update without running it, as if its `apply` had thrown. */
+  fail(body: UpdateBody, isForced: boolean): ForcedResult | null {
+    if (isForced) return this.#refusalOf(body.operation, OVERRAN);
+    this.failed.keep(body, this.#report(body.operation, OVERRAN));
+    return null;
+  }
+
+  /** Tries an update and rolls it back. Returns what executing it would add to the state. */
+  growthBy(body: UpdateBody): Growth {
+    const { operation, args } = body;
+    if (operation === RETRY.name || operation === DISCARD.name) return NO_GROWTH;
+    const isCausal = this.#service.orderingOf(operation) === 'causal';
+    try {
+      return this.#database.growthBy(() =>
+        isCausal ? this.#apply(body) : this.#applyForced(body),
+      );
+    } catch (error) {
+      if (error instanceof FatalError) throw error;
+      // A failed causal update is kept in the state.
+      return isCausal ? { rows: 1, bytes: bytesOf(args), deletedRows: 0 } : NO_GROWTH;
+    }
+  }
+
+  /** Deletes tombstones older than `horizon`, except those that a failed update must still meet when it is retried. */
+  forget(horizon: string): void {
+    const oldest = this.failed.oldestStamp ?? horizon;
+    this.failed.forgetDiscarded(horizon);
+    try {
+      this.#database.atomically(() =>
+        this.#limit(() =>
+          this.#service.forget(this.#database, oldest < horizon ? oldest : horizon),
+        ),
+      );
+    } catch (error) {
+      this.#report('forget', error);
+    }
+  }
+
+  /** Acts only at replicas that keep the update as failed. Those may differ, so the result says nothing. */
+  #resolve({ operation, args }: UpdateBody): ForcedResult {
+    const id = String(args['id']);
+    if (operation === DISCARD.name) this.failed.discard(id);
+    else for (const body of this.failed.withId(id)) this.#retry(body);
+    return { kind: 'value', value: null };
+  }
+
+  /** Logs the service's error and returns its text. Throws FatalError if the machine failed instead. */
+  #report(operation: string, error: unknown): string {
+    if (error instanceof FatalError) throw error;
+    const text = failureText(error);
+    if (isMachineFailure(error)) {
+      throw new FatalError(
+        `${operation} ran out of memory (${text}); restart this replica with more memory`,
+        { cause: error, isExhaustion: true },
+      );
+    }
+    this.failures++;
+    this.#troubles.tellFault(operation, error);
+    return text;
+  }
+}
+
+const contextOf = (body: UpdateBody): UpdateContext => ({
+  user: body.user,
+  stamp: stampText(body.stamp, body.session, body.digest),
+  id: numberOf(body),
+});
+
+/** The log sends the same arguments to peers later. If `apply` changed them, peers would see a second update. */
+function copyOf<Value>(value: Value): Value {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(copyOf) as Value;
+  const copy = { ...value };
+  for (const key in copy) if (typeof copy[key] === 'object') copy[key] = copyOf(copy[key]);
+  return copy;
+}

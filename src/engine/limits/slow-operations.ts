@@ -1,0 +1,41 @@
+/** Logs and counts the operations that block a replica for long, by name. */
+
+import { LIMITS } from '../../base/limits.js';
+import type { TroubleLog } from '../../runtime/trouble-log.js';
+
+export class SlowOperations {
+  /** Runs that ended by themselves after `slowMs` or more. */
+  readonly slow: Map<string, number>;
+  /** Runs that the watchdog stopped. */
+  readonly stopped: Map<string, number>;
+  readonly #troubles: Pick<TroubleLog, 'tell'>;
+
+  /** Counts start at 0, because Prometheus sees no increase in the first value of a series. */
+  constructor(
+    operations: readonly { readonly name: string }[],
+    troubles: Pick<TroubleLog, 'tell'>,
+  ) {
+    this.slow = new Map(operations.map(({ name }) => [name, 0]));
+    this.stopped = new Map(this.slow);
+    this.#troubles = troubles;
+  }
+
+  /** Returns whether the run was slow. */
+  onRun(operation: string, tookMs: number): boolean {
+    if (tookMs < LIMITS.slowMs) return false;
+    const blocked = `${operation} of the service blocked this replica for ${Math.round(tookMs)} ms`;
+    const line = `${blocked}; add an index, or handle fewer rows`;
+    count(this.slow, operation);
+    this.#troubles.tell({ level: 'warn', place: `slow ${operation}`, words: '', line });
+    return true;
+  }
+
+  onStopped(operation: string, line: string): void {
+    count(this.stopped, operation);
+    this.#troubles.tell({ level: 'warn', place: `stopped ${operation}`, words: line, line });
+  }
+}
+
+function count(counts: Map<string, number>, operation: string): void {
+  counts.set(operation, (counts.get(operation) ?? 0) + 1);
+}

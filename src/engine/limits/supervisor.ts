@@ -1,0 +1,120 @@
+/** Runs service code under the watchdog, and restores the database after that code was stopped (rule A25). */
+
+import { describeBytes } from '../../base/bytes.js';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import type { Recovery } from '../../ports/database.js';
+import type { Excess, Watchdog } from '../../ports/watchdog.js';
+import { restoreRealTime } from '../environment/update-time.js';
+import type { SlowOperations } from './slow-operations.js';
+
+/** Why service code was stopped. A FatalError means that the code exhausted SQLite or an allocation. */
+export type Overrun = Excess | FatalError;
+
+export interface SupervisorInit {
+  /** @default service code is never stopped */
+  readonly watchdog?: Watchdog | undefined;
+  readonly recovery?: Recovery | undefined;
+  readonly operations: Pick<SlowOperations, 'onStopped'>;
+  /** Resets what the abandoned `finally` blocks would have reset. */
+  readonly onInterrupted: () => void;
+  /** Called when service code may run again. */
+  readonly onReady: () => void;
+  readonly onFailure: (error: FatalError) => void;
+}
+
+export class Supervisor {
+  /** False while the database could not survive another interruption. */
+  isReady = true;
+  readonly #init: SupervisorInit;
+  readonly #allowance = { ms: 0, bytes: 0, countsStorage: false };
+
+  constructor(init: SupervisorInit) {
+    this.#init = init;
+  }
+
+  /** Sets the allowance of the following work to that of a query, with this much time. */
+  allowQuery(ms: number): void {
+    this.#allow(ms, LIMITS.queryBytes, 1, true);
+  }
+
+  /** Sets the allowance of the following work to a multiple of an update's. */
+  allowUpdate(factor: number): void {
+    this.#allow(LIMITS.applyMs, LIMITS.applyBytes, factor, false);
+  }
+
+  #allow(ms: number, bytes: number, factor: number, countsStorage: boolean): void {
+    const allowance = this.#allowance;
+    allowance.ms = ms * factor;
+    allowance.bytes = Math.min(bytes, this.#init.watchdog?.spareBytes ?? bytes) * factor;
+    allowance.countsStorage = countsStorage;
+  }
+
+  /** Runs service code within the current allowance. Call it inside `run`. */
+  limit<Result>(work: () => Result): Result {
+    const { watchdog } = this.#init;
+    return watchdog === undefined ? work() : watchdog.limit(this.#allowance, work);
+  }
+
+  /** Runs `batch`, and returns null. If service code overruns, the rest of the batch is abandoned. */
+  run(batch: () => void): Overrun | null {
+    const { watchdog, recovery, onInterrupted } = this.#init;
+    if (watchdog === undefined) {
+      batch();
+      return null;
+    }
+    let overrun: Overrun | null;
+    try {
+      overrun = watchdog.supervise(batch);
+    } catch (error) {
+      if (!(error instanceof FatalError && error.isExhaustion)) throw error;
+      overrun = error;
+    }
+    if (overrun === null) return null;
+    restoreRealTime();
+    onInterrupted();
+    if (recovery !== undefined) this.#recover(recovery);
+    return overrun;
+  }
+
+  /**
+   * Supervises work that leaves the state as it is, with the allowance of an update. Throws HearsayError TOO_LARGE
+   * if the work overruns, and OVERLOADED if it cannot run now.
+   */
+  attempt<Result>(operation: string, work: () => Result): Result {
+    if (!this.isReady) throw new HearsayError('OVERLOADED', 'SQLite is restarting; try again');
+    let result: Result | undefined;
+    this.allowUpdate(1);
+    const overrun = this.run(() => {
+      result = work();
+    });
+    if (overrun === null) return result as Result;
+    const message = `${operation} of the service ${this.describe(overrun)} and was stopped`;
+    this.#init.operations.onStopped(operation, message);
+    throw new HearsayError('TOO_LARGE', message);
+  }
+
+  /** Describes an overrun of the current allowance: `ran longer than 2000 ms`. */
+  describe(overrun: Overrun): string {
+    const { ms, bytes } = this.#allowance;
+    if (overrun === 'time') return `ran longer than ${ms} ms`;
+    if (overrun === 'memory') return `took more than ${describeBytes(bytes)} of memory`;
+    return `ran out of memory or stack (${thrownText(overrun.cause)})`;
+  }
+
+  #recover(recovery: Recovery): void {
+    const { onReady, onFailure } = this.#init;
+    recovery.recover();
+    this.isReady = false;
+    recovery.prepare().then(
+      () => {
+        this.isReady = true;
+        onReady();
+      },
+      (cause: unknown) => {
+        const remedy = 'nothing acknowledged is lost: restart this replica with more memory';
+        onFailure(new FatalError(`SQLite could not be loaded: ${thrownText(cause)}; ${remedy}`));
+      },
+    );
+  }
+}

@@ -1,0 +1,94 @@
+/** Maps a zod schema to a column of a merged table: its SQL declaration, and the values that it stores. */
+
+import { z } from 'zod';
+import { assert, InvariantError } from '../../base/assert.js';
+import type { SqlValue } from '../../ports/database.js';
+import { generatesValues } from '../contract/generated-values.js';
+import { show } from '../../base/phrases.js';
+import { schemasIn } from '../contract/schema-parts.js';
+import { usesTimeOrChance } from '../environment/update-time.js';
+
+type Shape = z.core.JSONSchema.JSONSchema;
+
+const JSON_TEXT = 'JSON TEXT';
+
+const SQL_TYPES: Readonly<Record<string, string>> = {
+  string: 'TEXT',
+  integer: 'INTEGER',
+  boolean: 'INTEGER',
+  number: 'REAL',
+  array: JSON_TEXT,
+  object: JSON_TEXT,
+};
+
+export class Column {
+  readonly name: string;
+  readonly declaration: string;
+  /** Whether every row must give a text, number or boolean for this column. */
+  readonly canBeKey: boolean;
+  /** The default uses the clock or `Math.random`, so each write computes it, and SQLite does not know it. */
+  readonly hasComputedDefault: boolean;
+  /** The value of an omitted column. Undefined if the column is required or its default is computed. */
+  readonly constantDefault: SqlValue | undefined;
+  readonly #title: string;
+  readonly #schema: z.ZodType;
+  readonly #type: string;
+
+  /** Throws InvariantError if SQLite has no type for the schema's values. */
+  constructor(table: string, name: string, schema: z.ZodType) {
+    this.name = name;
+    this.#title = `${table}.${name}`;
+    this.#schema = schema;
+    assert(schema instanceof z.ZodType, `${this.#title} must be a zod schema, such as z.string()`);
+    const kinds = kindsOf(z.toJSONSchema(schema, { unrepresentable: 'any' }));
+    const [type, ...others] = new Set(
+      kinds.filter((kind) => kind !== 'null').map((kind) => SQL_TYPES[kind]),
+    );
+    assert(
+      type !== undefined && others.length === 0,
+      `${this.#title} must have one type: text, number, boolean, array or object; store a date as a number`,
+    );
+    this.#type = type;
+    assert(
+      ![...schemasIn(schema).keys()].some(generatesValues),
+      `the default of ${this.#title} would differ between replicas: write () => Date.now() or () => Math.random(), ` +
+        'use the id from the context of apply, or move the default into args',
+    );
+    const omitted = (): SqlValue | undefined => {
+      const { success, data } = schema.safeParse(undefined);
+      return success ? this.#stored(data) : undefined;
+    };
+    const sample = omitted();
+    this.hasComputedDefault = sample !== undefined && usesTimeOrChance(omitted);
+    this.constantDefault = this.hasComputedDefault ? undefined : sample;
+    const isNullable = kinds.includes('null') || this.constantDefault === null;
+    this.canBeKey = !isNullable && sample === undefined && type !== JSON_TEXT;
+    this.declaration = `"${name}" ${type}${isNullable ? '' : ' NOT NULL'}${defaultClause(this.constantDefault)}`;
+  }
+
+  /** Validates a value and returns it as SQLite stores it. Throws InvariantError. */
+  parse(value: unknown): SqlValue {
+    if (value === undefined && this.constantDefault !== undefined) return this.constantDefault;
+    const { success, data, error } = this.#schema.safeParse(value);
+    if (success) return this.#stored(data);
+    throw new InvariantError(
+      `${this.#title} cannot be ${show(value)}: ${error.issues[0]?.message}`,
+    );
+  }
+
+  #stored(value: unknown): SqlValue {
+    if (value === null || value === undefined) return null;
+    if (this.#type === JSON_TEXT) return JSON.stringify(value);
+    // SQLite returns half a surrogate pair changed, so a remembered patch would differ from one that ran at once.
+    return typeof value === 'string' ? value.toWellFormed() : Number(value);
+  }
+}
+
+function kindsOf({ type, anyOf, oneOf }: Shape): string[] {
+  return (anyOf ?? oneOf)?.flatMap(kindsOf) ?? [type ?? 'any'].flat();
+}
+
+function defaultClause(value: SqlValue | undefined): string {
+  if (typeof value === 'number') return ` DEFAULT ${value}`;
+  return typeof value === 'string' ? ` DEFAULT '${value.replaceAll("'", "''")}'` : '';
+}

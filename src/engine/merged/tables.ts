@@ -1,0 +1,111 @@
+/** All merged tables of a service, and the methods by which its updates write them. */
+
+import { assert, InvariantError } from '../../base/assert.js';
+import type { Database, StatementDatabase } from '../../ports/database.js';
+import type { Schema } from '../contract/contract.js';
+import { alternatives, show } from '../../base/phrases.js';
+import { tablesMadeBy } from '../sql/schema.js';
+import type { TableDefinitions } from './definition.js';
+import { MergedRow } from './row.js';
+import { type Fields, MergedTable, NEEDS_ORDER } from './table.js';
+import type { WriteSchedule } from './write-schedule.js';
+
+export type MergedTables = ReadonlyMap<string, MergedTable>;
+
+/** Throws InvariantError for a malformed table, or if the hand-written `schema` constrains a merged table. */
+export function mergedTablesOf(definitions: TableDefinitions, schema: Schema): MergedTables {
+  const statements = tablesMadeBy(`${schema.causal ?? ''}\n;${schema.forced ?? ''}`).tables;
+  const tables = new Map<string, MergedTable>();
+  for (const [name, definition] of Object.entries(definitions)) {
+    tables.set(name, new MergedTable(name, definition));
+    const constraint = new RegExp(`(?:^create unique index \\S+ on| references) ${name} `, 'i');
+    assert(
+      !statements.some((statement) => constraint.test(statement)),
+      `the merged table ${name} cannot have a unique index or be the parent of a foreign key: ${NEEDS_ORDER}`,
+    );
+  }
+  return tables;
+}
+
+/** Implements `put`, `ensure`, `patch`, `add` and `remove` for one update. Each validates all its input before it writes. */
+export class TableWriter {
+  readonly #tables: MergedTables;
+  readonly #db: Database;
+  readonly #schedule: WriteSchedule;
+  readonly #onWrite: StatementDatabase['onMergedWrite'];
+
+  constructor(
+    tables: MergedTables,
+    db: Database,
+    schedule: WriteSchedule,
+    onWrite?: StatementDatabase['onMergedWrite'],
+  ) {
+    this.#tables = tables;
+    this.#db = db;
+    this.#schedule = schedule;
+    this.#onWrite = onWrite;
+  }
+
+  put(name: string, row: Fields): void {
+    this.#writeRow('put', name, row);
+  }
+
+  ensure(name: string, row: Fields): void {
+    this.#writeRow('ensure', name, row);
+  }
+
+  patch(name: string, key: Fields, changes: Fields): void {
+    const table = this.#table(name);
+    table.expectFields('patch', changes);
+    const values = table.columns
+      .filter((column) => changes[column.name] !== undefined)
+      .map((column) => [column.name, column.parse(changes[column.name])] as const);
+    const row = this.#row(table, key);
+    this.#schedule.add((stamp) => row.patch(stamp, values));
+  }
+
+  add(name: string, key: Fields, amounts: Fields): void {
+    const table = this.#table(name);
+    table.expectFields('add', amounts);
+    const values = Object.entries(amounts).flatMap(([counter, amount]) => {
+      if (amount === undefined) return [];
+      if (Number.isSafeInteger(amount)) return [[counter, amount as number] as const];
+      throw new InvariantError(
+        `${name}.${counter} can add only whole numbers, not ${show(amount)}`,
+      );
+    });
+    const row = this.#row(table, key);
+    this.#schedule.add((stamp) => row.add(stamp, values));
+  }
+
+  remove(name: string, key: Fields): void {
+    const row = this.#row(this.#table(name), key);
+    this.#schedule.add((stamp) => row.remove(stamp));
+  }
+
+  #writeRow(method: 'put' | 'ensure', name: string, fields: Fields): void {
+    const table = this.#table(name);
+    table.expectFields(method, fields);
+    const values = table.columns.map((column) => column.parse(fields[column.name]));
+    const row = this.#rowToWrite(table, fields);
+    this.#schedule.add((stamp) => row[method](stamp, values));
+  }
+
+  #table(name: string): MergedTable {
+    const table = this.#tables.get(name);
+    if (table !== undefined) return table;
+    const choice = alternatives(name, [...this.#tables.keys()]);
+    throw new InvariantError(`there is no merged table ${show(name)}; ${choice}`);
+  }
+
+  #row(table: MergedTable, key: Fields): MergedRow {
+    table.expectFields('key', key);
+    return this.#rowToWrite(table, key);
+  }
+
+  #rowToWrite(table: MergedTable, fields: Fields): MergedRow {
+    const key = table.keyOf(fields);
+    this.#onWrite?.(table.name, table.fieldsOf(key));
+    return new MergedRow(this.#db, table, key);
+  }
+}

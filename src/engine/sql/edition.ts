@@ -1,0 +1,116 @@
+/** Checks a service's `edition` against its schema, its data and the database that runs it (docs/sql.md). */
+
+import { assert } from '../../base/assert.js';
+import { FatalError } from '../../base/errors.js';
+import type { Edition, StateDatabase, StatementDatabase } from '../../ports/database.js';
+import type { Schemas, ServiceInput } from '../contract/contract.js';
+import { usePortablePowers } from '../environment/powers.js';
+import {
+  CLOCK_KEYWORDS,
+  DATE_FUNCTIONS,
+  unportableCallIn,
+  UNSETTLED_FUNCTIONS,
+  unsettledCall,
+} from './functions.js';
+import { statementsIn } from './schema.js';
+import { type Call, callsIn, hasWord, nameOf, type Piece, piecesOf } from './syntax.js';
+
+/** This view marks data of edition 2. Unlike a table, it shows in no list of tables. */
+const MARK = 'hearsay_edition_2';
+
+type Declared = Pick<
+  ServiceInput<Schemas, Schemas>,
+  'name' | 'version' | 'edition' | 'schema' | 'seed'
+>;
+
+export class ServiceEdition {
+  readonly number: Edition;
+  readonly warnings: readonly string[];
+  readonly #service: string;
+  readonly #version: number;
+
+  /** Throws InvariantError for an unknown edition, or a schema that edition 2 forbids. */
+  constructor({ name, version, edition = 1, schema = {}, seed }: Declared) {
+    assert(
+      edition === 1 || edition === 2,
+      `the edition of ${name} must be 1 or 2, not ${JSON.stringify(edition)}; a later edition needs a later hearsay`,
+    );
+    this.number = edition;
+    this.#service = name;
+    this.#version = version;
+    const isSeeded = edition === 1 && seed !== undefined;
+    this.warnings = statementsIn(`${schema.causal ?? ''}\n;${schema.forced ?? ''}`)
+      .flatMap((statement) => faultsOf(piecesOf(statement), isSeeded))
+      .map((fault) => `in the schema of ${name}, ${fault}`);
+    assert(edition === 1 || this.warnings.length === 0, this.warnings.join('\n'));
+  }
+
+  /** Throws FatalError if the data's updates would replay under another edition, unannounced by a new version. */
+  expectData(db: StateDatabase, oldestVersion: number): void {
+    expectEdition(db, this.#service, this.number);
+    if (this.number === 1 && isMarked(db)) {
+      throw new FatalError(
+        `these data of ${this.#service} are of edition 2, and an edition cannot go back: declare \`edition: 2\``,
+      );
+    }
+    // Data without a recorded version belong to the oldest version.
+    const written = db.get('PRAGMA user_version')?.['user_version'] || oldestVersion;
+    if (this.number === 1 || isMarked(db) || written !== this.#version) return;
+    const next = this.#version + 1;
+    throw new FatalError(
+      `these data of ${this.#service} are of edition 1: \`edition: 2\` takes \`version: ${next}\` and ` +
+        `\`migrations: { ${next}: '' }\``,
+    );
+  }
+
+  /** Records the edition in the data. */
+  note(db: StateDatabase): void {
+    if (this.number === 2 && !isMarked(db)) db.exec(`CREATE VIEW ${MARK} AS SELECT 2`);
+  }
+}
+
+/** Throws FatalError unless the database and this process compute as the service's edition says. */
+export function expectEdition(db: StatementDatabase, service: string, edition: Edition): void {
+  const opened = db.edition ?? 1;
+  if (opened !== edition) {
+    throw new FatalError(
+      `${service} has edition ${edition}, but its database was opened for edition ${opened}: ` +
+        'run the service with the version of hearsay that it imports',
+    );
+  }
+  if (edition === 2) usePortablePowers();
+}
+
+const isMarked = (db: StateDatabase): boolean =>
+  db.get('SELECT 1 FROM sqlite_schema WHERE name = ?', [MARK]) !== undefined;
+
+/** Returns what keeps updates from writing the table or index that `pieces` create. */
+function faultsOf(pieces: readonly Piece[], isSeeded: boolean): string[] {
+  const body = pieces.findIndex(({ word }) => word === '(');
+  const table = nameOf(pieces[body - 1]);
+  const columns = wordsIn(pieces[body]?.inside ?? []);
+  const calls = callsIn(pieces);
+  const unsettled =
+    calls.find(isUnsettled)?.name ?? columns.find((word) => CLOCK_KEYWORDS.has(word));
+  const call = unsettled === undefined ? unportableCallIn(calls) : unsettledCall(unsettled);
+  const hasRowIds = pieces[1]?.word === 'table' && !hasWord(pieces.slice(body), 'rowid');
+  // In edition 1, `seed` may fill a table with an integer key, to which updates add no rows.
+  const isNumbered = /\binteger primary key\b/.test(columns.join(' '));
+  return [
+    ...(call === undefined ? [] : [`${table} ${call}`]),
+    ...(hasRowIds && !(isSeeded && isNumbered)
+      ? [
+          `${table} has automatic row ids, which may differ between replicas, so no update can insert a row: ` +
+            'give the table a PRIMARY KEY, and declare it WITHOUT ROWID',
+        ]
+      : []),
+  ];
+}
+
+const wordsIn = (pieces: readonly Piece[]): string[] =>
+  pieces.flatMap(({ word, inside }) => [word, ...wordsIn(inside)]);
+
+const isUnsettled = ({ name, args }: Call): boolean =>
+  UNSETTLED_FUNCTIONS.has(name) ||
+  (DATE_FUNCTIONS.has(name) &&
+    (args.length === 0 || ["'now'", "'localtime'", "'utc'"].some((word) => hasWord(args, word))));

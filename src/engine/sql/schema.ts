@@ -1,0 +1,178 @@
+/**
+ * Parses, compares and hashes a service's schema. Only CREATE TABLE and CREATE INDEX are allowed, so no trigger
+ * can run behind an update.
+ */
+
+import { assert } from '../../base/assert.js';
+import { digestOf } from '../../base/digest.js';
+import type { Database } from '../../ports/database.js';
+import type { Ordering, Schema } from '../contract/contract.js';
+
+/** The tables of a service, each with the kind of updates that it belongs to. */
+export type ServiceTables = ReadonlyMap<string, Ordering>;
+
+/** Quoted text and names, and comments: whatever may hide a semicolon. */
+const QUOTED_OR_COMMENT =
+  /'(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[\s\S]*?\*\//g;
+
+const CREATE_TABLE = /^CREATE TABLE (?:IF NOT EXISTS )?([A-Za-z]\w*) ?\((.*)$/i;
+const CREATE_INDEX = /^CREATE (?:UNIQUE )?INDEX (?:IF NOT EXISTS )?[A-Za-z]\w* ON [A-Za-z]\w* ?\(/i;
+
+/** SQLite and the replica keep their own tables under these prefixes. */
+export const RESERVED_PREFIX = /^(?:sqlite|hearsay)_/i;
+
+/** Returns a schema's tables. Throws InvariantError for an empty schema, a repeated table or a forbidden statement. */
+export function tablesOf(
+  service: string,
+  schema: Schema,
+  merged: Iterable<string> = [],
+): ServiceTables {
+  const tables = new Map<string, Ordering>();
+  // Table names are case-insensitive in SQLite.
+  const taken = new Set<string>();
+  for (const owner of ['causal', 'forced'] as const) {
+    const written = tableNamesIn(service, schema[owner] ?? '');
+    for (const table of owner === 'causal' ? [...merged, ...written] : written) {
+      assert(
+        !RESERVED_PREFIX.test(table),
+        `the table name ${table} of ${service} is reserved: choose one without that prefix`,
+      );
+      assert(
+        !taken.has(table.toLowerCase()),
+        `the schema of ${service} makes the table ${table} twice: a table is causal or forced, with a name of its own`,
+      );
+      taken.add(table.toLowerCase());
+      tables.set(table, owner);
+    }
+  }
+  assert(
+    tables.size > 0,
+    `the schema of ${service} makes no table: give it \`causal\` or \`forced\` or both, or declare \`tables\``,
+  );
+  return tables;
+}
+
+function tableNamesIn(service: string, sql: string): string[] {
+  const tables: string[] = [];
+  for (const statement of statementsOf(sql)) {
+    const table = CREATE_TABLE.exec(statement)?.[1];
+    assert(
+      table !== undefined || CREATE_INDEX.test(statement),
+      `the schema of ${service} may only CREATE TABLE name (…) and CREATE INDEX name ON …, not: ${statement}`,
+    );
+    if (table !== undefined) tables.push(table);
+  }
+  return tables;
+}
+
+/** The statements in `sql`, on one line each, with comments and quoted parts taken out. */
+function statementsOf(sql: string): string[] {
+  return sql
+    .replace(QUOTED_OR_COMMENT, ' ')
+    .split(';')
+    .map((statement) => statement.replace(/\s+/g, ' ').trim())
+    .filter((statement) => statement !== '');
+}
+
+// Schemas are compared in a canonical form that ignores spacing, comments, case and quoted names. SQLite stores
+// each table's SQL, so a database can be compared with a service in the same way.
+
+const TOKENS =
+  /--[^\n]*|\/\*[\s\S]*?\*\/|'(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+|\S/g;
+const COMMENT = /^(?:--|\/\*)/;
+const QUOTED_NAME = /^["`[]/;
+const PLAIN_NAME = /^[a-z_]\w*$/;
+
+const CREATE = /^create (?:table|(?:unique )?index) /;
+const INDEX = /^create index /;
+const UNLESS_THERE = /^(create (?:table|(?:unique )?index)) if not exists /;
+
+/** A schema's statements in canonical form. */
+export interface TablesMade {
+  /** Tables and unique indexes, which constrain the data. */
+  readonly tables: readonly string[];
+  /** Other indexes, which affect only speed. Maps the canonical form to the original text. */
+  readonly indexes: ReadonlyMap<string, string>;
+}
+
+/** Splits `sql` into its non-empty statements. */
+export function statementsIn(sql: string): string[] {
+  const ends = [...sql.matchAll(TOKENS)].flatMap(({ 0: token, index }) =>
+    token === ';' ? [index] : [],
+  );
+  return [...ends, sql.length]
+    .map((end, number) => sql.slice(number === 0 ? 0 : (ends[number - 1] ?? 0) + 1, end).trim())
+    .filter((statement) => meaningOf(statement) !== '');
+}
+
+/** Returns a statement's canonical form. */
+export function meaningOf(statement: string): string {
+  return tokensOf(statement).map(wordOf).join(' ').replace(UNLESS_THERE, '$1 ');
+}
+
+export const tokensOf = (statement: string): string[] =>
+  (statement.match(TOKENS) ?? []).filter((token) => !COMMENT.test(token));
+
+/** Returns a statement's tokens in their own case, with names unquoted. */
+export const wordsOf = (statement: string): string[] =>
+  tokensOf(statement).map((token) => (QUOTED_NAME.test(token) ? token.slice(1, -1) : token));
+
+export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
+
+/** Returns a CREATE statement as SQLite stores it: a standard beginning, then the text from the name on. */
+export function asStored(statement: string): string {
+  const tokens = [...statement.matchAll(TOKENS)].filter(([token]) => !COMMENT.test(token));
+  const [beginning = ''] = CREATE.exec(meaningOf(statement)) ?? [];
+  const omitted = tokens.length - tokensOf(meaningOf(statement)).length;
+  const name = tokens[tokensOf(beginning).length + omitted];
+  return `${beginning.toUpperCase()}${statement.slice(name?.index)}`;
+}
+
+function wordOf(token: string): string {
+  if (token.startsWith("'")) return token;
+  if (!QUOTED_NAME.test(token)) return token.toLowerCase();
+  const name = token.slice(1, -1).toLowerCase();
+  return PLAIN_NAME.test(name) ? name : `"${name}"`;
+}
+
+export function tablesMadeBy(sql: string): TablesMade {
+  const statements = new Map(statementsIn(sql).map((text) => [meaningOf(text), text]));
+  return {
+    tables: [...statements.keys()].filter((meaning) => !INDEX.test(meaning)).sort(),
+    indexes: new Map([...statements].filter(([meaning]) => INDEX.test(meaning))),
+  };
+}
+
+/** Like `tablesMadeBy`, for the service's tables in a database. */
+export function tablesIn(db: Database): TablesMade {
+  // The automatic index of a key has no SQL of its own.
+  const made = db.all<{ owner: string; sql: string }>(
+    'SELECT tbl_name AS owner, sql FROM sqlite_schema WHERE sql IS NOT NULL',
+  );
+  const own = made.filter(({ owner }) => !RESERVED_PREFIX.test(owner));
+  return tablesMadeBy(own.map(({ sql }) => sql).join(';\n'));
+}
+
+/**
+ * The first release hashed the raw schema text. Its replicas and data still use those hashes for kv, movies and
+ * hungry.
+ */
+const OF_FIRST_RELEASE: ReadonlyMap<string, string> = new Map([
+  ['4bc68c0c984b2e608be2a0f362971a90', '53dc7dd3b981d8969b244226b1e1041a'],
+  ['1d7ac0a78aedd0884912e29b586aaffe', 'c728bb55114d82953e74c58af6eacd36'],
+  ['a3f0c96fa38a0d2f4ebb7994e318c9a8', '04158155638f47231023c0a92847a9e5'],
+]);
+
+export function schemaHashOf(
+  name: string,
+  version: number,
+  { causal, forced }: Schema,
+  foreignKeys = false,
+  edition = 1,
+): string {
+  const made = [causal, forced].map((sql = '') => tablesMadeBy(sql).tables);
+  if (foreignKeys) made.push(['foreign keys']);
+  if (edition > 1) made.push([`edition ${edition}`]);
+  const hash = digestOf(new TextEncoder().encode(JSON.stringify([name, version, ...made])));
+  return OF_FIRST_RELEASE.get(hash) ?? hash;
+}

@@ -1,0 +1,401 @@
+/**
+ * Rejects SQL that could make replicas diverge. EXPLAIN shows which tables a statement opens and which functions
+ * it calls.
+ * - Queries and checks may read all of the service's tables, and `seed` may write them.
+ * - The SQL of `apply` may touch only tables of its own kind, since replicas interleave causal and forced
+ * updates differently.
+ * - `apply` may not use SQL on a merged table, not even to read: replicas would see different rows.
+ * - No statement may touch the driver's tables, which share the database.
+ * - No statement may use time, randomness or connection counters, and `apply` may not create hidden row ids.
+ * - In edition 1 only queries and checks may call date and table-valued functions, since a logged update that failed
+ * must fail again. In edition 2 no statement may call a function that depends on the build of SQLite.
+ *
+ * Each statement is analysed once per kind of access. After that it costs one map lookup.
+ */
+
+import { assert, InvariantError } from '../../base/assert.js';
+import type {
+  Database,
+  Edition,
+  SqlRow,
+  SqlValue,
+  StatementDatabase,
+} from '../../ports/database.js';
+import type { Ordering } from '../contract/contract.js';
+import { RECENT_WRITES } from '../merged/recent-writes.js';
+import type { Fields } from '../merged/table.js';
+import { type MergedTables, TableWriter } from '../merged/tables.js';
+import type { WriteSchedule } from '../merged/write-schedule.js';
+import { alternatives, show } from '../../base/phrases.js';
+import { expectEdition } from './edition.js';
+import {
+  DATE_FUNCTIONS,
+  TABLE_FUNCTIONS,
+  unportableCallIn,
+  UNSETTLED_FUNCTIONS,
+  unsettledCall,
+} from './functions.js';
+import { explain, functionOf, type Instruction } from './program.js';
+import type { ServiceTables } from './schema.js';
+import {
+  type Analysis,
+  type Caller,
+  expectPlainParameters,
+  FUNCTION_OF_ONE_EDITION,
+  report,
+  Statement,
+} from './statement.js';
+import { callsIn, piecesOf } from './syntax.js';
+
+/** What the function that is being run may do. `merge` is for the statements behind `db.put` and its siblings. */
+export type Access = 'read' | 'apply-causal' | 'apply-forced' | 'seed' | 'merge';
+
+interface AccessRule {
+  readonly writes: boolean;
+  /** Whose tables it may touch; null: all. */
+  readonly owner: Ordering | null;
+  readonly role: Analysis['role'];
+}
+
+const RULES: Readonly<Record<Access, AccessRule>> = {
+  read: { writes: false, owner: null, role: 'read' },
+  'apply-causal': { writes: true, owner: 'causal', role: 'apply' },
+  'apply-forced': { writes: true, owner: 'forced', role: 'apply' },
+  seed: { writes: true, owner: null, role: 'seed' },
+  merge: { writes: true, owner: 'causal', role: 'merge' },
+};
+
+/** What to do about a statement of an update that touches a table of the other kind. */
+const WAYS_OUT: Readonly<Record<Ordering, string>> = {
+  causal:
+    'replicas execute causal updates at different places among forced ones: make the update forced too, or keep what it needs in a causal table',
+  forced:
+    'replicas execute forced updates with different causal ones applied: pass what it needs as an argument, or keep it in a forced table',
+};
+
+/** An operation with more distinct statements than this must be pasting values into SQL. */
+const STATEMENTS_MAX = 1000;
+
+export const READING_VERBS = ['SELECT', 'WITH', 'VALUES'];
+const WRITING_VERBS = [...READING_VERBS, 'INSERT', 'UPDATE', 'DELETE', 'REPLACE'];
+/** The other words that begin a statement (https://sqlite.org/lang.html). */
+const FORBIDDEN_VERBS =
+  'ALTER ANALYZE ATTACH BEGIN COMMIT CREATE DETACH DROP END EXPLAIN PRAGMA REINDEX RELEASE ROLLBACK SAVEPOINT VACUUM'.split(
+    ' ',
+  );
+
+export class StatementGuard {
+  readonly service: string;
+  readonly #edition: Edition;
+  readonly #tables: ServiceTables;
+  readonly #merged: MergedTables;
+  readonly #allowed: Readonly<Record<Access, Map<string, Statement>>> = {
+    read: new Map(),
+    'apply-causal': new Map(),
+    'apply-forced': new Map(),
+    seed: new Map(),
+    merge: new Map(),
+  };
+  /** How many texts of `#allowed` each operation has added. */
+  readonly #added = new Map<string, number>();
+  readonly #guarded = new WeakMap<Database, Readonly<Record<Access, GuardedDatabase>>>();
+
+  constructor(
+    service: string,
+    tables: ServiceTables,
+    merged: MergedTables = new Map(),
+    edition: Edition = 1,
+  ) {
+    this.#edition = edition;
+    this.#merged = merged;
+    this.service = service;
+    this.#tables = tables;
+  }
+
+  /** The database as a function of `operation` may use it, until the next call for the same access. */
+  open(db: Database, access: Access, operation: string): Required<Database> {
+    return this.#open(db, access, operation);
+  }
+
+  /**
+   * Like `open`, but only while `use` runs. A write after an `await` would belong to no update. With a `schedule`,
+   * `use` may write merged tables.
+   */
+  lend<Result>(
+    db: StatementDatabase,
+    access: Access,
+    operation: string,
+    use: (guarded: Database) => Result,
+    schedule: WriteSchedule | null = null,
+  ): Result {
+    const guarded = this.#open(db, access, operation);
+    if (schedule !== null && this.#merged.size > 0) {
+      guarded.writer = new TableWriter(
+        this.#merged,
+        this.#open(db, 'merge', operation),
+        schedule,
+        db.onMergedWrite,
+      );
+    }
+    try {
+      return use(guarded);
+    } finally {
+      guarded.isOpen = false;
+      guarded.writer = null;
+    }
+  }
+
+  #open(db: Database, access: Access, operation: string): GuardedDatabase {
+    let guarded = this.#guarded.get(db);
+    if (guarded === undefined) {
+      expectEdition(db, this.service, this.#edition);
+      guarded = {
+        read: new GuardedDatabase(this, db, 'read'),
+        'apply-causal': new GuardedDatabase(this, db, 'apply-causal'),
+        'apply-forced': new GuardedDatabase(this, db, 'apply-forced'),
+        seed: new GuardedDatabase(this, db, 'seed'),
+        merge: new GuardedDatabase(this, db, 'merge'),
+      };
+      this.#guarded.set(db, guarded);
+    }
+    guarded[access].operation = operation;
+    guarded[access].isOpen = true;
+    return guarded[access];
+  }
+
+  /** Throws InvariantError, naming service, operation and statement, unless the statement is allowed. */
+  check(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): Statement {
+    assert(guarded.isOpen, 'an update used the database after it had returned');
+    if (this.#edition === 2) expectPlainParameters(guarded, sql, params);
+    const allowed = this.#allowed[guarded.access];
+    const known = allowed.get(sql);
+    if (known !== undefined) return known;
+    const key = `${guarded.access} ${guarded.operation}`;
+    const added = this.#added.get(key) ?? 0;
+    // The count differs between replicas, so it must not decide whether an update succeeds.
+    assert(
+      added < STATEMENTS_MAX || RULES[guarded.access].owner !== null,
+      `${guarded.title} has made ${STATEMENTS_MAX} different statements; pass values as parameters, not in the text`,
+    );
+    const statement = new Statement(guarded.db, this.#analyse(guarded, sql, params));
+    if (added === STATEMENTS_MAX) return statement;
+    this.#added.set(key, added + 1);
+    allowed.set(sql, statement);
+    return statement;
+  }
+
+  #analyse(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): Analysis {
+    const { db, access } = guarded;
+    const { role } = RULES[access];
+    const edition = this.#edition;
+    const forbid = (violation: string | undefined): void =>
+      assert(violation === undefined, `${guarded.title} ${violation}; in SQL: ${sql}`);
+    const forbidInThisEdition = (violation: string | undefined): void => {
+      if (violation !== undefined) report(guarded, sql, FUNCTION_OF_ONE_EDITION);
+      forbid(violation);
+    };
+    const pieces = piecesOf(sql);
+    expectVerb(guarded, pieces[0]?.word ?? '', sql);
+    // Before EXPLAIN, whose error for a missing function would differ between the builds.
+    if (edition === 2) forbidInThisEdition(unportableCallIn(callsIn(pieces)));
+    const owners = ownersOf(db);
+    const writers = new Set<number>();
+    const program = explain(db, sql, params);
+    for (const step of program) forbid(this.#violationIn(step, guarded, owners, writers));
+    // A database without an edition would let date functions read the clock.
+    const isForAll = role === 'read' && db.edition !== undefined;
+    const newer = isForAll ? undefined : program.find(isNewInEdition2);
+    if (edition === 1 && newer !== undefined) forbidInThisEdition(needsEdition2(newer));
+    const tables = this.#tables.keys();
+    return {
+      sql,
+      pieces,
+      program,
+      params,
+      edition,
+      role,
+      tables,
+      needsEdition2: newer !== undefined,
+    };
+  }
+
+  /** `writers` collects the cursors that write a table, in the order of the instructions. */
+  #violationIn(
+    step: Instruction,
+    { db, access }: GuardedDatabase,
+    owners: ReadonlyMap<number, string>,
+    writers: Set<number>,
+  ): string | undefined {
+    const { opcode, p1, p2 } = step;
+    switch (opcode) {
+      case 'OpenRead':
+      case 'ReopenIdx':
+        return this.#readViolation(owners.get(p2), access);
+      case 'OpenWrite':
+        writers.add(p1);
+        return this.#writeViolation(owners.get(p2), access);
+      case 'Clear':
+        return this.#writeViolation(owners.get(p1), access);
+      case 'NewRowid':
+        if (access === 'seed' || !writers.has(p1)) return undefined;
+        return 'inserts into a table with automatic row ids, which may differ between replicas: declare it WITHOUT ROWID';
+      case 'VOpen':
+      case 'VUpdate':
+        if (isTableFunction(db, step)) return undefined;
+        return `may not use a virtual table, or a table-valued function other than ${[...TABLE_FUNCTIONS].join(', ')}`;
+      default:
+        return unsettledCallOf(step);
+    }
+  }
+
+  #readViolation(table: string | undefined, access: Access): string | undefined {
+    if (access === 'merge' && table === RECENT_WRITES) return undefined;
+    const hasMethods =
+      access === 'apply-causal' || (access === 'apply-forced' && this.#edition === 2);
+    if (hasMethods && this.#merged.has(table ?? '')) {
+      return `reads the merged table ${table} with SQL, so replicas could diverge: use db.put, db.ensure, db.patch, db.add or db.remove, and read in \`check\``;
+    }
+    const kind = table === undefined ? undefined : this.#tables.get(table);
+    if (kind === undefined) {
+      return `reads ${table ?? 'the schema'}, which is not a table of the service`;
+    }
+    const { owner } = RULES[access];
+    if (owner === null || owner === kind) return undefined;
+    return `reads ${table}, a ${kind} table, in a ${owner} update; ${WAYS_OUT[owner]}`;
+  }
+
+  #writeViolation(table: string | undefined, access: Access): string | undefined {
+    const violation = this.#readViolation(table, access);
+    if (violation !== undefined) return violation.replace('reads', 'writes');
+    return RULES[access].writes ? undefined : `writes ${table}, but may only read`;
+  }
+}
+
+/** What a service's functions get: each statement is checked before it first runs. */
+class GuardedDatabase implements Database, Caller {
+  readonly db: StatementDatabase;
+  readonly access: Access;
+  /** Whose statements these are, for messages. */
+  operation = '';
+  isOpen = true;
+  writer: TableWriter | null = null;
+  readonly #guard: StatementGuard;
+
+  constructor(guard: StatementGuard, db: Database, access: Access) {
+    this.#guard = guard;
+    this.db = db;
+    this.access = access;
+  }
+
+  get title(): string {
+    return `${this.#guard.service}.${this.operation}`;
+  }
+
+  all<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row[] {
+    return this.#guard.check(this, sql, params).all<Row>(this, params);
+  }
+
+  get<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
+    return this.#guard.check(this, sql, params).get<Row>(this, params);
+  }
+
+  run(sql: string, params: readonly SqlValue[] = []): number {
+    return this.#guard.check(this, sql, params).run(this, params);
+  }
+
+  walk(sql: string): Iterable<readonly SqlValue[]> {
+    return this.#guard.check(this, sql, []).walk(this);
+  }
+
+  put(table: string, row: Fields): void {
+    this.#expectWriter().put(table, row);
+  }
+
+  ensure(table: string, row: Fields): void {
+    this.#expectWriter().ensure(table, row);
+  }
+
+  patch(table: string, key: Fields, changes: Fields): void {
+    this.#expectWriter().patch(table, key, changes);
+  }
+
+  add(table: string, key: Fields, amounts: Fields): void {
+    this.#expectWriter().add(table, key, amounts);
+  }
+
+  remove(table: string, key: Fields): void {
+    this.#expectWriter().remove(table, key);
+  }
+
+  #expectWriter(): TableWriter {
+    const isForced = this.access === 'apply-forced';
+    if (isForced) report(this, 'a write to a merged table', FUNCTION_OF_ONE_EDITION);
+    if (this.writer !== null) return this.writer;
+    const needs = isForced
+      ? 'for a forced update, declare `edition: 2`'
+      : 'only `apply` and `seed` may write';
+    throw new InvariantError(
+      `${this.operation} cannot write a merged table here: ${needs}, and the table must be in \`tables\``,
+    );
+  }
+}
+
+/** Throws InvariantError unless the function may run a statement that begins with `word`. */
+function expectVerb({ access, title }: GuardedDatabase, word: string, sql: string): void {
+  const { writes, role } = RULES[access];
+  const allowed = writes ? WRITING_VERBS : READING_VERBS;
+  const verb = /^\w*/.exec(word)?.[0].toUpperCase() ?? '';
+  if (allowed.includes(verb)) return;
+  const forbidden = `${title} may not use ${verb} here; in SQL: ${sql}`;
+  assert(!WRITING_VERBS.includes(verb) && !FORBIDDEN_VERBS.includes(verb), forbidden);
+  const hint =
+    word === ''
+      ? 'the statement is empty'
+      : `no statement begins with ${show(verb || word)}; ${alternatives(verb, allowed)}`;
+  assert(role === 'apply', `${title} has a syntax error: ${hint}; in SQL: ${sql}`);
+  // Replicas store the message of a failed update, so it must be the same in every release.
+  throw Object.assign(new InvariantError(forbidden), { hint });
+}
+
+/** Explains why a migration statement could make replicas diverge, or returns undefined. */
+export function differingIn(db: StatementDatabase, sql: string): string | undefined {
+  const unportable = db.edition === 2 ? unportableCallIn(callsIn(piecesOf(sql))) : undefined;
+  if (unportable !== undefined) return unportable;
+  for (const step of explain(db, sql, [])) {
+    const violation = unsettledCallOf(step);
+    if (violation !== undefined) return violation;
+    if (db.edition !== 2 && DATE_FUNCTIONS.has(functionOf(step))) return needsEdition2(step);
+  }
+  return undefined;
+}
+
+/** Maps the root page of each table and index to its table. */
+export const ownersOf = (db: Database): ReadonlyMap<number, string> =>
+  new Map(
+    db
+      .all<{ root: number; owner: string }>(
+        'SELECT rootpage AS root, tbl_name AS owner FROM sqlite_schema',
+      )
+      .map(({ root, owner }) => [root, owner]),
+  );
+
+function unsettledCallOf(step: Instruction): string | undefined {
+  const name = functionOf(step);
+  return UNSETTLED_FUNCTIONS.has(name) ? unsettledCall(name) : undefined;
+}
+
+/** EXPLAIN shows a virtual table only as its address, which is fixed while the connection is open. */
+export function isTableFunction(db: Database, { opcode, p4 }: Instruction): boolean {
+  // A table of the service hides the function of the same name.
+  const hidden = new Set([...ownersOf(db).values()].map((table) => table.toLowerCase()));
+  return [...TABLE_FUNCTIONS]
+    .filter((name) => !hidden.has(name))
+    .flatMap((name) => explain(db, `SELECT 1 FROM ${name}('0')`, []))
+    .some((known) => known.opcode === opcode && known.p4 === p4);
+}
+
+const isNewInEdition2 = (step: Instruction): boolean =>
+  step.opcode === 'VOpen' || DATE_FUNCTIONS.has(functionOf(step));
+
+const needsEdition2 = (step: Instruction): string =>
+  `calls ${functionOf(step) || 'a table-valued function'}, which edition 1 allows only in queries and checks: declare \`edition: 2\``;

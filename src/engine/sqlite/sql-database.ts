@@ -1,0 +1,689 @@
+/**
+ * A service's state in SQLite, by default in memory on sql.js. The log provides durability, so SQLite's own is
+ * off. Prepared statements are cached until the tables change. Errors include the SQL text. A second statement or
+ * a missing parameter also throws, although sql.js would ignore it.
+ */
+
+import { assert } from '../../base/assert.js';
+import type { HeldBytes } from '../../base/byte-source.js';
+import { FatalError } from '../../base/errors.js';
+import { freeBytes } from '../../base/free-bytes.js';
+import { isLargeInteger } from '../../base/large-integer.js';
+import type {
+  Edition,
+  ExactValue,
+  Growth,
+  Recovery,
+  SqlRow,
+  SqlValue,
+  StateDatabase,
+} from '../../ports/database.js';
+import { GrowthMeter } from './growth-meter.js';
+import { SqliteFile } from './space/file-format.js';
+import { sparseShare } from './space/page-merging.js';
+import { FileShrinker } from './space/file-shrinker.js';
+import { liveImage } from './space/live-image.js';
+import { expectClockUnread, resetClockReads } from './sql-clock.js';
+import {
+  expectStackRoom,
+  isEngineFailure,
+  isExhaustion,
+  loadSqlJs,
+  missingFunctionError,
+  type SqlConnection,
+  type SqlEngine,
+  type SqlEngineOptions,
+  sqliteMessage,
+  type SqlStatement,
+} from './sql-engine.js';
+import { TableTracker } from './table-tracker.js';
+
+/** Statements kept prepared. A service has a few dozen; the bound is for SQL text made at run time. */
+const STATEMENTS_MAX = 256;
+
+/** SQLite's page cache: with 64 MiB, reads of a 30 MB database were 15 % faster than with its own 2. */
+const CACHE_KIBIBYTES = 65_536;
+/** A copy is read once, and WebAssembly never returns memory. */
+const COPY_CACHE_KIBIBYTES = 2048;
+
+/** `run` returns the changed rows, which SQLite counts only for these statements. */
+const CHANGES_ROWS = /^\s*(?:INSERT|UPDATE|DELETE|REPLACE|WITH)\b/i;
+
+/** Comments, texts, quoted names, parameters and words. Only a whole token can be a keyword. */
+const TOKENS =
+  /--[^\n]*|\/\*.*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|(?!\s)[:@#]?[\w$\u0080-\uffff]+/gs;
+/** INTO stands for INSERT and REPLACE, because `replace` is also a function. */
+const WRITE_KEYWORD = /^(?:INTO|UPDATE|DELETE)$/i;
+
+/** Also true of `INSERT … RETURNING` behind a comment or a `WITH`. A read that matched would end the transaction. */
+const isWrite = (sql: string): boolean =>
+  !/^\s*(?:SELECT|EXPLAIN)\b/i.test(sql) &&
+  (sql.match(TOKENS) ?? []).some((token) => WRITE_KEYWORD.test(token));
+
+const STATEMENTS_BETWEEN_STACK_CHECKS = 64;
+
+const PRAGMAS = `
+  PRAGMA journal_mode = MEMORY;
+  PRAGMA synchronous = OFF;
+  PRAGMA locking_mode = EXCLUSIVE;
+  PRAGMA temp_store = MEMORY;
+  PRAGMA cache_size = -${CACHE_KIBIBYTES};
+`;
+
+/** The pages that one step of shrinking reads or moves: 2 MB. */
+const SHRUNK_PAGES = 512;
+
+/** Makes SQLite take or release its lock. With a new lock it notices that its file was changed. */
+const READ_SCHEMA = 'SELECT count(*) FROM sqlite_schema';
+
+const NONE: readonly number[] = [];
+
+interface Prepared {
+  readonly statement: SqlStatement;
+  readonly columns: readonly string[];
+  readonly parameterCount: number;
+  readonly changesRows: boolean;
+  readonly mayWrite: boolean;
+}
+
+/** Makes an empty database. Loads the WebAssembly module on the first call of the process. */
+export async function openSqlDatabase(options?: SqlEngineOptions): Promise<SqlDatabase> {
+  return new SqlDatabase(await loadSqlJs(options), options?.edition);
+}
+
+/** The settings that `exec` may change, and that a replacing connection needs too. */
+const SETTINGS = `SELECT printf('PRAGMA foreign_keys = %d; PRAGMA cache_size = %d', foreign_keys, cache_size)
+  FROM pragma_foreign_keys, pragma_cache_size`;
+
+export class SqlDatabase implements StateDatabase {
+  readonly edition: Edition;
+  readonly recovery?: Recovery;
+  onRounded: (exact: bigint, column: string) => void = () => {};
+  readonly tracking: TableTracker = new TableTracker(() => this.#open());
+  readonly #engine: SqlEngine;
+  readonly #prepared = new Map<string, Prepared>();
+  #connection: SqlConnection;
+  #begin: SqlStatement;
+  #commit: SqlStatement;
+  #inTransaction = false;
+  #closed = false;
+  /** The open copies, which run on this database's module. */
+  readonly #copies = new Set<SqlDatabase>();
+  #original: SqlDatabase | null = null;
+  /** The file that this database started with, if it is a copy in memory. */
+  #copiedBytes: Uint8Array | null = null;
+  /** Set in a copy whose module is damaged, and must not be called again. */
+  isLost = false;
+  /** All writes of the open transaction; null if there is none, or if it has writes from outside `atomically`. */
+  #redo: RedoList | null = null;
+  #isAtomic = false;
+  /** The length of the redo list when the running `atomically` began. */
+  #earlierWrites = 0;
+  /** Restores the connection's settings. Null while the connection has not been readied for an interruption. */
+  #settings: string | null = null;
+  /** Set once the state may lack writes. The database is of no further use then. */
+  #fault: FatalError | null = null;
+  #hasFailedInUpdate = false;
+  #statementsRun = 0;
+  /** Stays installed from one `growthBy` to the next, until something is written for good. */
+  #meter: GrowthMeter | null = null;
+  readonly #shrinker = new FileShrinker(SHRUNK_PAGES);
+  /** The statements of unfinished walks. */
+  readonly #walks = new Set<SqlStatement>();
+
+  constructor(engine: SqlEngine, edition: Edition = 1, bytes: Uint8Array | null = null) {
+    this.edition = edition;
+    this.#engine = engine;
+    this.#connection = openConnection(engine, bytes);
+    this.#begin = this.#connection.prepare('BEGIN');
+    this.#commit = this.#connection.prepare('COMMIT');
+    const { spare } = engine;
+    if (spare === undefined) return;
+    this.recovery = {
+      prepare: () => {
+        this.#readyForInterruption();
+        return spare.load();
+      },
+      recover: () => this.#continueOn(spare.takeOver(this.#connection)),
+    };
+  }
+
+  all<Row = SqlRow>(sql: string, params: readonly SqlValue[] = [], integers = NONE): Row[] {
+    return this.#execute(sql, params, integers, ({ statement, columns }) => {
+      const rows: Row[] = [];
+      while (statement.step()) rows.push(this.#rowOf(statement, columns) as Row);
+      return rows;
+    });
+  }
+
+  get<Row = SqlRow>(
+    sql: string,
+    params: readonly SqlValue[] = [],
+    integers = NONE,
+  ): Row | undefined {
+    return this.#execute(sql, params, integers, ({ statement, columns }) =>
+      statement.step() ? (this.#rowOf(statement, columns) as Row) : undefined,
+    );
+  }
+
+  run(sql: string, params: readonly SqlValue[] = []): number {
+    const step = ({ statement }: Prepared): number => {
+      statement.step();
+      return this.#connection.getRowsModified();
+    };
+    return this.#execute(sql, params, NONE, step, true);
+  }
+
+  #rowOf(statement: SqlStatement, columns: readonly string[]): SqlRow {
+    const values = statement.get();
+    let row: SqlRow = {};
+    for (const [index, column] of columns.entries()) {
+      const value = values[index] ?? null;
+      const exact = longIntegerAt(statement, index, value);
+      if (exact !== null && exact !== BigInt(Number(exact))) this.onRounded(exact, column);
+      // Assignment would drop this one key.
+      if (column === '__proto__') row = { ...row, [column]: value };
+      else row[column] = value;
+    }
+    return row;
+  }
+
+  walk(sql: string): Generator<readonly SqlValue[]> {
+    return this.#walk(sql, (statement) => statement.get());
+  }
+
+  walkExactly(sql: string): Generator<readonly ExactValue[]> {
+    return this.#walk(sql, exactValuesOf);
+  }
+
+  scan(sql: string, onRow: (row: readonly ExactValue[]) => boolean): readonly string[] {
+    try {
+      return this.#execute(sql, [], NONE, ({ statement, columns }) => {
+        while (statement.step()) if (!onRow(exactValuesOf(statement))) break;
+        return columns;
+      });
+    } finally {
+      // After a fault, the module must not be called.
+      if (this.#fault === null) this.#prepared.get(sql)?.statement.free();
+      this.#prepared.delete(sql);
+    }
+  }
+
+  *#walk<Value>(
+    sql: string,
+    valuesOf: (statement: SqlStatement) => Value[],
+  ): Generator<readonly (Value | null)[]> {
+    const { statement, columns } = this.#naming(sql, () => prepare(this.#open(), sql));
+    // Match the rows of `all`: of two columns with the same name, the last wins.
+    const places = Object.values(Object.fromEntries(columns.map((name, place) => [name, place])));
+    const isPlain = places.length === columns.length && places.every((at, place) => at === place);
+    this.#walks.add(statement);
+    try {
+      this.tracking.onRead(statement);
+      while (this.#naming(sql, () => statement.step())) {
+        const values = valuesOf(statement);
+        yield isPlain ? values : places.map((place) => values[place] ?? null);
+      }
+    } finally {
+      this.#walks.delete(statement);
+      statement.free();
+    }
+  }
+
+  exec(sql: string): void {
+    this.#removeMeter();
+    // Tables may change: kept statements would go on with the columns they were prepared with.
+    this.#forgetStatements();
+    this.#redo = null;
+    this.#naming(sql, () => this.#open().exec(sql));
+    this.tracking.onUnknownWrites();
+    // The redo list cannot repeat a script.
+    if (this.#settings !== null) this.#readyForInterruption();
+  }
+
+  begin(): void {
+    if (this.#inTransaction) return;
+    this.#removeMeter();
+    stepOnce(this.#begin);
+    this.#inTransaction = true;
+  }
+
+  atomically<Result>(work: () => Result): Result {
+    if (this.#redo === null || this.#redo.isFull) this.commit();
+    this.begin();
+    this.#redo ??= new RedoList();
+    const { writes } = this.#redo;
+    const earlier = writes.length;
+    this.#earlierWrites = earlier;
+    this.#isAtomic = true;
+    try {
+      const result = work();
+      this.#expectSound();
+      return result;
+    } catch (error) {
+      this.#expectSound();
+      if (writes.length > earlier) {
+        this.#restartWith(writes.slice(0, earlier));
+        // So no write is repeated twice, however many updates fail.
+        this.commit();
+      }
+      throw error;
+    } finally {
+      this.#isAtomic = false;
+    }
+  }
+
+  /** From here on the file holds only committed transactions, and the redo list holds the open one. */
+  #readyForInterruption(): void {
+    this.commit();
+    const statement = this.#open().prepare(SETTINGS);
+    statement.step();
+    this.#settings = `${String(statement.get()[0])}; PRAGMA cache_spill = OFF`;
+    statement.free();
+    this.#connection.exec(this.#settings);
+  }
+
+  /** Repeats the open transaction on a new connection, without the writes of an unfinished `atomically`. */
+  #continueOn(connection: SqlConnection): void {
+    const isUnfinished = this.#isAtomic || this.#hasFailedInUpdate;
+    const writes = this.#redo?.writes.slice(0, isUnfinished ? this.#earlierWrites : undefined);
+    this.#fault = null;
+    this.#isAtomic = false;
+    this.#hasFailedInUpdate = false;
+    this.#forgetConnection();
+    this.tracking.onInterrupted();
+    for (const copy of this.#copies) copy.isLost = true;
+    try {
+      connection.exec(`${PRAGMAS}${this.#settings}`);
+    } catch (cause) {
+      throw this.#fail(cause);
+    }
+    this.#use(connection);
+    this.begin();
+    this.#restartWith(writes ?? []);
+    this.commit();
+  }
+
+  growthBy(work: () => void): Growth {
+    this.commit();
+    const meter = this.#meter ?? new GrowthMeter(this.#open(), this);
+    // Hidden from `begin`, which would remove it.
+    this.#meter = null;
+    try {
+      return this.atomically(() => meter.measure(work));
+    } finally {
+      this.#expectSound();
+      if (this.#inTransaction) this.#restartWith([]);
+      this.commit();
+      this.#meter = meter;
+    }
+  }
+
+  /** Triggers can change the order in which SQLite visits rows, so no real write may meet them. */
+  #removeMeter(): void {
+    this.#meter?.remove();
+    this.#meter = null;
+  }
+
+  usedBytes(): number {
+    const read = (pragma: string): number => Number(this.get(`PRAGMA ${pragma}`)?.[pragma]);
+    return (read('page_count') - read('freelist_count')) * read('page_size');
+  }
+
+  fileBytes(): number {
+    return this.#open().file.length;
+  }
+
+  sparseShare(): number {
+    this.commit();
+    const { file } = this.#open();
+    return file.length === 0 ? 0 : sparseShare(new SqliteFile(file));
+  }
+
+  shrink(): boolean {
+    assert(this.#walks.size === 0, 'no statement reads pages while they move');
+    this.commit();
+    this.#removeMeter();
+    const connection = this.#open();
+    try {
+      connection.exec(`PRAGMA locking_mode = NORMAL; ${READ_SCHEMA}`);
+      const isUnfinished = this.#shrinker.step(connection.file);
+      connection.exec(`PRAGMA locking_mode = EXCLUSIVE; ${READ_SCHEMA}`);
+      return isUnfinished;
+    } catch (cause) {
+      // The file may be half changed, and must not be saved.
+      throw this.#fail(cause);
+    }
+  }
+
+  commit(): void {
+    this.#expectSound();
+    if (!this.#inTransaction) return;
+    stepOnce(this.#commit);
+    this.#inTransaction = false;
+    this.#redo = null;
+  }
+
+  export(): Uint8Array {
+    this.commit();
+    return this.#connection.export();
+  }
+
+  liveView(): HeldBytes {
+    const bytes = this.export();
+    return Object.assign(liveImage(bytes), { close: () => freeBytes(bytes) });
+  }
+
+  copy(): SqlDatabase {
+    const copy = this.openCopy();
+    try {
+      const foreignKeys = Number(this.get('PRAGMA foreign_keys')?.['foreign_keys']);
+      copy.exec(
+        `PRAGMA foreign_keys = ${foreignKeys}; PRAGMA cache_size = -${COPY_CACHE_KIBIBYTES}`,
+      );
+      this.#copies.add(copy);
+      copy.#original = this;
+      return copy;
+    } catch (error) {
+      copy.close();
+      throw error;
+    }
+  }
+
+  protected openCopy(): SqlDatabase {
+    const { buffer, byteOffset, byteLength } = this.export();
+    // sql.js adopts a Buffer without copying it once more.
+    const bytes = Buffer.from(buffer, byteOffset, byteLength);
+    const copy = new SqlDatabase(this.#engine, this.edition, bytes);
+    copy.#copiedBytes = bytes;
+    return copy;
+  }
+
+  /** Throws, and keeps the current state, if `bytes` are not a database. */
+  load(bytes: Uint8Array): void {
+    this.reopen(bytes);
+  }
+
+  protected reopen(bytes: Uint8Array | null): void {
+    // A Buffer's `slice` shares its memory, and sql.js takes its copy by `slice`: hand it a plain array.
+    const plain = bytes && new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    const connection = openConnection(this.#engine, plain);
+    this.#forgetConnection();
+    this.#connection.close();
+    this.#use(connection);
+    this.tracking.onUnknownWrites();
+  }
+
+  #use(connection: SqlConnection): void {
+    this.#connection = connection;
+    this.#begin = connection.prepare('BEGIN');
+    this.#commit = connection.prepare('COMMIT');
+  }
+
+  close(): void {
+    this.#closed = true;
+    if (this.#original !== null) this.#original.#copies.delete(this);
+    this.#forgetConnection();
+    if (!this.isLost) this.#connection.close();
+    if (this.#copiedBytes !== null) freeBytes(this.#copiedBytes);
+  }
+
+  #forgetConnection(): void {
+    this.#meter = null;
+    this.#inTransaction = false;
+    this.#redo = null;
+    this.#walks.clear();
+    this.#prepared.clear();
+  }
+
+  #open(): SqlConnection {
+    if (this.#closed) throw new Error('the database is closed');
+    return this.#connection;
+  }
+
+  #execute<Result>(
+    sql: string,
+    params: readonly SqlValue[],
+    integers: readonly number[],
+    use: (prepared: Prepared) => Result,
+    needsChanges = false,
+  ): Result {
+    this.#expectSound();
+    if (++this.#statementsRun % STATEMENTS_BETWEEN_STACK_CHECKS === 0) expectStackRoom();
+    let write: Write | undefined;
+    try {
+      const prepared = this.#prepared.get(sql) ?? this.#prepare(sql);
+      const { statement, parameterCount, mayWrite } = prepared;
+      if (params.length !== parameterCount) {
+        throw new Error(`expected ${parameterCount} parameters, got ${params.length}`);
+      }
+      if (needsChanges && !prepared.changesRows)
+        throw new Error('run takes INSERT, UPDATE or DELETE');
+      try {
+        this.#bind(statement, params, integers);
+        if (mayWrite && this.#isAtomic) write = this.#redo?.add(sql, params);
+        // The redo list does not cover this write, so it must not share the updates' transaction.
+        else if (mayWrite && this.#redo !== null) this.commit();
+        this.tracking.onRead(statement);
+        resetClockReads();
+        const result =
+          mayWrite && this.tracking.recordsChanges
+            ? this.tracking.onWrite(statement, use, prepared)
+            : use(prepared);
+        expectClockUnread();
+        return result;
+      } finally {
+        statement.reset();
+      }
+    } catch (cause) {
+      this.#stopIfLocal(cause);
+      this.#saveTransaction(write);
+      throw named(sql, cause);
+    }
+  }
+
+  #bind(statement: SqlStatement, params: readonly SqlValue[], integers: readonly number[]): void {
+    statement.bind(params);
+    if (this.edition === 1 && integers.length === 0) return;
+    for (let index = 0; index < params.length; index++) {
+      const value = params[index];
+      if (isLargeInteger(value) && (this.edition === 2 || integers.includes(index)))
+        statement.bindInteger(index + 1, value);
+    }
+  }
+
+  #naming<Result>(sql: string, use: () => Result): Result {
+    try {
+      resetClockReads();
+      const result = use();
+      expectClockUnread();
+      return result;
+    } catch (cause) {
+      this.#stopIfLocal(cause);
+      throw named(sql, cause);
+    }
+  }
+
+  /** Throws FatalError if an update failed for a reason that peers may not share. Skipping it would diverge. */
+  #stopIfLocal(cause: unknown): void {
+    // A trap damages the module, so even a query must lead to a recovery.
+    if (this.#settings !== null && isExhaustion(cause)) throw this.#fail(cause);
+    if (!this.#isAtomic) return;
+    const failure = isEngineFailure(cause) ? cause : missingFunctionError(cause);
+    if (failure !== null) throw this.#fail(failure);
+  }
+
+  /** A failed statement can end the whole transaction: `OR ROLLBACK` does, and so does a query without memory. */
+  #saveTransaction(failed: Write | undefined): void {
+    if (this.#redo === null) return;
+    if (failed !== undefined) failed.hasFailed = true;
+    try {
+      stepOnce(this.#begin);
+    } catch (cause) {
+      if (isEngineFailure(cause)) throw this.#fail(cause);
+      // SQLite refuses a second BEGIN, so the transaction is still open.
+      return;
+    }
+    if (failed !== undefined) this.#redo.writes.pop();
+    this.#restartWith(this.#redo.writes);
+  }
+
+  /** Replaces the open transaction by one that has exactly these writes. */
+  #restartWith(writes: readonly Write[]): void {
+    try {
+      this.#connection.exec('ROLLBACK; BEGIN');
+      for (const write of writes) this.#repeat(write);
+    } catch (cause) {
+      throw this.#fail(cause);
+    }
+  }
+
+  #repeat({ sql, params, hasFailed }: Write): void {
+    const { statement } = this.#prepared.get(sql) ?? this.#prepare(sql);
+    try {
+      this.#bind(statement, params, NONE);
+      statement.step();
+    } catch (cause) {
+      if (!hasFailed || isEngineFailure(cause)) throw cause;
+    } finally {
+      statement.reset();
+    }
+  }
+
+  #fail(cause: unknown): FatalError {
+    const remedy =
+      'nothing acknowledged is lost: check memory and storage, then restart this replica';
+    const message = `SQLite failed: ${sqliteMessage(cause)}; ${remedy}`;
+    this.#hasFailedInUpdate = this.#isAtomic;
+    this.#fault =
+      cause instanceof FatalError
+        ? cause
+        : new FatalError(message, { cause, isExhaustion: isExhaustion(cause) });
+    return this.#fault;
+  }
+
+  #expectSound(): void {
+    if (this.#fault !== null) throw this.#fault;
+  }
+
+  #prepare(sql: string): Prepared {
+    const prepared = prepare(this.#open(), sql);
+    const oldest = this.#prepared.size < STATEMENTS_MAX ? undefined : firstEntry(this.#prepared);
+    if (oldest !== undefined) {
+      oldest[1].statement.free();
+      this.#prepared.delete(oldest[0]);
+    }
+    this.#prepared.set(sql, prepared);
+    return prepared;
+  }
+
+  #forgetStatements(): void {
+    for (const { statement } of this.#prepared.values()) statement.free();
+    this.#prepared.clear();
+  }
+}
+
+function openConnection(engine: SqlEngine, bytes: Uint8Array | null): SqlConnection {
+  const connection = engine.open(bytes);
+  try {
+    connection.exec(PRAGMAS);
+    connection.exec(READ_SCHEMA);
+    return connection;
+  } catch (error) {
+    connection.close();
+    throw error;
+  }
+}
+
+function prepare(connection: SqlConnection, sql: string): Prepared {
+  const statement = connection.prepare(sql);
+  if (sql.slice(statement.getSQL().length).trim() !== '') {
+    statement.free();
+    throw new Error('more than one statement');
+  }
+  return {
+    statement,
+    columns: statement.getColumnNames(),
+    parameterCount: countParameters(statement),
+    changesRows: CHANGES_ROWS.test(sql),
+    mayWrite: isWrite(sql),
+  };
+}
+
+/** sql.js does not tell how many parameters a statement has: bind one more until it complains. */
+function countParameters(statement: SqlStatement): number {
+  for (let count = 1; ; count++) {
+    try {
+      statement.bind(new Array<number>(count).fill(0));
+    } catch {
+      return count - 1;
+    } finally {
+      statement.reset();
+    }
+  }
+}
+
+/** The INTEGER in a column if it is beyond the safe range of numbers; `value` is the column as a number. */
+const longIntegerAt = (statement: SqlStatement, column: number, value: SqlValue): bigint | null =>
+  typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER
+    ? statement.integerAt(column)
+    : null;
+
+const exactValuesOf = (statement: SqlStatement): ExactValue[] =>
+  statement.get().map((value, column) => longIntegerAt(statement, column, value) ?? value);
+
+function stepOnce(statement: SqlStatement): void {
+  try {
+    statement.step();
+  } finally {
+    statement.reset();
+  }
+}
+
+function firstEntry<Key, Value>(map: ReadonlyMap<Key, Value>): [Key, Value] | undefined {
+  for (const entry of map) return entry;
+  return undefined;
+}
+
+/** Makes an Error that names the SQL text. sql.js throws strings, too. */
+function named(sql: string, cause: unknown): Error {
+  // This concerns an unreachable database, not the statement.
+  if (cause instanceof FatalError) return cause;
+  return new Error(`${sqliteMessage(cause)}, in SQL: ${sql}`, { cause });
+}
+
+// The redo list holds the writes of the open transaction, which many updates share. Undoing one update rolls back
+// all of them, and repeats the other updates' statements. A savepoint for each update would copy every touched
+// page, and `ON CONFLICT ROLLBACK` would discard the savepoint too.
+
+/** Above this size the transaction is committed, which empties the list. */
+const BYTES_MAX = 4 * 1024 * 1024;
+const BYTES_A_WRITE = 100;
+
+export interface Write {
+  readonly sql: string;
+  readonly params: readonly SqlValue[];
+  /** The statement threw. It is run again all the same: `OR FAIL` keeps the rows before the conflict. */
+  hasFailed: boolean;
+}
+
+export class RedoList {
+  readonly writes: Write[] = [];
+  #bytes = 0;
+
+  get isFull(): boolean {
+    return this.#bytes >= BYTES_MAX;
+  }
+
+  /** Copies the parameters, since the caller may reuse them. */
+  add(sql: string, params: readonly SqlValue[]): Write {
+    const write = { sql, params: params.map(copyOf), hasFailed: false };
+    this.#bytes += BYTES_A_WRITE;
+    for (const value of params) if (typeof value !== 'number') this.#bytes += value?.length ?? 0;
+    this.writes.push(write);
+    return write;
+  }
+}
+
+const copyOf = (value: SqlValue): SqlValue =>
+  value instanceof Uint8Array ? new Uint8Array(value) : value;

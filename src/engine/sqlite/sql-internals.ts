@@ -1,0 +1,106 @@
+/**
+ * Does two things for which SQLite's builds export no function, through SQLite's own structures in the module's
+ * memory. The offsets are those of SQLite 3.54 in 32-bit WebAssembly. Both builds are pinned, and tests cover them.
+ */
+
+import { assert } from '../../base/assert.js';
+import { LIMITS } from '../../base/limits.js';
+import { type Memory, type Table, wasm } from './webassembly.js';
+
+/** Offsets in `Vdbe`, `sqlite3_context` and `FuncDef`, and the size of `Mem`. */
+const VDBE_VARIABLES = 100;
+const MEM_BYTES = 40;
+const CONTEXT_FUNCTION = 4;
+const [FUNCTION_DATA, FUNCTION_CODE, FUNCTION_NAME] = [8, 16, 32];
+
+/** Stands in for `sqlite3_bind_int64`. The parameter must be bound to the INTEGER 0; `place` counts from 1. */
+export function overwriteInteger(
+  memory: Memory,
+  statement: number,
+  place: number,
+  value: number,
+): void {
+  const view = new DataView(memory.buffer);
+  const at = view.getUint32(statement + VDBE_VARIABLES, true) + (place - 1) * MEM_BYTES;
+  view.setBigInt64(at, BigInt(value), true);
+}
+
+/** What `boundPatterns` needs of a module. Pointers are numbers. */
+export interface PatternModule {
+  readonly memory: Memory;
+  readonly table: Table;
+  readonly valueText: (value: number) => number;
+  readonly valueBytes: (value: number) => number;
+  readonly resultError: (context: number, message: number, bytes: number) => void;
+  readonly allocate: (bytes: number) => number;
+  readonly free: (at: number) => void;
+}
+
+type SqlFunction = (context: number, count: number, values: number) => void;
+
+/**
+ * Makes LIKE and GLOB fail for a pattern that could overflow the stack. SQLite matches by recursion, one level for
+ * each run of wildcards that consumes a character. Its own limit is on a pattern's length, and a lower one would also
+ * fail harmless logged updates. Replacing the functions in SQL would keep LIKE from using an index.
+ */
+export function boundPatterns(module: PatternModule): void {
+  const { memory, table, valueBytes, valueText } = module;
+  let heap = Buffer.from(memory.buffer);
+  const index = matcherIndexIn(heap);
+  const match = table.get(index) as SqlFunction;
+  const pointerAt = (at: number): number => {
+    // Growth of the memory empties the old buffer.
+    if (heap.length === 0) heap = Buffer.from(memory.buffer);
+    return heap.readUInt32LE(at);
+  };
+  const isTooDeep = (context: number, values: number): boolean => {
+    const pattern = pointerAt(values);
+    const length = valueBytes(pattern);
+    if (length <= LIMITS.patternWildcards) return false;
+    if (valueBytes(pointerAt(values + 4)) <= LIMITS.patternWildcards) return false;
+    const start = valueText(pattern);
+    const signs = pointerAt(pointerAt(context + CONTEXT_FUNCTION) + FUNCTION_DATA);
+    const runs = runsOf(heap.readUInt8(signs), heap.subarray(start, start + length));
+    return runs > LIMITS.patternWildcards;
+  };
+  const bounded: SqlFunction = (context, count, values) =>
+    isTooDeep(context, values) ? refuse(module, context) : match(context, count, values);
+  table.set(index, asWasmFunction(bounded));
+}
+
+const runsOf = (wildcard: number, pattern: Uint8Array): number =>
+  pattern.filter((byte, at) => byte === wildcard && pattern[at - 1] !== wildcard).length;
+
+function refuse({ memory, allocate, resultError, free }: PatternModule, context: number): void {
+  const message = Buffer.from(
+    `a LIKE or GLOB pattern has more than ${LIMITS.patternWildcards} wildcards: limit the length of the argument`,
+  );
+  const at = allocate(message.length);
+  if (at === 0) throw new RangeError('out of memory');
+  new Uint8Array(memory.buffer).set(message, at);
+  resultError(context, at, message.length);
+  free(at);
+}
+
+/** Finds the code of LIKE and GLOB in the function table, from the definition that has the name `glob`. */
+function matcherIndexIn(heap: Buffer): number {
+  const name = Buffer.alloc(4);
+  name.writeUInt32LE(heap.indexOf('glob\0'));
+  for (let at = heap.indexOf(name); ; at = heap.indexOf(name, at + 1)) {
+    assert(at >= 0, 'this build of SQLite has another layout: install the pinned dependencies');
+    const definition = at - FUNCTION_NAME;
+    const argumentCount = heap.readInt16LE(definition);
+    if (argumentCount === 2) return heap.readUInt32LE(definition + FUNCTION_CODE);
+  }
+}
+
+/** A table takes only WebAssembly functions. This module imports `e.f(i32, i32, i32)`, and exports it as `f`. */
+const ADAPTER = Uint8Array.of(
+  ...[0, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
+  ...[1, 7, 1, 0x60, 3, 0x7f, 0x7f, 0x7f, 0],
+  ...[2, 7, 1, 1, 0x65, 1, 0x66, 0, 0],
+  ...[7, 5, 1, 1, 0x66, 0, 0],
+);
+
+const asWasmFunction = (f: SqlFunction): SqlFunction =>
+  new wasm.Instance(new wasm.Module(ADAPTER), { e: { f } }).exports['f'] as SqlFunction;

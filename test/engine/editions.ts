@@ -1,0 +1,66 @@
+/** Runs SQL as the operations of a service, in either edition and on either build of SQLite. */
+
+import { z } from 'zod';
+import type {
+  Database,
+  Edition,
+  EditionDifference,
+  StateDatabase,
+} from '../../src/ports/database.js';
+import { defineService } from '../../src/engine/contract/define.js';
+import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
+import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { MemoryStore } from '../../lab/sim/memory-store.js';
+
+export const BUILDS = ['memory', 'pages'] as const;
+export type Build = (typeof BUILDS)[number];
+
+export const openBuild = (build: Build, edition: Edition): Promise<StateDatabase> =>
+  build === 'memory'
+    ? openSqlDatabase({ edition })
+    : openPagedDatabase(new MemoryStore(), undefined, undefined, { edition });
+
+type Use = <Result>(work: (db: Database) => Result) => Result;
+
+export interface Bench {
+  readonly db: StateDatabase;
+  readonly query: Use;
+  readonly apply: Use;
+  /** The differences since the last call. */
+  takeDifferences(): EditionDifference[];
+}
+
+export async function openBench(build: Build, edition: Edition, forced: string): Promise<Bench> {
+  let next: (db: Database) => null = () => null;
+  const operation = { about: 'Runs the work', anonymous: true, args: z.object({}) };
+  const service = defineService({
+    name: 'bench',
+    version: 1,
+    edition,
+    schema: { forced },
+    queries: { read: { ...operation, run: (db) => next(db) } },
+    updates: { write: { ...operation, ordering: 'forced', apply: (db) => next(db) } },
+  });
+  const db = await openBuild(build, edition);
+  service.createTables(db);
+  const differences: EditionDifference[] = [];
+  db.onDifference = (difference) => differences.push(difference);
+  const using =
+    (call: () => unknown): Use =>
+    <Result>(work: (db: Database) => Result) => {
+      let result: Result | undefined;
+      next = (guarded) => {
+        result = work(guarded);
+        return null;
+      };
+      call();
+      return result as Result;
+    };
+  const context = { user: '', id: 'test:1', stamp: '1' };
+  return {
+    db,
+    query: using(() => service.query(db, 'read', {}, '')),
+    apply: using(() => db.atomically(() => service.applyForced(db, 'write', {}, context))),
+    takeDifferences: () => differences.splice(0),
+  };
+}

@@ -1,0 +1,138 @@
+import { expect } from 'chai';
+import { LIMITS } from '../../src/base/limits.js';
+import type { SqlValue, StateDatabase } from '../../src/ports/database.js';
+import {
+  DATE_FUNCTIONS,
+  REPLACED_FUNCTIONS,
+  UNPORTABLE_FUNCTIONS,
+  UNSETTLED_FUNCTIONS,
+} from '../../src/engine/sql/functions.js';
+import { BUILDS, openBuild } from './editions.js';
+
+const VALUES = [
+  ...['NULL', '0', '-1', '12', '0.1', '-2.5', '1e308', '5e-324', '9223372036854775807'],
+  ...["''", "'abc'", "' 12x'", "'é%'", "x'00ff'", "'2026-03-01 12:00'", "'%.20g'"],
+  ...[`'{"a":[1,2.50]}'`, "'$.a'"],
+];
+const FEW = ['NULL', '2', '0.1', "'abc'", `'{"a":[1,2.50]}'`, "'$.a'"];
+
+/** These would build a value as long as their largest argument. */
+const ALLOCATING = ['zeroblob', 'replicate', 'padl', 'padr', 'padc'];
+
+function argumentsOf(count: number): string[] {
+  if (count === 0) return [''];
+  if (count === 1) return VALUES;
+  const [heads, tails] = count === 2 ? [VALUES, FEW] : [argumentsOf(2).slice(-36), FEW];
+  return heads.flatMap((head) => tails.map((tail) => `${head}, ${tail}`));
+}
+
+/** Returns a call of each function of the database, for each number of arguments up to 3. */
+function callsOf(db: StateDatabase): { name: string; count: number; over: string }[] {
+  return db
+    .all<{ name: string; narg: number; type: string }>('SELECT * FROM pragma_function_list')
+    .flatMap(({ name, narg, type }) =>
+      (narg < 0 ? [1, 2, 3] : [narg]).map((count) => ({
+        name,
+        count,
+        over: type === 'w' ? 'OVER ()' : '',
+      })),
+    );
+}
+
+function outcomeOf(db: StateDatabase, sql: string): unknown {
+  try {
+    return JSON.stringify(db.all(sql));
+  } catch (error) {
+    return String(error);
+  }
+}
+
+describe('the two builds of SQLite', () => {
+  for (const edition of [1, 2] as const) {
+    it(`compute alike in edition ${edition}, except for the listed functions`, async () => {
+      const [memory, pages] = [
+        await openBuild('memory', edition),
+        await openBuild('pages', edition),
+      ];
+      const calls = new Map(
+        [...callsOf(memory), ...callsOf(pages)].map((call) => [`${call.name} ${call.count}`, call]),
+      );
+      const differing = new Set<string>();
+      for (const { name, count, over } of calls.values()) {
+        if (UNSETTLED_FUNCTIONS.has(name) || UNPORTABLE_FUNCTIONS.has(name)) continue;
+        for (const args of ALLOCATING.includes(name) ? ['3'] : argumentsOf(count)) {
+          const sql = `SELECT typeof(v), quote(v), v FROM (SELECT "${name}"(${args}) ${over} AS v FROM (VALUES (1), (2)))`;
+          if (outcomeOf(memory, sql) !== outcomeOf(pages, sql)) differing.add(name);
+        }
+      }
+      expect([...differing]).to.have.members(edition === 1 ? [...REPLACED_FUNCTIONS] : []);
+      expect([...calls.keys()]).to.include.members([...DATE_FUNCTIONS].map((name) => `${name} 2`));
+      memory.close();
+      pages.close();
+    }).timeout(90_000);
+  }
+
+  for (const build of BUILDS) {
+    describe(`with the state in ${build}`, () => {
+      let db: StateDatabase;
+      before(async () => {
+        db = await openBuild(build, 1);
+      });
+      after(() => db.close());
+
+      const valueOf = (expression: string, ...params: SqlValue[]) =>
+        db.atomically(() => db.get(`SELECT ${expression} AS value`, params)?.['value']);
+      const most = LIMITS.patternWildcards;
+      const text = 'a'.repeat(24_000);
+
+      it('refuses a pattern that would overflow the stack', () => {
+        for (const [match, unit] of [
+          ['? LIKE ?', '%a'],
+          ["? LIKE ? ESCAPE '!'", '%!a'],
+          ['? GLOB ?', '*a'],
+          ['? GLOB ?', '*[a]'],
+        ] as const) {
+          expect(valueOf(match, text.slice(0, most + 1), unit.repeat(most))).to.equal(1);
+          for (const count of [most + 1, 12_000]) {
+            expect(() => valueOf(match, text, unit.repeat(count))).to.throw(
+              'more than 1000 wildcards',
+            );
+          }
+        }
+      });
+
+      it('matches long patterns that need little stack', () => {
+        expect(valueOf('? LIKE ?', text, `%${text}%`)).to.equal(1);
+        expect(valueOf('? LIKE ?', text, '_'.repeat(24_000))).to.equal(1);
+        expect(valueOf('? LIKE ?', text, '%'.repeat(24_000))).to.equal(1);
+        expect(valueOf('?1 LIKE ?1', '*a'.repeat(12_000))).to.equal(1);
+        expect(valueOf('? LIKE ?', 'short', '%a'.repeat(12_000))).to.equal(0);
+      });
+
+      it('still searches a prefix with an index', () => {
+        db.exec('CREATE TABLE names (name TEXT PRIMARY KEY) WITHOUT ROWID');
+        const plan = db.get("EXPLAIN QUERY PLAN SELECT * FROM names WHERE name GLOB 'a*'");
+        expect(plan?.['detail']).to.match(/^SEARCH/);
+      });
+
+      it('refuses JSON and paths that are too deep', () => {
+        const depth = 20_000;
+        // Objects in SQLite's binary format, each with the key "a". No parser has limited their depth.
+        const nested = Buffer.alloc(depth * 7 + 1);
+        for (let level = 0; level < depth; level++) {
+          nested.set([0xec, 0, 0, 0, 0, 0x17, 0x61], level * 7);
+          nested.writeUInt32BE((depth - level - 1) * 7 + 3, level * 7 + 1);
+        }
+        const path = `$${'.a'.repeat(depth)}`;
+        expect(() => valueOf('json(?)', '['.repeat(depth))).to.throw('malformed JSON');
+        expect(() => valueOf("json_set('{}', ?, 1)", path)).to.throw('too deep');
+        expect(() => valueOf('json_extract(?, ?)', nested, path)).to.throw('too deep');
+        for (const call of ['json(?1)', 'json_pretty(?1)', 'json_patch(?1, ?1)']) {
+          expect(() => valueOf(call, nested)).to.throw('too deep');
+        }
+        const deepest = `${'{"a":'.repeat(999)}1${'}'.repeat(999)}`;
+        expect(valueOf('json_patch(?1, ?1)', deepest)).to.equal(deepest);
+      });
+    });
+  }
+});
