@@ -12,7 +12,7 @@ import { planCluster } from '../src/launch/cluster/plan.js';
 import { Supervisor } from '../src/launch/cluster/supervisor.js';
 import { findFreePorts } from '../src/launch/ports.js';
 import { RealScheduler, SystemRandom } from '../src/runtime/system.js';
-import { kv } from '../src/service/kv/kv.js';
+import { kv } from '../src/services/kv/kv.js';
 import type { BenchProcess } from './figures.js';
 import { startServeCluster } from './serve-cluster.js';
 

@@ -9,7 +9,7 @@ import { makeAuthority, makeCertificate } from '../lab/processes/certificates.js
 import type { TlsFiles } from '../src/access/tls-files.js';
 import type { ClientOptions } from '../src/client/api.js';
 import { startInProcess } from '../src/launch/cluster/in-process.js';
-import { kv } from '../src/service/kv/kv.js';
+import { kv } from '../src/services/kv/kv.js';
 
 export interface InsideInit {
   /** An empty folder for journals and logs. */

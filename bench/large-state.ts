@@ -14,7 +14,7 @@ import { ProcessCluster } from '../lab/processes/cluster.js';
 import { assert } from '../src/base/assert.js';
 import type { Client } from '../src/client/api.js';
 import { PROGRAM } from '../src/launch/package.js';
-import { kv } from '../src/service/kv/kv.js';
+import { kv } from '../src/services/kv/kv.js';
 import { writeInitialState } from '../src/storage/initial-state.js';
 import { openStateIn } from '../src/engine/sqlite/pages/state-places.js';
 import { mebibytesIn } from './memory.js';

@@ -2,7 +2,7 @@
 
 import { ServiceState } from '../src/server/replica/state/service-state.js';
 import type { StateDatabase } from '../src/ports/database.js';
-import { kv } from '../src/service/kv/kv.js';
+import { kv } from '../src/services/kv/kv.js';
 import { openSqlDatabase } from '../src/engine/sqlite/sql-database.js';
 import { queryOf, timestampAfter, updateOf } from './samples.js';
 import type { MicroCase } from './stopwatch.js';

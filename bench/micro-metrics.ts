@@ -4,7 +4,7 @@ import { CausalQueue } from '../src/log/causal-queue.js';
 import type { TravellingRecord } from '../src/log/record.js';
 import { OperationMeter } from '../src/server/frontend/metrics.js';
 import { ReplicaMeter } from '../src/server/replica/meter.js';
-import { kv } from '../src/service/kv/kv.js';
+import { kv } from '../src/services/kv/kv.js';
 import { TimestampBuilder } from '../src/timestamp/vector-timestamp.js';
 import type { MessageOf } from '../src/wire/messages.js';
 import { MESSAGES } from './samples.js';

@@ -229,7 +229,7 @@ if (existsSync(join(root, 'db/movies'))) await keepShippedStates();
 async function keepShippedStates() {
   rmSync(join(dist, 'src/shipped'), { recursive: true, force: true });
   const contents = `export { keepShippedState } from './src/server/replica/disk/initial-state.ts';
-    export { services } from './src/service/registry.ts';`;
+    export { services } from './src/services/registry.ts';`;
   const outfile = join(program, 'shipped-states.js');
   buildSync({
     stdin: { contents, resolveDir: root },

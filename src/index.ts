@@ -67,11 +67,11 @@ export { defineService } from './engine/contract/define.js';
 export type { CallsOf, Decision, Service, TypedService } from './engine/contract/define.js';
 export { defineTable } from './engine/merged/definition.js';
 export type { MergedDatabase, TableDefinition } from './engine/merged/definition.js';
-export type { OrderLine, Shortage } from './service/hungry/cart.js';
-export type { Delivery } from './service/hungry/cart.js';
-export { hungry } from './service/hungry/hungry.js';
-export { kv } from './service/kv/kv.js';
-export { movies } from './service/movies/movies.js';
+export type { OrderLine, Shortage } from './services/hungry/cart.js';
+export type { Delivery } from './services/hungry/cart.js';
+export { hungry } from './services/hungry/hungry.js';
+export { kv } from './services/kv/kv.js';
+export { movies } from './services/movies/movies.js';
 export type { TraceEvent } from './wire/messages.js';
 
 /**

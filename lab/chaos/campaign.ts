@@ -7,7 +7,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../src/base/random.js';
 import type { History } from '../check/history.js';
-import { serviceByName } from '../../src/service/registry.js';
+import { serviceByName } from '../../src/services/registry.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { HistoryRecorder } from '../sim/recorder.js';
 import { LAST_STEPS, Watches, watchUser } from '../sim/watches.js';

@@ -2,9 +2,9 @@
 
 import type { Source } from '../../src/ports/source.js';
 import type { Service } from '../../src/engine/contract/define.js';
-import { hungry } from '../../src/service/hungry/hungry.js';
-import { kv } from '../../src/service/kv/kv.js';
-import { movies } from '../../src/service/movies/movies.js';
+import { hungry } from '../../src/services/hungry/hungry.js';
+import { kv } from '../../src/services/kv/kv.js';
+import { movies } from '../../src/services/movies/movies.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { withMarks } from './marks.js';
 import type { PlayComponents, SimulatedService } from './play.js';

@@ -3,7 +3,7 @@
 import { type Given, type Table, toggle, type Values } from '../flags/options.js';
 import { DEFAULT_SERVICE } from '../server/flags.js';
 import type { Service } from '../engine/contract/define.js';
-import { serviceByName } from '../service/registry.js';
+import { serviceByName } from '../services/registry.js';
 import { yieldingTo } from './setting-conflicts.js';
 import type { Surroundings } from './surroundings.js';
 

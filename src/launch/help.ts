@@ -5,7 +5,7 @@ import { columns, helpText, type Row, rowOf } from '../flags/help.js';
 import { syntaxOf } from '../flags/options.js';
 import { settingFlagsOf } from '../server/flags.js';
 import type { Service } from '../engine/contract/define.js';
-import { services } from '../service/registry.js';
+import { services } from '../services/registry.js';
 import { type Command, type Commands, loadAll, tableOf } from './command.js';
 
 export async function overview(commands: Commands): Promise<string> {

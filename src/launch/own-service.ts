@@ -8,7 +8,7 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { Service } from '../engine/contract/define.js';
-import { serviceByName, services } from '../service/registry.js';
+import { serviceByName, services } from '../services/registry.js';
 import { PACKAGE } from './package.js';
 import { afterRunning } from './running-time.js';
 import type { Compilation } from './service-file/compile.js';

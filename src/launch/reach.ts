@@ -12,7 +12,7 @@ import { flag, forbid, group, type Option, type Values } from '../flags/options.
 import { listOf, type ValueType, valueType } from '../flags/values.js';
 import { pause } from '../runtime/retry.js';
 import { serviceName } from '../server/flags.js';
-import { serviceByName } from '../service/registry.js';
+import { serviceByName } from '../services/registry.js';
 import { parseUrl, URL_FORM, webSocketUrl } from '../transport/address.js';
 import { errorText, exitStatusOf } from './errors.js';
 import { isServiceFile, loadService } from './own-service.js';

@@ -32,7 +32,7 @@ import {
   wrongValue,
 } from '../flags/values.js';
 import type { Service } from '../engine/contract/define.js';
-import { services } from '../service/registry.js';
+import { services } from '../services/registry.js';
 import { isWebAddress, settingsOf } from '../engine/contract/settings.js';
 
 export const DEFAULT_SERVICE = 'movies';

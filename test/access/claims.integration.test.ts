@@ -18,7 +18,7 @@ import { startInProcess } from '../../src/launch/cluster/in-process.js';
 import { readUserClaims } from '../../src/access/user-claims.js';
 import { refuse } from '../../src/engine/contract/contract.js';
 import { defineService, inputOfService } from '../../src/engine/contract/define.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { checkConvergence, simulate, type Workload } from '../../src/testing.js';
 
 const MANAGER = { shop: 'north', roles: ['manager'] };

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { OutsideServer } from '../../lab/chaos/outside-server.js';
 import { httpOutside } from '../../src/server/frontend/outside.js';
-import { locate } from '../../src/service/hungry/postcode-lookup.js';
+import { locate } from '../../src/services/hungry/postcode-lookup.js';
 import { hungryOutside } from '../../lab/sim/workloads/hungry.js';
 
 describe('the world outside, for chaos', () => {

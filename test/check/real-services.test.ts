@@ -4,9 +4,9 @@ import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { checkHistory } from '../../lab/check/check-history.js';
-import { hungry } from '../../src/service/hungry/hungry.js';
-import { kv } from '../../src/service/kv/kv.js';
-import { smallSource } from '../service/hungry/small-data.js';
+import { hungry } from '../../src/services/hungry/hungry.js';
+import { kv } from '../../src/services/kv/kv.js';
+import { smallSource } from '../services/hungry/small-data.js';
 import { openService, type OpenService } from '../engine/support.js';
 import { Script } from './support.js';
 

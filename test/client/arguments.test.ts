@@ -2,8 +2,8 @@ import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import { readArguments } from '../../src/client/lines/arguments.js';
 import type { Service } from '../../src/engine/contract/define.js';
-import { kv } from '../../src/service/kv/kv.js';
-import { movies } from '../../src/service/movies/movies.js';
+import { kv } from '../../src/services/kv/kv.js';
+import { movies } from '../../src/services/movies/movies.js';
 import type { OperationDescription } from '../../src/wire/messages.js';
 
 /** As a client gets it: in the words of the handshake, through JSON. */

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import { splitLine } from '../../src/client/lines/split.js';
 import { parseCommand } from '../../src/client/lines/words.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { OPERATIONS } from './ui/fake-client.js';
 
 const ALL = [...OPERATIONS, ...kv.operations];

@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { type Cluster, startCluster } from '../../src/index.js';
 import { STATUS_OF } from '../../src/server/http/answers.js';
-import { movies } from '../../src/service/movies/movies.js';
+import { movies } from '../../src/services/movies/movies.js';
 import { blocks, read, ROOT, tableRows } from './pages.js';
 
 const run = promisify(execFile);

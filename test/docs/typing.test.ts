@@ -3,7 +3,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import { splitLine } from '../../src/client/lines/split.js';
 import { parseCommand, quoteWord } from '../../src/client/lines/words.js';
 import { readArguments } from '../../src/client/lines/arguments.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { tableRows } from './pages.js';
 
 /** The contents of a cell that is code. */

@@ -7,14 +7,14 @@ import type { Database, Edition, SqlValue } from '../../src/ports/database.js';
 import { EditionWarnings } from '../../src/engine/execution/edition-warnings.js';
 import { convergenceProperty } from '../../src/testing/convergence/kit.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
-import { hungry } from '../../src/service/hungry/hungry.js';
-import { kv } from '../../src/service/kv/kv.js';
-import { movies } from '../../src/service/movies/movies.js';
+import { hungry } from '../../src/services/hungry/hungry.js';
+import { kv } from '../../src/services/kv/kv.js';
+import { movies } from '../../src/services/movies/movies.js';
 import { checkConvergence } from '../../src/testing/check-convergence.js';
 import { type Bench, BUILDS, openBench, openBuild } from './editions.js';
-import { smallSource as smallMenu } from '../service/hungry/small-data.js';
-import { randomHungryUpdate } from '../service/hungry/random-hungry-update.js';
-import { smallSource } from '../service/movies/small-data.js';
+import { smallSource as smallMenu } from '../services/hungry/small-data.js';
+import { randomHungryUpdate } from '../services/hungry/random-hungry-update.js';
+import { smallSource } from '../services/movies/small-data.js';
 import { randomKvUpdate, randomMoviesUpdate } from './random-updates.js';
 
 const SCHEMA = `

@@ -8,16 +8,16 @@ import { SeededRandom } from '../../src/base/random.js';
 import type { Schema } from '../../src/engine/contract/contract.js';
 import { ConvergenceError, convergenceProperty } from '../../src/testing/convergence/kit.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
-import { hungry } from '../../src/service/hungry/hungry.js';
+import { hungry } from '../../src/services/hungry/hungry.js';
 import {
   CAUSAL_SCHEMA as HUNGRY_CAUSAL,
   FORCED_SCHEMA as HUNGRY_FORCED,
-} from '../../src/service/hungry/schema.js';
-import { CAUSAL_SCHEMA } from '../../src/service/kv/causal.js';
-import { FORCED_SCHEMA } from '../../src/service/kv/forced.js';
-import { kv } from '../../src/service/kv/kv.js';
-import { movies } from '../../src/service/movies/movies.js';
-import { SCHEMA } from '../../src/service/movies/schema.js';
+} from '../../src/services/hungry/schema.js';
+import { CAUSAL_SCHEMA } from '../../src/services/kv/causal.js';
+import { FORCED_SCHEMA } from '../../src/services/kv/forced.js';
+import { kv } from '../../src/services/kv/kv.js';
+import { movies } from '../../src/services/movies/movies.js';
+import { SCHEMA } from '../../src/services/movies/schema.js';
 import { meaningOf, schemaHashOf, statementsIn } from '../../src/engine/sql/schema.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { guestsOne, guestsTwo, versionTwo } from './guest-versions.js';

@@ -125,7 +125,7 @@ export async function replicaHelloAt(address: string): Promise<ReplicaHello> {
 }
 
 async function schemaHash(): Promise<string> {
-  const { kv } = await import('../../src/service/kv/kv.js');
+  const { kv } = await import('../../src/services/kv/kv.js');
   return kv.schemaHash;
 }
 

@@ -16,7 +16,7 @@ import { drawSecret } from '../../src/access/shared-keys.js';
 import { revocationLine } from '../../src/access/tokens.js';
 import { type Cluster, connect, createToken, startCluster } from '../../src/index.js';
 import { PACKAGE_ROOT } from '../../src/runtime/package-root.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import { ARGUMENTS, executablePath } from '../page/browser.js';
 import { eventually, RawPeer } from '../transport/support.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { until } from '../../lab/processes/until.js';
 import { type Client, type Cluster, connect, startCluster } from '../../src/index.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 
 const value = 'x'.repeat(60_000);
 

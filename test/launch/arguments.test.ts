@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { readValues } from '../../src/flags/options.js';
 import { tableOf } from '../../src/launch/command.js';
 import { defaultsFor, upCommand } from '../../src/launch/commands/up.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { optionsOf } from './command-line.js';
 
 const UP = {

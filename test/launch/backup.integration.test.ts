@@ -9,7 +9,7 @@ import type { SessionId } from '../../src/base/ids.js';
 import { type Cluster, connect, startCluster } from '../../src/index.js';
 import { Conversation } from '../../src/server/shared/ask.js';
 import { RealScheduler } from '../../src/runtime/system.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { WebSocketTransport } from '../../src/transport/ws-transport.js';
 import { PROTOCOL_VERSIONS } from '../../src/wire/codec.js';

@@ -10,7 +10,7 @@ import { prepareInitialState } from '../../src/server/replica/disk/initial-state
 import { encodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
 import type { Service } from '../../src/engine/contract/define.js';
-import { serviceByName } from '../../src/service/registry.js';
+import { serviceByName } from '../../src/services/registry.js';
 import { writeBackup } from '../../src/storage/backup-file.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { runLine } from './command-line.js';

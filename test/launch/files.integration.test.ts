@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { type Cluster, startCluster } from '../../src/index.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { PROGRAM } from './hearsay-process.js';
 
 (process.platform === 'win32' ? describe.skip : describe)('the files of commands', () => {

@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { type Service, startCluster } from '../../src/index.js';
-import { serviceByName } from '../../src/service/registry.js';
+import { serviceByName } from '../../src/services/registry.js';
 import { ROOT } from '../docs/pages.js';
 import { HearsayProcess } from './hearsay-process.js';
-import { postcodesIo } from '../service/hungry/small-data.js';
+import { postcodesIo } from '../services/hungry/small-data.js';
 import { PostcodeSite } from '../integration/support/postcode-site.js';
 
 const RELEASED = join(ROOT, 'test/launch/released-data');

@@ -9,7 +9,7 @@ import { compileService } from '../../src/launch/service-file/compile.js';
 import { examine } from '../../src/launch/service-file/examine.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import { defineService } from '../../src/engine/contract/define.js';
-import { services } from '../../src/service/registry.js';
+import { services } from '../../src/services/registry.js';
 import { z } from 'zod';
 
 const shop = defineService({
@@ -64,7 +64,7 @@ describe('the SQL of a service file', function () {
 
   it('gets no warning in the built-in services, but many against other tables', async () => {
     for (const [name, service] of services) {
-      const source = new URL(`../../../src/service/${name}/${name}.ts`, import.meta.url);
+      const source = new URL(`../../../src/services/${name}/${name}.ts`, import.meta.url);
       const own = (warnings: readonly string[]): string[] =>
         warnings.filter((line) => line.includes(join('service', name)));
       expect(own(await warningsOf(fileURLToPath(source), service))).to.deep.equal([]);

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
 import { PostcodeSite } from '../integration/support/postcode-site.js';
-import { OXFORD } from '../service/hungry/small-data.js';
+import { OXFORD } from '../services/hungry/small-data.js';
 import { HearsayProcess, hearsay, isAlive, until } from './hearsay-process.js';
 
 const SHIPPED = fileURLToPath(new URL('../../../db/movies/', import.meta.url));

@@ -15,7 +15,7 @@ import type * as order from '../../src/replica/order/order.js';
 import { answerWith } from '../../src/replica/order/pending.js';
 import type * as snapshots from '../../src/replica/snapshots.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
-import type * as kvForced from '../../src/service/kv/forced.js';
+import type * as kvForced from '../../src/services/kv/forced.js';
 import type * as guard from '../../src/engine/sql/statement-guard.js';
 import type * as ballots from '../../src/timestamp/ballot.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
@@ -196,7 +196,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
     rule: 'B4',
     about: 'a forced update reads what causal updates write',
     wrappers: [
-      wrap<typeof kvForced>('src/service/kv/forced.ts', {
+      wrap<typeof kvForced>('src/services/kv/forced.ts', {
         take: (take) => {
           if (take.ordering !== 'forced') return take;
           const apply = take.apply.bind(take);
@@ -216,7 +216,7 @@ export const FORCED_REQUEST_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file: 'test/service/kv/forced.test.ts', title: 'keeps its key spaces apart' },
+    test: { file: 'test/services/kv/forced.test.ts', title: 'keeps its key spaces apart' },
   },
   // 23
   {

@@ -6,7 +6,7 @@ import type {
   IdbObjectStore,
   IdbRequest,
 } from '../../src/offline/indexed-db-types.js';
-import type { kv } from '../../src/service/kv/kv.js';
+import type { kv } from '../../src/services/kv/kv.js';
 import type { Access } from './tab-rig.js';
 
 export { openIndexedDb } from '../../src/offline/indexed-db.js';

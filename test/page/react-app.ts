@@ -10,7 +10,7 @@ import {
 } from 'react';
 import { openStore, type StoreOf } from '../../src/offline-browser.js';
 import { createHooks } from '../../src/react.js';
-import type { kv } from '../../src/service/kv/kv.js';
+import type { kv } from '../../src/services/kv/kv.js';
 import type { Access } from './tab-rig.js';
 
 export interface AppProps {

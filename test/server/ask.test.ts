@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import type { Connection } from '../../src/ports/transport.js';
 import { RealScheduler } from '../../src/runtime/system.js';
 import { anonymous, askReplica } from '../../src/server/shared/ask.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
 import type { Message } from '../../src/wire/messages.js';
 import { MESSAGES } from '../wire/arbitraries.js';

@@ -5,7 +5,7 @@ import { SeededRandom } from '../../src/base/random.js';
 import { SessionClient } from '../../src/client/driver.js';
 import { SeedList } from '../../src/discovery/open.js';
 import { FrontendDriver, type FrontendInit } from '../../src/server/frontend/driver.js';
-import { serviceByName } from '../../src/service/registry.js';
+import { serviceByName } from '../../src/services/registry.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { keepConnected } from '../../src/transport/dialer.js';
 import { MemoryNetwork } from '../../lab/network/memory-transport.js';

@@ -7,8 +7,8 @@ import { expect } from 'chai';
 import { strToU8, zipSync } from 'fflate';
 import { prepareInitialState } from '../../src/server/replica/disk/initial-state.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
-import { kv } from '../../src/service/kv/kv.js';
-import { movies } from '../../src/service/movies/movies.js';
+import { kv } from '../../src/services/kv/kv.js';
+import { movies } from '../../src/services/movies/movies.js';
 import { writeInitialState } from '../../src/storage/initial-state.js';
 
 const FILES = {

@@ -5,7 +5,7 @@ import { MemorySpool } from '../../src/base/byte-source.js';
 import type { Name } from '../../src/base/ids.js';
 import { Joiner } from '../../src/server/replica/life/join.js';
 import { SnapshotDownload } from '../../src/server/replica/life/snapshot-download.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { MemoryWorld } from '../transport/memory-world.js';
 import { FakeReplica } from './fake-replica.js';
 

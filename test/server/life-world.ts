@@ -10,7 +10,7 @@ import type { BeginningState, WantedCluster } from '../../src/server/replica/lif
 import { ReplicaLife } from '../../src/server/replica/life/life.js';
 import { DEFAULT_TUNING } from '../../src/replica/state.js';
 import type { Service } from '../../src/engine/contract/define.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { MemoryPlace } from '../../src/storage/memory-place.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { keepConnected } from '../../src/transport/dialer.js';

@@ -7,7 +7,7 @@ import { foundedCluster } from '../../src/server/shared/handshake.js';
 import { Links } from '../../src/runtime/links.js';
 import type { LinkTrouble } from '../../src/runtime/trouble-log.js';
 import type { Connection } from '../../src/ports/transport.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { describeLoss, SILENT_PEER_WORDS } from '../../src/transport/words.js';
 import { encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import type { Message } from '../../src/wire/messages.js';

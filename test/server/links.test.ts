@@ -4,7 +4,7 @@ import { LIMITS } from '../../src/base/limits.js';
 import { Links } from '../../src/runtime/links.js';
 import type { Connection } from '../../src/ports/transport.js';
 import { foundedCluster } from '../../src/server/shared/handshake.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { ZERO_STAMP } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import { httpOutside } from '../../src/server/frontend/outside.js';
-import { hungry } from '../../src/service/hungry/hungry.js';
+import { hungry } from '../../src/services/hungry/hungry.js';
 import {
   ALICE,
   getthedata,
@@ -11,7 +11,7 @@ import {
   page,
   postcodesIo,
   type Reply,
-} from '../service/hungry/small-data.js';
+} from '../services/hungry/small-data.js';
 
 /** Long enough for any machine; what never comes is waited for a short time only. */
 const LONG_MS = 60_000;

@@ -5,7 +5,7 @@ import { foundedCluster } from '../../src/server/shared/handshake.js';
 import { Links } from '../../src/runtime/links.js';
 import { ReplicaMeetings } from '../../src/server/replica/meetings.js';
 import type { Transport } from '../../src/ports/transport.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { FoundedCluster } from '../../lab/cores/founded-cluster.js';
 import { MemoryWorld } from '../transport/memory-world.js';
 import { configurationOf, FakeReplica } from './fake-replica.js';

@@ -5,7 +5,7 @@ import { FatalError } from '../../src/base/errors.js';
 import type { Name } from '../../src/base/ids.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
 import { pastOf } from '../../src/server/replica/disk/restored-past.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { addressOf, LifeWorld, type Machine } from './life-world.js';
 

@@ -14,7 +14,7 @@ import {
 } from '../../src/server/shared/signatures/signature.js';
 import { defineUpdate } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
-import { serviceByName } from '../../src/service/registry.js';
+import { serviceByName } from '../../src/services/registry.js';
 
 function serviceWith(value: z.ZodType, found?: z.ZodObject): Service {
   const lookup = found === undefined ? {} : { lookup: { found, look: async () => ({}) } };

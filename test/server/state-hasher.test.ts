@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { UpdateBody } from '../../src/log/record.js';
 import { ServiceState } from '../../src/server/replica/state/service-state.js';
 import { StateHasher } from '../../src/server/replica/state/hasher.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { TombstoneSweeper } from '../../src/server/replica/state/tombstone-sweeper.js';
-import { kv } from '../../src/service/kv/kv.js';
-import { movies } from '../../src/service/movies/movies.js';
+import { kv } from '../../src/services/kv/kv.js';
+import { movies } from '../../src/services/movies/movies.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 
 describe('a sweep of tombstones', () => {

@@ -8,11 +8,11 @@ import {
   type ConvergenceSummary,
 } from '../../src/testing/convergence/kit.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
-import { kv } from '../../src/service/kv/kv.js';
-import { movies } from '../../src/service/movies/movies.js';
+import { kv } from '../../src/services/kv/kv.js';
+import { movies } from '../../src/services/movies/movies.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { randomKvUpdate, randomMoviesUpdate } from '../engine/random-updates.js';
-import { smallSource } from '../service/movies/small-data.js';
+import { smallSource } from '../services/movies/small-data.js';
 
 const SEEDS = [1, 2];
 

@@ -3,10 +3,10 @@ import { z } from 'zod';
 import type { Database } from '../../src/ports/database.js';
 import { type Json, type Refusal, refuse } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
-import { hungry } from '../../src/service/hungry/hungry.js';
+import { hungry } from '../../src/services/hungry/hungry.js';
 import { simulate } from '../../src/testing.js';
 import type { Workload } from '../../src/testing/workload.js';
-import { randomHungryUpdate } from '../service/hungry/random-hungry-update.js';
+import { randomHungryUpdate } from '../services/hungry/random-hungry-update.js';
 
 const LAST_WRITER = `
   INSERT INTO notes (topic, text, stamp) VALUES (?, ?, ?)

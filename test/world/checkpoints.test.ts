@@ -1,7 +1,7 @@
 /** A replica with `--state disk` that dies between the writes of its journal and its checkpoints (rule A14). */
 
 import { expect } from 'chai';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { World } from './world.js';
 
 describe('a replica on pages', function () {

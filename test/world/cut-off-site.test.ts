@@ -7,7 +7,7 @@ import { LIMITS } from '../../src/base/limits.js';
 import type { BackupClient, Client } from '../../src/client/api.js';
 import { takeBackup } from '../../src/launch/backups.js';
 import { decodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { expectRest } from './crowd.js';
 import { World } from './world.js';
 

@@ -5,7 +5,7 @@ import { between } from '../../lab/faults/partitions.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { Client } from '../../src/client/api.js';
 import { statusTable } from '../../src/client/lines/status-table.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { World } from './world.js';
 
 describe('a degraded cluster', function () {

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { unreturned, withLosses } from '../../lab/sim/losses.js';
 import type { MemberId } from '../../src/base/ids.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { between, type Caller, Crowd, cut, ended } from './crowd.js';
 import { World } from './world.js';
 

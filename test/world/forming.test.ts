@@ -9,7 +9,7 @@ import { LIMITS } from '../../src/base/limits.js';
 import type { Client } from '../../src/client/api.js';
 import { Conversation } from '../../src/server/shared/ask.js';
 import { clusterOf } from '../../src/server/shared/handshake.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { between, cut } from './crowd.js';
 import { World } from './world.js';
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { Api } from '../../src/server/http/api.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { after, ask } from '../server/api/support.js';
 import { between, cut, expectRest, mend } from './crowd.js';
 import { inWorlds, type World } from './world.js';

@@ -1,7 +1,7 @@
 /** Shared by the tests of membership changes: a cluster with workers, and operators' actions. */
 
 import { expect } from 'chai';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { shrinks } from '../../lab/sim/liveness.js';
 import type { ReplicaHost } from '../../lab/sim/replica-host.js';
 import type { WorldInit } from '../../lab/sim/world.js';

@@ -6,7 +6,7 @@ import type { WorldInit } from '../../lab/sim/world.js';
 import type { HearsayError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/api.js';
 import { statusTable } from '../../src/client/lines/status-table.js';
-import { movies } from '../../src/service/movies/movies.js';
+import { movies } from '../../src/services/movies/movies.js';
 import { Regions, ROUND_TRIP_MS } from './regions.js';
 
 const PAIRS = [1, 1, 2, 2, 3, 3];

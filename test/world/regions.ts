@@ -1,7 +1,7 @@
 /** A world of regions that are 80 ms apart, each with a front end and its replicas. */
 
 import type { Client, ClientOptions } from '../../src/client/api.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import { World } from './world.js';
 

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { SLOW_MAX_MS } from '../../src/launch/commands/up.js';
-import { kv } from '../../src/service/kv/kv.js';
+import { kv } from '../../src/services/kv/kv.js';
 import { DisturbedTransport } from '../../src/transport/disturbed.js';
 import { World } from './world.js';
 

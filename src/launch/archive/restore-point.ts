@@ -11,7 +11,7 @@ import { numberOf } from '../../log/record.js';
 import { packSnapshot } from '../../server/replica/disk/snapshot.js';
 import { Replay } from '../../server/replica/state/replay.js';
 import type { Service } from '../../engine/contract/define.js';
-import { services } from '../../service/registry.js';
+import { services } from '../../services/registry.js';
 import { isFolder } from '../../storage/archive-folder.js';
 import { writeFileAtomically } from '../../storage/atomic-file.js';
 import type { Backup } from '../../storage/backup-file.js';

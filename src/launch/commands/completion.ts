@@ -2,7 +2,7 @@
 
 import { argument, type Syntax, syntaxOf } from '../../flags/options.js';
 import { oneOf } from '../../flags/values.js';
-import { services } from '../../service/registry.js';
+import { services } from '../../services/registry.js';
 import { command, loadAll, tableOf } from '../command.js';
 
 export const completionCommand = command({

@@ -6,7 +6,7 @@ import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { argument } from '../../flags/options.js';
 import { show } from '../../base/phrases.js';
-import { services } from '../../service/registry.js';
+import { services } from '../../services/registry.js';
 import { command } from '../command.js';
 import { manifest, ownScriptsPolicy, PACKAGE, sourceOf } from '../package.js';
 

@@ -7,7 +7,7 @@ import { argument, flag, rest, toggle } from '../../flags/options.js';
 import { oneOf, text, wholeNumber } from '../../flags/values.js';
 import { named } from '../../client/lines/arguments.js';
 import { alternatives, show } from '../../base/phrases.js';
-import { services } from '../../service/registry.js';
+import { services } from '../../services/registry.js';
 import { command, type Command } from '../command.js';
 import { CLUSTER, printAnswer } from '../reach.js';
 

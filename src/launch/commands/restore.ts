@@ -14,7 +14,7 @@ import { argument, flag, group } from '../../flags/options.js';
 import { serviceName } from '../../server/flags.js';
 import { pastOf } from '../../server/replica/disk/restored-past.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
-import { services } from '../../service/registry.js';
+import { services } from '../../services/registry.js';
 import { isFolder } from '../../storage/archive-folder.js';
 import type { Backup } from '../../storage/backup-file.js';
 import { readInitialState, writeInitialState } from '../../storage/initial-state.js';

@@ -5,7 +5,7 @@ import type { SqlAnswer, SqlCell } from '../../base/sql-query.js';
 import { sqlTable } from '../../client/lines/sql-table.js';
 import { runSql } from '../../client/sql.js';
 import { argument, toggle, usageError } from '../../flags/options.js';
-import { csvLine } from '../../service/csv/text.js';
+import { csvLine } from '../../services/csv/text.js';
 import { command, JSON_OUTPUT } from '../command.js';
 import { errorText, exitStatusOf } from '../errors.js';
 import { CLUSTER, printAnswer } from '../reach.js';

@@ -2,7 +2,7 @@
 
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { postcodesIo, type Reply } from '../../service/hungry/small-data.js';
+import { postcodesIo, type Reply } from '../../services/hungry/small-data.js';
 
 export class PostcodeSite {
   /** The paths that were asked for, in order. */

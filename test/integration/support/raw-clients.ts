@@ -4,7 +4,7 @@ import type { ProcessCluster } from '../../../lab/processes/cluster.js';
 import type { SessionId } from '../../../src/base/ids.js';
 import type { ClientOptions } from '../../../src/client/api.js';
 import { RealScheduler, SystemRandom } from '../../../src/runtime/system.js';
-import { kv } from '../../../src/service/kv/kv.js';
+import { kv } from '../../../src/services/kv/kv.js';
 import { WebSocketTransport } from '../../../src/transport/ws-transport.js';
 import { RawFrontend } from '../../world/raw-frontend.js';
 import { TravellingClient } from '../../world/travelling-client.js';

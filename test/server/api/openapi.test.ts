@@ -2,9 +2,9 @@ import { expect } from 'chai';
 import { createRequire } from 'node:module';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { z } from 'zod';
-import { kv } from '../../../src/service/kv/kv.js';
+import { kv } from '../../../src/services/kv/kv.js';
 import { openApiOf } from '../../../src/server/http/openapi.js';
-import { services } from '../../../src/service/registry.js';
+import { services } from '../../../src/services/registry.js';
 
 type Validator = new () => {
   validate(document: object): Promise<{ valid: boolean; errors?: unknown }>;

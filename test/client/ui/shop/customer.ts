@@ -10,8 +10,8 @@ import {
   type State,
 } from '../../../../src/client/ui/state.js';
 import { update } from '../../../../src/client/ui/update.js';
-import { hungry } from '../../../../src/service/hungry/hungry.js';
-import { OXFORD, smallSource } from '../../../service/hungry/small-data.js';
+import { hungry } from '../../../../src/services/hungry/hungry.js';
+import { OXFORD, smallSource } from '../../../services/hungry/small-data.js';
 import { type OpenService, openService } from '../../../engine/support.js';
 import { press, SMALL, screenOf, typing } from '../support.js';
 

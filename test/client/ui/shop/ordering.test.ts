@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { cartValue } from '../../../../src/client/shop/model.js';
 import { initialShop } from '../../../../src/client/ui/shop/shop.js';
-import { hungry } from '../../../../src/service/hungry/hungry.js';
+import { hungry } from '../../../../src/services/hungry/hungry.js';
 import { OPERATIONS } from '../fake-client.js';
 import { pressed, screenOf, textsIn } from '../support.js';
 import { atCheckout, cartOf, Customer } from './customer.js';

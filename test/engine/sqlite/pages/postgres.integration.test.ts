@@ -15,7 +15,7 @@ import { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../../../src/server/flags.js';
 import { runFrontend } from '../../../../src/server/frontend/run.js';
 import { runReplica } from '../../../../src/server/replica/run.js';
 import type { Running } from '../../../../src/server/shared/options.js';
-import { kv } from '../../../../src/service/kv/kv.js';
+import { kv } from '../../../../src/services/kv/kv.js';
 import {
   openImage,
   openPagedDatabase,

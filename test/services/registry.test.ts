@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { serviceByName, services } from '../../src/service/registry.js';
+import { serviceByName, services } from '../../src/services/registry.js';
 
 describe('registry of services', () => {
   it('finds each service by its name', () => {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
-import { movies } from '../../../src/service/movies/movies.js';
+import { movies } from '../../../src/services/movies/movies.js';
 import { tableRows } from '../../../src/storage/import/table-rows.js';
 import { openService } from '../../engine/support.js';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { Source, SourceRow } from '../../../src/ports/source.js';
-import { movies } from '../../../src/service/movies/movies.js';
+import { movies } from '../../../src/services/movies/movies.js';
 import { openService } from '../../engine/support.js';
 import { smallSource } from './small-data.js';
 

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
-import { hungry } from '../../../src/service/hungry/hungry.js';
+import { hungry } from '../../../src/services/hungry/hungry.js';
 import { itemsOf, type OpenShop, openShop } from './open-shop.js';
 import { ALICE, OXFORD } from './small-data.js';
 

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
 import type { Source } from '../../../src/ports/source.js';
-import { movies } from '../../../src/service/movies/movies.js';
+import { movies } from '../../../src/services/movies/movies.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { openService, sourceOf } from '../../engine/support.js';
 import { type Files, SMALL_FILES, smallSource, withRow } from './small-data.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
-import { movies } from '../../../src/service/movies/movies.js';
+import { movies } from '../../../src/services/movies/movies.js';
 import { type OpenService, openService } from '../../engine/support.js';
 import { smallSource } from './small-data.js';
 

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { hungry } from '../../../src/service/hungry/hungry.js';
+import { hungry } from '../../../src/services/hungry/hungry.js';
 import { ALICE, OXFORD } from './small-data.js';
 
 const stored = (details: Partial<typeof ALICE>) =>

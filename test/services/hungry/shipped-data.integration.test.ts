@@ -1,10 +1,10 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { hungry } from '../../../src/service/hungry/hungry.js';
+import { hungry } from '../../../src/services/hungry/hungry.js';
 import { openFolderSource } from '../../../src/storage/import/source.js';
 import { openService } from '../../engine/support.js';
 
-/** The repository's db/hungry, seen from the compiled test in dist/test/service/hungry. */
+/** The repository's db/hungry, seen from the compiled test in dist/test/services/hungry. */
 const SHIPPED = fileURLToPath(new URL('../../../../db/hungry', import.meta.url));
 
 interface Dish {

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
-import { movies } from '../../../src/service/movies/movies.js';
-import { foldTitle } from '../../../src/service/movies/schema.js';
+import { movies } from '../../../src/services/movies/movies.js';
+import { foldTitle } from '../../../src/services/movies/schema.js';
 import { type OpenService, openService } from '../../engine/support.js';
 import { SMALL_FILES } from './small-data.js';
 import { sourceOf } from '../../engine/support.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import type { Json } from '../../../src/engine/contract/contract.js';
-import { kv } from '../../../src/service/kv/kv.js';
+import { kv } from '../../../src/services/kv/kv.js';
 import { type OpenService, openService } from '../../engine/support.js';
 
 describe('kv, the forced part', () => {

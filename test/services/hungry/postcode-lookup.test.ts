@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
 import type { Outside } from '../../../src/engine/contract/contract.js';
-import { hungry } from '../../../src/service/hungry/hungry.js';
+import { hungry } from '../../../src/services/hungry/hungry.js';
 import {
   fakeOutside,
   ALICE,

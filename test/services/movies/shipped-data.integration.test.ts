@@ -1,10 +1,10 @@
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
-import { movies } from '../../../src/service/movies/movies.js';
+import { movies } from '../../../src/services/movies/movies.js';
 import { openFolderSource } from '../../../src/storage/import/source.js';
 import { openService } from '../../engine/support.js';
 
-/** The repository's db/movies, seen from the compiled test in dist/test/service/movies. */
+/** The repository's db/movies, seen from the compiled test in dist/test/services/movies. */
 const SHIPPED = fileURLToPath(new URL('../../../../db/movies', import.meta.url));
 
 describe('shipped data of movies', () => {

@@ -13,7 +13,7 @@ import {
   HearsayError,
   startCluster,
 } from '../../../src/index.js';
-import { hungry } from '../../../src/service/hungry/hungry.js';
+import { hungry } from '../../../src/services/hungry/hungry.js';
 import { ALICE, getthedata, OXFORD, page, postcodesIo } from './small-data.js';
 import { PostcodeSite } from '../../integration/support/postcode-site.js';
 import { until } from '../../../lab/processes/until.js';

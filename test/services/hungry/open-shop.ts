@@ -1,7 +1,7 @@
 /** One replica's worth of hungry on the small menu, with forced updates in one call. */
 
 import type { Json } from '../../../src/engine/contract/contract.js';
-import { hungry } from '../../../src/service/hungry/hungry.js';
+import { hungry } from '../../../src/services/hungry/hungry.js';
 import { type OpenService, openService } from '../../engine/support.js';
 import { smallSource } from './small-data.js';
 
