@@ -12,7 +12,7 @@ import { until } from '../lab/processes/until.js';
 import { assert } from '../src/base/assert.js';
 import type { Client } from '../src/client/api.js';
 import { connect } from '../src/client/connect.js';
-import { wholeNumber } from '../src/flags/values.js';
+import { wholeNumber } from '../src/platform/flags/values.js';
 import { type BenchCluster, startBenchCluster } from './cluster.js';
 import { showSpread, spreadOf } from './compare-report.js';
 import { forgetMost, memoryOf } from './memory.js';

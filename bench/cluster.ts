@@ -11,7 +11,7 @@ import { LocalCluster } from '../src/launch/cluster/local-cluster.js';
 import { planCluster } from '../src/launch/cluster/plan.js';
 import { Supervisor } from '../src/launch/cluster/supervisor.js';
 import { findFreePorts } from '../src/launch/ports.js';
-import { RealScheduler, SystemRandom } from '../src/runtime/system.js';
+import { RealScheduler, SystemRandom } from '../src/platform/runtime/system.js';
 import { kv } from '../src/services/kv/kv.js';
 import type { BenchProcess } from './figures.js';
 import { startServeCluster } from './serve-cluster.js';

@@ -8,7 +8,7 @@ import { LIMITS } from '../src/base/limits.js';
 import { SeededRandom } from '../src/base/random.js';
 import type { ClientOptions } from '../src/client/api.js';
 import { connect } from '../src/client/connect.js';
-import { RealScheduler } from '../src/runtime/system.js';
+import { RealScheduler } from '../src/platform/runtime/system.js';
 import { loadPeerClient } from './beside/peer-clients.js';
 import type { PeerSession } from './beside/peer.js';
 import type { DriverAnswer, DriverInit, DriverRequest } from './driver-messages.js';

@@ -1,6 +1,6 @@
 /** The command line of `npm run bench`. */
 
-import { helpText as helpOf } from '../src/flags/help.js';
+import { helpText as helpOf } from '../src/platform/flags/help.js';
 import {
   flag,
   type Given,
@@ -8,9 +8,16 @@ import {
   toggle,
   usageError,
   type Values,
-} from '../src/flags/options.js';
-import { splitWords } from '../src/flags/split.js';
-import { listOf, oneOf, onOrOff, seed, type ValueType, wholeNumber } from '../src/flags/values.js';
+} from '../src/platform/flags/options.js';
+import { splitWords } from '../src/platform/flags/split.js';
+import {
+  listOf,
+  oneOf,
+  onOrOff,
+  seed,
+  type ValueType,
+  wholeNumber,
+} from '../src/platform/flags/values.js';
 import { AXIS_NAMES, type AxisName, MOST } from './growth/axes.js';
 import {
   BESIDE_NAMES,

@@ -6,7 +6,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { makeAuthority, makeCertificate } from '../lab/processes/certificates.js';
-import type { TlsFiles } from '../src/access/tls-files.js';
+import type { TlsFiles } from '../src/platform/access/tls-files.js';
 import type { ClientOptions } from '../src/client/api.js';
 import { startInProcess } from '../src/launch/cluster/in-process.js';
 import { kv } from '../src/services/kv/kv.js';

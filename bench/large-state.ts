@@ -15,7 +15,7 @@ import { assert } from '../src/base/assert.js';
 import type { Client } from '../src/client/api.js';
 import { PROGRAM } from '../src/launch/package.js';
 import { kv } from '../src/services/kv/kv.js';
-import { writeInitialState } from '../src/storage/initial-state.js';
+import { writeInitialState } from '../src/server/storage/initial-state.js';
 import { openStateIn } from '../src/engine/sqlite/pages/state-places.js';
 import { mebibytesIn } from './memory.js';
 import { type Column, markdownOf, rounded, type Table, tableOf } from './table.js';

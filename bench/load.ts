@@ -4,7 +4,7 @@
  */
 
 import type { Random } from '../src/base/random.js';
-import type { Scheduler } from '../src/ports/scheduler.js';
+import type { Scheduler } from '../src/platform/ports/scheduler.js';
 import { type Measured, Tally } from './tally.js';
 import type { Request, Requester } from './workloads.js';
 

@@ -1,6 +1,6 @@
 /** The same as micro-kv, with the state in PostgreSQL; and with more of it there than is kept in memory. */
 
-import type { StateDatabase } from '../src/ports/database.js';
+import type { StateDatabase } from '../src/platform/ports/database.js';
 import { kv } from '../src/services/kv/kv.js';
 import { openPostgresDatabase } from '../src/engine/sqlite/pages/postgres-database.js';
 import { LonePostgres } from './beside/lone-postgres.js';

@@ -1,7 +1,7 @@
 /** The service's state: checking arguments, executing updates in transactions of 64, answering reads. */
 
 import { ServiceState } from '../src/server/replica/state/service-state.js';
-import type { StateDatabase } from '../src/ports/database.js';
+import type { StateDatabase } from '../src/platform/ports/database.js';
 import { kv } from '../src/services/kv/kv.js';
 import { openSqlDatabase } from '../src/engine/sqlite/sql-database.js';
 import { queryOf, timestampAfter, updateOf } from './samples.js';

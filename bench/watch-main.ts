@@ -13,7 +13,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { assert } from '../src/base/assert.js';
 import type { Client } from '../src/client/api.js';
 import { connect } from '../src/client/connect.js';
-import { wholeNumber } from '../src/flags/values.js';
+import { wholeNumber } from '../src/platform/flags/values.js';
 import { openEtcd } from './beside/etcd-client.js';
 import { etcd } from './beside/etcd.js';
 import { HOST, type PeerNodes } from './beside/peer.js';

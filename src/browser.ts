@@ -30,7 +30,7 @@ export type {
   UpdateResult,
 } from './client/api.js';
 export type { ClientEvent, ClientEvents, ClientListener } from './client/events.js';
-export type { Change, ChangesOptions, WrittenKey } from './history/change.js';
+export type { Change, ChangesOptions, WrittenKey } from './wire/history/change.js';
 export type { ReconnectOptions } from './client/frontend-connection.js';
 export type { ArgumentDescription, OperationDescription } from './base/operation-description.js';
 export type { TraceEvent } from './wire/messages.js';

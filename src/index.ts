@@ -6,8 +6,8 @@
 
 import type { Cluster, ClusterOptions } from './launch/cluster/api.js';
 
-export { createToken } from './access/create-token.js';
-export type { TokenOptions } from './access/create-token.js';
+export { createToken } from './platform/access/create-token.js';
+export type { TokenOptions } from './platform/access/create-token.js';
 export type { Random } from './base/random.js';
 export { checkConvergence } from './testing/check-convergence.js';
 export type { ConvergenceOptions } from './testing/check-convergence.js';
@@ -37,10 +37,16 @@ export type {
   UpdateResult,
 } from './client/api.js';
 export type { ClientEvent, ClientEvents, ClientListener } from './client/events.js';
-export type { Change, ChangesOptions, WrittenKey } from './history/change.js';
+export type { Change, ChangesOptions, WrittenKey } from './wire/history/change.js';
 export type { ReconnectOptions } from './client/frontend-connection.js';
-export type { Database, Edition, SqlRow, SqlValue, StateDatabase } from './ports/database.js';
-export type { Source, SourceRow } from './ports/source.js';
+export type {
+  Database,
+  Edition,
+  SqlRow,
+  SqlValue,
+  StateDatabase,
+} from './platform/ports/database.js';
+export type { Source, SourceRow } from './platform/ports/source.js';
 export type { Claims } from './base/claims.js';
 export type { PermissionsOutline } from './engine/contract/permissions.js';
 export type { ArgumentDescription, OperationDescription } from './base/operation-description.js';

@@ -14,7 +14,7 @@ import { manifest } from './launch/package.js';
 import { troubleAt } from './launch/ports.js';
 import { END_SIGNALS, outlivesTerminal, type Surroundings } from './launch/surroundings.js';
 import { wordsToRun } from './launch/watch/standby.js';
-import { RealScheduler, SystemRandom } from './runtime/system.js';
+import { RealScheduler, SystemRandom } from './platform/runtime/system.js';
 import * as zlib from 'node:zlib';
 
 const surroundings: Surroundings = {

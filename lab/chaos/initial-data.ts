@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Source } from '../../src/ports/source.js';
+import type { Source } from '../../src/platform/ports/source.js';
 
 export interface InitialData {
   readonly source: Source;

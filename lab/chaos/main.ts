@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HearsayError, thrownText } from '../../src/base/errors.js';
 import { END_SIGNALS } from '../../src/launch/surroundings.js';
-import { SystemRandom } from '../../src/runtime/system.js';
+import { SystemRandom } from '../../src/platform/runtime/system.js';
 import { FAULT_KINDS } from './faults.js';
 import { figureLines } from './figures.js';
 import { writeHistory } from './history.js';

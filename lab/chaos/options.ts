@@ -1,9 +1,22 @@
 /** The command line of `npm run chaos`. */
 
-import { helpText as helpOf } from '../../src/flags/help.js';
-import { flag, readValues, toggle, usageError, type Values } from '../../src/flags/options.js';
-import { splitWords } from '../../src/flags/split.js';
-import { listOf, oneOf, seed, text, valueType, wholeNumber } from '../../src/flags/values.js';
+import { helpText as helpOf } from '../../src/platform/flags/help.js';
+import {
+  flag,
+  readValues,
+  toggle,
+  usageError,
+  type Values,
+} from '../../src/platform/flags/options.js';
+import { splitWords } from '../../src/platform/flags/split.js';
+import {
+  listOf,
+  oneOf,
+  seed,
+  text,
+  valueType,
+  wholeNumber,
+} from '../../src/platform/flags/values.js';
 import { alternatives, show } from '../../src/base/phrases.js';
 
 /** Ten processes are started again in a minute at most: all replicas can be killed at once. */

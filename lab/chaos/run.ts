@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { LonePostgres } from '../../bench/beside/lone-postgres.js';
-import { usageError } from '../../src/flags/options.js';
+import { usageError } from '../../src/platform/flags/options.js';
 import { Campaign, type ChaosResult } from './campaign.js';
 import { ChaosCluster } from './cluster.js';
 import { writeInitialData } from './initial-data.js';

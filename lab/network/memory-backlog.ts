@@ -4,7 +4,7 @@
  * to the end. Each is an event of its own at the scheduler, so that promises settle between two.
  */
 
-import type { Scheduler } from '../../src/ports/scheduler.js';
+import type { Scheduler } from '../../src/platform/ports/scheduler.js';
 
 export class MemoryBacklog {
   readonly #scheduler: Scheduler;

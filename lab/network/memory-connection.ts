@@ -6,10 +6,10 @@
  */
 
 import { assert } from '../../src/base/assert.js';
-import type { CloseReason, Connection } from '../../src/ports/transport.js';
-import type { Scheduler, TimerHandle } from '../../src/ports/scheduler.js';
+import type { CloseReason, Connection } from '../../src/platform/ports/transport.js';
+import type { Scheduler, TimerHandle } from '../../src/platform/ports/scheduler.js';
 import type { MemoryWeather } from './memory-conditions.js';
-import { expectFits, type TransportLimits } from '../../src/transport/limits.js';
+import { expectFits, type TransportLimits } from '../../src/platform/transport/limits.js';
 import {
   CLOSE_CODES,
   closeMessage,
@@ -17,7 +17,7 @@ import {
   describeOwnClose,
   describePeerClose,
   SILENT_PEER_WORDS,
-} from '../../src/transport/words.js';
+} from '../../src/platform/transport/words.js';
 
 interface Frame {
   readonly kind: 'frame';

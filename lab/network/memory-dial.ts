@@ -3,9 +3,9 @@
  * why not; never, when the process that dials dies first, and not before it goes on, when it is frozen.
  */
 
-import type { Connection } from '../../src/ports/transport.js';
+import type { Connection } from '../../src/platform/ports/transport.js';
 import type { MemoryConnection, MemoryLink } from './memory-connection.js';
-import { describeDialError, describeTimeout } from '../../src/transport/words.js';
+import { describeDialError, describeTimeout } from '../../src/platform/transport/words.js';
 
 /** A dial arrives, and finds: the dialling end of a new connection, nobody, or no way there. */
 export type MemoryDialArrival = MemoryConnection | 'refused' | 'unheard';

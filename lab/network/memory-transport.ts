@@ -6,9 +6,14 @@
 
 import { FatalError } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
-import type { Scheduler } from '../../src/ports/scheduler.js';
-import type { Connection, Listener, ListenInit, Transport } from '../../src/ports/transport.js';
-import { ADDRESS_FORM, formatAddress, parseAddress } from '../../src/transport/address.js';
+import type { Scheduler } from '../../src/platform/ports/scheduler.js';
+import type {
+  Connection,
+  Listener,
+  ListenInit,
+  Transport,
+} from '../../src/platform/ports/transport.js';
+import { ADDRESS_FORM, formatAddress, parseAddress } from '../../src/platform/transport/address.js';
 import { MemoryBacklog } from './memory-backlog.js';
 import { type Handshake, MemoryWeather, type NetworkConditions } from './memory-conditions.js';
 import {
@@ -17,8 +22,12 @@ import {
   type MemoryLink,
 } from './memory-connection.js';
 import { dialInMemory, type MemoryDialArrival } from './memory-dial.js';
-import { type TransportLimits, withDefaults } from '../../src/transport/limits.js';
-import { describeListenError, describeLoss, SILENT_PEER_WORDS } from '../../src/transport/words.js';
+import { type TransportLimits, withDefaults } from '../../src/platform/transport/limits.js';
+import {
+  describeListenError,
+  describeLoss,
+  SILENT_PEER_WORDS,
+} from '../../src/platform/transport/words.js';
 
 export interface MemoryNetworkComponents {
   readonly scheduler: Scheduler;

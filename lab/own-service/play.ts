@@ -4,7 +4,7 @@
  */
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
-import type { Source } from '../../src/ports/source.js';
+import type { Source } from '../../src/platform/ports/source.js';
 import type { RandomUpdate } from '../../src/testing/convergence/kit.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import type { Promises } from '../../src/testing/convergence/promises.js';

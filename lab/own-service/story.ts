@@ -3,7 +3,7 @@
  * was cut off meanwhile, in which order replicas heard of them, and where these differ.
  */
 
-import type { Source } from '../../src/ports/source.js';
+import type { Source } from '../../src/platform/ports/source.js';
 import type { History, HistoryUpdate, Order } from '../../src/testing/convergence/history.js';
 import {
   linesMissing,

@@ -5,7 +5,7 @@
  */
 
 import { HearsayError } from '../../src/base/errors.js';
-import type { Database, StateDatabase } from '../../src/ports/database.js';
+import type { Database, StateDatabase } from '../../src/platform/ports/database.js';
 import type { Arguments, Ordering, UpdateContext } from '../../src/engine/contract/contract.js';
 import type { HistoryUpdate } from '../../src/testing/convergence/history.js';
 import { brokenPromise, type Promises } from '../../src/testing/convergence/promises.js';

@@ -5,8 +5,8 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createToken } from '../../src/access/create-token.js';
-import { drawSecret } from '../../src/access/shared-keys.js';
+import { createToken } from '../../src/platform/access/create-token.js';
+import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import { makeAuthority, makeCertificate } from './certificates.js';
 
 export interface Credentials {

@@ -1,6 +1,6 @@
 /** What the simulator is given from outside: SQLite, and a turn of the event loop. */
 
-import type { Source } from '../../src/ports/source.js';
+import type { Source } from '../../src/platform/ports/source.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import { hungry } from '../../src/services/hungry/hungry.js';
 import { kv } from '../../src/services/kv/kv.js';

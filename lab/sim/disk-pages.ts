@@ -1,7 +1,7 @@
 /** The pages of `--state disk`. They lie on the journal's disk, and share its delays, faults and copies. */
 
-import type { Edition, FormerState, StateDatabase } from '../../src/ports/database.js';
-import type { MemoryDisk } from '../../src/storage/memory-journal.js';
+import type { Edition, FormerState, StateDatabase } from '../../src/platform/ports/database.js';
+import type { MemoryDisk } from '../../src/platform/journal/memory-journal.js';
 import { formerStateIn } from '../../src/engine/sqlite/pages/former-state.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { MemoryStore, noPages, type SavedPages } from './memory-store.js';

@@ -2,7 +2,7 @@
 
 import type { MemberId, Origin } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import { readCursor } from '../../src/history/cursor.js';
+import { readCursor } from '../../src/wire/history/cursor.js';
 import { numberOf } from '../../src/log/record.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { StoredRecord } from '../invariants/book.js';

@@ -2,8 +2,8 @@
 
 import type { Name } from '../../src/base/ids.js';
 import { frontendName, type WrapTransport } from '../../src/launch/both-servers.js';
-import type { Scheduler } from '../../src/ports/scheduler.js';
-import type { Visitor } from '../../src/ports/visitor.js';
+import type { Scheduler } from '../../src/platform/ports/scheduler.js';
+import type { Visitor } from '../../src/platform/ports/visitor.js';
 import { FrontendDriver, type FrontendInit } from '../../src/server/frontend/driver.js';
 import { Host, type Surroundings } from './host.js';
 

@@ -8,7 +8,7 @@
  */
 
 import { assert } from '../../src/base/assert.js';
-import type { Scheduler, TimerHandle } from '../../src/ports/scheduler.js';
+import type { Scheduler, TimerHandle } from '../../src/platform/ports/scheduler.js';
 import { MemoryBacklog } from '../network/memory-backlog.js';
 
 const MILLION = 1_000_000;

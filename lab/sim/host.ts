@@ -6,12 +6,12 @@
 import type { Name } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
 import type { WrapTransport } from '../../src/launch/both-servers.js';
-import type { Discovery } from '../../src/ports/discovery.js';
-import type { EventSink } from '../../src/ports/event-sink.js';
-import type { Scheduler } from '../../src/ports/scheduler.js';
-import type { KeepConnected, Transport } from '../../src/ports/transport.js';
+import type { Discovery } from '../../src/platform/ports/discovery.js';
+import type { EventSink } from '../../src/platform/ports/event-sink.js';
+import type { Scheduler } from '../../src/platform/ports/scheduler.js';
+import type { KeepConnected, Transport } from '../../src/platform/ports/transport.js';
 import type { Outside } from '../../src/engine/contract/contract.js';
-import type { Visitor } from '../../src/ports/visitor.js';
+import type { Visitor } from '../../src/platform/ports/visitor.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import type { MemoryNetwork } from '../network/memory-transport.js';
 import type { MemberAddress } from '../../src/wire/messages.js';

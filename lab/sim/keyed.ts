@@ -1,10 +1,10 @@
 /** A cluster key between simulated processes: the way in is another one, and all that is promised holds. */
 
-import { KeyedTransport } from '../../src/access/keyed-transport.js';
-import { drawSecret, keyOf } from '../../src/access/shared-keys.js';
+import { KeyedTransport } from '../../src/platform/access/keyed-transport.js';
+import { drawSecret, keyOf } from '../../src/platform/access/shared-keys.js';
 import type { Name } from '../../src/base/ids.js';
-import type { Scheduler } from '../../src/ports/scheduler.js';
-import type { Transport } from '../../src/ports/transport.js';
+import type { Scheduler } from '../../src/platform/ports/scheduler.js';
+import type { Transport } from '../../src/platform/ports/transport.js';
 import type { MemoryNetwork } from '../network/memory-transport.js';
 
 /** The seed decides nothing of it: the bytes differ, their number and when they are sent do not. */

@@ -1,6 +1,6 @@
 /** The offline storage of one simulated device, which its tabs share. */
 
-import type { LogEntry, SharedLog } from '../../src/ports/shared-log.js';
+import type { LogEntry, SharedLog } from '../../src/platform/ports/shared-log.js';
 
 export interface StorageStep {
   readonly kind: 'exchange' | 'replace';

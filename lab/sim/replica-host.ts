@@ -17,12 +17,12 @@ import {
   type WantedCluster,
   ReplicaLife,
 } from '../../src/server/replica/life/life.js';
-import type { StateDatabase } from '../../src/ports/database.js';
-import type { Scheduler } from '../../src/ports/scheduler.js';
-import type { Beginning, Residence } from '../../src/ports/replica-place.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
+import type { Scheduler } from '../../src/platform/ports/scheduler.js';
+import type { Beginning, Residence } from '../../src/platform/ports/replica-place.js';
 import { DEFAULT_TUNING, type ReplicaTuning } from '../../src/replica/state.js';
-import { MemoryDisk } from '../../src/storage/memory-journal.js';
-import { MemoryPlace, type MemoryResidence } from '../../src/storage/memory-place.js';
+import { MemoryDisk } from '../../src/platform/journal/memory-journal.js';
+import { MemoryPlace, type MemoryResidence } from '../../src/server/storage/memory-place.js';
 import type { LogAudit } from './audit/log-audit.js';
 import { copyPages, openFormerPages, openPages } from './disk-pages.js';
 import { newFrontend } from './frontend-host.js';

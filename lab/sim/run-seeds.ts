@@ -6,7 +6,7 @@
 import { writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { encodeHistory } from '../check/history-file.js';
-import { createFormatter, type EventFormat } from '../../src/observe/formatter.js';
+import { createFormatter, type EventFormat } from '../../src/platform/observe/formatter.js';
 import { makeComponents } from './components.js';
 import { playAll } from './crew.js';
 import type { PlayReport } from './judge.js';

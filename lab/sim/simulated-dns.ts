@@ -1,10 +1,10 @@
 /** A name in the DNS that stands for all replicas there are, and that sometimes nobody can look up. */
 
 import type { Random } from '../../src/base/random.js';
-import { DnsName } from '../../src/discovery/dns-name.js';
-import type { Discovery } from '../../src/ports/discovery.js';
-import type { EventSink } from '../../src/ports/event-sink.js';
-import type { Scheduler } from '../../src/ports/scheduler.js';
+import { DnsName } from '../../src/platform/discovery/dns-name.js';
+import type { Discovery } from '../../src/platform/ports/discovery.js';
+import type { EventSink } from '../../src/platform/ports/event-sink.js';
+import type { Scheduler } from '../../src/platform/ports/scheduler.js';
 
 export class SimulatedDns {
   readonly #port: number;

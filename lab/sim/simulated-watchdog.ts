@@ -1,7 +1,7 @@
 /** The watchdog of a simulated replica. Service code states its cost with `spend`, so that runs are repeatable. */
 
 import { FatalError } from '../../src/base/errors.js';
-import type { Allowance, Excess, Watchdog } from '../../src/ports/watchdog.js';
+import type { Allowance, Excess, Watchdog } from '../../src/platform/ports/watchdog.js';
 import type { Host } from './host.js';
 
 /** A FatalError passes every handler of service errors, as a real interruption does. */

@@ -4,8 +4,13 @@
  * given messages. It wraps the network in memory as well as the real one.
  */
 
-import type { Connection, Listener, ListenInit, Transport } from '../../src/ports/transport.js';
-import { ForwardingConnection } from '../../src/transport/forwarding-connection.js';
+import type {
+  Connection,
+  Listener,
+  ListenInit,
+  Transport,
+} from '../../src/platform/ports/transport.js';
+import { ForwardingConnection } from '../../src/platform/transport/forwarding-connection.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
 import type { Message } from '../../src/wire/messages.js';
 

@@ -8,7 +8,7 @@ import type { Claims } from '../../src/base/claims.js';
 import { HearsayError, mayRetryRequest } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
-import type { Connection, Transport } from '../../src/ports/transport.js';
+import type { Connection, Transport } from '../../src/platform/ports/transport.js';
 import { defineQuery, refuse } from '../../src/engine/contract/contract.js';
 import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
 import { encodeFrames } from '../../src/wire/codec.js';

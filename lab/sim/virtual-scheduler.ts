@@ -5,7 +5,7 @@
  */
 
 import { assert } from '../../src/base/assert.js';
-import type { Scheduler, TimerHandle } from '../../src/ports/scheduler.js';
+import type { Scheduler, TimerHandle } from '../../src/platform/ports/scheduler.js';
 
 /** Below this many entries, cancelled timers are left in the heap until they are due. */
 const SMALL_HEAP = 64;

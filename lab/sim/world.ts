@@ -10,21 +10,21 @@ import type { WrapTransport } from '../../src/launch/both-servers.js';
 import { founded } from '../../src/log/membership.js';
 import { SessionClient } from '../../src/client/driver.js';
 import type { Client, ClientOptions } from '../../src/client/api.js';
-import { toTraceEvent } from '../../src/observe/trace.js';
-import type { StateDatabase } from '../../src/ports/database.js';
-import type { EventSink } from '../../src/ports/event-sink.js';
-import type { KeepConnected, Transport } from '../../src/ports/transport.js';
+import { toTraceEvent } from '../../src/platform/observe/trace.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
+import type { EventSink } from '../../src/platform/ports/event-sink.js';
+import type { KeepConnected, Transport } from '../../src/platform/ports/transport.js';
 import type { ReplicaTuning } from '../../src/replica/state.js';
 import type { Outside } from '../../src/engine/contract/contract.js';
 import type { Service } from '../../src/engine/contract/define.js';
-import { keepConnected } from '../../src/transport/dialer.js';
+import { keepConnected } from '../../src/platform/transport/dialer.js';
 import {
   MemoryNetwork,
   type MemoryNetworkInit,
   type NetworkConditions,
 } from '../network/memory-transport.js';
-import { MemoryDisk } from '../../src/storage/memory-journal.js';
-import type { MemoryResidence } from '../../src/storage/memory-place.js';
+import { MemoryDisk } from '../../src/platform/journal/memory-journal.js';
+import type { MemoryResidence } from '../../src/server/storage/memory-place.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
 import type { InvariantBook, MembershipCounts } from '../invariants/book.js';
 import { LogAudit } from './audit/log-audit.js';

@@ -3,9 +3,9 @@
  * connection meanwhile, because its front end may be healthy, and only wait for a majority.
  */
 
-import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import type { CloseReason, Transport } from '../ports/transport.js';
-import { type LinkId, Links } from '../runtime/links.js';
+import type { Scheduler, TimerHandle } from '../platform/ports/scheduler.js';
+import type { CloseReason, Transport } from '../platform/ports/transport.js';
+import { type LinkId, Links } from '../platform/runtime/links.js';
 import type { ClientHello } from '../wire/messages.js';
 
 /** Each address has this head start over the next. */

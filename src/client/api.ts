@@ -2,8 +2,8 @@
 
 /// <reference lib="esnext.disposable" preserve="true" />
 
-import type { Change, ChangesOptions } from '../history/change.js';
-import type { ChangePage } from '../history/page.js';
+import type { Change, ChangesOptions } from '../wire/history/change.js';
+import type { ChangePage } from '../wire/history/page.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import type { Service, TypedService } from '../engine/contract/define.js';
 import type { FailedUpdatesPage } from '../wire/failed-updates.js';

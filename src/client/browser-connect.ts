@@ -3,10 +3,10 @@
 import { nanoid } from 'nanoid';
 import { HearsayError } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
-import { RealScheduler, SystemRandom } from '../runtime/system.js';
+import { RealScheduler, SystemRandom } from '../platform/runtime/system.js';
 import type { Service } from '../engine/contract/define.js';
-import { webSocketUrl } from '../transport/address.js';
-import { BrowserTransport, type BrowserWebSocket } from '../transport/browser.js';
+import { webSocketUrl } from '../platform/transport/address.js';
+import { BrowserTransport, type BrowserWebSocket } from '../platform/transport/browser.js';
 import { unlessAborted } from './abortable.js';
 import type { ClientOf, ConnectInput, PageClient } from './api.js';
 import { type ClientComponents, SessionClient } from './driver.js';

@@ -1,9 +1,9 @@
 /** Reads the change feed through a client's connection. */
 
 import { HearsayError } from '../base/errors.js';
-import type { Change, ChangesOptions } from '../history/change.js';
-import { type ChangePage, changesIn } from '../history/page.js';
-import { type PageSource, pullPages } from '../runtime/change-pages.js';
+import type { Change, ChangesOptions } from '../wire/history/change.js';
+import { type ChangePage, changesIn } from '../wire/history/page.js';
+import { type PageSource, pullPages } from '../platform/runtime/change-pages.js';
 import { unlessAborted } from './abortable.js';
 
 /** Yields the pages that have records. Closing the client ends a feed that follows, and fails any other feed. */

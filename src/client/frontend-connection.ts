@@ -6,12 +6,12 @@
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { Random } from '../base/random.js';
 import { withoutSecrets } from '../base/secrets.js';
-import type { Discovery } from '../ports/discovery.js';
-import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import type { CloseReason, Connection, Transport } from '../ports/transport.js';
-import { AddressBook, withoutScheme } from '../runtime/address-book.js';
-import { type LinkId, Links } from '../runtime/links.js';
-import { Backoff } from '../runtime/retry.js';
+import type { Discovery } from '../platform/ports/discovery.js';
+import type { Scheduler, TimerHandle } from '../platform/ports/scheduler.js';
+import type { CloseReason, Connection, Transport } from '../platform/ports/transport.js';
+import { AddressBook, withoutScheme } from '../platform/runtime/address-book.js';
+import { type LinkId, Links } from '../platform/runtime/links.js';
+import { Backoff } from '../platform/runtime/retry.js';
 import { PROTOCOL_VERSIONS } from '../wire/codec.js';
 import {
   type ClientHello,

@@ -5,7 +5,7 @@
 
 import { decodeJwt } from 'jose';
 import { HearsayError, thrownText } from '../base/errors.js';
-import type { Scheduler } from '../ports/scheduler.js';
+import type { Scheduler } from '../platform/ports/scheduler.js';
 import { TOKEN_EXPIRED } from '../wire/token-expired.js';
 import { unlessAborted } from './abortable.js';
 import type { CachingTokenSource, ConnectInput, ConnectOptions, TokenSource } from './api.js';

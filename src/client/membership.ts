@@ -2,8 +2,8 @@
 
 import { HearsayError } from '../base/errors.js';
 import type { Name } from '../base/ids.js';
-import type { Scheduler } from '../ports/scheduler.js';
-import { pause } from '../runtime/retry.js';
+import type { Scheduler } from '../platform/ports/scheduler.js';
+import { pause } from '../platform/runtime/retry.js';
 import type { ClientToFrontend } from '../wire/messages.js';
 import type { ClusterStatus, MembersChange, MemberStatus } from './api.js';
 import { majorityNotes } from './member-notes.js';

@@ -4,9 +4,9 @@
  */
 
 import { NEAR_MS } from '../base/distance.js';
-import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import type { CloseReason, Transport } from '../ports/transport.js';
-import { type LinkId, Links } from '../runtime/links.js';
+import type { Scheduler, TimerHandle } from '../platform/ports/scheduler.js';
+import type { CloseReason, Transport } from '../platform/ports/transport.js';
+import { type LinkId, Links } from '../platform/runtime/links.js';
 import type { ClientHello, Hello } from '../wire/messages.js';
 
 /** A client that ends sooner gains nothing from a move. */

@@ -5,9 +5,9 @@
 
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
-import type { Connection, Transport } from '../ports/transport.js';
-import { ForwardingConnection } from '../transport/forwarding-connection.js';
+import type { Scheduler, TimerHandle } from '../platform/ports/scheduler.js';
+import type { Connection, Transport } from '../platform/ports/transport.js';
+import { ForwardingConnection } from '../platform/transport/forwarding-connection.js';
 import { decodeFrame, encodeFrames } from '../wire/codec.js';
 import { type Message, MESSAGES } from '../wire/messages.js';
 

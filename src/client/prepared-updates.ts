@@ -3,9 +3,15 @@
 import { HearsayError } from '../base/errors.js';
 import { isContinued, newSessionId, type SessionId } from '../base/ids.js';
 import type { Random } from '../base/random.js';
-import type { Scheduler } from '../ports/scheduler.js';
-import { pause } from '../runtime/retry.js';
-import { keyText, nothingSeen, readKey, readSeen, seenText } from '../runtime/session-text.js';
+import type { Scheduler } from '../platform/ports/scheduler.js';
+import { pause } from '../platform/runtime/retry.js';
+import {
+  keyText,
+  nothingSeen,
+  readKey,
+  readSeen,
+  seenText,
+} from '../platform/runtime/session-text.js';
 import { alternatives, show } from '../base/phrases.js';
 import { laterStamp, nextStamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';

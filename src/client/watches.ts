@@ -3,8 +3,8 @@
  * front ends announce only that the state has changed, and are also polled.
  */
 
-import type { Scheduler } from '../ports/scheduler.js';
-import { ChangingAnswers } from '../runtime/changing-answers.js';
+import type { Scheduler } from '../platform/ports/scheduler.js';
+import { ChangingAnswers } from '../platform/runtime/changing-answers.js';
 import { type ClientQuery, MESSAGES, type TraceEvent } from '../wire/messages.js';
 import type { QueryResult } from './api.js';
 import type { FrontendConnection } from './frontend-connection.js';

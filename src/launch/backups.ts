@@ -9,10 +9,10 @@ import { FatalError, HearsayError, thrownText } from '../base/errors.js';
 import { NOW } from '../base/operation-description.js';
 import { printable, printableJson } from '../base/printable.js';
 import type { BackupClient, MemberStatus, PlainTimestamp } from '../client/api.js';
-import { cursorOfSnapshot } from '../history/cursor.js';
-import type { StateDatabase } from '../ports/database.js';
-import type { Scheduler } from '../ports/scheduler.js';
-import { pause } from '../runtime/retry.js';
+import { cursorOfSnapshot } from '../wire/history/cursor.js';
+import type { StateDatabase } from '../platform/ports/database.js';
+import type { Scheduler } from '../platform/ports/scheduler.js';
+import { pause } from '../platform/runtime/retry.js';
 import { decodeSnapshot } from '../server/replica/disk/snapshot.js';
 import { SnapshotDownload } from '../server/replica/life/snapshot-download.js';
 import {
@@ -21,10 +21,10 @@ import {
   decodeBackup,
   mayBeBackup,
   readBackup,
-} from '../storage/backup-file.js';
+} from '../server/storage/backup-file.js';
 import { RECENT_WRITES } from '../engine/merged/recent-writes.js';
 import { openImage } from '../engine/sqlite/pages/paged-database.js';
-import { reasonOf } from '../storage/remedies.js';
+import { reasonOf } from '../platform/files/remedies.js';
 import { inputStream, isStdin } from './streams.js';
 import type { Surroundings } from './surroundings.js';
 import type { Transfer } from './transfer.js';

@@ -11,8 +11,8 @@ import {
   syntaxOf,
   type Table,
   type Values,
-} from '../flags/options.js';
-import { splitWords } from '../flags/split.js';
+} from '../platform/flags/options.js';
+import { splitWords } from '../platform/flags/split.js';
 import { SERVICE, settingFlag } from '../server/flags.js';
 import type { Service } from '../engine/contract/define.js';
 import { alternatives, show } from '../base/phrases.js';

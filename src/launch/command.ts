@@ -1,6 +1,6 @@
 /** The shape of a command. Each file in commands/ declares one, and commands/index.ts lists them. */
 
-import { type Given, type Table, toggle, type Values } from '../flags/options.js';
+import { type Given, type Table, toggle, type Values } from '../platform/flags/options.js';
 import { DEFAULT_SERVICE } from '../server/flags.js';
 import type { Service } from '../engine/contract/define.js';
 import { serviceByName } from '../services/registry.js';

@@ -8,9 +8,9 @@ import { existsSync, readdirSync } from 'node:fs';
 import { cp, rm } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { FatalError } from '../base/errors.js';
-import { hasCode, makeDirectory, renameWithRetries } from '../storage/atomic-file.js';
-import { lockFolder } from '../storage/journal/level-database.js';
-import { reasonOf } from '../storage/remedies.js';
+import { hasCode, makeDirectory, renameWithRetries } from '../platform/files/atomic-file.js';
+import { lockFolder } from '../platform/journal/level-database.js';
+import { reasonOf } from '../platform/files/remedies.js';
 import { PACKAGE } from './package.js';
 import { PRIVATE, userData } from './user-folder.js';
 

@@ -1,8 +1,8 @@
 /** The three pages of `hearsay help`: all commands, one command, one service. */
 
 import { usageOf } from '../client/lines/pairs.js';
-import { columns, helpText, type Row, rowOf } from '../flags/help.js';
-import { syntaxOf } from '../flags/options.js';
+import { columns, helpText, type Row, rowOf } from '../platform/flags/help.js';
+import { syntaxOf } from '../platform/flags/options.js';
 import { settingFlagsOf } from '../server/flags.js';
 import type { Service } from '../engine/contract/define.js';
 import { services } from '../services/registry.js';

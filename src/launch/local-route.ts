@@ -3,8 +3,13 @@
  * all limits and checks of messages apply. They need no key or certificate to trust each other.
  */
 
-import type { CloseReason, Connection, ListenInit, Transport } from '../ports/transport.js';
-import { withoutScheme } from '../runtime/address-book.js';
+import type {
+  CloseReason,
+  Connection,
+  ListenInit,
+  Transport,
+} from '../platform/ports/transport.js';
+import { withoutScheme } from '../platform/runtime/address-book.js';
 
 type Soon = (run: () => void) => void;
 

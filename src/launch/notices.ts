@@ -5,7 +5,7 @@
 
 import { basename } from 'node:path';
 import { printable } from '../base/printable.js';
-import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
+import type { Scheduler, TimerHandle } from '../platform/ports/scheduler.js';
 import type { Surroundings, Terminal } from './surroundings.js';
 
 /** After a longer silence a user suspects a hang. */

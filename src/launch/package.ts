@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { PACKAGE_ROOT } from '../runtime/package-root.js';
+import { PACKAGE_ROOT } from '../platform/package-root.js';
 
 export const PACKAGE = fileURLToPath(PACKAGE_ROOT).replace(/[\\/]$/, '');
 

@@ -5,7 +5,7 @@
 
 import { connect, createServer, type Server } from 'node:net';
 import { FatalError } from '../base/errors.js';
-import { parseUrl } from '../transport/address.js';
+import { parseUrl } from '../platform/transport/address.js';
 
 const PORT_MAX = 65_535;
 

@@ -6,7 +6,7 @@
 
 import { closeSync, openSync } from 'node:fs';
 import type { FrontendOptions, Running } from '../server/shared/options.js';
-import type { Scheduler } from '../ports/scheduler.js';
+import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { ChildMessage } from './cluster/child-process.js';
 import { obstacleOf } from './cluster/runner.js';
 import type { EndSignal, Surroundings } from './surroundings.js';

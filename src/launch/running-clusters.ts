@@ -3,7 +3,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
-import { makeDirectory, writeFileAtomically } from '../storage/atomic-file.js';
+import { makeDirectory, writeFileAtomically } from '../platform/files/atomic-file.js';
 import { PRIVATE, userData } from './user-folder.js';
 
 export interface RunningCluster {

@@ -1,7 +1,7 @@
 /** Reads the key, token and certificate files that commands name. */
 
 import { readFileSync } from 'node:fs';
-import { secretText } from '../access/secret-text.js';
+import { secretText } from '../platform/access/secret-text.js';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { withoutSecretPaths } from '../base/secrets.js';
 import type { ClientOptions } from '../client/api.js';

@@ -3,7 +3,7 @@
  * the name, and hearsay's flag gets a prefix: with a setting `zone`, hearsay's flag is `--hearsay-zone`.
  */
 
-import { renamed, type Table } from '../flags/options.js';
+import { renamed, type Table } from '../platform/flags/options.js';
 import { settingFlag } from '../server/flags.js';
 
 /** The flags that `up` and `frontend` had when settings were released. No setting may have these names. */

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError, thrownText } from '../base/errors.js';
 import type { ReplicaOptions } from '../server/shared/options.js';
-import { writeFileAtomically } from '../storage/atomic-file.js';
+import { writeFileAtomically } from '../platform/files/atomic-file.js';
 import { runProcess, type StartServing, withReloadSignal } from './run-process.js';
 import type { Surroundings } from './surroundings.js';
 

@@ -6,7 +6,7 @@
 import type { Readable, Writable } from 'node:stream';
 import type { Random } from '../base/random.js';
 import type { BackupClient, Client, ClientOptions } from '../client/api.js';
-import type { Scheduler } from '../ports/scheduler.js';
+import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { LauncherChannel } from './cluster/launcher-channel.js';
 import type { RunningCluster } from './running-clusters.js';
 

@@ -4,7 +4,7 @@ import { existsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import type { OnProgress, Spool } from '../base/byte-source.js';
-import { FileSpool } from '../storage/file-bytes.js';
+import { FileSpool } from '../platform/files/file-bytes.js';
 import type { Surroundings } from './surroundings.js';
 
 /** Time between two updates of a terminal's line, and between two lines of a log. */

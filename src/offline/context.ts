@@ -2,7 +2,7 @@
 
 import type { ClientOptions } from '../client/api.js';
 import type { Past } from '../frontend/past.js';
-import type { Scheduler } from '../ports/scheduler.js';
+import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { Answered, Updated } from '../wire/messages.js';
 import type { Journal } from './journal.js';
 import type { Link } from './link.js';

@@ -4,8 +4,8 @@ import { createHash } from 'node:crypto';
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { HearsayError, thrownText } from '../base/errors.js';
-import type { LogEntry, SharedLog } from '../ports/shared-log.js';
-import { type Level, openLevel } from '../storage/journal/level-database.js';
+import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
+import { type Level, openLevel } from '../platform/journal/level-database.js';
 
 /** Holds the first position. LevelDB drops damaged blocks silently, so each opening looks for gaps. */
 const FIRST = keyAt(0);

@@ -4,7 +4,7 @@
  */
 
 import { HearsayError, thrownText } from '../base/errors.js';
-import type { LogEntry, SharedLog } from '../ports/shared-log.js';
+import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
 import type {
   IdbDatabase,
   IdbEvent,

@@ -1,7 +1,7 @@
 /** Keeps a tab's state equal to the shared log. The entries that arrive during one write share the next write. */
 
 import { HearsayError } from '../base/errors.js';
-import type { LogEntry, SharedLog } from '../ports/shared-log.js';
+import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
 import { keepUnstored, type Predict } from './answers.js';
 import { entryText, readEntry, stateOf, summaryText } from './format.js';
 import { emptyStore, type Entry, type StoreState } from './state.js';

@@ -11,10 +11,10 @@ import { Login, logIn, type LoginOptions, userOf } from '../client/login.js';
 import { OwnCluster } from '../client/own-cluster.js';
 import { noStoredUpdates } from '../client/prepared-updates.js';
 import { FRONTEND_PATIENCE_MS, GRACE_MS } from '../client/session-requests.js';
-import type { TimerHandle } from '../ports/scheduler.js';
-import { withoutScheme } from '../runtime/address-book.js';
-import { Questions } from '../runtime/questions.js';
-import { Backoff } from '../runtime/retry.js';
+import type { TimerHandle } from '../platform/ports/scheduler.js';
+import { withoutScheme } from '../platform/runtime/address-book.js';
+import { Questions } from '../platform/runtime/questions.js';
+import { Backoff } from '../platform/runtime/retry.js';
 import { show } from '../base/phrases.js';
 import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
 import type {

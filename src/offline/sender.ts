@@ -6,8 +6,8 @@
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { OperationDescription } from '../base/operation-description.js';
-import type { TimerHandle } from '../ports/scheduler.js';
-import { Backoff } from '../runtime/retry.js';
+import type { TimerHandle } from '../platform/ports/scheduler.js';
+import { Backoff } from '../platform/runtime/retry.js';
 import { laterStamp, nextStamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { durabilityOf } from '../wire/durability.js';
 import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';

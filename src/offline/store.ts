@@ -9,8 +9,8 @@ import { newSessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import type { ClientOptions } from '../client/api.js';
 import type { ClientComponents } from '../client/driver.js';
-import type { TimerHandle } from '../ports/scheduler.js';
-import type { SharedLog } from '../ports/shared-log.js';
+import type { TimerHandle } from '../platform/ports/scheduler.js';
+import type { SharedLog } from '../platform/ports/shared-log.js';
 import type { Arguments } from '../wire/arguments.js';
 import { keyOf, type Predict } from './answers.js';
 import type {

@@ -2,8 +2,8 @@
 
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
-import type { TimerHandle } from '../ports/scheduler.js';
-import { POLL_MS, QueryPace } from '../runtime/query-pace.js';
+import type { TimerHandle } from '../platform/ports/scheduler.js';
+import { POLL_MS, QueryPace } from '../platform/runtime/query-pace.js';
 import type { Answered, Arguments, Failed } from '../wire/messages.js';
 import { isConnected, ownAnswer, seenIn, type TabContext } from './context.js';
 import { errorOf } from './link.js';

@@ -1,6 +1,6 @@
 /** Names the updates of the diagram. */
 
-import { operationOf, isSentUpdate } from '../observe/ways.js';
+import { operationOf, isSentUpdate } from '../platform/observe/ways.js';
 import type { Dot } from './diagram.js';
 
 export interface Caption {

@@ -4,7 +4,7 @@
  * points backwards. Events from distant processes arrive late, so the diagram lays out its end again.
  */
 
-import { inCausalOrder, messagesOf } from '../observe/causal-order.js';
+import { inCausalOrder, messagesOf } from '../platform/observe/causal-order.js';
 import type { TraceEvent } from '../wire/messages.js';
 
 /** The diagram keeps this many of the newest events, about 10 MB. */

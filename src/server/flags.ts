@@ -14,7 +14,7 @@ import {
   toggle,
   usageError,
   type Values,
-} from '../flags/options.js';
+} from '../platform/flags/options.js';
 import {
   address,
   byteSize,
@@ -30,7 +30,7 @@ import {
   valueType,
   wholeNumber,
   wrongValue,
-} from '../flags/values.js';
+} from '../platform/flags/values.js';
 import type { Service } from '../engine/contract/define.js';
 import { services } from '../services/registry.js';
 import { isWebAddress, settingsOf } from '../engine/contract/settings.js';

@@ -1,6 +1,6 @@
 /** The convergence kit for a service's own tests, with all that it needs. */
 
-import type { Source } from '../ports/source.js';
+import type { Source } from '../platform/ports/source.js';
 import type { ConvergenceInit, ConvergenceSummary } from './convergence/kit.js';
 import type { Service } from '../engine/contract/define.js';
 import type { PromisesOf } from './workload.js';

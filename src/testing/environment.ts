@@ -3,7 +3,7 @@
 import { url as debuggerUrl } from 'node:inspector';
 import { createContext, Script } from 'node:vm';
 import { assert } from '../base/assert.js';
-import type { StateDatabase } from '../ports/database.js';
+import type { StateDatabase } from '../platform/ports/database.js';
 import type { Environment } from './convergence/variation.js';
 import type { Service } from '../engine/contract/define.js';
 import type { PageStore } from '../engine/sqlite/pages/page-file.js';

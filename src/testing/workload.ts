@@ -2,7 +2,7 @@
 
 import type { Claims } from '../base/claims.js';
 import type { Random } from '../base/random.js';
-import type { Source } from '../ports/source.js';
+import type { Source } from '../platform/ports/source.js';
 import type { RandomUpdate } from './convergence/kit.js';
 import type { Service, TypedService } from '../engine/contract/define.js';
 

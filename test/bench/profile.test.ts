@@ -34,7 +34,7 @@ describe('bench profile', () => {
   it('names the callers of native functions, and takes all of SQLite together', () => {
     const profile = {
       nodes: [
-        node(1, 'flush', 'file:///x/src/runtime/links.js', [2, 3, 4]),
+        node(1, 'flush', 'file:///x/src/platform/runtime/links.js', [2, 3, 4]),
         node(2, 'writev', ''),
         node(3, 'wasm-function[407]', 'wasm://wasm/002a0116'),
         node(4, 'wasm-function[1819]', 'wasm://wasm/002a0116'),
@@ -44,7 +44,7 @@ describe('bench profile', () => {
     };
     expect(topFunctions(profile, 5)).to.deep.equal([
       { name: 'SQLite (WebAssembly)', fraction: 0.6 },
-      { name: 'writev (native), from flush src/runtime/links.js:2', fraction: 0.4 },
+      { name: 'writev (native), from flush src/platform/runtime/links.js:2', fraction: 0.4 },
     ]);
   });
 });

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { ChangingAnswers } from '../../src/runtime/changing-answers.js';
+import { ChangingAnswers } from '../../src/platform/runtime/changing-answers.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { passing } from '../sim/passing.js';
 

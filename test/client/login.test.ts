@@ -1,8 +1,8 @@
 import { expect } from 'chai';
-import { expired } from '../../src/access/tokens.js';
+import { expired } from '../../src/platform/access/tokens.js';
 import type { CachingTokenSource } from '../../src/client/api.js';
 import { Login, logIn } from '../../src/client/login.js';
-import { RealScheduler } from '../../src/runtime/system.js';
+import { RealScheduler } from '../../src/platform/runtime/system.js';
 
 describe('a token function', () => {
   let nowMs = 0;

@@ -5,7 +5,7 @@ import { submit } from '../../src/client/ui/form.js';
 import { parseCommand, quoteWord } from '../../src/client/lines/words.js';
 import { readLines } from '../../src/launch/read-lines.js';
 import { readArguments } from '../../src/client/lines/arguments.js';
-import { readJson } from '../../src/runtime/read-json.js';
+import { readJson } from '../../src/platform/runtime/read-json.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { json } from '../wire/field-arbitraries.js';
 import { startState } from './ui/support.js';

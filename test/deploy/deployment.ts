@@ -6,7 +6,7 @@ import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { until } from '../../lab/processes/until.js';
-import { drawSecret } from '../../src/access/shared-keys.js';
+import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import { Machines } from './machines.js';
 import type { Workload } from './recipes.js';
 import { confine } from './sandbox.js';

@@ -6,7 +6,7 @@ import { expect } from 'chai';
 import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
 import { makeAuthority, makeCertificate, type Pem } from '../../lab/processes/certificates.js';
 import { until } from '../../lab/processes/until.js';
-import { SMALL_BYTES } from '../../src/storage/file-bytes.js';
+import { SMALL_BYTES } from '../../src/platform/files/file-bytes.js';
 import { read, ROOT } from '../docs/pages.js';
 import { Deployment, operator, type Supervised } from './deployment.js';
 import {

@@ -1,8 +1,8 @@
 /** Generates the last two sections of docs/cli.md from the declarations of the commands. */
 
 import { LAB_COMMANDS } from '../../lab/commands/index.js';
-import { rowOf } from '../../src/flags/help.js';
-import { syntaxOf } from '../../src/flags/options.js';
+import { rowOf } from '../../src/platform/flags/help.js';
+import { syntaxOf } from '../../src/platform/flags/options.js';
 import { loadAll, tableOf } from '../../src/launch/command.js';
 import { COMMANDS } from '../../src/launch/commands/index.js';
 

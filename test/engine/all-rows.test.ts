@@ -1,7 +1,7 @@
 /** The default visible state: its order, its cost, and the hashes that earlier releases know. */
 
 import { expect } from 'chai';
-import type { StateDatabase } from '../../src/ports/database.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';

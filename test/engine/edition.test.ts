@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { InvariantError } from '../../src/base/assert.js';
 import { FatalError } from '../../src/base/errors.js';
 import { SeededRandom } from '../../src/base/random.js';
-import type { Database, Edition, SqlValue } from '../../src/ports/database.js';
+import type { Database, Edition, SqlValue } from '../../src/platform/ports/database.js';
 import { EditionWarnings } from '../../src/engine/execution/edition-warnings.js';
 import { convergenceProperty } from '../../src/testing/convergence/kit.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';

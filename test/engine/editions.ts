@@ -6,7 +6,7 @@ import type {
   Edition,
   EditionDifference,
   StateDatabase,
-} from '../../src/ports/database.js';
+} from '../../src/platform/ports/database.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';

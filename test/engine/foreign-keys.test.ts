@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { z } from 'zod';
-import type { StateDatabase } from '../../src/ports/database.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
 import type { Schemas, ServiceDefinition } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';

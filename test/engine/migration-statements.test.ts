@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { FatalError } from '../../src/base/errors.js';
-import type { StateDatabase } from '../../src/ports/database.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { MemoryStore } from '../../lab/sim/memory-store.js';

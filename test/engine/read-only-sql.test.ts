@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { LIMITS } from '../../src/base/limits.js';
 import type { SqlAnswer } from '../../src/base/sql-query.js';
-import type { StateDatabase } from '../../src/ports/database.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { answerSql } from '../../src/engine/sql/read-only-sql.js';
 import { BUILDS, openBuild } from './editions.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import type { SqlValue, StateDatabase } from '../../src/ports/database.js';
+import type { SqlValue, StateDatabase } from '../../src/platform/ports/database.js';
 import {
   DATE_FUNCTIONS,
   REPLACED_FUNCTIONS,

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { Database, SqlRow, SqlValue } from '../../src/ports/database.js';
+import type { Database, SqlRow, SqlValue } from '../../src/platform/ports/database.js';
 import { hashOfState } from '../../src/engine/sql/state-hash.js';
 
 /** A database that answers each query with the rows it was made of. */

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { InvariantError } from '../../src/base/assert.js';
-import type { StateDatabase } from '../../src/ports/database.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { tablesOf } from '../../src/engine/sql/schema.js';
 import { type Access, StatementGuard } from '../../src/engine/sql/statement-guard.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';

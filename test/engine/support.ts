@@ -1,8 +1,8 @@
 /** Services on a fresh database, for tests: initial data as rows in the test, an update in one call. */
 
 import { HearsayError } from '../../src/base/errors.js';
-import type { StateDatabase } from '../../src/ports/database.js';
-import type { Source } from '../../src/ports/source.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
+import type { Source } from '../../src/platform/ports/source.js';
 import type { Json } from '../../src/engine/contract/contract.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';

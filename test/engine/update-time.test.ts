@@ -2,7 +2,7 @@
 
 import { runInThisContext } from 'node:vm';
 import { expect } from 'chai';
-import { RealScheduler } from '../../src/runtime/system.js';
+import { RealScheduler } from '../../src/platform/runtime/system.js';
 import { atTime, restoreRealTime } from '../../src/engine/environment/update-time.js';
 
 const TIME_MS = Date.UTC(2001, 1, 3);

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { RoundTrip } from '../../src/runtime/round-trip.js';
+import { RoundTrip } from '../../src/platform/runtime/round-trip.js';
 import { asked, memberOf, pairOf, place, replies, reply, TestFrontend, ts } from './support.js';
 
 function measure(frontend: TestFrontend, number: number, roundTripMs: number): void {

@@ -24,7 +24,7 @@ import { SeededRandom } from '../../src/base/random.js';
 import { recoverReplica } from '../../src/server/replica/disk/recovery.js';
 import { DEFAULT_TUNING } from '../../src/replica/state.js';
 import { startReplica } from '../../src/replica/step.js';
-import { openLevelJournal } from '../../src/storage/journal/level-journal.js';
+import { openLevelJournal } from '../../src/platform/journal/level-journal.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { sessionNumber } from '../world/raw-frontend.js';
 import { Load } from './support/load.js';

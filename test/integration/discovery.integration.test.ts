@@ -4,10 +4,10 @@ import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import type { Client } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
-import { openDiscovery } from '../../src/discovery/open.js';
-import { RealScheduler, SystemRandom } from '../../src/runtime/system.js';
-import type { Discovery } from '../../src/ports/discovery.js';
-import { RealEtcd } from '../discovery/real-etcd.js';
+import { openDiscovery } from '../../src/platform/discovery/open.js';
+import { RealScheduler, SystemRandom } from '../../src/platform/runtime/system.js';
+import type { Discovery } from '../../src/platform/ports/discovery.js';
+import { RealEtcd } from '../platform/discovery/real-etcd.js';
 import { Load } from './support/load.js';
 import { until } from '../../lab/processes/until.js';
 

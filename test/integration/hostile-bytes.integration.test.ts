@@ -6,7 +6,13 @@ import { expect } from 'chai';
 import type { PartProcess } from '../../lab/processes/part-process.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { pack } from '../../src/wire/msgpack.js';
-import { clientFrame, frameHeader, OPCODE, RawPeer, upgradeRequest } from '../transport/support.js';
+import {
+  clientFrame,
+  frameHeader,
+  OPCODE,
+  RawPeer,
+  upgradeRequest,
+} from '../platform/transport/support.js';
 import { HostileCluster } from './hostile-cluster.js';
 import { CLIENT_HELLO, Peer } from './hostile-peer.js';
 

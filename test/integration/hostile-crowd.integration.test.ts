@@ -5,13 +5,13 @@ import { fileURLToPath } from 'node:url';
 import { encodeFrames } from '../../src/wire/codec.js';
 import type { SessionId } from '../../src/base/ids.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { CROWD_MODES, CrowdReport } from '../transport/silent-crowd.js';
-import { clientFrame, OPCODE, RawPeer } from '../transport/support.js';
+import type { CROWD_MODES, CrowdReport } from '../platform/transport/silent-crowd.js';
+import { clientFrame, OPCODE, RawPeer } from '../platform/transport/support.js';
 import { HostileCluster } from './hostile-cluster.js';
 import { CLIENT_HELLO } from './hostile-peer.js';
 import { until } from '../../lab/processes/until.js';
 
-const CROWD = fileURLToPath(new URL('../transport/silent-crowd.js', import.meta.url));
+const CROWD = fileURLToPath(new URL('../platform/transport/silent-crowd.js', import.meta.url));
 const CROWD_SIZE = 10_000;
 
 describe('hostile crowds', function () {

@@ -4,9 +4,9 @@
  */
 
 import { originOf, type MemberId, type Name, type Origin } from '../../src/base/ids.js';
-import type { Connection } from '../../src/ports/transport.js';
+import type { Connection } from '../../src/platform/ports/transport.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import { WebSocketTransport } from '../../src/transport/ws-transport.js';
+import { WebSocketTransport } from '../../src/platform/transport/ws-transport.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import { pack } from '../../src/wire/msgpack.js';
 import type {

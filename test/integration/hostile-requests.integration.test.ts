@@ -10,7 +10,7 @@ import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { encodeFrames } from '../../src/wire/codec.js';
 import { pack } from '../../src/wire/msgpack.js';
 import type { ClientQuery, ClientUpdate, Message, ReplicaHello } from '../../src/wire/messages.js';
-import { clientFrame, OPCODE, RawPeer } from '../transport/support.js';
+import { clientFrame, OPCODE, RawPeer } from '../platform/transport/support.js';
 import { HostileCluster } from './hostile-cluster.js';
 import { newUpdate, QUERY, replicaQuery, replicaUpdate } from './hostile-messages.js';
 import { until } from '../../lab/processes/until.js';

@@ -12,14 +12,14 @@ import { expect } from 'chai';
 import { chromium } from 'playwright-core';
 import { WebSocket } from 'ws';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
-import { drawSecret } from '../../src/access/shared-keys.js';
-import { revocationLine } from '../../src/access/tokens.js';
+import { drawSecret } from '../../src/platform/access/shared-keys.js';
+import { revocationLine } from '../../src/platform/access/tokens.js';
 import { type Cluster, connect, createToken, startCluster } from '../../src/index.js';
-import { PACKAGE_ROOT } from '../../src/runtime/package-root.js';
+import { PACKAGE_ROOT } from '../../src/platform/package-root.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import { ARGUMENTS, executablePath } from '../page/browser.js';
-import { eventually, RawPeer } from '../transport/support.js';
+import { eventually, RawPeer } from '../platform/transport/support.js';
 import { type Nginx, nginxPath, startNginx } from './support/nginx.js';
 
 const run = promisify(execFile);

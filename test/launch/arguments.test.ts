@@ -1,7 +1,7 @@
 /** Reading command lines: tables of words, and the command or the message that comes of them. */
 
 import { expect } from 'chai';
-import { readValues } from '../../src/flags/options.js';
+import { readValues } from '../../src/platform/flags/options.js';
 import { tableOf } from '../../src/launch/command.js';
 import { defaultsFor, upCommand } from '../../src/launch/commands/up.js';
 import { kv } from '../../src/services/kv/kv.js';

@@ -5,7 +5,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { BackupClient } from '../../src/client/api.js';
 import { takeBackup } from '../../src/launch/backups.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
-import { RealScheduler } from '../../src/runtime/system.js';
+import { RealScheduler } from '../../src/platform/runtime/system.js';
 import {
   decodeSnapshot,
   encodeSnapshot,

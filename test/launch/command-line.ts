@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { LAB_COMMANDS } from '../../lab/commands/index.js';
 import { HearsayError } from '../../src/base/errors.js';
-import { syntaxOf } from '../../src/flags/options.js';
+import { syntaxOf } from '../../src/platform/flags/options.js';
 import { readCommandLine, runCommandLine } from '../../src/launch/command-line.js';
 import { type Commands, loadAll, tableOf } from '../../src/launch/command.js';
 import { COMMANDS as PRODUCT_COMMANDS } from '../../src/launch/commands/index.js';

@@ -19,7 +19,7 @@ import { expect } from 'chai';
 import { FatalError } from '../../src/base/errors.js';
 import { keepEarlierData } from '../../src/launch/default-data.js';
 import { type Account, userData } from '../../src/launch/user-folder.js';
-import { lockFolder } from '../../src/storage/journal/level-database.js';
+import { lockFolder } from '../../src/platform/journal/level-database.js';
 import { PROJECT } from '../tooling/project-copy.js';
 
 describe("the user's data folder", () => {

@@ -11,7 +11,7 @@ import { encodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import { serviceByName } from '../../src/services/registry.js';
-import { writeBackup } from '../../src/storage/backup-file.js';
+import { writeBackup } from '../../src/server/storage/backup-file.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { runLine } from './command-line.js';
 import { PROGRAM } from './hearsay-process.js';

@@ -11,7 +11,7 @@ import { ProcessCluster } from '../../lab/processes/cluster.js';
 import { until } from '../../lab/processes/until.js';
 import type { Client } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
-import { WebSocketTransport } from '../../src/transport/ws-transport.js';
+import { WebSocketTransport } from '../../src/platform/transport/ws-transport.js';
 import { encodeFrames } from '../../src/wire/codec.js';
 import { HearsayProcess } from './hearsay-process.js';
 import { CLIENT_HELLO, impostorHello, replicaHelloAt } from '../integration/hostile-peer.js';

@@ -1,6 +1,6 @@
 /** Bugs in the history and the change feed (rule A30). */
 
-import type * as reader from '../../src/history/reader.js';
+import type * as reader from '../../src/wire/history/reader.js';
 import type * as copier from '../../src/server/replica/history/copier.js';
 import type * as shared from '../../src/server/replica/history/shared-records.js';
 import type { Mutant } from './mutant.js';
@@ -12,7 +12,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
     rule: 'A30',
     about: 'a reader looks for other records of an update only in the segment of its page',
     wrappers: [
-      wrap<typeof reader>('src/history/reader.ts', {
+      wrap<typeof reader>('src/wire/history/reader.ts', {
         selectEntries: (select) => (history, position, begun) => {
           const segments = history.segments.map((segment) => ({
             ...segment,
@@ -22,7 +22,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/history/reader.test.ts', title: 'gets each update once' },
+    test: { file: 'test/server/history/reader.test.ts', title: 'gets each update once' },
   },
   {
     id: 'unshared-record-is-delivered',
@@ -33,7 +33,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
         isShared: () => () => true,
       }),
     ],
-    test: { file: 'test/history/feed.test.ts', title: 'holds back a record' },
+    test: { file: 'test/server/history/feed.test.ts', title: 'holds back a record' },
   },
   {
     id: 'history-is-not-copied',
@@ -44,6 +44,6 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
         segmentFor: () => async () => 'none',
       }),
     ],
-    test: { file: 'test/history/feed.test.ts', title: 'all replicas are rebuilt' },
+    test: { file: 'test/server/history/feed.test.ts', title: 'all replicas are rebuilt' },
   },
 ];

@@ -4,8 +4,8 @@
  */
 
 import type { Origin } from '../../src/base/ids.js';
-import type * as dns from '../../src/discovery/dns-name.js';
-import { FirstLook } from '../../src/discovery/polling.js';
+import type * as dns from '../../src/platform/discovery/dns-name.js';
+import { FirstLook } from '../../src/platform/discovery/polling.js';
 import type * as membership from '../../src/log/membership.js';
 import type * as whichCluster from '../../src/server/shared/which-cluster.js';
 import type * as clocks from '../../src/replica/gossip/clocks.js';
@@ -353,7 +353,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     rule: 'C1',
     about: 'a founder takes a DNS without an answer for the answer that there is nobody',
     wrappers: [
-      wrap<typeof dns>('src/discovery/dns-name.ts', {
+      wrap<typeof dns>('src/platform/discovery/dns-name.ts', {
         DnsName: (DnsName) =>
           class extends DnsName {
             readonly #tried: FirstLook;
@@ -370,7 +370,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: {
-      file: 'test/discovery/dns-name.test.ts',
+      file: 'test/platform/discovery/dns-name.test.ts',
       title: 'not where nobody could tell',
     },
   },

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { ClassicLevel } from 'classic-level';
-import { drawSecret } from '../../src/access/shared-keys.js';
+import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import { type Cluster, connect, createToken, startCluster } from '../../src/index.js';
 import { openStore, type Readable, type Store, type StoreOptions } from '../../src/offline-node.js';
 import { errorOf } from './scene.js';

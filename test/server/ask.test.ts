@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
-import type { Connection } from '../../src/ports/transport.js';
-import { RealScheduler } from '../../src/runtime/system.js';
+import type { Connection } from '../../src/platform/ports/transport.js';
+import { RealScheduler } from '../../src/platform/runtime/system.js';
 import { anonymous, askReplica } from '../../src/server/shared/ask.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { SeededRandom } from '../../src/base/random.js';
 import { nextBoot } from '../../src/server/replica/life/identity.js';
-import { MemoryDisk, MemoryJournal } from '../../src/storage/memory-journal.js';
+import { MemoryDisk, MemoryJournal } from '../../src/platform/journal/memory-journal.js';
 
 describe('starts', () => {
   const random = new SeededRandom(3);

@@ -6,8 +6,8 @@
 import type { MemberId, Name, Origin } from '../../src/base/ids.js';
 import type { Configuration } from '../../src/log/membership.js';
 import { foundedCluster, UNKNOWN_CLUSTER } from '../../src/server/shared/handshake.js';
-import type { Scheduler, TimerHandle } from '../../src/ports/scheduler.js';
-import type { Connection, Listener, Transport } from '../../src/ports/transport.js';
+import type { Scheduler, TimerHandle } from '../../src/platform/ports/scheduler.js';
+import type { Connection, Listener, Transport } from '../../src/platform/ports/transport.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';

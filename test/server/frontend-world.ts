@@ -3,11 +3,11 @@
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import { SessionClient } from '../../src/client/driver.js';
-import { SeedList } from '../../src/discovery/open.js';
+import { SeedList } from '../../src/platform/discovery/open.js';
 import { FrontendDriver, type FrontendInit } from '../../src/server/frontend/driver.js';
 import { serviceByName } from '../../src/services/registry.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
-import { keepConnected } from '../../src/transport/dialer.js';
+import { keepConnected } from '../../src/platform/transport/dialer.js';
 import { MemoryNetwork } from '../../lab/network/memory-transport.js';
 import { passing } from '../sim/passing.js';
 import { configurationOf, FakeReplica } from './fake-replica.js';

@@ -9,7 +9,7 @@ import { prepareInitialState } from '../../src/server/replica/disk/initial-state
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { movies } from '../../src/services/movies/movies.js';
-import { writeInitialState } from '../../src/storage/initial-state.js';
+import { writeInitialState } from '../../src/server/storage/initial-state.js';
 
 const FILES = {
   'movies.csv': 'movieId,title,genres\n1,Toy Story (1995),Comedy\n',

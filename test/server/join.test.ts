@@ -6,7 +6,7 @@ import type { Name } from '../../src/base/ids.js';
 import { Joiner } from '../../src/server/replica/life/join.js';
 import { SnapshotDownload } from '../../src/server/replica/life/snapshot-download.js';
 import { kv } from '../../src/services/kv/kv.js';
-import { MemoryWorld } from '../transport/memory-world.js';
+import { MemoryWorld } from '../platform/transport/memory-world.js';
 import { FakeReplica } from './fake-replica.js';
 
 describe('joining a cluster', () => {

@@ -6,7 +6,7 @@ import {
   JournalMarks,
   JournalWriter,
 } from '../../src/server/replica/disk/journal-writer.js';
-import { MemoryDisk, MemoryJournal } from '../../src/storage/memory-journal.js';
+import { MemoryDisk, MemoryJournal } from '../../src/platform/journal/memory-journal.js';
 import { decodeGroup } from '../../src/wire/journal-group.js';
 import { aBody, anUpdateEntry, aRecord, ORIGINS } from '../log/support.js';
 

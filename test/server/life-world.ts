@@ -11,13 +11,13 @@ import { ReplicaLife } from '../../src/server/replica/life/life.js';
 import { DEFAULT_TUNING } from '../../src/replica/state.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import { kv } from '../../src/services/kv/kv.js';
-import { MemoryPlace } from '../../src/storage/memory-place.js';
+import { MemoryPlace } from '../../src/server/storage/memory-place.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';
-import { keepConnected } from '../../src/transport/dialer.js';
+import { keepConnected } from '../../src/platform/transport/dialer.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
 import type { Message, MessageKind, MessageOf } from '../../src/wire/messages.js';
-import { MemoryWorld } from '../transport/memory-world.js';
+import { MemoryWorld } from '../platform/transport/memory-world.js';
 
 export const addressOf = (name: string): string => `${name}:7200`;
 

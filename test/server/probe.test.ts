@@ -2,8 +2,8 @@
 
 import { expect } from 'chai';
 import { isListening } from '../../src/server/replica/meetings.js';
-import type { CloseReason, Connection, Transport } from '../../src/ports/transport.js';
-import { MemoryWorld } from '../transport/memory-world.js';
+import type { CloseReason, Connection, Transport } from '../../src/platform/ports/transport.js';
+import { MemoryWorld } from '../platform/transport/memory-world.js';
 
 const refused = Object.assign(new Error('connect'), { code: 'ECONNREFUSED' });
 const unreachable = Object.assign(new Error('connect'), { code: 'EHOSTUNREACH' });

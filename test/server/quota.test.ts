@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import { byteSize } from '../../src/flags/values.js';
+import { byteSize } from '../../src/platform/flags/values.js';
 import { Quota, quotaFrom } from '../../src/server/replica/state/quota.js';
 import { body } from '../replica/support.js';
 

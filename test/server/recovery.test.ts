@@ -9,7 +9,7 @@ import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
 import { founded } from '../../src/log/membership.js';
 import type { LogRecord } from '../../src/log/record.js';
 import { encodeSnapshot, NO_DATABASE } from '../../src/server/replica/disk/snapshot.js';
-import type { Journal } from '../../src/ports/journal.js';
+import type { Journal } from '../../src/platform/ports/journal.js';
 import { EMPTY_SNAPSHOT } from '../../src/replica/state.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import {
@@ -18,7 +18,7 @@ import {
   type JournalPlace,
 } from '../../src/wire/journal-group.js';
 import { aBody, aNoOp, anUpdateEntry, aRecord, ballot, ORIGINS } from '../log/support.js';
-import { MemoryDisk, MemoryJournal } from '../../src/storage/memory-journal.js';
+import { MemoryDisk, MemoryJournal } from '../../src/platform/journal/memory-journal.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 
 const failed = (): never => {

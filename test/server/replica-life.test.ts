@@ -3,10 +3,10 @@
 import { expect } from 'chai';
 import { FatalError, HearsayError } from '../../src/base/errors.js';
 import { RESUBMIT } from '../../src/server/replica/succession/resubmission.js';
-import { STARTED } from '../../src/observe/trace.js';
-import type { Residence } from '../../src/ports/replica-place.js';
-import { MemoryDisk } from '../../src/storage/memory-journal.js';
-import type { MemoryResidence } from '../../src/storage/memory-place.js';
+import { STARTED } from '../../src/platform/observe/trace.js';
+import type { Residence } from '../../src/platform/ports/replica-place.js';
+import { MemoryDisk } from '../../src/platform/journal/memory-journal.js';
+import type { MemoryResidence } from '../../src/server/storage/memory-place.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { LifeWorld, type Machine } from './life-world.js';
 

@@ -2,12 +2,12 @@
 
 import { expect } from 'chai';
 import { foundedCluster } from '../../src/server/shared/handshake.js';
-import { Links } from '../../src/runtime/links.js';
+import { Links } from '../../src/platform/runtime/links.js';
 import { ReplicaMeetings } from '../../src/server/replica/meetings.js';
-import type { Transport } from '../../src/ports/transport.js';
+import type { Transport } from '../../src/platform/ports/transport.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { FoundedCluster } from '../../lab/cores/founded-cluster.js';
-import { MemoryWorld } from '../transport/memory-world.js';
+import { MemoryWorld } from '../platform/transport/memory-world.js';
 import { configurationOf, FakeReplica } from './fake-replica.js';
 
 /** As a driver calls it; a little off, so that no two things are due at the same moment. */

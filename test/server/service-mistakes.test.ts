@@ -5,7 +5,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
 import { ServiceState } from '../../src/server/replica/state/service-state.js';
-import type { Database } from '../../src/ports/database.js';
+import type { Database } from '../../src/platform/ports/database.js';
 import { type ApplyContext, refuse } from '../../src/engine/contract/contract.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { openSqlDatabase, type SqlDatabase } from '../../src/engine/sqlite/sql-database.js';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { UpdateBody } from '../../src/log/record.js';
 import { ServiceState } from '../../src/server/replica/state/service-state.js';
-import type { StateDatabase } from '../../src/ports/database.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { movies } from '../../src/services/movies/movies.js';
 import type { Forward } from '../../src/wire/forced-messages.js';

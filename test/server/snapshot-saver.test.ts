@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { SnapshotSaver } from '../../src/server/replica/disk/snapshot-saver.js';
 import { JournalMarks } from '../../src/server/replica/disk/journal-writer.js';
 import type { Reflected } from '../../src/replica/snapshots.js';
-import { MemoryDisk, MemoryJournal } from '../../src/storage/memory-journal.js';
+import { MemoryDisk, MemoryJournal } from '../../src/platform/journal/memory-journal.js';
 
 describe('SnapshotSaver', () => {
   /** A saver over a log that is durable as far as the test says, each record in a group of its own. */

@@ -12,13 +12,17 @@ import { JournalWriter } from '../../src/server/replica/disk/journal-writer.js';
 import { recoverReplica } from '../../src/server/replica/disk/recovery.js';
 import { encodeSnapshot, packSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import { SnapshotSaver } from '../../src/server/replica/disk/snapshot-saver.js';
-import type { StateDatabase } from '../../src/ports/database.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
 import type { ReplicaEffect } from '../../src/replica/effects.js';
 import type { ReplicaEvent } from '../../src/replica/events.js';
 import { reflectedBy, reflectedBytes, snapshotOf } from '../../src/replica/snapshots.js';
 import { DEFAULT_TUNING, EMPTY_SNAPSHOT, type ReplicaState } from '../../src/replica/state.js';
 import { startReplica, step } from '../../src/replica/step.js';
-import { MemoryDisk, MemoryJournal, type WriteFate } from '../../src/storage/memory-journal.js';
+import {
+  MemoryDisk,
+  MemoryJournal,
+  type WriteFate,
+} from '../../src/platform/journal/memory-journal.js';
 import { bodyDigest } from '../../src/wire/digest.js';
 import { frontendNamed, identityOf } from '../../lab/cores/identities.js';
 import { requestOf, WALL_MS } from '../../lab/cores/requests.js';

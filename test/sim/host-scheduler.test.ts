@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { HostScheduler } from '../../lab/sim/host-scheduler.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
-import { MemoryWorld } from '../transport/memory-world.js';
-import { bytes } from '../transport/support.js';
+import { MemoryWorld } from '../platform/transport/memory-world.js';
+import { bytes } from '../platform/transport/support.js';
 
 describe('HostScheduler', () => {
   let world: VirtualScheduler;

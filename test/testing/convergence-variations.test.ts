@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { SeededRandom } from '../../src/base/random.js';
-import type { Database } from '../../src/ports/database.js';
+import type { Database } from '../../src/platform/ports/database.js';
 import { refuse, type Update } from '../../src/engine/contract/contract.js';
 import { convergenceProperty, type RandomUpdate } from '../../src/testing/convergence/kit.js';
 import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';

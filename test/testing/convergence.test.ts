@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { z } from 'zod';
-import type { Database } from '../../src/ports/database.js';
+import type { Database } from '../../src/platform/ports/database.js';
 import { SeededRandom } from '../../src/base/random.js';
 import {
   ConvergenceError,

@@ -7,7 +7,7 @@ import { build, type Plugin } from 'esbuild';
 import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
 import { makeAuthority, makeCertificate } from '../../lab/processes/certificates.js';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
-import { WebSocketTransport } from '../../src/transport/ws-transport.js';
+import { WebSocketTransport } from '../../src/platform/transport/ws-transport.js';
 import { type Finished, PROJECT, ProjectCopy } from './project-copy.js';
 
 /** Uses the client, the offline store and the hooks. */

@@ -9,7 +9,7 @@ import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import { FatalError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import { DEFAULT_TUNING } from '../../src/replica/state.js';
-import type { MemoryDisk } from '../../src/storage/memory-journal.js';
+import type { MemoryDisk } from '../../src/platform/journal/memory-journal.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { decodeGroup } from '../../src/wire/journal-group.js';
 import type { Message } from '../../src/wire/messages.js';

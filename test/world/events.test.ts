@@ -3,9 +3,9 @@
 import { expect } from 'chai';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { Client } from '../../src/client/api.js';
-import { formatJson } from '../../src/observe/json.js';
-import { isSentUpdate } from '../../src/observe/ways.js';
-import type { Connection, Transport } from '../../src/ports/transport.js';
+import { formatJson } from '../../src/platform/observe/json.js';
+import { isSentUpdate } from '../../src/platform/observe/ways.js';
+import type { Connection, Transport } from '../../src/platform/ports/transport.js';
 import { decodeFrame } from '../../src/wire/codec.js';
 import type { Message, TraceEvent } from '../../src/wire/messages.js';
 import { Regions } from './regions.js';

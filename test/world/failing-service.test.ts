@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
 import type { BackupClient } from '../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
-import type { Database } from '../../src/ports/database.js';
+import type { Database } from '../../src/platform/ports/database.js';
 import { refuse } from '../../src/engine/contract/contract.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { World } from './world.js';

@@ -8,7 +8,7 @@ import { LIMITS } from '../../src/base/limits.js';
 import { SeededRandom } from '../../src/base/random.js';
 import type { Client, QueryOptions } from '../../src/client/api.js';
 import { withPings } from '../../src/client/pinged-connection.js';
-import type { Database } from '../../src/ports/database.js';
+import type { Database } from '../../src/platform/ports/database.js';
 import { refuse } from '../../src/engine/contract/contract.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import type { Message } from '../../src/wire/messages.js';

@@ -7,7 +7,7 @@ import { spend } from '../../lab/sim/simulated-watchdog.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { BackupClient } from '../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
-import type { Database } from '../../src/ports/database.js';
+import type { Database } from '../../src/platform/ports/database.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { World } from './world.js';
 

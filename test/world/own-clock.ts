@@ -1,6 +1,6 @@
 /** Makes a client stamp updates by its own clock, as earlier releases do. */
 
-import type { Transport } from '../../src/ports/transport.js';
+import type { Transport } from '../../src/platform/ports/transport.js';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { Message } from '../../src/wire/messages.js';
 

@@ -1,7 +1,12 @@
 /** Records the frames between replicas, except hellos, and delivers them again on the pair's current connection. */
 
-import type { Connection, Listener, ListenInit, Transport } from '../../src/ports/transport.js';
-import { ForwardingConnection } from '../../src/transport/forwarding-connection.js';
+import type {
+  Connection,
+  Listener,
+  ListenInit,
+  Transport,
+} from '../../src/platform/ports/transport.js';
+import { ForwardingConnection } from '../../src/platform/transport/forwarding-connection.js';
 
 export interface WrittenFrame {
   readonly from: string;

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { SLOW_MAX_MS } from '../../src/launch/commands/up.js';
 import { kv } from '../../src/services/kv/kv.js';
-import { DisturbedTransport } from '../../src/transport/disturbed.js';
+import { DisturbedTransport } from '../../src/platform/transport/disturbed.js';
 import { World } from './world.js';
 
 describe('a cluster with slow messages', function () {

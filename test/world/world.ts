@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import type { SessionId } from '../../src/base/ids.js';
 import type { ClientOptions } from '../../src/client/api.js';
 import { World as SimulatedWorld, type WorldInit } from '../../lab/sim/world.js';
-import type { StateDatabase } from '../../src/ports/database.js';
+import type { StateDatabase } from '../../src/platform/ports/database.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import type { SqlEngineOptions } from '../../src/engine/sqlite/sql-engine.js';

@@ -1,6 +1,6 @@
 /** Checks that every replica executes a session's bursts in call order, once, and with ascending stamps (rule A27). */
 
-import type { Database } from '../../../src/ports/database.js';
+import type { Database } from '../../../src/platform/ports/database.js';
 import type { History, HistoryOperation } from '../../check/history.js';
 import type { MarkedService } from '../marks.js';
 import { BURST_PREFIX } from '../workloads/bursts.js';

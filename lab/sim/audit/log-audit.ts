@@ -7,7 +7,7 @@ import type { MemberId } from '../../../src/base/ids.js';
 import { decodeSnapshot } from '../../../src/server/replica/disk/snapshot.js';
 import { EMPTY_SNAPSHOT, type SnapshotState } from '../../../src/replica/state.js';
 import type { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
-import type { MemoryDisk } from '../../../src/storage/memory-journal.js';
+import type { MemoryDisk } from '../../../src/platform/journal/memory-journal.js';
 import { hasIdentity, InvariantBook, type RecordName } from '../../invariants/book.js';
 import type { Violation } from '../../invariants/names.js';
 import { DiskAudit } from './disk-audit.js';

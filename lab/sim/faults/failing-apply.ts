@@ -7,7 +7,7 @@ import { HearsayError } from '../../../src/base/errors.js';
 import { NOW, type OperationDescription } from '../../../src/base/operation-description.js';
 import type { Client } from '../../../src/client/api.js';
 import { FailedUpdates } from '../../../src/engine/execution/failed-updates.js';
-import type { Database, StateDatabase } from '../../../src/ports/database.js';
+import type { Database, StateDatabase } from '../../../src/platform/ports/database.js';
 import type { Arguments, Ordering } from '../../../src/engine/contract/contract.js';
 import type { Service } from '../../../src/engine/contract/define.js';
 import { RETRY } from '../../../src/wire/failed-updates.js';

@@ -1,6 +1,6 @@
 /** Faults that duplicate an identity: disks that are rolled back or cloned. */
 
-import type { MemoryDisk } from '../../../src/storage/memory-journal.js';
+import type { MemoryDisk } from '../../../src/platform/journal/memory-journal.js';
 import { drawMs } from '../../faults/scene.js';
 import type { ReplicaHost } from '../replica-host.js';
 import type { SimulatedScene } from '../scene.js';

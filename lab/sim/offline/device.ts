@@ -1,7 +1,7 @@
 /** A simulated device: one to three tabs on one storage, a user who queues updates, and a network that fails. */
 
 import type { Random } from '../../../src/base/random.js';
-import type { Transport } from '../../../src/ports/transport.js';
+import type { Transport } from '../../../src/platform/ports/transport.js';
 import type { Message } from '../../../src/wire/messages.js';
 import { drawMs } from '../../faults/scene.js';
 import { MemoryDevice } from '../memory-log.js';

@@ -4,7 +4,7 @@
  */
 
 import type { Failure, Outcome } from '../../../src/offline/api.js';
-import type { Database } from '../../../src/ports/database.js';
+import type { Database } from '../../../src/platform/ports/database.js';
 import { compareStamps } from '../../../src/timestamp/stamp.js';
 import type { ClientUpdate, Message } from '../../../src/wire/messages.js';
 import type { MarkedService } from '../marks.js';

@@ -7,7 +7,7 @@ import type { Optimistic, QueryState, Store, StoreStatus } from '../../../src/of
 import { readEntry } from '../../../src/offline/format.js';
 import { TAKE_OVER_MS } from '../../../src/offline/sender.js';
 import { OfflineStore } from '../../../src/offline/store.js';
-import type { Transport } from '../../../src/ports/transport.js';
+import type { Transport } from '../../../src/platform/ports/transport.js';
 import { drawMs } from '../../faults/scene.js';
 import type { MarksAnswer } from '../marks.js';
 import type { MemoryDevice, StorageStep } from '../memory-log.js';

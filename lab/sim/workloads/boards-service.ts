@@ -4,7 +4,7 @@
  */
 
 import { z } from 'zod';
-import type { Database } from '../../../src/ports/database.js';
+import type { Database } from '../../../src/platform/ports/database.js';
 import { type Json, refuse } from '../../../src/engine/contract/contract.js';
 import { defineService } from '../../../src/engine/contract/define.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';

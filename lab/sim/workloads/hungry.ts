@@ -3,7 +3,7 @@
  * change their details. What is lost, sold twice or given back twice shows in stocks and histories.
  */
 
-import type { Source, SourceRow } from '../../../src/ports/source.js';
+import type { Source, SourceRow } from '../../../src/platform/ports/source.js';
 import type { Outside } from '../../../src/engine/contract/contract.js';
 import { queryOptions, type Step, updateOptions, type Workload } from './workload.js';
 

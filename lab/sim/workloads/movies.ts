@@ -1,7 +1,7 @@
 /** A workload on the movie service: each user rates the same films, changes their mind, and reads others. */
 
 import type { Random } from '../../../src/base/random.js';
-import type { Source, SourceRow } from '../../../src/ports/source.js';
+import type { Source, SourceRow } from '../../../src/platform/ports/source.js';
 import { queryOptions, type Step, updateOptions, type Workload } from './workload.js';
 
 const MOVIES = [1, 2, 3, 4, 5, 6];

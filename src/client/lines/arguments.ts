@@ -6,7 +6,7 @@ import type {
   OperationDescription,
 } from '../../base/operation-description.js';
 import { alternatives, show } from '../../base/phrases.js';
-import { readJson } from '../../runtime/read-json.js';
+import { readJson } from '../../platform/runtime/read-json.js';
 
 /** Characters of a text up to which a message shows how to write it in quotes. */
 const QUOTED_LENGTH = 60;

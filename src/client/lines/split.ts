@@ -4,7 +4,7 @@
  */
 
 import { HearsayError } from '../../base/errors.js';
-import { readJson } from '../../runtime/read-json.js';
+import { readJson } from '../../platform/runtime/read-json.js';
 
 export interface Word {
   readonly text: string;

@@ -5,7 +5,7 @@
  */
 
 import { HearsayError } from '../../base/errors.js';
-import { Unrepeated } from '../../observe/event-filter.js';
+import { Unrepeated } from '../../platform/observe/event-filter.js';
 import type { Consistency, TraceEvent } from '../../wire/messages.js';
 import type { Client } from '../api.js';
 import type { Action } from './actions.js';

@@ -1,6 +1,6 @@
 /** Draws the results, newest first. An exchange is immutable, so its lines are cached between frames. */
 
-import { describeEvent } from '../../observe/text.js';
+import { describeEvent } from '../../platform/observe/text.js';
 import type { PlainTimestamp } from '../api.js';
 import { between, type Line, plainText, type Role, type Span, span, wrap } from './line.js';
 import { type Exchange, matchesFilter, type State } from './state.js';

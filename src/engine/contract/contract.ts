@@ -12,8 +12,8 @@
 
 import type { z } from 'zod';
 import type { Claims } from '../../base/claims.js';
-import type { Database, Edition } from '../../ports/database.js';
-import type { Source } from '../../ports/source.js';
+import type { Database, Edition } from '../../platform/ports/database.js';
+import type { Source } from '../../platform/ports/source.js';
 import type { DatabaseWith, TableDefinitions } from '../merged/definition.js';
 
 /**

@@ -9,8 +9,8 @@ import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { OperationDescription } from '../../base/operation-description.js';
-import type { Database, Edition, StateDatabase } from '../../ports/database.js';
-import type { Source } from '../../ports/source.js';
+import type { Database, Edition, StateDatabase } from '../../platform/ports/database.js';
+import type { Source } from '../../platform/ports/source.js';
 import { UserCheck } from './argument-check.js';
 import {
   type ApplyContext,

@@ -1,8 +1,8 @@
 /** Runs a service's schema and `seed`, and names the step that failed. */
 
 import { FatalError, HearsayError } from '../../base/errors.js';
-import type { StateDatabase } from '../../ports/database.js';
-import type { Source } from '../../ports/source.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+import type { Source } from '../../platform/ports/source.js';
 import type { Service } from './define.js';
 import { faultWords } from './failure-text.js';
 

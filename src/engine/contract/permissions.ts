@@ -4,7 +4,7 @@ import type { z } from 'zod';
 import { assert } from '../../base/assert.js';
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import type { Attempt, Refusal } from './contract.js';
 import { failureText } from './failure-text.js';
 import { expectSynchronous } from './returned-values.js';

@@ -1,7 +1,7 @@
 /** Warns the author of a service of edition 1, once for each statement that edition 2 would correct. */
 
 import { LIMITS } from '../../base/limits.js';
-import type { EditionDifference, StateDatabase } from '../../ports/database.js';
+import type { EditionDifference, StateDatabase } from '../../platform/ports/database.js';
 
 export class EditionWarnings {
   readonly #given = new Set<string>();

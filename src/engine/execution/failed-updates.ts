@@ -5,7 +5,7 @@
 
 import { LIMITS } from '../../base/limits.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
-import type { StateDatabase } from '../../ports/database.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Offer } from '../../replica/events.js';
 import { stampText } from '../../timestamp/stamp.js';
 import {

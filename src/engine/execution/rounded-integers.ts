@@ -3,7 +3,7 @@
  * only gets a line in the log, because stored updates must replay as they first ran.
  */
 
-import type { StateDatabase } from '../../ports/database.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Json } from '../contract/contract.js';
 
 export class RoundedIntegers {

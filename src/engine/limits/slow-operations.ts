@@ -1,7 +1,7 @@
 /** Logs and counts the operations that block a replica for long, by name. */
 
 import { LIMITS } from '../../base/limits.js';
-import type { TroubleLog } from '../../runtime/trouble-log.js';
+import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 
 export class SlowOperations {
   /** Runs that ended by themselves after `slowMs` or more. */

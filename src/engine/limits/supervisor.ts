@@ -3,8 +3,8 @@
 import { describeBytes } from '../../base/bytes.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import type { Recovery } from '../../ports/database.js';
-import type { Excess, Watchdog } from '../../ports/watchdog.js';
+import type { Recovery } from '../../platform/ports/database.js';
+import type { Excess, Watchdog } from '../../platform/ports/watchdog.js';
 import { restoreRealTime } from '../environment/update-time.js';
 import type { SlowOperations } from './slow-operations.js';
 

@@ -7,7 +7,7 @@
 import { Session, url as debuggerUrl } from 'node:inspector';
 import { getHeapStatistics } from 'node:v8';
 import { isMainThread, Worker } from 'node:worker_threads';
-import type { Allowance, Excess, Watchdog } from '../../ports/watchdog.js';
+import type { Allowance, Excess, Watchdog } from '../../platform/ports/watchdog.js';
 import {
   awaitStop,
   changePhase,

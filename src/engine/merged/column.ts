@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { assert, InvariantError } from '../../base/assert.js';
-import type { SqlValue } from '../../ports/database.js';
+import type { SqlValue } from '../../platform/ports/database.js';
 import { generatesValues } from '../contract/generated-values.js';
 import { show } from '../../base/phrases.js';
 import { schemasIn } from '../contract/schema-parts.js';

@@ -1,7 +1,7 @@
 /** Merged tables as a service's author declares and writes them. */
 
 import type { z } from 'zod';
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 
 type Columns = Readonly<Record<string, z.ZodType>>;
 

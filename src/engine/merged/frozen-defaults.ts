@@ -3,7 +3,7 @@
  * column's SQL default.
  */
 
-import type { StateDatabase } from '../../ports/database.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
 import type { MergedTable } from './table.js';
 
 const REBUILT = 'hearsay_rebuilt';

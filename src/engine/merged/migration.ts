@@ -4,7 +4,7 @@
  */
 
 import { assert } from '../../base/assert.js';
-import type { Database, StateDatabase } from '../../ports/database.js';
+import type { Database, StateDatabase } from '../../platform/ports/database.js';
 import { meaningOf, quoted } from '../sql/schema.js';
 import {
   columnsOf,

@@ -3,7 +3,7 @@
  * (rule A32), so a row that rests takes no extra space.
  */
 
-import type { Database, SqlValue, StateDatabase } from '../../ports/database.js';
+import type { Database, SqlValue, StateDatabase } from '../../platform/ports/database.js';
 import { editSchema } from '../sql/spelling.js';
 
 export const RECENT_WRITES = 'hearsay_writes';

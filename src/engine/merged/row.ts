@@ -9,7 +9,7 @@
  * is remembered even if the row exists, because an earlier remove may still arrive.
  */
 
-import type { Database, SqlValue } from '../../ports/database.js';
+import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { RecentWrites } from './recent-writes.js';
 import type { MergedTable, RowKey } from './table.js';
 

@@ -3,7 +3,7 @@
  * more than its row does. An expired entry that stays changes nothing, because every new write is later.
  */
 
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { RECENT_WRITES } from './recent-writes.js';
 
 const SLICE_ENTRIES = 1000;

@@ -1,7 +1,7 @@
 /** A merged table's checked definition, and the SQL for its rows. The table itself holds only live rows. */
 
 import { assert, InvariantError } from '../../base/assert.js';
-import type { Database, SqlValue } from '../../ports/database.js';
+import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { alternatives, show } from '../../base/phrases.js';
 import { Column } from './column.js';
 import type { TableDefinition } from './definition.js';

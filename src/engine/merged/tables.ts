@@ -1,7 +1,7 @@
 /** All merged tables of a service, and the methods by which its updates write them. */
 
 import { assert, InvariantError } from '../../base/assert.js';
-import type { Database, StatementDatabase } from '../../ports/database.js';
+import type { Database, StatementDatabase } from '../../platform/ports/database.js';
 import type { Schema } from '../contract/contract.js';
 import { alternatives, show } from '../../base/phrases.js';
 import { tablesMadeBy } from '../sql/schema.js';

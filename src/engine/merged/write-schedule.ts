@@ -1,6 +1,6 @@
 /** Decides when the writes of one update to merged tables run, and which stamp each write gets. */
 
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { RecentWrites } from './recent-writes.js';
 
 /** A validated write. */

@@ -2,7 +2,7 @@
 
 import { assert } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';
-import type { Edition, StateDatabase, StatementDatabase } from '../../ports/database.js';
+import type { Edition, StateDatabase, StatementDatabase } from '../../platform/ports/database.js';
 import type { Schemas, ServiceInput } from '../contract/contract.js';
 import { usePortablePowers } from '../environment/powers.js';
 import {

@@ -5,7 +5,7 @@
 
 import { assert } from '../../base/assert.js';
 import { FatalError } from '../../base/errors.js';
-import type { StateDatabase } from '../../ports/database.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Schema, Schemas, ServiceInput } from '../contract/contract.js';
 import { type ServiceTables, tablesIn, type TablesMade, tablesMadeBy } from './schema.js';
 

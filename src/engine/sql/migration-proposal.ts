@@ -1,6 +1,6 @@
 /** Proposes the statements that turn stored tables into those of a schema. The service's author reviews them. */
 
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { MERGED_MARK } from '../merged/table.js';
 import { meaningOf, statementsIn } from './schema.js';
 

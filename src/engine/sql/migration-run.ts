@@ -2,7 +2,7 @@
 
 import { assert } from '../../base/assert.js';
 import { thrownText } from '../../base/errors.js';
-import type { StateDatabase } from '../../ports/database.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Ordering } from '../contract/contract.js';
 import { isMerged, MergedMigration, onlyRenameOrDrop } from '../merged/migration.js';
 import { MERGED_MARK } from '../merged/table.js';

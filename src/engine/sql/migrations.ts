@@ -6,7 +6,7 @@
 
 import { assert } from '../../base/assert.js';
 import { FatalError, thrownText } from '../../base/errors.js';
-import type { StateDatabase } from '../../ports/database.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Schema, Schemas, ServiceInput } from '../contract/contract.js';
 import { dropFrozenDefaults } from '../merged/frozen-defaults.js';
 import { upgradeRecentWrites } from '../merged/recent-writes.js';

@@ -3,7 +3,7 @@
  * INTEGER or as REAL. It does not matter if the number is only compared with numbers, or stored in a numeric column.
  */
 
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { DATE_FUNCTIONS } from './functions.js';
 import { functionOf, type Instruction, storedCursorsOf } from './program.js';
 import type { Call } from './syntax.js';

@@ -2,7 +2,7 @@
 
 import { InvariantError } from '../../base/assert.js';
 import { FatalError, thrownText } from '../../base/errors.js';
-import type { Database, SqlValue } from '../../ports/database.js';
+import type { Database, SqlValue } from '../../platform/ports/database.js';
 
 /** One row of EXPLAIN (https://sqlite.org/opcode.html). */
 export type Instruction = {

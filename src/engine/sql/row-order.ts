@@ -5,7 +5,7 @@
  */
 
 import { InvariantError } from '../../base/assert.js';
-import type { Database, SqlValue } from '../../ports/database.js';
+import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { LISTING_FUNCTIONS } from './functions.js';
 import { explain, type Instruction, storedCursorsOf } from './program.js';
 import { callsIn, commonTableAt, hasWord, nameOf, type Piece } from './syntax.js';

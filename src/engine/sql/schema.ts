@@ -5,7 +5,7 @@
 
 import { assert } from '../../base/assert.js';
 import { digestOf } from '../../base/digest.js';
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import type { Ordering, Schema } from '../contract/contract.js';
 
 /** The tables of a service, each with the kind of updates that it belongs to. */

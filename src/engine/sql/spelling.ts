@@ -3,7 +3,7 @@
  * has the stored spelling, and the statement guard looks tables up by it.
  */
 
-import type { StateDatabase } from '../../ports/database.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
 import { asStored, meaningOf, statementsIn, wordsOf } from './schema.js';
 
 interface StoredObject {

@@ -6,7 +6,7 @@
 
 import { UTF8_BYTES_MAX } from '../../base/bytes.js';
 import { RunningDigest } from '../../base/digest.js';
-import type { Database, SqlValue } from '../../ports/database.js';
+import type { Database, SqlValue } from '../../platform/ports/database.js';
 
 const CHUNK_BYTES = 64 * 1024;
 /** A type's letter and a 64-bit number or a length. */

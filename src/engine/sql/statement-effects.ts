@@ -3,7 +3,7 @@
  * rows the statement uses, and the catalog before and after the statement shows the tables that it changes.
  */
 
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { explain, functionOf, type Instruction } from './program.js';
 
 export interface StoredColumn {

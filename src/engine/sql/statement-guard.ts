@@ -20,7 +20,7 @@ import type {
   SqlRow,
   SqlValue,
   StatementDatabase,
-} from '../../ports/database.js';
+} from '../../platform/ports/database.js';
 import type { Ordering } from '../contract/contract.js';
 import { RECENT_WRITES } from '../merged/recent-writes.js';
 import type { Fields } from '../merged/table.js';

@@ -11,7 +11,7 @@ import type {
   SqlRow,
   SqlValue,
   StatementDatabase,
-} from '../../ports/database.js';
+} from '../../platform/ports/database.js';
 import { REPLACED_FUNCTIONS, unportableCallIn } from './functions.js';
 import { type ParameterUse, parameterUsesOf } from './parameter-flow.js';
 import { explain, type Instruction } from './program.js';

@@ -3,7 +3,7 @@
  * do: most small inserts need no new page, and some deletes split one.
  */
 
-import type { Database, Growth } from '../../ports/database.js';
+import type { Database, Growth } from '../../platform/ports/database.js';
 import type { SqlConnection } from './sql-engine.js';
 
 const COUNT = 'hearsay_count_growth';

@@ -17,7 +17,7 @@ import type {
   SqlRow,
   SqlValue,
   StateDatabase,
-} from '../../ports/database.js';
+} from '../../platform/ports/database.js';
 import { GrowthMeter } from './growth-meter.js';
 import { SqliteFile } from './space/file-format.js';
 import { sparseShare } from './space/page-merging.js';

@@ -3,7 +3,7 @@
 import type { Statement } from 'sql.js';
 import { wholeOf } from '../../base/byte-source.js';
 import { FatalError, isMachineFailure, thrownText } from '../../base/errors.js';
-import type { Edition, SqlValue } from '../../ports/database.js';
+import type { Edition, SqlValue } from '../../platform/ports/database.js';
 import { ReplaceableModule } from './replaceable-module.js';
 import type { EditableFile } from './space/file-shrinker.js';
 import { loadSqlJsModule, openWithFile, type SqlJsModule } from './sql-js-module.js';

@@ -6,7 +6,7 @@
 /* oxlint-disable no-underscore-dangle -- the names of the exports of sql.js */
 
 import { UTF8_BYTES_MAX } from '../../base/bytes.js';
-import type { SqlValue } from '../../ports/database.js';
+import type { SqlValue } from '../../platform/ports/database.js';
 import { overwriteInteger } from './sql-internals.js';
 import type { Memory } from './webassembly.js';
 

@@ -3,7 +3,7 @@
  * real tables behind views, triggers and foreign-key actions, so EXPLAIN shows all of them in both SQLite builds.
  */
 
-import type { SqlValue, TableTracking } from '../../ports/database.js';
+import type { SqlValue, TableTracking } from '../../platform/ports/database.js';
 import type { SqlConnection, SqlStatement } from './sql-engine.js';
 
 interface Footprint {

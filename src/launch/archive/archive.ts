@@ -2,8 +2,8 @@
 
 import { describeProgress } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
-import { cursorOfSnapshot } from '../../history/cursor.js';
-import { type ChangePage, decodePage } from '../../history/page.js';
+import { cursorOfSnapshot } from '../../wire/history/cursor.js';
+import { type ChangePage, decodePage } from '../../wire/history/page.js';
 import { type DecodedSnapshot, decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import {
   archiveFault,
@@ -12,8 +12,8 @@ import {
   readIndex,
   readPages,
   type StoredPage,
-} from '../../storage/archive-folder.js';
-import { type Backup, readBackup } from '../../storage/backup-file.js';
+} from './archive-folder.js';
+import { type Backup, readBackup } from '../../server/storage/backup-file.js';
 import type { Transfer } from '../transfer.js';
 
 export interface Archive {

@@ -3,17 +3,13 @@
 import { withProgress } from '../../base/byte-source.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import type { BackupClient } from '../../client/api.js';
-import { cursorOfSnapshot } from '../../history/cursor.js';
-import type { Scheduler } from '../../ports/scheduler.js';
-import { pause } from '../../runtime/retry.js';
+import { cursorOfSnapshot } from '../../wire/history/cursor.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import { pause } from '../../platform/runtime/retry.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
-import {
-  type ArchivePosition,
-  type ArchiveWriter,
-  backupFileIn,
-} from '../../storage/archive-folder.js';
-import { writeBackup } from '../../storage/backup-file.js';
-import { reasonOf } from '../../storage/remedies.js';
+import { type ArchivePosition, type ArchiveWriter, backupFileIn } from './archive-folder.js';
+import { writeBackup } from '../../server/storage/backup-file.js';
+import { reasonOf } from '../../platform/files/remedies.js';
 import { contentOf, takeBackup, writing } from '../backups.js';
 import type { Transfer } from '../transfer.js';
 import { isoTime } from './point-in-time.js';

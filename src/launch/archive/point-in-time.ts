@@ -1,7 +1,7 @@
 /** Reads a point in time as people type it. A time without a zone is in this machine's zone. */
 
 import { HearsayError } from '../../base/errors.js';
-import { wrongValue } from '../../flags/values.js';
+import { wrongValue } from '../../platform/flags/values.js';
 
 const DATE = /(?:(\d{4})-(\d\d)-(\d\d)(?:T| +))?/;
 const CLOCK = /(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)?(?: ?([ap])m)?/;

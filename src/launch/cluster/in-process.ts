@@ -1,20 +1,20 @@
 /** Runs a local cluster inside this process, over real sockets. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createToken } from '../../access/create-token.js';
-import { parseUserClaims } from '../../access/user-claims.js';
+import { createToken } from '../../platform/access/create-token.js';
+import { parseUserClaims } from '../../platform/access/user-claims.js';
 import type { Claims } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
 import { connectForCommand } from '../../client/connect.js';
-import { withDefaults } from '../../flags/options.js';
-import { RealScheduler, SystemRandom } from '../../runtime/system.js';
+import { withDefaults } from '../../platform/flags/options.js';
+import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS, webOrigin } from '../../server/flags.js';
 import { runFrontend } from '../../server/frontend/run.js';
 import { runReplica } from '../../server/replica/run.js';
 import type { Running } from '../../server/shared/options.js';
 import type { Service } from '../../engine/contract/define.js';
-import { expectNodeForServers } from '../../transport/bun.js';
+import { expectNodeForServers } from '../../platform/transport/bun.js';
 import { findFreePorts } from '../ports.js';
 import type { Cluster, ClusterOptions } from './api.js';
 import { LocalCluster } from './local-cluster.js';

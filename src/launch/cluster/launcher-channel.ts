@@ -2,8 +2,8 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Disturbed } from '../../client/api.js';
-import type { Disturbance, FollowDisturbance } from '../../ports/disturbance.js';
-import { Questions } from '../../runtime/questions.js';
+import type { Disturbance, FollowDisturbance } from '../../platform/ports/disturbance.js';
+import { Questions } from '../../platform/runtime/questions.js';
 import type { ControlAction } from '../../wire/messages.js';
 import type { ChildMessage, ControlReply, LauncherMessage } from './child-process.js';
 

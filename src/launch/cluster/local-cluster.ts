@@ -5,7 +5,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import { pause } from '../../runtime/retry.js';
+import { pause } from '../../platform/runtime/retry.js';
 import type { FindFreePorts } from '../ports.js';
 import type { Surroundings } from '../surroundings.js';
 import { type ClusterPlan, type Founding, replicaName } from './plan.js';

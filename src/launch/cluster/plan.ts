@@ -11,10 +11,10 @@ import { FatalError, HearsayError } from '../../base/errors.js';
 import type { Random } from '../../base/random.js';
 import { prepareInitialState } from '../../server/replica/disk/initial-state.js';
 import type { Service } from '../../engine/contract/define.js';
-import { hasCode, makeDirectory, writeFileAtomically } from '../../storage/atomic-file.js';
-import { readIdentity } from '../../storage/replica-directory.js';
-import { lockFolder } from '../../storage/journal/level-database.js';
-import { reasonOf } from '../../storage/remedies.js';
+import { hasCode, makeDirectory, writeFileAtomically } from '../../platform/files/atomic-file.js';
+import { readIdentity } from '../../server/storage/replica-directory.js';
+import { lockFolder } from '../../platform/journal/level-database.js';
+import { reasonOf } from '../../platform/files/remedies.js';
 
 /** More processes on one machine add no protection. */
 export const FRONTENDS_MAX = 16;

@@ -3,7 +3,7 @@
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { FatalError } from '../../base/errors.js';
-import { reasonOf } from '../../storage/remedies.js';
+import { reasonOf } from '../../platform/files/remedies.js';
 
 /** `--data` may hold the user's files too, so only these names move. */
 const OF_CLUSTER = /^(?:cluster\.json|initial-state|rm-\d+(?:\..+)?|running\.compiled\.json)$/;

@@ -1,7 +1,7 @@
 /** The interface between a local cluster and the runner of its replicas and front ends. */
 
 import { FatalError } from '../../base/errors.js';
-import type { Values } from '../../flags/options.js';
+import type { Values } from '../../platform/flags/options.js';
 import type { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../server/flags.js';
 
 /** Values for the flags of replicas and front ends. Each process ignores the flags of the other role. */

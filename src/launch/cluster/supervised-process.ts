@@ -3,8 +3,8 @@
  * retired or the exit status shows that a restart cannot help.
  */
 
-import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
-import { Backoff } from '../../runtime/retry.js';
+import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
+import { Backoff } from '../../platform/runtime/retry.js';
 import type { ControlAction } from '../../wire/messages.js';
 import {
   type CheckReadiness,

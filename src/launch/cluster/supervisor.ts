@@ -3,8 +3,8 @@
  * users inject.
  */
 
-import type { TimerHandle } from '../../ports/scheduler.js';
-import { pause } from '../../runtime/retry.js';
+import type { TimerHandle } from '../../platform/ports/scheduler.js';
+import { pause } from '../../platform/runtime/retry.js';
 import type { ControlAction } from '../../wire/messages.js';
 import type { ControlReply, DisturbanceMessage } from './child-process.js';
 import { type ProcessSpec, type Runner, StartError } from './runner.js';

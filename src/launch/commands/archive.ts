@@ -1,7 +1,7 @@
 import { printable } from '../../base/printable.js';
-import { argument } from '../../flags/options.js';
-import { type ArchivePosition, ArchiveWriter } from '../../storage/archive-folder.js';
-import { makeDirectory } from '../../storage/atomic-file.js';
+import { argument } from '../../platform/flags/options.js';
+import { type ArchivePosition, ArchiveWriter } from '../archive/archive-folder.js';
+import { makeDirectory } from '../../platform/files/atomic-file.js';
 import { Archiver, beginArchive } from '../archive/archiver.js';
 import { isoTime } from '../archive/point-in-time.js';
 import { BACKUP_OPTIONS, writing } from '../backups.js';

@@ -1,6 +1,6 @@
 import { withProgress } from '../../base/byte-source.js';
-import { argument } from '../../flags/options.js';
-import { encodeBackup, expectReplaceable, writeBackup } from '../../storage/backup-file.js';
+import { argument } from '../../platform/flags/options.js';
+import { encodeBackup, expectReplaceable, writeBackup } from '../../server/storage/backup-file.js';
 import { BACKUP_OPTIONS, contentOf, shown, takeBackup, writing } from '../backups.js';
 import { command, JSON_OUTPUT } from '../command.js';
 import { CLUSTER, printAnswer } from '../reach.js';

@@ -1,6 +1,6 @@
 import { printableJson } from '../../base/printable.js';
-import { flag, toggle } from '../../flags/options.js';
-import { changesIn } from '../../history/page.js';
+import { flag, toggle } from '../../platform/flags/options.js';
+import { changesIn } from '../../wire/history/page.js';
 import { command } from '../command.js';
 import { CLUSTER, reach } from '../reach.js';
 import { outputStream } from '../streams.js';

@@ -3,7 +3,7 @@
 import type { Client } from '../../client/api.js';
 import { DegradedResults } from '../../client/lines/degraded-results.js';
 import { runLines } from '../../client/lines/line-mode.js';
-import { argument, flag, toggle, usageError, type Values } from '../../flags/options.js';
+import { argument, flag, toggle, usageError, type Values } from '../../platform/flags/options.js';
 import { show } from '../../base/phrases.js';
 import { command } from '../command.js';
 import { Notices } from '../notices.js';

@@ -1,7 +1,7 @@
 /** Generates completion scripts from the declarations of the commands. zsh runs the script of bash. */
 
-import { argument, type Syntax, syntaxOf } from '../../flags/options.js';
-import { oneOf } from '../../flags/values.js';
+import { argument, type Syntax, syntaxOf } from '../../platform/flags/options.js';
+import { oneOf } from '../../platform/flags/values.js';
 import { services } from '../../services/registry.js';
 import { command, loadAll, tableOf } from '../command.js';
 

@@ -6,11 +6,11 @@ import {
   resolveFailed,
 } from '../../client/failed-updates.js';
 import { printable, printableJson } from '../../base/printable.js';
-import { argument, toggle, usageError } from '../../flags/options.js';
-import { oneOf } from '../../flags/values.js';
+import { argument, toggle, usageError } from '../../platform/flags/options.js';
+import { oneOf } from '../../platform/flags/values.js';
 import { command, JSON_OUTPUT } from '../command.js';
 import { CLUSTER, printAnswer } from '../reach.js';
-import { pause } from '../../runtime/retry.js';
+import { pause } from '../../platform/runtime/retry.js';
 
 /** Characters of arguments and errors on a screen; `--json` has all of them. */
 const SHOWN_LENGTH = 300;

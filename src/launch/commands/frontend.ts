@@ -1,4 +1,4 @@
-import { usageError } from '../../flags/options.js';
+import { usageError } from '../../platform/flags/options.js';
 import { FRONTEND_FLAGS, locatesCluster, serviceSettings } from '../../server/flags.js';
 import { command } from '../command.js';
 import { loadService } from '../own-service.js';

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { printable } from '../../base/printable.js';
-import { argument, flag } from '../../flags/options.js';
+import { argument, flag } from '../../platform/flags/options.js';
 import { DEFAULT_SERVICE, SERVICE } from '../../server/flags.js';
 import { prepareInitialState } from '../../server/replica/disk/initial-state.js';
 import { command } from '../command.js';

@@ -1,11 +1,11 @@
 import { readFileSync, writeFileSync } from 'node:fs';
-import { secretText } from '../../access/secret-text.js';
-import { drawSecret, keyOf, readKeys } from '../../access/shared-keys.js';
+import { secretText } from '../../platform/access/secret-text.js';
+import { drawSecret, keyOf, readKeys } from '../../platform/access/shared-keys.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { withoutSecretPaths } from '../../base/secrets.js';
 import { printable } from '../../base/printable.js';
-import { argument } from '../../flags/options.js';
-import { oneOf } from '../../flags/values.js';
+import { argument } from '../../platform/flags/options.js';
+import { oneOf } from '../../platform/flags/values.js';
 import { command } from '../command.js';
 import { expectEditable } from '../secret-files.js';
 import { outputStream, reportingBeside } from '../streams.js';

@@ -1,10 +1,10 @@
 import { printable } from '../../base/printable.js';
 import type { Client } from '../../client/api.js';
-import { flag } from '../../flags/options.js';
-import { duration, listOf, oneOf, onOrOff, processName } from '../../flags/values.js';
-import { EVENT_KINDS, isChosen, Unrepeated } from '../../observe/event-filter.js';
-import { createFormatter, EVENT_FORMATS } from '../../observe/formatter.js';
-import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import { flag } from '../../platform/flags/options.js';
+import { duration, listOf, oneOf, onOrOff, processName } from '../../platform/flags/values.js';
+import { EVENT_KINDS, isChosen, Unrepeated } from '../../platform/observe/event-filter.js';
+import { createFormatter, EVENT_FORMATS } from '../../platform/observe/formatter.js';
+import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
 import type { TraceEvent } from '../../wire/messages.js';
 import { command } from '../command.js';
 import { CLUSTER, reach } from '../reach.js';

@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
-import { argument } from '../../flags/options.js';
+import { argument } from '../../platform/flags/options.js';
 import { show } from '../../base/phrases.js';
 import { services } from '../../services/registry.js';
 import { command } from '../command.js';

@@ -1,5 +1,5 @@
-import { argument, flag } from '../../flags/options.js';
-import { processName } from '../../flags/values.js';
+import { argument, flag } from '../../platform/flags/options.js';
+import { processName } from '../../platform/flags/values.js';
 import { command, JSON_OUTPUT } from '../command.js';
 import { changeMembers, CLUSTER } from '../reach.js';
 

@@ -5,8 +5,8 @@
 
 import { compareNames } from '../../base/ids.js';
 import { printable } from '../../base/printable.js';
-import { flag, toggle, usageError } from '../../flags/options.js';
-import { listOf, processName } from '../../flags/values.js';
+import { flag, toggle, usageError } from '../../platform/flags/options.js';
+import { listOf, processName } from '../../platform/flags/values.js';
 import { command, JSON_OUTPUT } from '../command.js';
 import { changeMembers, CLUSTER } from '../reach.js';
 

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { forbid, type Given, usageError, type Values } from '../../flags/options.js';
+import { forbid, type Given, usageError, type Values } from '../../platform/flags/options.js';
 import { checkStorageFlags, locatesCluster, REPLICA_FLAGS } from '../../server/flags.js';
 import type { ReplicaOptions } from '../../server/shared/options.js';
 import { command } from '../command.js';

@@ -1,6 +1,6 @@
 import { isName } from '../../base/ids.js';
-import { flag, usageError, type Values } from '../../flags/options.js';
-import { address } from '../../flags/values.js';
+import { flag, usageError, type Values } from '../../platform/flags/options.js';
+import { address } from '../../platform/flags/values.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS, serviceSettings } from '../../server/flags.js';
 import type { RunInit } from '../../server/replica/run.js';
 import type { FrontendOptions, ReplicaOptions, Running } from '../../server/shared/options.js';

@@ -4,7 +4,7 @@ import { printable, printableJson } from '../../base/printable.js';
 import type { SqlAnswer, SqlCell } from '../../base/sql-query.js';
 import { sqlTable } from '../../client/lines/sql-table.js';
 import { runSql } from '../../client/sql.js';
-import { argument, toggle, usageError } from '../../flags/options.js';
+import { argument, toggle, usageError } from '../../platform/flags/options.js';
 import { csvLine } from '../../services/csv/text.js';
 import { command, JSON_OUTPUT } from '../command.js';
 import { errorText, exitStatusOf } from '../errors.js';

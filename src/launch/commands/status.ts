@@ -1,7 +1,7 @@
 import { printableJson } from '../../base/printable.js';
 import { statusTable } from '../../client/lines/status-table.js';
-import { argument, usageError } from '../../flags/options.js';
-import { either, processName, valueType } from '../../flags/values.js';
+import { argument, usageError } from '../../platform/flags/options.js';
+import { either, processName, valueType } from '../../platform/flags/values.js';
 import { command, JSON_OUTPUT } from '../command.js';
 import { CLUSTER, printAnswer } from '../reach.js';
 

@@ -1,5 +1,5 @@
 import { existsSync, writeFileSync } from 'node:fs';
-import { signingKey } from '../../access/shared-keys.js';
+import { signingKey } from '../../platform/access/shared-keys.js';
 import {
   isOutdated,
   makeToken,
@@ -8,12 +8,12 @@ import {
   revocationLine,
   TOKEN_DAYS_MAX,
   unverifiedClaims,
-} from '../../access/tokens.js';
+} from '../../platform/access/tokens.js';
 import { assert } from '../../base/assert.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
-import { argument, flag, forbid, usageError, type Values } from '../../flags/options.js';
-import { claimsObject, oneOf, type ValueType, wholeNumber } from '../../flags/values.js';
+import { argument, flag, forbid, usageError, type Values } from '../../platform/flags/options.js';
+import { claimsObject, oneOf, type ValueType, wholeNumber } from '../../platform/flags/values.js';
 import { command } from '../command.js';
 import { expectEditable, readSecretFile, tokenFrom } from '../secret-files.js';
 import type { Surroundings } from '../surroundings.js';

@@ -1,8 +1,8 @@
 import { HearsayError } from '../../base/errors.js';
 import { printable, printableJson } from '../../base/printable.js';
-import { argument } from '../../flags/options.js';
-import { isCalled } from '../../observe/event-filter.js';
-import { type Way, wayLines, Ways } from '../../observe/ways.js';
+import { argument } from '../../platform/flags/options.js';
+import { isCalled } from '../../platform/observe/event-filter.js';
+import { type Way, wayLines, Ways } from '../../platform/observe/ways.js';
 import { command, JSON_OUTPUT } from '../command.js';
 import { CLUSTER, printAnswer } from '../reach.js';
 import { recentEvents } from './log.js';

@@ -14,8 +14,8 @@ import {
   toggle,
   usageError,
   type Values,
-} from '../../flags/options.js';
-import { wholeNumber } from '../../flags/values.js';
+} from '../../platform/flags/options.js';
+import { wholeNumber } from '../../platform/flags/values.js';
 import {
   checkStorageFlags,
   DEFAULT_SERVICE,
@@ -24,7 +24,7 @@ import {
   SERVICE,
   serviceSettings,
 } from '../../server/flags.js';
-import { readUserClaims } from '../../access/user-claims.js';
+import { readUserClaims } from '../../platform/access/user-claims.js';
 import type { Service } from '../../engine/contract/define.js';
 import { settingsOf } from '../../engine/contract/settings.js';
 import { checkReadiness, spawnChild } from '../cluster/child-process.js';

@@ -1,6 +1,6 @@
 import { printableJson } from '../../base/printable.js';
-import { argument } from '../../flags/options.js';
-import { isFolder } from '../../storage/archive-folder.js';
+import { argument } from '../../platform/flags/options.js';
+import { isFolder } from '../archive/archive-folder.js';
 import { countUpdates, openArchive } from '../archive/archive.js';
 import { describeTime, isoTime } from '../archive/point-in-time.js';
 import { contentOf, inputName, loadBackup, shown } from '../backups.js';

@@ -8,7 +8,7 @@
 
 import { runInNewContext } from 'node:vm';
 import { thrownText } from '../../base/errors.js';
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { quoted } from '../../engine/sql/schema.js';
 import { type CompiledService, sourceFinder, sourcePositionText } from './compiled.js';
 

@@ -5,10 +5,10 @@
  * `apply` replays no update, and two versions never run side by side.
  */
 
-import { readUserClaims } from '../../access/user-claims.js';
+import { readUserClaims } from '../../platform/access/user-claims.js';
 import { HearsayError, thrownText } from '../../base/errors.js';
-import type { Scheduler } from '../../ports/scheduler.js';
-import { pause } from '../../runtime/retry.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import { pause } from '../../platform/runtime/retry.js';
 import type { Service } from '../../engine/contract/define.js';
 import { settingsOf } from '../../engine/contract/settings.js';
 import type { LocalCluster } from '../cluster/local-cluster.js';

@@ -6,8 +6,8 @@
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { FatalError } from '../../base/errors.js';
-import { hasCode, writeFileAtomically } from '../../storage/atomic-file.js';
-import { reasonOf } from '../../storage/remedies.js';
+import { hasCode, writeFileAtomically } from '../../platform/files/atomic-file.js';
+import { reasonOf } from '../../platform/files/remedies.js';
 import { COMPILED_ENDING, type CompiledService } from '../service-file/compiled.js';
 
 export class RunningCode {

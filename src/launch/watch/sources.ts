@@ -5,8 +5,8 @@
 
 import { statSync } from 'node:fs';
 import { thrownText } from '../../base/errors.js';
-import type { Scheduler } from '../../ports/scheduler.js';
-import { pause } from '../../runtime/retry.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import { pause } from '../../platform/runtime/retry.js';
 import { type Compilation, compileService } from '../service-file/compile.js';
 
 const POLL_MS = 100;

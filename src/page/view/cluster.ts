@@ -16,9 +16,9 @@ import {
 import type { ControlAction, TraceEvent } from '../../wire/messages.js';
 import { namedDots } from '../captions.js';
 import { Diagram, type Dot } from '../diagram.js';
-import { Unrepeated } from '../../observe/event-filter.js';
-import { LOG_REFUSED } from '../../observe/trace.js';
-import { Ways } from '../../observe/ways.js';
+import { Unrepeated } from '../../platform/observe/event-filter.js';
+import { LOG_REFUSED } from '../../platform/observe/trace.js';
+import { Ways } from '../../platform/observe/ways.js';
 
 /** Events are drawn in batches, so that most causes and their effects appear together. */
 const BATCH_MS = 250;

@@ -4,8 +4,8 @@
  */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { describeEvent } from '../../observe/text.js';
-import type { Step } from '../../observe/ways.js';
+import { describeEvent } from '../../platform/observe/text.js';
+import type { Step } from '../../platform/observe/ways.js';
 import type { Dot } from '../diagram.js';
 import type { Cluster } from './cluster.js';
 import {

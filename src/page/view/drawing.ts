@@ -2,7 +2,7 @@
 
 import { captionsOf } from '../captions.js';
 import type { Arrow, ArrowKind, Diagram, Dot } from '../diagram.js';
-import { isSentUpdate, type Ways } from '../../observe/ways.js';
+import { isSentUpdate, type Ways } from '../../platform/observe/ways.js';
 
 export interface View {
   /** The diagram position at the left edge. */

@@ -1,11 +1,11 @@
 /** Warns when a front end without tokens ignores a token or a claim. The client sees only the rule's refusal. */
 
 import type { Claims } from '../../base/claims.js';
-import type { HttpRequest } from '../../ports/transport.js';
-import type { Scheduler } from '../../ports/scheduler.js';
+import type { HttpRequest } from '../../platform/ports/transport.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { Service } from '../../engine/contract/define.js';
 import { alternatives, show } from '../../base/phrases.js';
-import { TroubleLog } from '../../runtime/trouble-log.js';
+import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 
 const REQUIRE_TOKENS = 'run "hearsay serve" or "hearsay frontend" with --token-key FILE';
 

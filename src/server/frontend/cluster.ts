@@ -10,11 +10,11 @@ import { compareNames, type MemberId, type Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { FrontendEvent } from '../../frontend/events.js';
 import { type FrontendState, isMember } from '../../frontend/state.js';
-import type { Discovery } from '../../ports/discovery.js';
-import type { EventSink } from '../../ports/event-sink.js';
-import type { Scheduler } from '../../ports/scheduler.js';
-import type { KeepConnected, Transport } from '../../ports/transport.js';
-import type { LinkId, Links } from '../../runtime/links.js';
+import type { Discovery } from '../../platform/ports/discovery.js';
+import type { EventSink } from '../../platform/ports/event-sink.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
+import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type {

@@ -13,11 +13,11 @@ import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
 import { clusterClockMs } from '../../frontend/stamps.js';
 import { emptyState, type FrontendState } from '../../frontend/state.js';
 import { step } from '../../frontend/step.js';
-import { LOG_REFUSED, STARTED } from '../../observe/trace.js';
-import type { Discovery } from '../../ports/discovery.js';
-import type { ControlProcess } from '../../ports/disturbance.js';
-import type { EventSink } from '../../ports/event-sink.js';
-import type { Scheduler } from '../../ports/scheduler.js';
+import { LOG_REFUSED, STARTED } from '../../platform/observe/trace.js';
+import type { Discovery } from '../../platform/ports/discovery.js';
+import type { ControlProcess } from '../../platform/ports/disturbance.js';
+import type { EventSink } from '../../platform/ports/event-sink.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type {
   Connection,
   HttpAnswer,
@@ -26,11 +26,11 @@ import type {
   Listener,
   Transport,
   WebPolicy,
-} from '../../ports/transport.js';
-import type { Visitor } from '../../ports/visitor.js';
-import { CoreLoop } from '../../runtime/core-loop.js';
-import { type LinkId, Links } from '../../runtime/links.js';
-import { TroubleLog } from '../../runtime/trouble-log.js';
+} from '../../platform/ports/transport.js';
+import type { Visitor } from '../../platform/ports/visitor.js';
+import { CoreLoop } from '../../platform/runtime/core-loop.js';
+import { type LinkId, Links } from '../../platform/runtime/links.js';
+import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/contract/define.js';
 import { PROTOCOL_VERSIONS } from '../../wire/codec.js';

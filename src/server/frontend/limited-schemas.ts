@@ -2,8 +2,8 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
-import type { Scheduler } from '../../ports/scheduler.js';
-import type { Watchdog } from '../../ports/watchdog.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { Service } from '../../engine/contract/define.js';
 import { restoreRealTime } from '../../engine/environment/update-time.js';
 import { type Call, Probation, schemaOverrun } from '../shared/probation.js';

@@ -8,7 +8,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { WithCaller } from '../../frontend/state.js';
-import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/contract/define.js';
 import { isLookFault } from '../../engine/contract/look.js';
@@ -21,8 +21,8 @@ import type {
   Failed,
   LookedUp,
 } from '../../wire/messages.js';
-import type { LinkId } from '../../runtime/links.js';
-import type { TroubleLog } from '../../runtime/trouble-log.js';
+import type { LinkId } from '../../platform/runtime/links.js';
+import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import { refusalOf } from './admission.js';
 import type { Callers } from './callers.js';
 import type { FrontendRollout } from './rollout.js';

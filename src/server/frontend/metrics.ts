@@ -3,7 +3,7 @@
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { type FrontendState, openRequests } from '../../frontend/state.js';
-import type { LinkId, Links } from '../../runtime/links.js';
+import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { OperationDescription } from '../../wire/messages.js';
 import type { ClientAnswer, ClientRequest } from './admission.js';
 import {

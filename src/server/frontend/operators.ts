@@ -4,10 +4,10 @@ import { ERROR_CODES, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name } from '../../base/ids.js';
 import { primaryOf } from '../../frontend/on-forced.js';
 import type { FrontendState } from '../../frontend/state.js';
-import type { ControlProcess } from '../../ports/disturbance.js';
-import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
-import type { LinkId, Links } from '../../runtime/links.js';
-import { ABOVE_CORE_IDS, Questions } from '../../runtime/questions.js';
+import type { ControlProcess } from '../../platform/ports/disturbance.js';
+import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
+import type { LinkId, Links } from '../../platform/runtime/links.js';
+import { ABOVE_CORE_IDS, Questions } from '../../platform/runtime/questions.js';
 import type { GetFailedUpdates } from '../../wire/failed-updates.js';
 import type { Rebuild } from '../../wire/membership-messages.js';
 import type {

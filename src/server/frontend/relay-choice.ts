@@ -6,7 +6,7 @@
 import type { Name } from '../../base/ids.js';
 import { isSilent } from '../../frontend/routing.js';
 import type { FrontendState } from '../../frontend/state.js';
-import type { LinkId, Links } from '../../runtime/links.js';
+import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import { EVENT_RELAY_PROTOCOL } from '../../wire/versions.js';
 

@@ -4,10 +4,10 @@
  */
 
 import type { Name } from '../../base/ids.js';
-import type { Discovery } from '../../ports/discovery.js';
-import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
-import { AddressBook } from '../../runtime/address-book.js';
-import type { LinkId } from '../../runtime/links.js';
+import type { Discovery } from '../../platform/ports/discovery.js';
+import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
+import { AddressBook } from '../../platform/runtime/address-book.js';
+import type { LinkId } from '../../platform/runtime/links.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import { Dialled, type DialledInit } from '../shared/dialled.js';
 

@@ -5,7 +5,7 @@ import type { Name } from '../../base/ids.js';
 import { lacksSql } from '../../base/sql-query.js';
 import { updatesOf } from '../../frontend/turn.js';
 import type { FrontendState } from '../../frontend/state.js';
-import type { LinkId } from '../../runtime/links.js';
+import type { LinkId } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
 import { failureText } from '../../engine/contract/failure-text.js';
 import type { Answer, Collected, Declined, ReplicaHello } from '../../wire/messages.js';

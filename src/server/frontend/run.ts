@@ -4,7 +4,7 @@
  */
 
 import { HearsayError } from '../../base/errors.js';
-import { RealScheduler, SystemRandom } from '../../runtime/system.js';
+import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import { settingsOf } from '../../engine/contract/settings.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { withLimitedSchemas } from './limited-schemas.js';
@@ -28,7 +28,7 @@ import {
 import { AccessWarnings } from './access-warnings.js';
 import { FrontendDriver } from './driver.js';
 import { httpOutside } from './outside.js';
-import { readUserClaims } from '../../access/user-claims.js';
+import { readUserClaims } from '../../platform/access/user-claims.js';
 
 /** Starts a front end; resolves once it serves. Rejects with FatalError or HearsayError. */
 export async function runFrontend(options: FrontendOptions): Promise<Running> {

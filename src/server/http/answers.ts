@@ -1,7 +1,7 @@
 /** Writes HTTP responses: JSON, errors and event streams. */
 
 import { type ErrorCode, HearsayError, mayRetryRequest } from '../../base/errors.js';
-import type { HttpAnswer, HttpRequest } from '../../ports/transport.js';
+import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
 
 export const STATUS_OF: Readonly<Record<ErrorCode, number>> = {
   INVALID: 400,

@@ -3,7 +3,7 @@
 import { HearsayError, mayRetryRequest } from '../../base/errors.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import { expectSqlAccess, SQL } from '../../base/sql-query.js';
-import type { HttpAnswer, HttpRequest, HttpService } from '../../ports/transport.js';
+import type { HttpAnswer, HttpRequest, HttpService } from '../../platform/ports/transport.js';
 import {
   argumentsIn,
   type HttpOptions,

@@ -6,9 +6,15 @@
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { NOW, type OperationDescription } from '../../base/operation-description.js';
-import type { HttpAnswer, HttpRequest } from '../../ports/transport.js';
-import { ChangingAnswers } from '../../runtime/changing-answers.js';
-import { keyText, readKey, readSeen, type Seen, seenText } from '../../runtime/session-text.js';
+import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
+import { ChangingAnswers } from '../../platform/runtime/changing-answers.js';
+import {
+  keyText,
+  readKey,
+  readSeen,
+  type Seen,
+  seenText,
+} from '../../platform/runtime/session-text.js';
 import type { Service } from '../../engine/contract/define.js';
 import { atTime } from '../../engine/environment/update-time.js';
 import { forgetClosed, learn, needsTrimming } from '../../frontend/past.js';

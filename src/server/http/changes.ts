@@ -1,9 +1,9 @@
 /** Streams the change feed as JSON lines. */
 
 import { HearsayError } from '../../base/errors.js';
-import { type ChangePage, changesIn } from '../../history/page.js';
-import type { HttpAnswer, HttpRequest } from '../../ports/transport.js';
-import { type PageSource, pullPages } from '../../runtime/change-pages.js';
+import { type ChangePage, changesIn } from '../../wire/history/page.js';
+import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
+import { type PageSource, pullPages } from '../../platform/runtime/change-pages.js';
 import { errorAnswer } from './answers.js';
 import { expectAuthorized, type HttpOptions } from './request.js';
 

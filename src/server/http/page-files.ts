@@ -4,8 +4,8 @@
  */
 
 import { readFile } from 'node:fs/promises';
-import type { HttpAnswer } from '../../ports/transport.js';
-import { PACKAGE_ROOT } from '../../runtime/package-root.js';
+import type { HttpAnswer } from '../../platform/ports/transport.js';
+import { PACKAGE_ROOT } from '../../platform/package-root.js';
 
 /** The build's output folder for the page. */
 const FOLDER = new URL('dist/src/page/files/', PACKAGE_ROOT);

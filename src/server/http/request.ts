@@ -3,9 +3,9 @@
 import { HearsayError } from '../../base/errors.js';
 import { indexOrEnd } from '../../base/index-or-end.js';
 import { LIMITS } from '../../base/limits.js';
-import type { HttpRequest } from '../../ports/transport.js';
+import type { HttpRequest } from '../../platform/ports/transport.js';
 import { alternatives, show } from '../../base/phrases.js';
-import { readJson } from '../../runtime/read-json.js';
+import { readJson } from '../../platform/runtime/read-json.js';
 import { checkArguments } from '../../wire/arguments.js';
 import type { Arguments, Consistency } from '../../wire/messages.js';
 

@@ -4,8 +4,8 @@ import { HearsayError } from '../../base/errors.js';
 import { newSessionId, type SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Random } from '../../base/random.js';
-import type { Scheduler } from '../../ports/scheduler.js';
-import type { UpdateKey } from '../../runtime/session-text.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import type { UpdateKey } from '../../platform/runtime/session-text.js';
 import { laterStamp, nextStamp, type Stamp, ZERO_STAMP } from '../../timestamp/stamp.js';
 
 /** Each session uses one pair of replicas (rule A7), so several sessions spread the load. */

@@ -3,7 +3,7 @@
  * they share frames and disk writes. A wave is released as soon as a turn of the event loop adds no request to it.
  */
 
-import type { Scheduler } from '../../ports/scheduler.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
 
 /** A wave of this size is released at the end of the turn, so that steady traffic cannot delay it for long. */
 export const FULL_WAVE = 64;

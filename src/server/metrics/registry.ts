@@ -1,7 +1,7 @@
 /** Metrics in Prometheus' text format, with those of the process and of Node beside them. */
 
 import { collectDefaultMetrics, Gauge, type MetricType, Registry } from 'prom-client';
-import type { HttpAnswer } from '../../ports/transport.js';
+import type { HttpAnswer } from '../../platform/ports/transport.js';
 import { Distribution, type Metric, type Sample } from './metric.js';
 
 /**

@@ -1,8 +1,8 @@
 /** Serves /metrics. */
 
-import type { HttpAnswer } from '../../ports/transport.js';
-import { pause } from '../../runtime/retry.js';
-import { RealScheduler } from '../../runtime/system.js';
+import type { HttpAnswer } from '../../platform/ports/transport.js';
+import { pause } from '../../platform/runtime/retry.js';
+import { RealScheduler } from '../../platform/runtime/system.js';
 import type { Metric } from './metric.js';
 
 type Answer = () => Promise<HttpAnswer>;

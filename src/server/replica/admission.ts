@@ -7,7 +7,7 @@ import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { Objection, Offer } from '../../replica/events.js';
-import type { LinkId } from '../../runtime/links.js';
+import type { LinkId } from '../../platform/runtime/links.js';
 import { RESOLUTIONS, RESOLUTIONS_CLUSTER_VERSION } from '../../wire/failed-updates.js';
 import type { Forward } from '../../wire/forced-messages.js';
 import type { Update } from '../../wire/messages.js';

@@ -5,15 +5,15 @@ import type { FatalError } from '../../base/errors.js';
 import type { MemberId, Name, Origin } from '../../base/ids.js';
 import type { Random } from '../../base/random.js';
 import type { LogRecord, UpdateBody } from '../../log/record.js';
-import type { StateDatabase } from '../../ports/database.js';
-import type { DiskSpace } from '../../ports/disk-space.js';
-import type { FollowDisturbance } from '../../ports/disturbance.js';
-import type { EventSink } from '../../ports/event-sink.js';
-import type { HistoryStore } from '../../ports/history-store.js';
-import type { Journal } from '../../ports/journal.js';
-import type { Scheduler } from '../../ports/scheduler.js';
-import type { HttpAnswer, KeepConnected, Transport } from '../../ports/transport.js';
-import type { Watchdog } from '../../ports/watchdog.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+import type { DiskSpace } from '../../platform/ports/disk-space.js';
+import type { FollowDisturbance } from '../../platform/ports/disturbance.js';
+import type { EventSink } from '../../platform/ports/event-sink.js';
+import type { HistoryStore } from '../../platform/ports/history-store.js';
+import type { Journal } from '../../platform/ports/journal.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import type { HttpAnswer, KeepConnected, Transport } from '../../platform/ports/transport.js';
+import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { ReplicaEffect } from '../../replica/effects.js';
 import type { ReplicaEvent } from '../../replica/events.js';
 import type {
@@ -22,9 +22,9 @@ import type {
   ReplicaTuning,
   SnapshotState,
 } from '../../replica/state.js';
-import type { AddressSource } from '../../runtime/address-book.js';
-import type { CoreLoop } from '../../runtime/core-loop.js';
-import type { Links } from '../../runtime/links.js';
+import type { AddressSource } from '../../platform/runtime/address-book.js';
+import type { CoreLoop } from '../../platform/runtime/core-loop.js';
+import type { Links } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
 import type { Boot } from '../../wire/membership-messages.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';

@@ -4,8 +4,8 @@
  */
 
 import type { Name } from '../../base/ids.js';
-import { Newest, RECENT_EVENTS } from '../../observe/trace.js';
-import type { LinkId, Links } from '../../runtime/links.js';
+import { Newest, RECENT_EVENTS } from '../../platform/observe/trace.js';
+import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { MessageOf, TraceEvent } from '../../wire/messages.js';
 import { EVENT_RELAY_PROTOCOL } from '../../wire/versions.js';
 import { EventStream, type EventStreamInit } from '../shared/event-stream.js';

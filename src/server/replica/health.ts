@@ -1,8 +1,8 @@
 /** Tracks the health of a replica: its load, which decides its status, and its clock (rules H). */
 
 import type { Random } from '../../base/random.js';
-import type { EventSink } from '../../ports/event-sink.js';
-import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
+import type { EventSink } from '../../platform/ports/event-sink.js';
+import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
 import { CLOCK_WRONG_MS } from '../../replica/gossip/clocks.js';
 import type { ReplicaStatus, SetStatus, StatusValue } from '../../wire/messages.js';
 

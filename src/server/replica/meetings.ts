@@ -5,13 +5,13 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
-import type { Scheduler } from '../../ports/scheduler.js';
-import type { KeepConnected, Transport } from '../../ports/transport.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
 import type { Counterpart } from '../../replica/events.js';
 import { isMember } from '../../replica/gossip/label.js';
 import type { Peer } from '../../replica/gossip/state.js';
-import { AddressBook, type AddressSource } from '../../runtime/address-book.js';
-import type { LinkId, Links } from '../../runtime/links.js';
+import { AddressBook, type AddressSource } from '../../platform/runtime/address-book.js';
+import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
 import type { Hello, MemberAddress } from '../../wire/messages.js';
 import { anonymous, askAll } from '../shared/ask.js';

@@ -1,6 +1,6 @@
 /** Counts a replica's gossip, fetches and disk writes. The counters continue across the identities of a process. */
 
-import type { Scheduler } from '../../ports/scheduler.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId } from '../../replica/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Message } from '../../wire/messages.js';

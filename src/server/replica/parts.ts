@@ -2,7 +2,7 @@
 
 import { assert } from '../../base/assert.js';
 import { DRIVER_KINDS } from '../../replica/events.js';
-import type { LinkId } from '../../runtime/links.js';
+import type { LinkId } from '../../platform/runtime/links.js';
 import type { Message, MessageKind } from '../../wire/messages.js';
 
 export interface DriverPart {

@@ -11,19 +11,15 @@ import { type FatalError, HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { CLUSTER_VERSIONS } from '../../log/membership.js';
-import type { Discovery } from '../../ports/discovery.js';
-import type { ReplicaPlace } from '../../ports/replica-place.js';
+import type { Discovery } from '../../platform/ports/discovery.js';
+import type { ReplicaPlace } from '../../platform/ports/replica-place.js';
 import { DEFAULT_TUNING } from '../../replica/state.js';
-import { RealScheduler, SystemRandom } from '../../runtime/system.js';
+import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import type { Service } from '../../engine/contract/define.js';
-import {
-  hasInitialState,
-  initialStateFile,
-  readInitialState,
-} from '../../storage/initial-state.js';
-import { MemoryPlace } from '../../storage/memory-place.js';
-import { ReplicaDirectory } from '../../storage/replica-directory.js';
-import { spaceOfReplica } from '../../storage/disk-space.js';
+import { hasInitialState, initialStateFile, readInitialState } from '../storage/initial-state.js';
+import { MemoryPlace } from '../storage/memory-place.js';
+import { ReplicaDirectory } from '../storage/replica-directory.js';
+import { spaceOfReplica } from '../../platform/files/disk-space.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { processEndpoints } from '../shared/endpoints.js';

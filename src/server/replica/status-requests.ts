@@ -1,6 +1,6 @@
 /** Answers an operator's requests for this replica's status and failed updates. */
 
-import type { LinkId } from '../../runtime/links.js';
+import type { LinkId } from '../../platform/runtime/links.js';
 import type { Message } from '../../wire/messages.js';
 import type { ReplicaContext } from './components.js';
 import type { StatusKeeper } from './health.js';

@@ -2,30 +2,35 @@
 
 import { join } from 'node:path';
 import { pino } from 'pino';
-import { checkingAuthorities } from '../../access/credential-check.js';
-import { IdentityProvider } from '../../access/identity-provider.js';
-import { openKeys, openTokenKeys, placeToListen, tokenKeyOf } from '../../access/key-files.js';
-import { KeyedTransport } from '../../access/keyed-transport.js';
-import { type OpenTls, openTls } from '../../access/tls-files.js';
-import { TokenGate } from '../../access/token-gate.js';
+import { checkingAuthorities } from '../../platform/access/credential-check.js';
+import { IdentityProvider } from '../../platform/access/identity-provider.js';
+import {
+  openKeys,
+  openTokenKeys,
+  placeToListen,
+  tokenKeyOf,
+} from '../../platform/access/key-files.js';
+import { KeyedTransport } from '../../platform/access/keyed-transport.js';
+import { type OpenTls, openTls } from '../../platform/access/tls-files.js';
+import { TokenGate } from '../../platform/access/token-gate.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { isName, type Name, NAME_FORM } from '../../base/ids.js';
 import { printable } from '../../base/printable.js';
-import { type OpenComponents, openDiscovery, SeedList } from '../../discovery/open.js';
-import { dnsNameIn } from '../../discovery/place.js';
-import { formatTraceJson } from '../../observe/json.js';
-import type { Discovery } from '../../ports/discovery.js';
-import type { EventSink } from '../../ports/event-sink.js';
-import type { KeepConnected, Transport } from '../../ports/transport.js';
-import { SERVICE_FAILED } from '../../runtime/trouble-log.js';
-import type { RealScheduler, SystemRandom } from '../../runtime/system.js';
-import { makeDirectory } from '../../storage/atomic-file.js';
-import { RotatingFile } from '../../storage/rotating-file.js';
-import { expectNodeForServers } from '../../transport/bun.js';
-import { reportingDials } from '../../transport/dial-reports.js';
-import { keepConnected } from '../../transport/dialer.js';
-import { DisturbedTransport } from '../../transport/disturbed.js';
-import { WebSocketTransport } from '../../transport/ws-transport.js';
+import { type OpenComponents, openDiscovery, SeedList } from '../../platform/discovery/open.js';
+import { dnsNameIn } from '../../platform/discovery/place.js';
+import { formatTraceJson } from '../../platform/observe/json.js';
+import type { Discovery } from '../../platform/ports/discovery.js';
+import type { EventSink } from '../../platform/ports/event-sink.js';
+import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
+import { SERVICE_FAILED } from '../../platform/runtime/trouble-log.js';
+import type { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
+import { makeDirectory } from '../../platform/files/atomic-file.js';
+import { RotatingFile } from '../../platform/files/rotating-file.js';
+import { expectNodeForServers } from '../../platform/transport/bun.js';
+import { reportingDials } from '../../platform/transport/dial-reports.js';
+import { keepConnected } from '../../platform/transport/dialer.js';
+import { DisturbedTransport } from '../../platform/transport/disturbed.js';
+import { WebSocketTransport } from '../../platform/transport/ws-transport.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import type { Address } from '../flags.js';
 import type { FrontendOptions, ReplicaOptions } from './options.js';

@@ -1,7 +1,7 @@
 /** Logs what a starting process waits for, and when it is ready. */
 
-import type { EventSink } from '../../ports/event-sink.js';
-import type { Scheduler } from '../../ports/scheduler.js';
+import type { EventSink } from '../../platform/ports/event-sink.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
 
 /** A process that is ready by the first look has waited for nothing worth a line. */
 const LOOK_EVERY_MS = 1000;

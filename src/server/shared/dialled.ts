@@ -3,8 +3,8 @@
  * other end, or only the address.
  */
 
-import type { KeepConnected } from '../../ports/transport.js';
-import type { LinkId, Links } from '../../runtime/links.js';
+import type { KeepConnected } from '../../platform/ports/transport.js';
+import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { Hello } from '../../wire/messages.js';
 
 export interface DialledInit {

@@ -1,6 +1,6 @@
 /** The HTTP endpoints of every process: liveness, readiness and metrics. */
 
-import type { HttpAnswer } from '../../ports/transport.js';
+import type { HttpAnswer } from '../../platform/ports/transport.js';
 
 const text = (status: number, body: string): HttpAnswer => ({
   status,

@@ -1,8 +1,8 @@
 /** Writes a process's event log, and streams it to subscribers. */
 
-import { RECENT_EVENTS, RecentEvents, toTraceEvent } from '../../observe/trace.js';
-import type { EventSink } from '../../ports/event-sink.js';
-import type { LinkId } from '../../runtime/links.js';
+import { RECENT_EVENTS, RecentEvents, toTraceEvent } from '../../platform/observe/trace.js';
+import type { EventSink } from '../../platform/ports/event-sink.js';
+import type { LinkId } from '../../platform/runtime/links.js';
 import type { MessageOf, Trace, TraceEvent } from '../../wire/messages.js';
 import { EventStream, type EventStreamInit } from './event-stream.js';
 

@@ -4,9 +4,9 @@
  * few bytes cannot request megabytes.
  */
 
-import { RECENT_EVENTS } from '../../observe/trace.js';
-import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
-import type { LinkId } from '../../runtime/links.js';
+import { RECENT_EVENTS } from '../../platform/observe/trace.js';
+import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
+import type { LinkId } from '../../platform/runtime/links.js';
 import type { Events, TraceEvent } from '../../wire/messages.js';
 
 const PERIOD_MS = 100;

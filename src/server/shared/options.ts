@@ -1,8 +1,8 @@
 /** What `runReplica` and `runFrontend` take and return. */
 
 import type { Claims } from '../../base/claims.js';
-import type { ControlProcess, FollowDisturbance } from '../../ports/disturbance.js';
-import type { Transport } from '../../ports/transport.js';
+import type { ControlProcess, FollowDisturbance } from '../../platform/ports/disturbance.js';
+import type { Transport } from '../../platform/ports/transport.js';
 import type { Service } from '../../engine/contract/define.js';
 import type { Address, FrontendFlags, ReplicaFlags } from '../flags.js';
 

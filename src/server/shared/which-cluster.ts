@@ -9,9 +9,9 @@
  */
 
 import { isRestoredCluster, type Name } from '../../base/ids.js';
-import type { EventSink } from '../../ports/event-sink.js';
-import type { AddressSource } from '../../runtime/address-book.js';
-import { pause } from '../../runtime/retry.js';
+import type { EventSink } from '../../platform/ports/event-sink.js';
+import type { AddressSource } from '../../platform/runtime/address-book.js';
+import { pause } from '../../platform/runtime/retry.js';
 import type { Hello, ReplicaHello } from '../../wire/messages.js';
 import { anonymous, askAll, type Asker, type Network } from './ask.js';
 import { isForming } from './handshake.js';

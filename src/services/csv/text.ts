@@ -4,7 +4,7 @@
  * formulas verbatim, and repairs common damage in other cells.
  */
 
-import type { SqlValue } from '../../ports/database.js';
+import type { SqlValue } from '../../platform/ports/database.js';
 
 /** Some programs skip blanks and line ends before they look for a formula. */
 const TAKEN_FOR_FORMULA = /^[\s]*[=+\-@]|^[\t\r\n]/;

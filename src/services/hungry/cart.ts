@@ -1,6 +1,6 @@
 /** Prices a cart with its delivery, and checks the stock. Both `cost` and `order` use it. */
 
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { type Refusal, refuse } from '../../engine/contract/contract.js';
 import { show } from '../../base/phrases.js';
 

@@ -1,7 +1,7 @@
 /** The queries of hungry. Rows come in a stated order, so that all replicas give the same answer. */
 
 import { z } from 'zod';
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { defineQuery, isRefusal } from '../../engine/contract/contract.js';
 import {
   DELIVERY_NAMES,

@@ -6,8 +6,8 @@
  * numbers have no gaps, and neither orders nor dishes are deleted.
  */
 
-import type { Database } from '../../ports/database.js';
-import type { Source } from '../../ports/source.js';
+import type { Database } from '../../platform/ports/database.js';
+import type { Source } from '../../platform/ports/source.js';
 import { CsvTable } from '../csv/table.js';
 import {
   ABOUT_FORM,

@@ -10,7 +10,7 @@
  */
 
 import { z } from 'zod';
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { defineQuery, defineUpdate, refuse } from '../../engine/contract/contract.js';
 import { CHANGE, jsonOf, KEY, parseJson, PREFIX, VALUE } from './forms.js';
 

@@ -8,7 +8,7 @@
  */
 
 import { z } from 'zod';
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { defineQuery, defineUpdate, type Json } from '../../engine/contract/contract.js';
 import { AMOUNT, EXPECTED, jsonOf, KEY, parseJson, VALUE } from './forms.js';
 

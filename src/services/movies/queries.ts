@@ -1,7 +1,7 @@
 /** The queries of movies. Rows come in a stated order, so that all replicas give the same answer. */
 
 import { z } from 'zod';
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { defineQuery, type Refusal, refuse } from '../../engine/contract/contract.js';
 import { isUser, limit, MOVIE_ID, USER_ID } from './forms.js';
 import { NO_GENRES } from './releases.js';

@@ -3,7 +3,7 @@
  * ml-10m (`movies.dat`) and ml-100k (`u.item`) have no headers and fewer tables. Their READMEs list the fields.
  */
 
-import type { Source, SourceRow } from '../../ports/source.js';
+import type { Source, SourceRow } from '../../platform/ports/source.js';
 
 export const COLUMNS = {
   movies: ['movieId', 'title', 'genres'],

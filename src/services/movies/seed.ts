@@ -4,8 +4,8 @@
  * written before everything, with the empty stamp.
  */
 
-import type { Database } from '../../ports/database.js';
-import type { Source, SourceRow } from '../../ports/source.js';
+import type { Database } from '../../platform/ports/database.js';
+import type { Source, SourceRow } from '../../platform/ports/source.js';
 import { lossIn } from '../csv/numbers.js';
 import { CsvTable } from '../csv/table.js';
 import { show } from '../../base/phrases.js';

@@ -3,7 +3,7 @@
  * "American President, The (1995)". The index lives in memory, so the tables stay equal across versions.
  */
 
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import { foldTitle } from './schema.js';
 
 /** A film as its table has it. */

@@ -1,6 +1,6 @@
 /** Records two executions of one order, and names the first schema or statement at which they differ. */
 
-import type { Database, SqlValue, StateDatabase } from '../../ports/database.js';
+import type { Database, SqlValue, StateDatabase } from '../../platform/ports/database.js';
 import type { Arguments } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/contract/define.js';
 import type { History } from './history.js';

@@ -3,8 +3,8 @@
 import { assert } from '../../base/assert.js';
 import { NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
-import type { Database, StateDatabase } from '../../ports/database.js';
-import type { Source } from '../../ports/source.js';
+import type { Database, StateDatabase } from '../../platform/ports/database.js';
+import type { Source } from '../../platform/ports/source.js';
 import type { Arguments } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/contract/define.js';
 import { atTime, restoreRealTime, timeOfStamp } from '../../engine/environment/update-time.js';

@@ -3,7 +3,7 @@
  * orders.
  */
 
-import type { Database } from '../../ports/database.js';
+import type { Database } from '../../platform/ports/database.js';
 import type { Service } from '../../engine/contract/define.js';
 import { causeOf, Recorder } from './cause.js';
 import type { History, Order, OrderPair } from './history.js';

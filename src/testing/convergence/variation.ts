@@ -1,6 +1,6 @@
 /** The ways in which two replicas differ although they execute the same updates in the same order. */
 
-import type { StateDatabase } from '../../ports/database.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Service } from '../../engine/contract/define.js';
 
 /** Each variation, as a counterexample names it. */

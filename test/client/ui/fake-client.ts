@@ -5,8 +5,8 @@
 
 import { HearsayError } from '../../../src/base/errors.js';
 import { ConnectionEvents } from '../../../src/client/events.js';
-import { ChangingAnswers } from '../../../src/runtime/changing-answers.js';
-import { RealScheduler } from '../../../src/runtime/system.js';
+import { ChangingAnswers } from '../../../src/platform/runtime/changing-answers.js';
+import { RealScheduler } from '../../../src/platform/runtime/system.js';
 import type {
   Client,
   ClusterStatus,

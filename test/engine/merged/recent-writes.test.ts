@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { MemoryStore } from '../../../lab/sim/memory-store.js';
-import type { StateDatabase } from '../../../src/ports/database.js';
+import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { OpenService, openService } from '../support.js';

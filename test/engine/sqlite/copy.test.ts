@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import { MemorySpool } from '../../../src/base/byte-source.js';
 import { FatalError } from '../../../src/base/errors.js';
-import type { StateDatabase } from '../../../src/ports/database.js';
+import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import {
   openPagedDatabase,
   UNSAVED_LIMITS,

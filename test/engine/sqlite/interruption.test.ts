@@ -2,8 +2,8 @@
 
 import { expect } from 'chai';
 import { FatalError } from '../../../src/base/errors.js';
-import type { StateDatabase } from '../../../src/ports/database.js';
-import type { Allowance, Watchdog } from '../../../src/ports/watchdog.js';
+import type { StateDatabase } from '../../../src/platform/ports/database.js';
+import type { Allowance, Watchdog } from '../../../src/platform/ports/watchdog.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { shielded } from '../../../src/engine/limits/signals.js';

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { MemoryStore } from '../../../lab/sim/memory-store.js';
 import { piecesOf, wholeOf } from '../../../src/base/byte-source.js';
-import type { StateDatabase } from '../../../src/ports/database.js';
+import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { liveImage } from '../../../src/engine/sqlite/space/live-image.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { wholeOf } from '../../../src/base/byte-source.js';
-import { readCheckedFile } from '../../../src/storage/atomic-file.js';
+import { readCheckedFile } from '../../../src/platform/files/atomic-file.js';
 
 describe('a checked file past 2 GiB', function () {
   this.timeout(120_000);

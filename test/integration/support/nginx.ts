@@ -8,8 +8,8 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { makeAuthority, makeCertificate } from '../../../lab/processes/certificates.js';
 import { reservePort } from '../../../lab/processes/ports.js';
-import { PACKAGE_ROOT } from '../../../src/runtime/package-root.js';
-import { eventually } from '../../transport/support.js';
+import { PACKAGE_ROOT } from '../../../src/platform/package-root.js';
+import { eventually } from '../../platform/transport/support.js';
 
 /** Undefined if nginx is not installed. */
 export const nginxPath = [...(process.env.PATH ?? '').split(delimiter), '/usr/sbin']

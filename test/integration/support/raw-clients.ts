@@ -3,9 +3,9 @@
 import type { ProcessCluster } from '../../../lab/processes/cluster.js';
 import type { SessionId } from '../../../src/base/ids.js';
 import type { ClientOptions } from '../../../src/client/api.js';
-import { RealScheduler, SystemRandom } from '../../../src/runtime/system.js';
+import { RealScheduler, SystemRandom } from '../../../src/platform/runtime/system.js';
 import { kv } from '../../../src/services/kv/kv.js';
-import { WebSocketTransport } from '../../../src/transport/ws-transport.js';
+import { WebSocketTransport } from '../../../src/platform/transport/ws-transport.js';
 import { RawFrontend } from '../../world/raw-frontend.js';
 import { TravellingClient } from '../../world/travelling-client.js';
 

@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
 import { Archiver } from '../../../src/launch/archive/archiver.js';
-import { RealScheduler } from '../../../src/runtime/system.js';
+import { RealScheduler } from '../../../src/platform/runtime/system.js';
 import {
   ArchiveWriter,
   backupFileIn,
   readIndex,
   readPages,
-} from '../../../src/storage/archive-folder.js';
+} from '../../../src/launch/archive/archive-folder.js';
 import { refusalOf } from '../command-line.js';
 
 describe("an archive's folder", () => {

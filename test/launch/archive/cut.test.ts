@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { FeedRecord } from '../../../src/history/page.js';
+import type { FeedRecord } from '../../../src/wire/history/page.js';
 import { Cut } from '../../../src/launch/archive/cut.js';
 import { recordOf } from './feed.js';
 

@@ -1,10 +1,10 @@
 import { tmpdir } from 'node:os';
 import { expect } from 'chai';
 import type { SessionId } from '../../../src/base/ids.js';
-import type { FeedUpdate } from '../../../src/history/page.js';
+import type { FeedUpdate } from '../../../src/wire/history/page.js';
 import { NO_FORCED } from '../../../src/log/forced-log.js';
-import type { StateDatabase } from '../../../src/ports/database.js';
-import type { Watchdog } from '../../../src/ports/watchdog.js';
+import type { StateDatabase } from '../../../src/platform/ports/database.js';
+import type { Watchdog } from '../../../src/platform/ports/watchdog.js';
 import { EMPTY_SNAPSHOT } from '../../../src/replica/state.js';
 import { FailedUpdates } from '../../../src/engine/execution/failed-updates.js';
 import { Replay } from '../../../src/server/replica/state/replay.js';

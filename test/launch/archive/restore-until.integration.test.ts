@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
 import { SeededRandom } from '../../../src/base/random.js';
 import { type Client, type Cluster, connect, startCluster } from '../../../src/index.js';
-import { readIndex } from '../../../src/storage/archive-folder.js';
+import { readIndex } from '../../../src/launch/archive/archive-folder.js';
 import { openImage } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { refusalOf, runLine } from '../command-line.js';
 import { hearsay, HearsayProcess, until } from '../hearsay-process.js';

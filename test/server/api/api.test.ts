@@ -7,7 +7,7 @@ import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
 import { Api, type ApiInit } from '../../../src/server/http/api.js';
 import type { ClientAnswer, ClientRequest } from '../../../src/server/frontend/admission.js';
-import type { HttpAnswer } from '../../../src/ports/transport.js';
+import type { HttpAnswer } from '../../../src/platform/ports/transport.js';
 import { serviceByName } from '../../../src/services/registry.js';
 import { ZERO_STAMP } from '../../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';

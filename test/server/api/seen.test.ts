@@ -1,7 +1,12 @@
 import { expect } from 'chai';
 import type { Origin } from '../../../src/base/ids.js';
 import { LIMITS } from '../../../src/base/limits.js';
-import { nothingSeen, readSeen, type Seen, seenText } from '../../../src/runtime/session-text.js';
+import {
+  nothingSeen,
+  readSeen,
+  type Seen,
+  seenText,
+} from '../../../src/platform/runtime/session-text.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 
 const timestamp = (counts: Readonly<Record<string, number>>): VectorTimestamp =>

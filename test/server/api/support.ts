@@ -2,7 +2,7 @@
 
 import { LIMITS } from '../../../src/base/limits.js';
 import type { Api } from '../../../src/server/http/api.js';
-import type { HttpAnswer, HttpRequest } from '../../../src/ports/transport.js';
+import type { HttpAnswer, HttpRequest } from '../../../src/platform/ports/transport.js';
 
 export interface Asked extends Partial<Omit<HttpRequest, 'headers'>> {
   readonly headers?: Readonly<Record<string, string>>;

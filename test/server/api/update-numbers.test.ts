@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { SeededRandom } from '../../../src/base/random.js';
-import { keyText, readKey } from '../../../src/runtime/session-text.js';
+import { keyText, readKey } from '../../../src/platform/runtime/session-text.js';
 import { UpdateNumbers } from '../../../src/server/http/sessions.js';
 import { compareStamps, type Stamp, ZERO_STAMP } from '../../../src/timestamp/stamp.js';
 import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';

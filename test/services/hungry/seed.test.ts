@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
-import type { Source } from '../../../src/ports/source.js';
+import type { Source } from '../../../src/platform/ports/source.js';
 import { hungry } from '../../../src/services/hungry/hungry.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { openService, sourceOf } from '../../engine/support.js';

@@ -1,7 +1,7 @@
 /** A menu of four dishes in two courses, one of them sold out, and answers of the postcode services. */
 
 import type { Outside } from '../../../src/engine/contract/contract.js';
-import type { Source } from '../../../src/ports/source.js';
+import type { Source } from '../../../src/platform/ports/source.js';
 import { sourceOf } from '../../engine/support.js';
 
 type Files = Record<'menu.csv' | 'motd.csv', readonly string[][]>;

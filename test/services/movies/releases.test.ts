@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { Source, SourceRow } from '../../../src/ports/source.js';
+import type { Source, SourceRow } from '../../../src/platform/ports/source.js';
 import { movies } from '../../../src/services/movies/movies.js';
 import { openService } from '../../engine/support.js';
 import { smallSource } from './small-data.js';

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../../src/base/errors.js';
-import type { Source } from '../../../src/ports/source.js';
+import type { Source } from '../../../src/platform/ports/source.js';
 import { movies } from '../../../src/services/movies/movies.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { openService, sourceOf } from '../../engine/support.js';

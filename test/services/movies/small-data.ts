@@ -1,6 +1,6 @@
 /** A MovieLens folder of three movies, three users and a few tags. */
 
-import type { Source } from '../../../src/ports/source.js';
+import type { Source } from '../../../src/platform/ports/source.js';
 import { sourceOf } from '../../engine/support.js';
 
 export type Files = Record<

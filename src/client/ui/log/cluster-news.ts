@@ -1,7 +1,7 @@
 /** Summarizes starts, elections and membership changes. Each of these logs dozens of lines at every process. */
 
 import { compareNames, type MemberId, nameOf } from '../../../base/ids.js';
-import { STARTED } from '../../../observe/trace.js';
+import { STARTED } from '../../../platform/observe/trace.js';
 import type { TraceEvent } from '../../../wire/messages.js';
 
 const NEWS =

@@ -4,7 +4,7 @@
  */
 
 import { compareNames } from '../../../base/ids.js';
-import { describeEvent, shortId } from '../../../observe/text.js';
+import { describeEvent, shortId } from '../../../platform/observe/text.js';
 import type { TraceEvent } from '../../../wire/messages.js';
 import type { LogLine, LogState } from '../state.js';
 import { ClusterNews, isClusterNews } from './cluster-news.js';

@@ -1,7 +1,7 @@
 /** Draws the event log with the launcher's notices, and the details of the selected item. */
 
-import { describeEvent, formatText, headWidth } from '../../../observe/text.js';
-import { wayLines, Ways } from '../../../observe/ways.js';
+import { describeEvent, formatText, headWidth } from '../../../platform/observe/text.js';
+import { wayLines, Ways } from '../../../platform/observe/ways.js';
 import type { TraceEvent } from '../../../wire/messages.js';
 import { dropCells, type Line, pad, plainText, type Role, span, wrap } from '../line.js';
 import type { LogLine, LogState, Size, State } from '../state.js';

@@ -8,8 +8,8 @@ import { closeSync, constants, fdatasyncSync, ftruncateSync, openSync } from 'no
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import { wholeOf } from '../../../base/byte-source.js';
-import { readCheckedFile, writeCheckedFile } from '../../../storage/atomic-file.js';
-import { readAt, writeAt } from '../../../storage/file-bytes.js';
+import { readCheckedFile, writeCheckedFile } from '../../../platform/files/atomic-file.js';
+import { readAt, writeAt } from '../../../platform/files/file-bytes.js';
 import { PAGE_BYTES } from './page-file.js';
 
 /** The version of all three files. */

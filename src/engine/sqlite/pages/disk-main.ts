@@ -1,7 +1,7 @@
 /** The thread that writes the checkpoints of a state on disk. */
 
 import { parentPort, workerData } from 'node:worker_threads';
-import { reasonOf } from '../../../storage/remedies.js';
+import { reasonOf } from '../../../platform/files/remedies.js';
 import { DiskFiles } from './disk-files.js';
 import type { WriterData, WriterRequest } from './disk-store.js';
 

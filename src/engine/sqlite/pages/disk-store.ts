@@ -3,8 +3,8 @@
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { FatalError } from '../../../base/errors.js';
-import { openDirectoryOfFiles } from '../../../storage/atomic-file.js';
-import { reasonOf } from '../../../storage/remedies.js';
+import { openDirectoryOfFiles } from '../../../platform/files/atomic-file.js';
+import { reasonOf } from '../../../platform/files/remedies.js';
 import { type Checkpoint, DiskFiles, type DiskPlace } from './disk-files.js';
 import { PAGE_BYTES, type PageChanges, type PageStore, pagesIn } from './page-file.js';
 

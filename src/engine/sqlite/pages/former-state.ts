@@ -1,7 +1,7 @@
 /** Reads the state in a page store that a replica used before `--state` changed. */
 
 import { MemorySpool } from '../../../base/byte-source.js';
-import type { FormerState } from '../../../ports/database.js';
+import type { FormerState } from '../../../platform/ports/database.js';
 import { headOf, NO_STATE, PageFile, type PageStore } from './page-file.js';
 import { PageView } from './page-view.js';
 

@@ -11,7 +11,7 @@ import {
   type Spool,
 } from '../../../base/byte-source.js';
 import { FatalError, thrownText } from '../../../base/errors.js';
-import type { Edition, KeptState, StateDatabase } from '../../../ports/database.js';
+import type { Edition, KeptState, StateDatabase } from '../../../platform/ports/database.js';
 import { ReplaceableModule } from '../replaceable-module.js';
 import { liveImage } from '../space/live-image.js';
 import { SqlDatabase } from '../sql-database.js';

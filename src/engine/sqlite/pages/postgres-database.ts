@@ -6,7 +6,7 @@
 import { once } from 'node:events';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
 import { FatalError } from '../../../base/errors.js';
-import type { StateDatabase } from '../../../ports/database.js';
+import type { StateDatabase } from '../../../platform/ports/database.js';
 import { PAGE_BYTES, type PageChanges, type PageStore } from './page-file.js';
 import { openPagedDatabase } from './paged-database.js';
 import {

@@ -8,8 +8,8 @@ import { closeSync, openSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ByteSource } from '../../../base/byte-source.js';
 import { FatalError } from '../../../base/errors.js';
-import { readAt, writeAt } from '../../../storage/file-bytes.js';
-import { reasonOf } from '../../../storage/remedies.js';
+import { readAt, writeAt } from '../../../platform/files/file-bytes.js';
+import { reasonOf } from '../../../platform/files/remedies.js';
 import { PAGE_BYTES, type PageChanges, type PageStore, pagesIn } from './page-file.js';
 
 export class ScratchStore implements PageStore {

@@ -7,7 +7,7 @@
 import type { Sqlite3Static } from '@sqlite.org/sqlite-wasm';
 import { wholeOf } from '../../../base/byte-source.js';
 import { UTF8_BYTES_MAX } from '../../../base/bytes.js';
-import type { SqlValue } from '../../../ports/database.js';
+import type { SqlValue } from '../../../platform/ports/database.js';
 import type { EditableFile } from '../space/file-shrinker.js';
 import type { SqlConnection, SqlStatement } from '../sql-engine.js';
 import type { PageFile } from './page-file.js';

@@ -2,8 +2,8 @@
 
 import { rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import type { Edition, FormerState, StateDatabase } from '../../../ports/database.js';
-import { FileSpool } from '../../../storage/file-bytes.js';
+import type { Edition, FormerState, StateDatabase } from '../../../platform/ports/database.js';
+import { FileSpool } from '../../../platform/files/file-bytes.js';
 import type { DiskPlace } from './disk-files.js';
 import { openDiskStore } from './disk-store.js';
 import { formerStateIn } from './former-state.js';

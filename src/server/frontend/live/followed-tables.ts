@@ -1,6 +1,6 @@
 /** Follows at every replica the tables that watched queries have read, and keeps the latest notices of changes. */
 
-import type { LinkId, Links } from '../../../runtime/links.js';
+import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { MessageOf } from '../../../wire/messages.js';
 

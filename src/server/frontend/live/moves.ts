@@ -4,8 +4,8 @@
  */
 
 import type { ReplicaMessage } from '../../../frontend/events.js';
-import type { Scheduler, TimerHandle } from '../../../ports/scheduler.js';
-import type { LinkId, Links } from '../../../runtime/links.js';
+import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
+import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 
 const PERIOD_MS = 50;

@@ -6,9 +6,9 @@
 import { bytesOf, describeBytes } from '../../../base/bytes.js';
 import { diskMarginOf } from '../../../base/limits.js';
 import type { UpdateBody } from '../../../log/record.js';
-import type { DiskSpace } from '../../../ports/disk-space.js';
-import type { EventSink } from '../../../ports/event-sink.js';
-import type { Scheduler } from '../../../ports/scheduler.js';
+import type { DiskSpace } from '../../../platform/ports/disk-space.js';
+import type { EventSink } from '../../../platform/ports/event-sink.js';
+import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { ServiceState } from '../state/service-state.js';
 
 const GIB = 2 ** 30;

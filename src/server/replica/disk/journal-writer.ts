@@ -6,8 +6,8 @@
 
 import { bytesOfEntry, type ForcedTransition } from '../../../log/forced-log.js';
 import { bytesOfRecord, type TravellingRecord } from '../../../log/record.js';
-import type { Journal } from '../../../ports/journal.js';
-import type { Scheduler, TimerHandle } from '../../../ports/scheduler.js';
+import type { Journal } from '../../../platform/ports/journal.js';
+import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import { encodeGroup, type JournalPlace } from '../../../wire/journal-group.js';
 import type { ReplicaMeter } from '../meter.js';
 

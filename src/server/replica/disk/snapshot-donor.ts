@@ -7,7 +7,7 @@ import type { ByteSource } from '../../../base/byte-source.js';
 import { digestOf, RunningHash } from '../../../base/digest.js';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
-import type { Scheduler } from '../../../ports/scheduler.js';
+import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { LinkId } from '../../../replica/events.js';
 import type {
   BackupPart,

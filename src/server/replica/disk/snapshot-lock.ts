@@ -4,7 +4,7 @@
  */
 
 import type { Name } from '../../../base/ids.js';
-import type { Scheduler, TimerHandle } from '../../../ports/scheduler.js';
+import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { LinkId } from '../../../replica/events.js';
 import type { SnapshotTurn } from '../../../wire/membership-messages.js';
 

@@ -5,7 +5,7 @@
  */
 
 import { type HeldBytes, wholeOf } from '../../../base/byte-source.js';
-import type { Journal } from '../../../ports/journal.js';
+import type { Journal } from '../../../platform/ports/journal.js';
 import type { Reflected } from '../../../replica/snapshots.js';
 import type { JournalPlace } from '../../../wire/journal-group.js';
 import type { JournalMarks } from './journal-writer.js';

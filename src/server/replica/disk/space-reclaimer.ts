@@ -4,7 +4,7 @@
  */
 
 import { LIMITS } from '../../../base/limits.js';
-import type { Scheduler, TimerHandle } from '../../../ports/scheduler.js';
+import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { ServiceState } from '../state/service-state.js';
 
 /** A pass begins when this share of the file is free. The second share applies while the disk is low on space. */

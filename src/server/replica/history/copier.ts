@@ -5,9 +5,9 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import type { MemberId } from '../../../base/ids.js';
-import { readCursor } from '../../../history/cursor.js';
-import { decodeSegment } from '../../../history/segment.js';
-import type { LinkId } from '../../../runtime/links.js';
+import { readCursor } from '../../../wire/history/cursor.js';
+import { decodeSegment } from '../../../wire/history/segment.js';
+import type { LinkId } from '../../../platform/runtime/links.js';
 import {
   type GetSegment,
   HISTORY_PROTOCOL,

@@ -1,12 +1,12 @@
 /** Connects a replica's history to its driver, its front ends and its peers (rule A30). */
 
 import { HearsayError } from '../../../base/errors.js';
-import { positionOfSnapshot } from '../../../history/cursor.js';
-import { encodePage } from '../../../history/page.js';
-import { Positions } from '../../../history/position.js';
+import { positionOfSnapshot } from '../../../wire/history/cursor.js';
+import { encodePage } from '../../../wire/history/page.js';
+import { Positions } from '../../../wire/history/position.js';
 import { isMember } from '../../../replica/gossip/label.js';
 import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
-import type { LinkId } from '../../../runtime/links.js';
+import type { LinkId } from '../../../platform/runtime/links.js';
 import { type GetChanges, type GetSegment, splitReply } from '../../../wire/history-messages.js';
 import type { MessageOf } from '../../../wire/messages.js';
 import type { ReplicaComponents, ReplicaContext, ReplicaInit } from '../components.js';

@@ -4,11 +4,11 @@
  */
 
 import { LIMITS } from '../../../base/limits.js';
-import { hasExecutions, type HistoryEntry, rangeOf } from '../../../history/entry.js';
-import { type Position, Positions } from '../../../history/position.js';
-import type { ReadableSegment } from '../../../history/reader.js';
-import { encodeSegment, type Segment, type SegmentHead } from '../../../history/segment.js';
-import type { HistoryStore } from '../../../ports/history-store.js';
+import { hasExecutions, type HistoryEntry, rangeOf } from '../../../wire/history/entry.js';
+import { type Position, Positions } from '../../../wire/history/position.js';
+import type { ReadableSegment } from '../../../wire/history/reader.js';
+import { encodeSegment, type Segment, type SegmentHead } from '../../../wire/history/segment.js';
+import type { HistoryStore } from '../../../platform/ports/history-store.js';
 import { TimestampBuilder } from '../../../timestamp/vector-timestamp.js';
 import type { ReplicaContext } from '../components.js';
 import { Recorder } from './recorder.js';

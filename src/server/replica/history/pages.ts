@@ -1,10 +1,10 @@
 /** Answers a request for changes from a replica's history. The replica keeps nothing about the consumer. */
 
 import { HearsayError } from '../../../base/errors.js';
-import { type Cursor, cursorText, readCursor } from '../../../history/cursor.js';
-import type { SentPage } from '../../../history/page.js';
-import type { Position } from '../../../history/position.js';
-import { selectEntries } from '../../../history/reader.js';
+import { type Cursor, cursorText, readCursor } from '../../../wire/history/cursor.js';
+import type { SentPage } from '../../../wire/history/page.js';
+import type { Position } from '../../../wire/history/position.js';
+import { selectEntries } from '../../../wire/history/reader.js';
 import { TimestampBuilder, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { GetChanges } from '../../../wire/history-messages.js';
 import type { ReplicaContext } from '../components.js';

@@ -2,8 +2,8 @@
 
 import { bytesOf } from '../../../base/bytes.js';
 import { LIMITS } from '../../../base/limits.js';
-import type { WrittenKey } from '../../../history/change.js';
-import type { Execution, HistoryEntry } from '../../../history/entry.js';
+import type { WrittenKey } from '../../../wire/history/change.js';
+import type { Execution, HistoryEntry } from '../../../wire/history/entry.js';
 import { bytesOfBody, type UpdateBody, updatesIn } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { ReplicaEffect } from '../../../replica/effects.js';

@@ -1,16 +1,16 @@
 /** The closed segments of a replica's history: their heads in memory, and their entries in the store. */
 
 import { FatalError, HearsayError, thrownText } from '../../../base/errors.js';
-import type { HistoryEntry } from '../../../history/entry.js';
-import type { Position, Positions } from '../../../history/position.js';
+import type { HistoryEntry } from '../../../wire/history/entry.js';
+import type { Position, Positions } from '../../../wire/history/position.js';
 import {
   decodeHead,
   decodeSegment,
   encodeHead,
   type Segment,
   type SegmentHead,
-} from '../../../history/segment.js';
-import type { HistoryStore } from '../../../ports/history-store.js';
+} from '../../../wire/history/segment.js';
+import type { HistoryStore } from '../../../platform/ports/history-store.js';
 
 /** Segments that are copied from a peer get the numbers below the first. */
 const FIRST_NUMBER = 1_000_000_000;

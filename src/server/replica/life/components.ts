@@ -3,9 +3,9 @@
 import type { ByteSource } from '../../../base/byte-source.js';
 import type { FatalError, HearsayError } from '../../../base/errors.js';
 import type { MemberId } from '../../../base/ids.js';
-import type { FormerState, StateDatabase } from '../../../ports/database.js';
-import type { ReplicaPlace } from '../../../ports/replica-place.js';
-import type { AddressSource } from '../../../runtime/address-book.js';
+import type { FormerState, StateDatabase } from '../../../platform/ports/database.js';
+import type { ReplicaPlace } from '../../../platform/ports/replica-place.js';
+import type { AddressSource } from '../../../platform/runtime/address-book.js';
 import type { MemberAddress } from '../../../wire/messages.js';
 import type { ReplicaComponents, ReplicaSettings } from '../components.js';
 

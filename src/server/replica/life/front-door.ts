@@ -10,7 +10,7 @@ import type {
   Listener,
   ListenInit,
   Transport,
-} from '../../../ports/transport.js';
+} from '../../../platform/ports/transport.js';
 import { decodeFrame, encodeFrames } from '../../../wire/codec.js';
 import type { Hello } from '../../../wire/messages.js';
 

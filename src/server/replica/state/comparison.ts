@@ -4,11 +4,11 @@
  */
 
 import { compareNames } from '../../../base/ids.js';
-import type { EventSink } from '../../../ports/event-sink.js';
-import type { Scheduler, TimerHandle } from '../../../ports/scheduler.js';
+import type { EventSink } from '../../../platform/ports/event-sink.js';
+import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import { isMember, isMemberIn } from '../../../replica/gossip/label.js';
 import type { Peer } from '../../../replica/gossip/state.js';
-import type { LinkId } from '../../../runtime/links.js';
+import type { LinkId } from '../../../platform/runtime/links.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { MESSAGES, type StateCheck, type StateCut } from '../../../wire/messages.js';
 import { CutRound } from './cut-round.js';

@@ -3,8 +3,8 @@
  * pauses its replica, so the members are asked one after another.
  */
 
-import type { Scheduler, TimerHandle } from '../../../ports/scheduler.js';
-import type { LinkId } from '../../../runtime/links.js';
+import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
+import type { LinkId } from '../../../platform/runtime/links.js';
 import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 
 interface CutRoundInit {

@@ -3,7 +3,7 @@
  * the replica serves in between.
  */
 
-import type { Scheduler } from '../../../ports/scheduler.js';
+import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { ServiceState } from './service-state.js';
 
 /** A slice may hold up everything else for this long, ms. */

@@ -7,12 +7,12 @@
 import { assert } from '../../../base/assert.js';
 import type { HeldBytes } from '../../../base/byte-source.js';
 import { HearsayError } from '../../../base/errors.js';
-import type { FeedUpdate } from '../../../history/page.js';
+import type { FeedUpdate } from '../../../wire/history/page.js';
 import { ExecutedTable } from '../../../log/executed-table.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import { type ForcedResult, ResultsTable } from '../../../log/results-table.js';
-import type { KeptState, StateDatabase } from '../../../ports/database.js';
-import type { Watchdog } from '../../../ports/watchdog.js';
+import type { KeptState, StateDatabase } from '../../../platform/ports/database.js';
+import type { Watchdog } from '../../../platform/ports/watchdog.js';
 import { DEFAULT_TUNING, type SnapshotState } from '../../../replica/state.js';
 import type { Service } from '../../../engine/contract/define.js';
 import { laterStamp, type Stamp } from '../../../timestamp/stamp.js';

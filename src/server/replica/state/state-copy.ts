@@ -2,7 +2,7 @@
 
 import { thrownText } from '../../../base/errors.js';
 import type { UpdateBody } from '../../../log/record.js';
-import type { DatabaseCopy, StateDatabase } from '../../../ports/database.js';
+import type { DatabaseCopy, StateDatabase } from '../../../platform/ports/database.js';
 import type { Service } from '../../../engine/contract/define.js';
 import type { Supervisor } from '../../../engine/limits/supervisor.js';
 import { UpdateRunner } from '../../../engine/execution/update-runner.js';

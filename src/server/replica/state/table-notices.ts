@@ -1,8 +1,8 @@
 /** Notifies front ends when a table that they follow has changed. Without a follower, no write is tracked. */
 
-import type { TableTracking } from '../../../ports/database.js';
-import type { Scheduler, TimerHandle } from '../../../ports/scheduler.js';
-import type { LinkId, Links } from '../../../runtime/links.js';
+import type { TableTracking } from '../../../platform/ports/database.js';
+import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
+import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { Message } from '../../../wire/messages.js';
 import type { DriverPart } from '../parts.js';

@@ -1,7 +1,7 @@
 /** Runs the service's `forget`. Without an index that reads the whole state, so a slow sweep runs less often. */
 
-import type { EventSink } from '../../../ports/event-sink.js';
-import type { Scheduler } from '../../../ports/scheduler.js';
+import type { EventSink } from '../../../platform/ports/event-sink.js';
+import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { ServiceState } from './service-state.js';
 
 /** Each millisecond of sweeping is followed by this much rest. */

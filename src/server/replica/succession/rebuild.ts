@@ -5,11 +5,11 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
-import type { Journal } from '../../../ports/journal.js';
+import type { Journal } from '../../../platform/ports/journal.js';
 import { describeForming } from '../../../replica/members/forming.js';
 import { isMember } from '../../../replica/gossip/label.js';
 import { silentIn } from '../../../replica/members/propose.js';
-import type { LinkId } from '../../../runtime/links.js';
+import type { LinkId } from '../../../platform/runtime/links.js';
 import type { Rebuild } from '../../../wire/membership-messages.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
 import type { ReplicaContext } from '../components.js';

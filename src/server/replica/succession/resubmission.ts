@@ -4,7 +4,7 @@
  */
 
 import { isAlias, type LogRecord, type UpdateBody } from '../../../log/record.js';
-import type { Journal } from '../../../ports/journal.js';
+import type { Journal } from '../../../platform/ports/journal.js';
 import { isMember } from '../../../replica/gossip/label.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeGroup, encodeGroup } from '../../../wire/journal-group.js';

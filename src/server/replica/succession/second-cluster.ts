@@ -6,8 +6,8 @@
 import { FatalError } from '../../../base/errors.js';
 import { memberOf, type Name, type Origin } from '../../../base/ids.js';
 import type { LogRecord, UpdateBody } from '../../../log/record.js';
-import type { EventSink } from '../../../ports/event-sink.js';
-import type { Identity, ReplicaPlace, Residence } from '../../../ports/replica-place.js';
+import type { EventSink } from '../../../platform/ports/event-sink.js';
+import type { Identity, ReplicaPlace, Residence } from '../../../platform/ports/replica-place.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
 import type { Asker } from '../../shared/ask.js';

@@ -1,7 +1,7 @@
 /** Connects the parts that run a replica's service code: the queue, its supervisor, and the members' verdicts. */
 
-import type { StateDatabase } from '../../../ports/database.js';
-import type { TroubleLog } from '../../../runtime/trouble-log.js';
+import type { StateDatabase } from '../../../platform/ports/database.js';
+import type { TroubleLog } from '../../../platform/runtime/trouble-log.js';
 import type { Service } from '../../../engine/contract/define.js';
 import type { ReplicaContext } from '../components.js';
 import { QueryRunner } from './query-runner.js';

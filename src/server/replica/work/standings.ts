@@ -1,7 +1,7 @@
 /** What a replica has promised or learned about updates that overran (rule A26). It outlives a restart. */
 
 import { LIMITS } from '../../../base/limits.js';
-import type { Journal } from '../../../ports/journal.js';
+import type { Journal } from '../../../platform/ports/journal.js';
 import type { UpdateMark } from '../../../wire/overrun-messages.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
 

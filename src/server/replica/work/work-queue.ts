@@ -8,7 +8,7 @@ import { FatalError, HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
-import type { Scheduler } from '../../../ports/scheduler.js';
+import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { ReplicaEffect } from '../../../replica/effects.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import { RESOLUTIONS } from '../../../wire/failed-updates.js';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { wholeOf } from '../../../../src/base/byte-source.js';
 import { FatalError, thrownText } from '../../../../src/base/errors.js';
-import { writeCheckedFile } from '../../../../src/storage/atomic-file.js';
+import { writeCheckedFile } from '../../../../src/platform/files/atomic-file.js';
 import {
   type Checkpoint,
   DiskFiles,

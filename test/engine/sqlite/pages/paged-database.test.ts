@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { FatalError } from '../../../../src/base/errors.js';
-import type { Database } from '../../../../src/ports/database.js';
+import type { Database } from '../../../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../../src/engine/sqlite/sql-database.js';
-import { databaseContract } from '../../../contract/database-contract.js';
+import { databaseContract } from '../../../platform/contract/database-contract.js';
 import { MemoryStore } from '../../../../lab/sim/memory-store.js';
 
 databaseContract('a paged database', () => openPagedDatabase(new MemoryStore()));

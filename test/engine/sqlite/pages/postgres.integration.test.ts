@@ -8,9 +8,9 @@ import { LonePostgres } from '../../../../bench/beside/lone-postgres.js';
 import { wholeOf } from '../../../../src/base/byte-source.js';
 import { FatalError } from '../../../../src/base/errors.js';
 import { connect } from '../../../../src/client/connect.js';
-import { withDefaults } from '../../../../src/flags/options.js';
+import { withDefaults } from '../../../../src/platform/flags/options.js';
 import { reservePort } from '../../../../lab/processes/ports.js';
-import type { StateDatabase } from '../../../../src/ports/database.js';
+import type { StateDatabase } from '../../../../src/platform/ports/database.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../../../src/server/flags.js';
 import { runFrontend } from '../../../../src/server/frontend/run.js';
 import { runReplica } from '../../../../src/server/replica/run.js';
@@ -21,7 +21,7 @@ import {
   openPagedDatabase,
 } from '../../../../src/engine/sqlite/pages/paged-database.js';
 import { openPostgresStore } from '../../../../src/engine/sqlite/pages/postgres-database.js';
-import { databaseContract } from '../../../contract/database-contract.js';
+import { databaseContract } from '../../../platform/contract/database-contract.js';
 
 describe('a state in PostgreSQL (left out where that is not installed)', () => {
   let server: LonePostgres;

@@ -1,0 +1,110 @@
+/**
+ * Opens and locks LevelDB. LevelDB silently drops damaged log blocks, and returns wrong values from damaged
+ * tables. Callers must therefore verify checksums and completeness themselves.
+ */
+
+import { readFileSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import type { ClassicLevel } from 'classic-level';
+import { FatalError } from '../../base/errors.js';
+import { bareReasonOf, reasonOf } from '../files/remedies.js';
+
+export type Level = ClassicLevel<Buffer, Buffer>;
+
+const OPTIONS = {
+  keyEncoding: 'buffer',
+  valueEncoding: 'buffer',
+  // Records are small and already packed; Snappy would cost the CPU that the replica needs.
+  compression: false,
+} as const;
+
+/** Bytes an iterator reads ahead: enough for many groups in one call. */
+const READ_AHEAD_BYTES = 1024 * 1024;
+
+/**
+ * Loads the package on demand, and keeps it out of an application's bundle, where it cannot find its native code.
+ * Next.js imports `hearsay/offline` on the server, even for a component that opens its store in the browser.
+ */
+const loadLevel = () => import(/* webpackIgnore: true */ 'classic-level');
+
+/**
+ * Opens the database in `folder`; `create` makes it when there is none.
+ * Throws FatalError when another process has it open, or when it cannot be opened.
+ */
+export async function openLevel(folder: string, create: boolean): Promise<Level> {
+  const { ClassicLevel } = await loadLevel();
+  const level: Level = new ClassicLevel(folder, { ...OPTIONS, createIfMissing: create });
+  try {
+    await level.open();
+    return level;
+  } catch (error) {
+    if (codeOf(error) === 'LEVEL_LOCKED') throw lockFailure(dirname(folder), folder, error);
+    throw new FatalError(`cannot open ${folder}: ${reasonOf(error)}`, { cause: error });
+  }
+}
+
+/** System messages for a lock that is taken. LevelDB says `already held` if this process has it. */
+const TAKEN = /temporarily unavailable|Permission denied|already held|LockFile/;
+
+/** Explains LEVEL_LOCKED, which also occurs on file systems without locks. */
+export function lockFailure(directory: string, folder: string, cause: unknown): FatalError {
+  const reason = bareReasonOf(cause);
+  if (TAKEN.test(reason)) {
+    const owner = lockOwner(join(folder, 'LOCK'));
+    const who = owner === null ? 'another process' : `another process, pid ${owner}`;
+    // Windows reports every failure as LockFile, followed by a localised reason.
+    const why = reason.includes('LockFile') ? ` (${reason})` : '';
+    const what = `${directory} is in use by ${who}${why}: stop it, or use another directory`;
+    return new FatalError(what, { cause });
+  }
+  // Drop the error code, so that no caller waits for the lock to be released.
+  return new FatalError(
+    `${directory} cannot be locked (${reason}), as on a file system without locks: use a directory on a local disk`,
+    { cause: new Error(reason) },
+  );
+}
+
+/** Returns the pid that holds the lock on `file`, or null if unknown. Works only on Linux. */
+function lockOwner(file: string): number | null {
+  try {
+    const { ino } = statSync(file);
+    const lines = readFileSync('/proc/locks', 'utf8').split('\n');
+    const pid = lines
+      .find((line) => line.includes('POSIX') && line.includes(`:${ino} `))
+      ?.match(/ WRITE +([0-9]+) /)?.[1];
+    return pid === undefined || pid === '0' ? null : Number(pid);
+  } catch {
+    return null;
+  }
+}
+
+/** {@link openLevel} failed because of what is in the files, not because they could not be read. */
+export function isDamaged(error: unknown): boolean {
+  const reason = reasonOf(error);
+  return /^Corruption|No such file|does not exist \(create_if_missing is false\)/.test(reason);
+}
+
+/**
+ * Locks `folder` until the returned function is called or the process ends. Node has no file locks, so an empty
+ * LevelDB in `folder/lock` serves as one. Throws FatalError if another process holds the lock.
+ */
+export async function lockFolder(folder: string): Promise<() => Promise<void>> {
+  const path = join(folder, 'lock');
+  const level = await openLevel(path, true).catch(async (error: unknown) => {
+    if (!isDamaged(error)) throw error;
+    // The database is empty, and it is free: LevelDB locks before it reads.
+    await (await loadLevel()).ClassicLevel.destroy(path);
+    return openLevel(path, true);
+  });
+  return () => level.close();
+}
+
+/** Entries in a range of keys, in order. */
+export function entriesOf(level: Level, range: { gte: Buffer; lt: Buffer }) {
+  return level.iterator({ ...range, highWaterMarkBytes: READ_AHEAD_BYTES });
+}
+
+function codeOf(error: unknown): unknown {
+  const cause = error instanceof Error ? error.cause : undefined;
+  return cause instanceof Error && 'code' in cause ? cause.code : undefined;
+}

@@ -1,0 +1,169 @@
+/**
+ * A service's state: an SQL database derived from the log. Statements are prepared once; values are bound as
+ * parameters.
+ */
+
+import type { ByteSource, HeldBytes } from '../../base/byte-source.js';
+
+export type SqlValue = string | number | null | Uint8Array;
+/** A value whose integer may lie beyond 2^53. */
+export type ExactValue = SqlValue | bigint;
+export type SqlRow = Record<string, SqlValue>;
+
+/** The database as a service's functions see it: reads and writes of its own tables. */
+export interface Database {
+  /** Returns all rows of a query. */
+  all<Row = SqlRow>(sql: string, params?: readonly SqlValue[]): Row[];
+  /** Returns the first row, or undefined if there is none. */
+  get<Row = SqlRow>(sql: string, params?: readonly SqlValue[]): Row | undefined;
+  /** Runs one writing statement, and returns the number of changed rows. */
+  run(sql: string, params?: readonly SqlValue[]): number;
+  /**
+   * Streams the rows of a large query as arrays of values. Do not write or export while iterating.
+   * @default `all` is used
+   */
+  readonly walk?: (sql: string) => Iterable<readonly SqlValue[]>;
+}
+
+/** Selects what a service's SQL means (docs/sql.md). */
+export type Edition = 1 | 2;
+
+/** A statement that could have had another result or effect in the other edition. */
+export interface EditionDifference {
+  readonly kind: 'large-integer' | 'count' | 'function' | 'row-order' | 'parameter';
+  readonly statement: string;
+  /** Names operation, difference and remedy for a service of edition 1; null if the statement may well be right. */
+  readonly warning: string | null;
+}
+
+/** The database behind a service's guarded statements. One from an older copy of the package has no optional member. */
+export interface StatementDatabase extends Database {
+  /** If present, a statement that reads the clock or the time zone fails. @default 1 */
+  readonly edition?: Edition;
+  /** Called in both editions, each time that a service runs such a statement. */
+  onDifference?: (difference: EditionDifference) => void;
+  /** Called for each write to a merged table, with the row's key columns. */
+  onMergedWrite?: (table: string, key: Readonly<Record<string, string | number>>) => void;
+  /** `integers` lists the large whole parameters that a reading statement binds as INTEGER in edition 1 too. */
+  all<Row = SqlRow>(sql: string, params?: readonly SqlValue[], integers?: readonly number[]): Row[];
+  get<Row = SqlRow>(
+    sql: string,
+    params?: readonly SqlValue[],
+    integers?: readonly number[],
+  ): Row | undefined;
+}
+
+/** A state on disk or in PostgreSQL, which a starting replica need not load. */
+export interface KeptState {
+  /** Names the storage in messages. */
+  readonly where: string;
+  /** The metadata of the last save; null before the first save. */
+  readonly head: Uint8Array | null;
+  /** Unsaved changes have grown large enough to save. */
+  readonly isDue: boolean;
+  /** False while a save is due, or while an open view would copy the pages that `shrink` cuts off. */
+  readonly mayShrink: boolean;
+  /**
+   * Captures the current state, and returns a function that saves it atomically with its head. Call the returned
+   * functions in order, each after the previous one has resolved.
+   */
+  freeze(): (head: Uint8Array) => Promise<void>;
+  /** Returns the database file as it is now, without copying it. Later writes do not change the result. */
+  view(): HeldBytes;
+  /** Replaces the saved state, piece by piece. After a crash in between, the storage has no state. */
+  replace(image: ByteSource, head: Uint8Array): Promise<void>;
+}
+
+/** The storage that a replica used before `--state` changed. */
+export interface FormerState extends Pick<KeptState, 'where' | 'head'> {
+  readonly image: ByteSource;
+  /** Deletes the state, once it is durable elsewhere. */
+  discard(): Promise<void>;
+  close(): void;
+}
+
+/** What writes add to the tables; negative if they remove more. */
+export interface Growth {
+  readonly rows: number;
+  readonly bytes: number;
+  /** The rows that were deleted or replaced, which `rows` has already subtracted. */
+  readonly deletedRows: number;
+}
+
+/** Finds the tables that statements read and change, also through views, triggers and foreign keys. */
+export interface TableTracking {
+  /** Off by default, so that writes cost nothing extra. */
+  recordsChanges: boolean;
+  /** Runs `work`, and adds the tables that it reads to `into`. */
+  recordReads<Result>(into: Set<string>, work: () => Result): Result;
+  /** Returns the tables that may have changed since the last call. */
+  takeChanged(): readonly string[];
+}
+
+/** Lets a database continue after code was stopped in the middle of a statement. */
+export interface Recovery {
+  /** Readies the database for one interruption. After the first call, every write must be inside `atomically`. */
+  prepare(): Promise<void>;
+  /** Discards the work that was interrupted or that exhausted SQLite, and keeps all earlier writes. */
+  recover(): void;
+}
+
+export interface DatabaseCopy extends StateDatabase {
+  /** The original has recovered from an interruption, which damaged this copy too. Only `close` may be called. */
+  readonly isLost: boolean;
+}
+
+/** The database as the replica's driver uses it, with transactions and snapshots. */
+export interface StateDatabase extends StatementDatabase {
+  /** @default every update repeats every watched query */
+  readonly tracking?: TableTracking;
+  /** @default the database must not be interrupted */
+  readonly recovery?: Recovery;
+  /** Called for each INTEGER that `all` or `get` returns rounded, because no JavaScript number equals it. */
+  onRounded?: (exact: bigint, column: string) => void;
+  /** @default the state is in memory, and is lost with the process */
+  readonly kept?: KeptState;
+  /** Like `walk`, but returns integers beyond 2^53 as bigint. */
+  walkExactly(sql: string): Iterable<readonly ExactValue[]>;
+  /**
+   * Passes the rows of a reading statement to `onRow` while that returns true, and returns the names of the columns.
+   * Columns with the same name all stay. The statement is not kept prepared.
+   */
+  scan(sql: string, onRow: (row: readonly ExactValue[]) => boolean): readonly string[];
+  /** Runs several statements without parameters (a schema). */
+  exec(sql: string): void;
+  /** Opens a transaction when none is open: many updates share one. */
+  begin(): void;
+  /**
+   * Runs `work` in the shared transaction. If `work` throws, only its own writes are undone. Throws FatalError if
+   * the database itself failed meanwhile (memory, storage), even if `work` caught that error.
+   */
+  atomically<Result>(work: () => Result): Result;
+  /** Runs `work`, undoes all its writes, and returns what they would have added. Throws what `work` throws. */
+  growthBy(work: () => void): Growth;
+  /** The size of tables and indexes, without free pages. */
+  usedBytes(): number;
+  /** The size of the database file as of the last commit, with its free pages. */
+  fileBytes(): number;
+  /** Estimates the share of the file that is unused space in sparse pages. Reads a few pages. */
+  sparseShare(): number;
+  /**
+   * Takes a bounded step of a pass that removes free space from the file; commits first. No `walk` may be open.
+   * Returns false when the pass has ended.
+   */
+  shrink(): boolean;
+  /** Commits the open transaction, if there is one. */
+  commit(): void;
+  /** The whole database as bytes; commits first. */
+  export(): Uint8Array;
+  /** The database file as it is now, without free pages and deleted values. Later writes do not change the result. */
+  liveView(): HeldBytes;
+  /**
+   * Opens a private copy on the same build of SQLite and with the same settings; commits first. Neither database sees
+   * the other's later writes. Close the copy before this database.
+   */
+  copy(): DatabaseCopy;
+  /** Replaces the whole database by what `export` gave. */
+  load(bytes: Uint8Array): void;
+  close(): void;
+}

@@ -1,0 +1,60 @@
+/**
+ * Stores a replica's successive identities, each with its own journal. An ended identity is archived, never
+ * deleted.
+ */
+
+import type { ByteSource, Spool } from '../../base/byte-source.js';
+import type { UpdateBody } from '../../log/record.js';
+import type { HistoryStore } from './history-store.js';
+import type { Journal } from './journal.js';
+
+/** The identity of a replica's data, for all their life. */
+export interface Identity {
+  /** Makes the member id from the replica's name; never the same in two places. */
+  readonly nonce: string;
+  /** Hash of the state that the cluster started from. */
+  readonly initialHash: string;
+  /** The cluster that it belongs to; null for a founder in `--members`, whose list gives the id. */
+  readonly clusterId: string | null;
+  /** Recovery generation of that cluster (rules F). */
+  readonly generation: number;
+}
+
+/** An identity and what it keeps, open. */
+export interface Residence {
+  readonly identity: Identity;
+  /** Closing the journal lets go of the lock. */
+  readonly journal: Journal;
+  readonly history: HistoryStore;
+}
+
+export interface Beginning {
+  readonly identity: Identity;
+  /** The state that it begins with, as a snapshot's bytes. */
+  readonly snapshot: ByteSource;
+  /** Values of the new journal's metadata, by key. */
+  readonly metadata: ReadonlyMap<string, Uint8Array>;
+}
+
+/** Updates set aside for the operator: too old to resubmit (rule D7), or forced in a replaced generation (rules F). */
+export type KeptForPeople = 'unsettled' | 'lost-forced';
+
+export interface ReplicaPlace {
+  /** The name of this place in messages. */
+  readonly where: string;
+  /** Opens the current identity, or returns null if there is none. Rejects with FatalError if it is unusable. */
+  open(): Promise<Residence | null>;
+  /**
+   * Creates and opens an identity, and archives the previous one, whose journal must be closed. After a crash, one
+   * of the two is complete.
+   */
+  begin(beginning: Beginning): Promise<Residence>;
+  /** Returns temporary storage for a download. */
+  newSpool(): Spool;
+  /** Closes and archives the current identity, and returns its new location. */
+  putAway(): Promise<string>;
+  /** Closes the current identity, so that another process may open it. */
+  release(): Promise<void>;
+  /** Durably saves updates that no replica will execute, and returns their location. */
+  keep(which: KeptForPeople, updates: readonly UpdateBody[]): Promise<string>;
+}

@@ -1,0 +1,14 @@
+/** An authenticated client. */
+
+import type { Claims } from '../../base/claims.js';
+
+export interface Visitor {
+  /** All of the client's requests run as this user. */
+  readonly user: string;
+  /** The client may also operate the cluster. */
+  readonly isAdministrator: boolean;
+  /** The verified claims of the current token. A renewal replaces them. */
+  readonly claims: Claims;
+  /** Extends the client's connection with a new token. Absent for an HTTP request. */
+  readonly renewToken?: (token: string) => Promise<void>;
+}

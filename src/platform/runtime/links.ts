@@ -1,0 +1,335 @@
+/**
+ * The connections of a client, front end or replica. Each link has a number and begins with a hello. It queues
+ * messages until the next flush, so one turn of the event loop sends one frame to each peer.
+ */
+
+import { bytesOf } from '../../base/bytes.js';
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import type { CloseReason, Connection } from '../ports/transport.js';
+import { isDeparture } from '../transport/words.js';
+import { decodeFrame, encodeFrames } from '../../wire/codec.js';
+import { isKeyExchange } from '../../wire/key-exchange.js';
+import type { Hello, Message, Rejected } from '../../wire/messages.js';
+import { agreedVersion, OLDEST_PROTOCOL } from '../../wire/versions.js';
+import { RoundTrip } from './round-trip.js';
+import type { LinkTrouble } from './trouble-log.js';
+
+export type LinkId = number;
+
+export interface LinkHandlers {
+  /** Set by clients: a front end repeats its hello once it knows its cluster. */
+  readonly allowsRepeatedHello?: boolean;
+  /** Returns the reason to reject the peer, or null to accept it. */
+  onHello(link: LinkId, hello: Hello): HearsayError | null;
+  onMessage(link: LinkId, message: Message, from: Hello['role']): void;
+  /** Called once for each link whose hello was accepted. */
+  onDown?(link: LinkId): void;
+  /** The peer has rejected this process. The link closes next. */
+  onRejected?(link: LinkId, rejected: Rejected): void;
+  /** Receives protocol errors and lost connections, for the log. */
+  onTrouble?(trouble: LinkTrouble): void;
+  /** If set, each link that carries heartbeats is measured, and `measure` measures any other link. */
+  readonly roundTrips?: {
+    nowMs(): number;
+    onMeasured(link: LinkId, roundTripMs: number, isSettled: boolean): void;
+  };
+  /** There is something to send: call `flush` once the present input has been taken in. */
+  onDirty(): void;
+}
+
+interface Link {
+  readonly id: LinkId;
+  readonly connection: Connection;
+  outbox: Message[];
+  /** The size of the answers to queries in the outbox. */
+  answerBytes: number;
+  /** The role of the other end, once its hello was accepted. */
+  role: Hello['role'] | null;
+  /** The name in the peer's hello, even if rejected. Clients have no name. */
+  name: string | null;
+  /** One side has sent `rejected`, so the reason is already logged. */
+  isRejected: boolean;
+  version: number;
+  /** The zone in the peer's hello. */
+  zone: string | null;
+  roundTrip: RoundTrip | null;
+}
+
+const CLOSE_KINDS: Partial<Record<Rejected['code'], CloseReason['kind']>> = {
+  VERSION: 'version',
+  TOO_LARGE: 'too-large',
+  OVERLOADED: 'overloaded',
+};
+
+const KEYLESS = new HearsayError(
+  'UNAUTHORIZED',
+  'a cluster key was presented to a process that has none: give all replicas and front ends the same ' +
+    '--cluster-key FILE',
+);
+
+export class Links {
+  readonly #handlers: LinkHandlers;
+  readonly #links = new Map<LinkId, Link>();
+  /** The links with a message in their outbox. */
+  #dirty: Link[] = [];
+  #nextId: LinkId = 1;
+
+  /** Counts of what was sent since the start, bytes by the role of the receiver: for metrics. */
+  readonly sent = {
+    frames: 0,
+    messages: 0,
+    bytes: { client: 0, frontend: 0, replica: 0, joiner: 0 },
+  };
+
+  constructor(handlers: LinkHandlers) {
+    this.#handlers = handlers;
+  }
+
+  get size(): number {
+    return this.#links.size;
+  }
+
+  /** Takes over a dialled or accepted connection. `onEnd` runs when the link ends, also before a hello. */
+  add(connection: Connection, onEnd?: Connection['onClose']): LinkId {
+    const link: Link = {
+      id: this.#nextId++,
+      connection,
+      outbox: [],
+      answerBytes: 0,
+      role: null,
+      name: null,
+      isRejected: false,
+      version: OLDEST_PROTOCOL,
+      zone: null,
+      roundTrip: null,
+    };
+    this.#links.set(link.id, link);
+    connection.onFrame = (frame) => this.#onFrame(link, frame);
+    connection.onClose = (error) => {
+      this.#onClose(link, error);
+      onEnd?.(error);
+    };
+    return link.id;
+  }
+
+  /** Returns an id that no link will get, for a caller in this process. */
+  reserveId(): LinkId {
+    return this.#nextId++;
+  }
+
+  /** The protocol version agreed with the other end; the oldest until its hello has come. */
+  versionOf(id: LinkId): number {
+    return this.#links.get(id)?.version ?? OLDEST_PROTOCOL;
+  }
+
+  zoneOf(id: LinkId): string | null {
+    return this.#links.get(id)?.zone ?? null;
+  }
+
+  /** Sends a ping if one is due. */
+  measure(id: LinkId): void {
+    const link = this.#links.get(id);
+    const { roundTrips } = this.#handlers;
+    if (link === undefined || roundTrips === undefined) return;
+    link.roundTrip ??= new RoundTrip();
+    const serial = link.roundTrip.nextPing(roundTrips.nowMs());
+    if (serial !== null) this.send(id, { kind: 'ping', serial });
+  }
+
+  /** Queues a message. Drops it if the link has ended. */
+  send(id: LinkId, message: Message): void {
+    const link = this.#links.get(id);
+    if (link === undefined) return;
+    link.outbox.push(message);
+    if (message.kind === 'answer') link.answerBytes += bytesOf(message.outcomes ?? message.outcome);
+    if (link.outbox.length === 1 && this.#dirty.push(link) === 1) this.#handlers.onDirty();
+  }
+
+  /** Whether so much waits to be sent on a link that no further query should be answered there. */
+  isCongested(id: LinkId): boolean {
+    const link = this.#links.get(id);
+    if (link === undefined) return false;
+    return link.answerBytes + link.connection.bufferedBytes >= LIMITS.queueBytes;
+  }
+
+  /** Sends the queued messages: one frame per link, or several if they exceed the frame limits. */
+  flush(): void {
+    let last: Encoded | null = null;
+    for (const link of this.#dirty.sort(frontendsFirst)) {
+      const { outbox: messages, version } = link;
+      if (messages.length === 0) continue;
+      link.outbox = [];
+      link.answerBytes = 0;
+      // Both replicas of a pair get the same requests.
+      if (last === null || !isEncodingOf(last, messages, version))
+        last = { messages, version, frames: framesOf(messages, version, this.#handlers) };
+      for (const frame of last.frames) {
+        // Frames that would be cut off anyhow are not queued on top.
+        if (link.connection.bufferedBytes > LIMITS.bufferedBytes) break;
+        if (link.role !== null) this.sent.bytes[link.role] += frame.length;
+        this.sent.frames++;
+        link.connection.send(frame);
+      }
+      this.sent.messages += messages.length;
+      if (link.connection.bufferedBytes > LIMITS.bufferedBytes) {
+        this.reject(link.id, new HearsayError('OVERLOADED', 'this connection reads too slowly'));
+      }
+    }
+    this.#dirty = [];
+  }
+
+  /** Sends the reason, then closes. UNAVAILABLE is routine and is logged as a detail, not as a warning. */
+  reject(id: LinkId, error: HearsayError, isRoutine = error.code === 'UNAVAILABLE'): void {
+    const link = this.#links.get(id);
+    if (link === undefined || link.isRejected) return;
+    link.isRejected = true;
+    const { code, message } = error;
+    this.#report(link, isRoutine, `: ${code}: ${message}`);
+    for (const frame of encodeFrames([{ kind: 'rejected', code, message }])) {
+      link.connection.send(frame);
+    }
+    this.close(id, { kind: CLOSE_KINDS[code] ?? 'protocol-error', message });
+  }
+
+  close(id: LinkId, reason: CloseReason): void {
+    this.#links.get(id)?.connection.close(reason);
+  }
+
+  /** Ends a link at once, without waiting for a silent peer to confirm. */
+  abandon(id: LinkId, message: string): void {
+    const connection = this.#links.get(id)?.connection;
+    if (connection === undefined) return;
+    const { onClose } = connection;
+    connection.onFrame = () => {};
+    connection.onClose = () => {};
+    connection.close({ kind: 'going-away', message });
+    onClose(message);
+  }
+
+  closeAll(message: string): void {
+    for (const id of [...this.#links.keys()]) this.close(id, { kind: 'going-away', message });
+  }
+
+  #onFrame(link: Link, frame: Uint8Array): void {
+    let messages: Message[];
+    try {
+      messages = decodeFrame(frame);
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      return this.reject(link.id, isKeyExchange(frame) ? KEYLESS : error);
+    }
+    for (const message of messages) {
+      if (!this.#links.has(link.id) || link.isRejected) return;
+      if (message.kind === 'rejected') this.#onRejected(link, message);
+      else if (message.kind === 'hello') this.#onHello(link, message);
+      else if (link.role !== null) this.#onMessage(link, message, link.role);
+      else {
+        const what = `${message.kind} before hello; a connection begins with a hello`;
+        this.reject(link.id, new HearsayError('INVALID', what));
+      }
+    }
+  }
+
+  #onMessage(link: Link, message: Message, from: Hello['role']): void {
+    const { kind } = message;
+    if (kind === 'ping') return this.send(link.id, { kind: 'pong', serial: message.serial });
+    if (kind === 'pong') return this.#onPong(link, message.serial);
+    // A heartbeat has woken this process anyway, so pings need no timer.
+    if (kind === 'heartbeat') this.measure(link.id);
+    this.#handlers.onMessage(link.id, message, from);
+  }
+
+  #onPong({ id, roundTrip }: Link, serial: number): void {
+    const { roundTrips } = this.#handlers;
+    if (roundTrips === undefined || roundTrip === null) return;
+    const estimateMs = roundTrip.onPong(serial, roundTrips.nowMs());
+    if (estimateMs === null) return;
+    if (!roundTrip.isSettled) this.measure(id);
+    roundTrips.onMeasured(id, estimateMs, roundTrip.isSettled);
+  }
+
+  #onRejected(link: Link, rejected: Rejected): void {
+    const { code, message } = rejected;
+    link.isRejected = true;
+    this.#report(link, code === 'UNAVAILABLE', ` refused us: ${code}: ${message}`);
+    this.#handlers.onRejected?.(link.id, rejected);
+    this.close(link.id, { kind: 'normal', message: 'refused' });
+  }
+
+  #onHello(link: Link, hello: Hello): void {
+    if (link.role !== null && this.#handlers.allowsRepeatedHello !== true) {
+      const what = 'received a second hello; a connection has only one';
+      return this.reject(link.id, new HearsayError('INVALID', what));
+    }
+    link.name = hello.role === 'client' ? null : hello.name;
+    link.zone = 'zone' in hello ? (hello.zone ?? null) : null;
+    link.version = agreedVersion(hello.protocol);
+    const refusal = this.#handlers.onHello(link.id, hello);
+    // A joiner that wants another cluster was given a wrong address, and the operator should see that.
+    const isRoutine = refusal?.code === 'UNAVAILABLE' && hello.role !== 'joiner';
+    if (refusal !== null) return this.reject(link.id, refusal, isRoutine);
+    link.role = hello.role;
+    link.connection.accepted();
+  }
+
+  #onClose(link: Link, error: string | null): void {
+    this.#links.delete(link.id);
+    link.outbox = [];
+    if (error !== null && !link.isRejected) {
+      this.#report(link, isDeparture(error), `: ${error}`);
+    }
+    if (link.role !== null) this.#handlers.onDown?.(link.id);
+  }
+
+  #report({ connection, name }: Link, isRoutine: boolean, words: string): void {
+    const { remote } = connection;
+    const who = name === null ? remote : `${name} (${remote})`;
+    const level = isRoutine ? 'detail' : 'warn';
+    this.#handlers.onTrouble?.({ level, place: name ?? remote, words, line: `${who}${words}` });
+  }
+}
+
+/** A client waits for the frame to its front end, so that frame leaves before the turn's gossip. */
+const frontendsFirst = (one: Link, other: Link): number =>
+  Number(other.role === 'frontend') - Number(one.role === 'frontend');
+
+interface Encoded {
+  readonly messages: readonly Message[];
+  readonly version: number;
+  readonly frames: readonly Uint8Array[];
+}
+
+const isEncodingOf = (encoded: Encoded, messages: readonly Message[], version: number): boolean =>
+  encoded.version === version &&
+  encoded.messages.length === messages.length &&
+  encoded.messages.every((message, at) => message === messages[at]);
+
+/** Frames for these messages. An answer that is too large becomes an error about its size. */
+function framesOf(
+  messages: readonly Message[],
+  version: number,
+  handlers: LinkHandlers,
+): Uint8Array[] {
+  try {
+    return encodeFrames(messages, version);
+  } catch (error) {
+    if (!(error instanceof HearsayError) || error.code !== 'TOO_LARGE') throw error;
+    if (messages.length > 1)
+      return messages.flatMap((message) => framesOf([message], version, handlers));
+    const line = `not sent: ${error.message}`;
+    handlers.onTrouble?.({ level: 'warn', place: '', words: line, line });
+    const [message] = messages;
+    const { code } = error;
+    if (message?.kind === 'answer') {
+      const { requestId } = message;
+      return encodeFrames([{ kind: 'declined', requestId, code, message: error.message }], version);
+    }
+    if (message?.kind === 'answered') {
+      const { requestId } = message;
+      const failed = { kind: 'failed', requestId, code, message: error.message } as const;
+      return encodeFrames([{ ...failed, definite: true }], version);
+    }
+    return [];
+  }
+}

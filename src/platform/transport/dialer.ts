@@ -1,0 +1,99 @@
+/**
+ * Keeps one connection to one address, and redials after a random pause when the connection ends.
+ * At any time there is at most one dial, one connection or one pause.
+ */
+
+import { thrownText } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import type { Random } from '../../base/random.js';
+import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
+import type { Connection, Transport } from '../ports/transport.js';
+import { Backoff } from '../runtime/retry.js';
+import { ObservedConnection } from './observed-connection.js';
+
+export interface DialerInit {
+  readonly transport: Transport;
+  readonly address: string;
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  /** Gets each new connection; sets its handlers at once, as with `dial`. */
+  readonly onConnection: (connection: Connection) => void;
+  /** Receives the reason for each failed dial. */
+  readonly onFailure?: (error: string) => void;
+  /** Pauses stay short for this long at first, because peers often start together. @default 0 */
+  readonly eagerMs?: number;
+}
+
+/** Handle on a kept connection. */
+export interface Dialer {
+  /** Ends the connection, if there is one, and dials no more. */
+  stop(): void;
+}
+
+/** The longest pause during `eagerMs`. */
+const EAGER_PAUSE_MS = 2 * LIMITS.reconnectMinMs;
+
+/** Keeps a connection to `address` until it is stopped. Never throws: failures go to `onFailure`. */
+export function keepConnected(init: DialerInit): Dialer {
+  const dialer = new ConnectionKeeper(init);
+  dialer.dial();
+  return dialer;
+}
+
+class ConnectionKeeper implements Dialer {
+  readonly #init: DialerInit;
+  readonly #backoff = new Backoff(LIMITS.reconnectMinMs, LIMITS.reconnectMaxMs);
+  readonly #eagerUntilMs: number;
+  #pause: TimerHandle | null = null;
+  #connection: Connection | null = null;
+  #isStopped = false;
+
+  constructor(init: DialerInit) {
+    this.#init = init;
+    this.#eagerUntilMs = init.scheduler.monotonicMs() + (init.eagerMs ?? 0);
+  }
+
+  dial(): void {
+    this.#init.transport.dial(this.#init.address).then(
+      (connection) => this.#onConnection(connection),
+      (error: unknown) => this.#onFailure(error),
+    );
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#pause?.cancel();
+    this.#connection?.close({ kind: 'going-away', message: 'no longer needed' });
+  }
+
+  #onConnection(connection: Connection): void {
+    if (this.#isStopped) {
+      connection.close({ kind: 'going-away', message: 'no longer needed' });
+      return;
+    }
+    const { scheduler } = this.#init;
+    const sinceMs = scheduler.monotonicMs();
+    this.#connection = connection;
+    const onEnd = () => {
+      this.#connection = null;
+      // A peer that accepts and closes at once must not reset the backoff.
+      if (scheduler.monotonicMs() - sinceMs >= LIMITS.reconnectMaxMs) this.#backoff.reset();
+      this.#dialLater();
+    };
+    this.#init.onConnection(new ObservedConnection(connection, onEnd));
+  }
+
+  #onFailure(error: unknown): void {
+    if (this.#isStopped) return;
+    this.#init.onFailure?.(thrownText(error));
+    this.#dialLater();
+  }
+
+  #dialLater(): void {
+    if (this.#isStopped) return;
+    const { random, scheduler } = this.#init;
+    const isEager = scheduler.monotonicMs() < this.#eagerUntilMs;
+    const longestMs = isEager ? EAGER_PAUSE_MS : LIMITS.reconnectMaxMs;
+    this.#pause = scheduler.after(this.#backoff.nextRandom(random, longestMs), () => this.dial());
+  }
+}

@@ -1,0 +1,190 @@
+/**
+ * A backup as one file: a line with the hash of all that follows, a line of JSON that says what it is, then a snapshot as a
+ * replica gives it. `tail -n +2 FILE | sha256sum` gives the same hash.
+ */
+
+import { open } from 'node:fs/promises';
+import {
+  type ByteSource,
+  concatenated,
+  type OnProgress,
+  piecesOf,
+  rangeOf,
+  withProgress,
+} from '../../base/byte-source.js';
+import { RunningHash } from '../../base/digest.js';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import {
+  forEachPiece,
+  hasCode,
+  statIfExists,
+  writeFileAtomically,
+} from '../../platform/files/atomic-file.js';
+import { fileBytes } from '../../platform/files/file-bytes.js';
+
+const MAGIC = 'hearsay backup';
+const FORMAT = 1;
+const FIRST_LINE = /^hearsay backup ([0-9]{1,6}) ([0-9a-f]{64})$/;
+const LINE_FEED = 0x0a;
+
+/** The longest first line there may be, in bytes. */
+const FIRST_LINE_BYTES = 128;
+const HEADER_BYTES_MAX = 64 * 1024;
+
+export interface BackupHeader {
+  readonly service: string;
+  /** Digest of the service's tables. */
+  readonly schemaHash: string;
+  readonly clusterId: string;
+  /** The replica that gave it. */
+  readonly replica: string;
+  /** ISO 8601. */
+  readonly takenAt: string;
+  /** `fresh`: all that was acknowledged before is in it; `causal`: too few members answered to know. */
+  readonly guarantee: 'causal' | 'fresh';
+  /** Absent replicas, whose unmerged updates are missing (rule D10). Omitted if there are none. */
+  readonly awaited?: readonly string[];
+  /** Bytes of the snapshot. */
+  readonly bytes: number;
+}
+
+export interface Backup {
+  readonly header: BackupHeader;
+  readonly snapshot: ByteSource;
+  /** SHA-256 of the file without its first line, in hex. */
+  readonly hash: string;
+}
+
+/**
+ * Writes a backup atomically, and returns its hash. Throws HearsayError INVALID rather than replace a file that is
+ * not a backup.
+ */
+export async function writeBackup(
+  path: string,
+  header: BackupHeader,
+  snapshot: ByteSource,
+): Promise<string> {
+  await expectReplaceable(path);
+  const running = new RunningHash();
+  let hash = '0'.repeat(64);
+  function* hashing(): Generator<Uint8Array> {
+    yield firstLineFor(hash);
+    for (const piece of piecesOf([contentOf(header, snapshot)])) {
+      running.update(piece);
+      yield piece;
+    }
+    hash = running.finish();
+  }
+  await writeFileAtomically(path, hashing(), () => firstLineFor(hash));
+  return hash;
+}
+
+/** Prepares a backup for a pipe. The hash comes first, so this reads the snapshot once. */
+export async function encodeBackup(
+  header: BackupHeader,
+  snapshot: ByteSource,
+): Promise<{ readonly parts: readonly ByteSource[]; readonly hash: string }> {
+  const content = contentOf(header, snapshot);
+  const hash = await hashOf(content);
+  return { parts: [firstLineFor(hash), content], hash };
+}
+
+const firstLineFor = (hash: string): Uint8Array => Buffer.from(`${MAGIC} ${FORMAT} ${hash}\n`);
+
+const contentOf = (header: BackupHeader, snapshot: ByteSource): ByteSource =>
+  concatenated([Buffer.from(`${JSON.stringify(header)}\n`), snapshot]);
+
+/** Throws HearsayError INVALID where something else than a backup would be lost. */
+export async function expectReplaceable(path: string): Promise<void> {
+  const found = await statIfExists(path);
+  // `mktemp` makes an empty file.
+  if (found === null || (found.isFile() && found.size === 0)) return;
+  if (found.isFile() && firstLineOf(await beginningOf(path)) !== null) return;
+  const what = found.isFile() ? 'not a backup' : 'not a regular file';
+  throw wrong(`${path} is ${what}, so it was not overwritten: choose another name`);
+}
+
+/** Reads and checks all of it. Throws HearsayError INVALID, with words that say what is wrong. */
+export async function readBackup(path: string, onProgress: OnProgress = () => {}): Promise<Backup> {
+  try {
+    return await decodeBackup(fileBytes(path), path, onProgress);
+  } catch (error) {
+    if (error instanceof HearsayError) throw error;
+    if (hasCode(error, 'ENOENT')) throw wrong(`there is no file ${path}`);
+    if (hasCode(error, 'EISDIR')) throw wrong(`${path} is a folder, and a backup is a file`);
+    throw new FatalError(`cannot read ${path}: ${thrownText(error)}`, { cause: error });
+  }
+}
+
+/** Checks the bytes of a backup like `readBackup`. `path` names them in errors. */
+export async function decodeBackup(
+  bytes: ByteSource,
+  path: string,
+  onProgress: OnProgress,
+): Promise<Backup> {
+  const first = firstLineOf(bytes);
+  if (first === null) throw wrong(`${path} is not a hearsay backup: it has no backup header`);
+  if (first.format !== FORMAT) {
+    throw wrong(`${path} has format ${first.format}: upgrade hearsay to read it`);
+  }
+  const rest = rangeOf(bytes, first.length);
+  const headerEnd = rest.subarray(0, HEADER_BYTES_MAX).indexOf(LINE_FEED);
+  const header = headerEnd < 0 ? null : headerIn(rest.subarray(0, headerEnd));
+  const snapshot = rangeOf(rest, headerEnd + 1);
+  const missing = header === null ? 0 : header.bytes - snapshot.length;
+  if (headerEnd < 0 || missing > 0) {
+    const words =
+      missing > 0 ? `its last ${missing} of ${header?.bytes} bytes` : 'nearly all of it';
+    throw wrong(`${path} is cut off, ${words} are missing: copy it again, or use another backup`);
+  }
+  const hash = await hashOf(withProgress(rest, onProgress));
+  if (hash === first.hash && header !== null) return { header, snapshot, hash };
+  throw wrong(
+    `${path} is damaged: its hash is ${hash}, and was ${first.hash}; copy it again, or use another backup`,
+  );
+}
+
+/** Whether more bytes could turn this beginning into a backup. */
+export const mayBeBackup = (beginning: ByteSource): boolean =>
+  beginning.length < FIRST_LINE_BYTES || firstLineOf(beginning) !== null;
+
+async function beginningOf(path: string): Promise<Uint8Array> {
+  const file = await open(path, 'r');
+  try {
+    const { buffer, bytesRead } = await file.read(new Uint8Array(FIRST_LINE_BYTES));
+    return buffer.subarray(0, bytesRead);
+  } finally {
+    await file.close();
+  }
+}
+
+interface FirstLine {
+  readonly format: number;
+  readonly hash: string;
+  /** In bytes, with its end. */
+  readonly length: number;
+}
+
+function firstLineOf(bytes: ByteSource): FirstLine | null {
+  const end = bytes.subarray(0, FIRST_LINE_BYTES).indexOf(LINE_FEED);
+  const line = Buffer.from(bytes.subarray(0, Math.max(end, 0))).toString('latin1');
+  const [, format, hash = ''] = FIRST_LINE.exec(line) ?? [];
+  return format === undefined ? null : { format: Number(format), hash, length: end + 1 };
+}
+
+/** Null where it is damaged: the hash will say so. */
+function headerIn(line: Uint8Array): BackupHeader | null {
+  try {
+    return JSON.parse(Buffer.from(line).toString()) as BackupHeader;
+  } catch {
+    return null;
+  }
+}
+
+async function hashOf(content: ByteSource): Promise<string> {
+  const hash = new RunningHash();
+  await forEachPiece([content], (piece) => hash.update(piece));
+  return hash.finish();
+}
+
+const wrong = (message: string): HearsayError => new HearsayError('INVALID', message);

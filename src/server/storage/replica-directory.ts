@@ -1,0 +1,304 @@
+/**
+ * A replica's directories on disk. `<data>/<name>` holds the current identity, and `<name>.retired-DATE` an
+ * earlier one. A new identity is built in `<name>.next`, then renamed. `open` completes a renaming that a crash
+ * interrupted.
+ */
+
+import { existsSync } from 'node:fs';
+import { readdir, readFile, rm } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { crc32 } from 'node:zlib';
+import { assert } from '../../base/assert.js';
+import type { Spool } from '../../base/byte-source.js';
+import { FatalError } from '../../base/errors.js';
+import { keyOf, type UpdateBody } from '../../log/record.js';
+import type {
+  Beginning,
+  Identity,
+  KeptForPeople,
+  ReplicaPlace,
+  Residence,
+} from '../../platform/ports/replica-place.js';
+import {
+  hasCode,
+  isUnfinished,
+  makeDirectory,
+  renameWithRetries,
+  syncDirectory,
+  writeFileAtomically,
+} from '../../platform/files/atomic-file.js';
+import { FileSpool } from '../../platform/files/file-bytes.js';
+import { HistoryFolder } from './history-folder.js';
+import { MOVE_AWAY } from '../../platform/journal/group-recovery.js';
+import { type LevelJournal, openLevelJournal } from '../../platform/journal/level-journal.js';
+import { reasonOf } from '../../platform/files/remedies.js';
+
+export class ReplicaDirectory implements ReplicaPlace {
+  readonly where: string;
+  readonly #init: DataDirectoryInit;
+  /** Where the next identity is made. */
+  readonly #next: string;
+  #present: DataDirectory | null = null;
+
+  constructor(init: DataDirectoryInit) {
+    this.#init = init;
+    this.where = init.path;
+    this.#next = `${init.path}.next`;
+  }
+
+  async open(): Promise<Residence | null> {
+    const { path } = this.#init;
+    if (!existsSync(path) && existsSync(join(this.#next, IDENTITY_FILE))) {
+      await this.#attempt('take over', this.#next, () => renameDurably(this.#next, path));
+    }
+    this.#present = await openDataDirectory(this.#init);
+    return residenceOf(this.#present);
+  }
+
+  async begin(beginning: Beginning): Promise<Residence> {
+    const present = this.#present ?? (await openDataDirectory(this.#init));
+    this.#present = present;
+    if (present.identity === null) await present.create(beginning);
+    else await this.#replace(present, beginning);
+    const residence = residenceOf(this.#present);
+    assert(residence !== null, 'what was made has an identity');
+    return residence;
+  }
+
+  async #replace(present: DataDirectory, beginning: Beginning): Promise<void> {
+    const { path } = this.#init;
+    // No peer has heard of an identity that an earlier attempt left there.
+    await this.#attempt('clear', this.#next, () =>
+      rm(this.#next, { recursive: true, force: true }),
+    );
+    const next = await openDataDirectory({ ...this.#init, path: this.#next });
+    try {
+      await next.create(beginning);
+    } finally {
+      await next.close();
+    }
+    await present.close();
+    await this.putAway();
+    await this.#attempt('take over', this.#next, () => renameDurably(this.#next, path));
+    this.#present = await openDataDirectory(this.#init);
+  }
+
+  newSpool(): Spool {
+    const { path } = this.#init;
+    // The directory is missing after `putAway`.
+    return new FileSpool(existsSync(path) ? path : dirname(path));
+  }
+
+  async putAway(): Promise<string> {
+    const { path } = this.#init;
+    await this.release();
+    const retired = freshName(path);
+    await this.#attempt('move away', path, () => renameDurably(path, retired));
+    return retired;
+  }
+
+  async release(): Promise<void> {
+    await this.#present?.close();
+    this.#present = null;
+  }
+
+  async keep(which: KeptForPeople, updates: readonly UpdateBody[]): Promise<string> {
+    const file = join(this.#init.path, `${which}.json`);
+    await this.#attempt('write', file, async () => {
+      const known = await readKept(file);
+      const keys = new Set(known.map(keyOf));
+      const all = [...known, ...updates.filter((update) => !keys.has(keyOf(update)))];
+      await writeFileAtomically(file, [Buffer.from(`${JSON.stringify(all, null, 2)}\n`)]);
+    });
+    return file;
+  }
+
+  async #attempt(what: string, path: string, action: () => Promise<void>): Promise<void> {
+    await action().catch((cause: unknown) => {
+      throw new FatalError(`cannot ${what} ${path}: ${reasonOf(cause)}`, { cause });
+    });
+  }
+}
+
+function residenceOf({ identity, journal, history }: DataDirectory): Residence | null {
+  return identity === null ? null : { identity, journal, history };
+}
+
+async function readKept(file: string): Promise<readonly UpdateBody[]> {
+  try {
+    return JSON.parse(await readFile(file, 'utf8')) as readonly UpdateBody[];
+  } catch (error) {
+    if (hasCode(error, 'ENOENT')) return [];
+    throw error;
+  }
+}
+
+async function renameDurably(from: string, to: string): Promise<void> {
+  await renameWithRetries(from, to);
+  await syncDirectory(dirname(to));
+}
+
+/** Returns an unused name such as `rm-1.retired-2026-11-21T11-50-07`. */
+function freshName(path: string): string {
+  const date = new Date().toISOString().replaceAll(':', '-').replace(/\..*/, '');
+  const name = join(dirname(path), `${basename(path)}.retired-${date}`);
+  for (let attempt = 2, wanted = name; ; attempt++) {
+    if (!existsSync(wanted)) return wanted;
+    wanted = `${name}-${attempt}`;
+  }
+}
+
+// In a data directory, `hearsay.json` names the owner and `journal` holds the data. `hearsay.json` is written
+// last. After an earlier crash the next start recreates the directory, which is safe because no peer has heard of
+// it.
+
+const IDENTITY_FILE = 'hearsay.json';
+const JOURNAL_FOLDER = 'journal';
+const HISTORY_FOLDER = 'history';
+const FORMAT = 1;
+
+export interface DataDirectoryInit {
+  readonly path: string;
+  readonly service: string;
+  /** The replica's name. */
+  readonly name: string;
+}
+
+/** Releases that had only static membership wrote no cluster id. */
+interface IdentityFile
+  extends Pick<Identity, 'nonce' | 'initialHash'>,
+    Partial<Pick<Identity, 'clusterId' | 'generation'>> {
+  readonly format: number;
+  readonly service: string;
+  readonly name: string;
+  readonly createdAt: string;
+}
+
+/**
+ * Opens or prepares the directory. A new directory has no `identity` until {@link DataDirectory.create}. Throws
+ * FatalError if the directory is inaccessible, foreign, in use or damaged.
+ */
+export async function openDataDirectory(init: DataDirectoryInit): Promise<DataDirectory> {
+  try {
+    await makeDirectory(init.path);
+    await checkContents(init.path);
+  } catch (cause) {
+    if (cause instanceof FatalError) throw cause;
+    const message = `cannot use the data directory ${init.path}: ${reasonOf(cause)}`;
+    throw new FatalError(message, { cause });
+  }
+  const isMade = (await readIdentity(init)) !== null;
+  const folder = join(init.path, JOURNAL_FOLDER);
+  const journal = await openLevelJournal({ folder, create: !isMade });
+  try {
+    // Read again under the journal's lock, since another process may have been creating the directory.
+    const identity = await readIdentity(init);
+    if (identity === null && journal.lastGroup > 0) {
+      throw new FatalError(`${init.path} holds an update log, but its ${IDENTITY_FILE} is missing`);
+    }
+    return new DataDirectory(init, journal, identity);
+  } catch (error) {
+    await journal.close();
+    throw error;
+  }
+}
+
+export class DataDirectory {
+  readonly journal: LevelJournal;
+  readonly history: HistoryFolder;
+  readonly #init: DataDirectoryInit;
+  #identity: Identity | null;
+
+  constructor(init: DataDirectoryInit, journal: LevelJournal, identity: Identity | null) {
+    this.#init = init;
+    this.journal = journal;
+    this.history = new HistoryFolder(join(init.path, HISTORY_FOLDER));
+    this.#identity = identity;
+  }
+
+  /** Null = the directory is new and `create` comes next. */
+  get identity(): Identity | null {
+    return this.#identity;
+  }
+
+  /** Makes a new directory; durable once it resolves. */
+  async create({ identity, snapshot, metadata }: Beginning): Promise<void> {
+    if (this.#identity !== null) throw new FatalError(`${this.#init.path} exists already`);
+    const { path, service, name } = this.#init;
+    await this.journal.saveSnapshot({ throughGroup: 0, bytes: snapshot });
+    for (const [key, value] of metadata) await this.journal.writeMeta(key, value);
+    const createdAt = new Date().toISOString();
+    await writeIdentity(path, { format: FORMAT, service, name, createdAt, ...identity });
+    this.#identity = identity;
+  }
+
+  async close(): Promise<void> {
+    await this.journal.close();
+  }
+}
+
+/** Rejects a directory that has foreign files and no hearsay.json. */
+async function checkContents(path: string): Promise<void> {
+  const names = await readdir(path);
+  if (names.includes(IDENTITY_FILE)) return;
+  const foreign = names.filter((name) => name !== JOURNAL_FOLDER && !isUnfinished(name));
+  if (foreign.length === 0) return;
+  const shown = foreign.slice(0, 5).join(', ') + (foreign.length > 5 ? ', …' : '');
+  throw new FatalError(
+    `${path} is not a hearsay data directory, and not empty (${shown}): nothing in it was changed; ` +
+      'choose another --data',
+  );
+}
+
+/** Returns null if there is no identity yet. Throws FatalError if the file is damaged or foreign. */
+export async function readIdentity({
+  path,
+  service,
+  name,
+}: DataDirectoryInit): Promise<Identity | null> {
+  const file = join(path, IDENTITY_FILE);
+  const text = await readFile(file, 'utf8').catch((cause: unknown) => {
+    if (hasCode(cause, 'ENOENT')) return null;
+    throw new FatalError(`cannot read ${file}: ${reasonOf(cause)}`, { cause });
+  });
+  if (text === null) return null;
+  const found = parseIdentity(file, text);
+  for (const [what, is, wanted] of [
+    ['format', found.format, FORMAT],
+    ['service', found.service, service],
+    ['name', found.name, name],
+  ] as const) {
+    if (is === wanted) continue;
+    throw new FatalError(
+      `${path} was made for ${what} ${is}, not ${what} ${wanted}: choose another --data`,
+    );
+  }
+  const { nonce, initialHash, clusterId = null, generation = 0 } = found;
+  return { nonce, initialHash, clusterId, generation };
+}
+
+async function writeIdentity(path: string, identity: IdentityFile): Promise<void> {
+  const text = JSON.stringify({ ...identity, checksum: checksumOf(identity) }, null, 2);
+  await writeFileAtomically(join(path, IDENTITY_FILE), [Buffer.from(`${text}\n`)]).catch(
+    (cause: unknown) => {
+      const message = `cannot write ${IDENTITY_FILE} to ${path}: ${reasonOf(cause)}`;
+      throw new FatalError(message, { cause });
+    },
+  );
+}
+
+function parseIdentity(file: string, text: string): IdentityFile {
+  try {
+    const { checksum, ...identity } = JSON.parse(text) as IdentityFile & { checksum: string };
+    // A format that does not exist yet may compute its checksum in another way.
+    if (identity.format !== FORMAT || checksum === checksumOf(identity)) return identity;
+  } catch {
+    // Invalid JSON is reported below, like a wrong checksum.
+  }
+  throw new FatalError(`${file} is damaged: restore it from a copy, or ${MOVE_AWAY}`);
+}
+
+/** Without a checksum, a flipped bit in the nonce would turn this replica into another member. */
+function checksumOf(identity: object): string {
+  return crc32(JSON.stringify(identity)).toString(16).padStart(8, '0');
+}
