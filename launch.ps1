@@ -1,5 +1,5 @@
 # ./launch.ps1 N M USER [options]: a cluster of N front ends and M replicas, and a client for USER.
-# All it does itself is find Node.js; scripts/launch.mjs installs, builds, and runs src/launch, which does the rest.
+# All it does itself is find Node.js; scripts/launch.mjs installs, builds, and runs src/tools/cli, which does the rest.
 
 if (-not (Get-Command node -ErrorAction SilentlyContinue)) {
   [Console]::Error.WriteLine('hearsay: Node.js 20.19 or newer is needed, and no node was found; get it from https://nodejs.org')

@@ -1,7 +1,7 @@
 #!/bin/sh
 # ./launch.sh N M USER [options]: a cluster of N front ends and M replicas, and a client for USER.
 # All it does itself is find its folder and Node.js, and say whether the end of the terminal is ignored (nohup): Node.js
-# forgets that. scripts/launch.mjs installs, builds, and runs src/launch, which does the rest.
+# forgets that. scripts/launch.mjs installs, builds, and runs src/tools/cli, which does the rest.
 set -eu
 
 # Some who start daemons close it.

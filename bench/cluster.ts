@@ -2,15 +2,11 @@
 
 import { join } from 'node:path';
 import { connectForCommand } from '../src/client/connect.js';
-import {
-  checkReadiness,
-  spawnChild,
-  type SpawnChild,
-} from '../src/launch/cluster/child-process.js';
-import { LocalCluster } from '../src/launch/cluster/local-cluster.js';
-import { planCluster } from '../src/launch/cluster/plan.js';
-import { Supervisor } from '../src/launch/cluster/supervisor.js';
-import { findFreePorts } from '../src/launch/ports.js';
+import { checkReadiness, spawnChild, type SpawnChild } from '../src/tools/cluster/child-process.js';
+import { LocalCluster } from '../src/tools/cluster/local-cluster.js';
+import { planCluster } from '../src/tools/cluster/plan.js';
+import { Supervisor } from '../src/tools/cluster/supervisor.js';
+import { findFreePorts } from '../src/tools/cli/ports.js';
 import { RealScheduler, SystemRandom } from '../src/platform/runtime/system.js';
 import { kv } from '../src/services/kv/kv.js';
 import type { BenchProcess } from './figures.js';

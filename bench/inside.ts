@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { makeAuthority, makeCertificate } from '../lab/processes/certificates.js';
 import type { TlsFiles } from '../src/platform/access/tls-files.js';
 import type { ClientOptions } from '../src/client/api.js';
-import { startInProcess } from '../src/launch/cluster/in-process.js';
+import { startInProcess } from '../src/tools/cluster/in-process.js';
 import { kv } from '../src/services/kv/kv.js';
 
 export interface InsideInit {

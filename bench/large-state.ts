@@ -13,7 +13,7 @@ import { parseArgs } from 'node:util';
 import { ProcessCluster } from '../lab/processes/cluster.js';
 import { assert } from '../src/base/assert.js';
 import type { Client } from '../src/client/api.js';
-import { PROGRAM } from '../src/launch/package.js';
+import { PROGRAM } from '../src/tools/cli/package.js';
 import { kv } from '../src/services/kv/kv.js';
 import { writeInitialState } from '../src/server/storage/initial-state.js';
 import { openStateIn } from '../src/engine/sqlite/pages/state-places.js';

@@ -8,7 +8,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { HearsayError, thrownText } from '../src/base/errors.js';
-import { END_SIGNALS } from '../src/launch/surroundings.js';
+import { END_SIGNALS } from '../src/tools/cli/surroundings.js';
 import { type BenchOptions, helpText, readFlags } from './flags.js';
 import { measureBeside, statusOf } from './beside/beside.js';
 import { reportBeside } from './beside/beside-report.js';

@@ -13,7 +13,7 @@ import { helpText } from '../src/platform/flags/help.js';
 import { flag, readValues, toggle, usageError } from '../src/platform/flags/options.js';
 import { splitWords } from '../src/platform/flags/split.js';
 import { listOf, oneOf } from '../src/platform/flags/values.js';
-import { END_SIGNALS } from '../src/launch/surroundings.js';
+import { END_SIGNALS } from '../src/tools/cli/surroundings.js';
 import { describeMachine } from './machine.js';
 import { platform } from './report.js';
 

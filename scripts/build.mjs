@@ -78,7 +78,7 @@ if (!isProductOnly) compileModules();
 else if (existsSync(join(root, 'examples'))) compileExamples();
 
 /** The page that front ends serve, for a browser: one script with all that it needs, and its looks. */
-const page = join(root, 'src/page/view');
+const page = join(root, 'src/tools/page/view');
 const pageFiles = join(dist, 'src/page/files');
 if (existsSync(page)) bundlePage();
 
@@ -100,12 +100,16 @@ function bundlePage() {
 
 /** The threads in which the command plays seeds, saves pages, limits service code and tries a changed service, and what npm runs before an update (keep-data.mjs). */
 const besides = [
-  ...['lab/sim/worker-main.ts', 'src/launch/default-data.ts', 'src/engine/limits/watchdog-main.ts'],
+  ...[
+    'lab/sim/worker-main.ts',
+    'src/tools/cli/default-data.ts',
+    'src/engine/limits/watchdog-main.ts',
+  ],
   ...['src/engine/sqlite/pages/disk-main.ts', 'src/engine/sqlite/pages/postgres-main.ts'],
-  'src/launch/watch/trial-main.ts',
+  'src/tools/reload/trial-main.ts',
 ].filter((path) => existsSync(join(root, path)));
 const program = join(dist, PROGRAM);
-const command = existsSync(join(root, 'src/launch/quick-main.ts'))
+const command = existsSync(join(root, 'src/tools/cli/quick-main.ts'))
   ? await bundleCommand(root, program)
   : null;
 if (command !== null) bundlePrograms(command);

@@ -1,7 +1,7 @@
 /**
  * The `hearsay` command in one file instead of some five hundred, which Node needs most of a start to find and
  * load; and beside it what V8 made of that file, taken from a cluster that lives for a moment at the end of the
- * build, so that no later start compiles it again (src/launch/quick-main.ts). dist/src/main.js is the
+ * build, so that no later start compiles it again (src/tools/cli/quick-main.ts). dist/src/main.js is the
  * same command, module by module.
  */
 
@@ -78,7 +78,7 @@ export async function bundleCommand(root, folder) {
   const command = outputs.find((name) => name.endsWith('.cjs'));
   await build({
     ...common,
-    entryPoints: { main: 'src/launch/quick-main.ts' },
+    entryPoints: { main: 'src/tools/cli/quick-main.ts' },
     format: 'esm',
     define: { BUNDLE: JSON.stringify(command) },
   });

@@ -4,17 +4,17 @@
  * @module
  */
 
-import type { Cluster, ClusterOptions } from './launch/cluster/api.js';
+import type { Cluster, ClusterOptions } from './tools/cluster/api.js';
 
 export { createToken } from './platform/access/create-token.js';
 export type { TokenOptions } from './platform/access/create-token.js';
 export type { Random } from './base/random.js';
-export { checkConvergence } from './testing/check-convergence.js';
-export type { ConvergenceOptions } from './testing/check-convergence.js';
-export type { ConvergenceSummary, RandomUpdate } from './testing/convergence/kit.js';
+export { checkConvergence } from './tools/kit/check-convergence.js';
+export type { ConvergenceOptions } from './tools/kit/check-convergence.js';
+export type { ConvergenceSummary, RandomUpdate } from './tools/kit/convergence/kit.js';
 export { HearsayError } from './base/errors.js';
 export type { ErrorCode } from './base/errors.js';
-export type { Cluster, ClusterOptions } from './launch/cluster/api.js';
+export type { Cluster, ClusterOptions } from './tools/cluster/api.js';
 export { connect } from './client/connect.js';
 export type {
   CachingTokenSource,
@@ -86,6 +86,6 @@ export type { TraceEvent } from './wire/messages.js';
  */
 export async function startCluster(options: ClusterOptions): Promise<Cluster> {
   // Loaded on demand: most programs need only the client, and the servers double the load time.
-  const { startInProcess } = await import('./launch/cluster/in-process.js');
+  const { startInProcess } = await import('./tools/cluster/in-process.js');
   return startInProcess(options);
 }

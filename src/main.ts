@@ -6,14 +6,14 @@
 
 import { LAB_COMMANDS } from '../lab/commands/index.js';
 import { FatalError } from './base/errors.js';
-import { LauncherChannel } from './launch/cluster/launcher-channel.js';
-import { expectUtf8, runCommandLine } from './launch/command-line.js';
-import { COMMANDS } from './launch/commands/index.js';
-import { errorText, exitStatusOf } from './launch/errors.js';
-import { manifest } from './launch/package.js';
-import { troubleAt } from './launch/ports.js';
-import { END_SIGNALS, outlivesTerminal, type Surroundings } from './launch/surroundings.js';
-import { wordsToRun } from './launch/watch/standby.js';
+import { LauncherChannel } from './tools/cluster/launcher-channel.js';
+import { expectUtf8, runCommandLine } from './tools/cli/command-line.js';
+import { COMMANDS } from './tools/commands/index.js';
+import { errorText, exitStatusOf } from './tools/cli/errors.js';
+import { manifest } from './tools/cli/package.js';
+import { troubleAt } from './tools/cli/ports.js';
+import { END_SIGNALS, outlivesTerminal, type Surroundings } from './tools/cli/surroundings.js';
+import { wordsToRun } from './tools/reload/standby.js';
 import { RealScheduler, SystemRandom } from './platform/runtime/system.js';
 import * as zlib from 'node:zlib';
 
@@ -28,20 +28,20 @@ const surroundings: Surroundings = {
   die,
   async connect(urls, options, credentials = {}) {
     const { connectForCommand } = await import('./client/connect.js');
-    const { credentialsFrom } = await import('./launch/secret-files.js');
+    const { credentialsFrom } = await import('./tools/cli/secret-files.js');
     return connectForCommand(urls, {
       ...options,
       ...(await credentialsFrom(credentials, surroundings)),
     });
   },
   async runningClusters() {
-    const { runningClusters } = await import('./launch/running-clusters.js');
+    const { runningClusters } = await import('./tools/cli/running-clusters.js');
     return runningClusters();
   },
   troubleAt,
   async openTerminal(client, onQuit) {
     if (!process.stdin.isTTY || !process.stdout.isTTY) return null;
-    const { hasTerminal, runTerminal } = await import('./client/ui/main.js');
+    const { hasTerminal, runTerminal } = await import('./tools/terminal/main.js');
     return hasTerminal() ? runTerminal(client, { onQuit }) : null;
   },
   onEndSignal(listener) {

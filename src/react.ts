@@ -26,7 +26,7 @@ import type {
   StoreStatus,
   UpdateId,
 } from './offline/api.js';
-import { openChecked, StoreHolder } from './react/store-holder.js';
+import { openChecked, StoreHolder } from './offline/store-holder.js';
 
 export interface ProviderProps {
   /** The store's user. Without a user, the provider opens no store. */

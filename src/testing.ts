@@ -6,13 +6,13 @@
 
 import { HearsayError } from './base/errors.js';
 import type { Service } from './engine/contract/define.js';
-import type { Workload } from './testing/workload.js';
+import type { Workload } from './tools/kit/workload.js';
 
-export { checkConvergence } from './testing/check-convergence.js';
-export type { ConvergenceOptions } from './testing/check-convergence.js';
+export { checkConvergence } from './tools/kit/check-convergence.js';
+export type { ConvergenceOptions } from './tools/kit/check-convergence.js';
 export type { Random } from './base/random.js';
-export type { ConvergenceSummary, RandomUpdate } from './testing/convergence/kit.js';
-export type { AskOf, PromisesOf, UpdateOf, Workload } from './testing/workload.js';
+export type { ConvergenceSummary, RandomUpdate } from './tools/kit/convergence/kit.js';
+export type { AskOf, PromisesOf, UpdateOf, Workload } from './tools/kit/workload.js';
 
 export interface SimulationOptions {
   /** The first seed: a whole number, which decides everything that happens. @default 1 */

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import type { Client } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
-import { PROGRAM } from '../../src/launch/package.js';
+import { PROGRAM } from '../../src/tools/cli/package.js';
 import { openEtcd } from '../beside/etcd-client.js';
 import { type EtcdMember, type EtcdStatus, etcdWords } from '../beside/etcd.js';
 import { reservePorts } from '../../lab/processes/ports.js';

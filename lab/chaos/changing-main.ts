@@ -8,7 +8,7 @@ import { helpText } from '../../src/platform/flags/help.js';
 import { flag, readValues } from '../../src/platform/flags/options.js';
 import { splitWords } from '../../src/platform/flags/split.js';
 import { oneOf } from '../../src/platform/flags/values.js';
-import { END_SIGNALS } from '../../src/launch/surroundings.js';
+import { END_SIGNALS } from '../../src/tools/cli/surroundings.js';
 import { SystemRandom } from '../../src/platform/runtime/system.js';
 import { runChanging } from './changing/run.js';
 import { type Scenario, SCENARIOS } from './changing/scenarios.js';

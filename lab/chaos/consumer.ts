@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MemorySpool } from '../../src/base/byte-source.js';
 import type { Random } from '../../src/base/random.js';
 import { connectForCommand } from '../../src/client/connect.js';
-import { takeBackup } from '../../src/launch/backups.js';
+import { takeBackup } from '../../src/tools/cli/backups.js';
 import { RealScheduler } from '../../src/platform/runtime/system.js';
 import { decodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import type { Entrance } from '../processes/cluster.js';

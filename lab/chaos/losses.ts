@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { MemorySpool } from '../../src/base/byte-source.js';
 import { connectForCommand } from '../../src/client/connect.js';
-import { takeBackup } from '../../src/launch/backups.js';
+import { takeBackup } from '../../src/tools/cli/backups.js';
 import { Membership } from '../../src/log/membership.js';
 import type { TravellingRecord } from '../../src/log/record.js';
 import { RealScheduler } from '../../src/platform/runtime/system.js';

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { HearsayError, thrownText } from '../../src/base/errors.js';
-import { END_SIGNALS } from '../../src/launch/surroundings.js';
+import { END_SIGNALS } from '../../src/tools/cli/surroundings.js';
 import { SystemRandom } from '../../src/platform/runtime/system.js';
 import { FAULT_KINDS } from './faults.js';
 import { figureLines } from './figures.js';

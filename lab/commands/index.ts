@@ -1,4 +1,4 @@
-import type { Commands } from '../../src/launch/command.js';
+import type { Commands } from '../../src/tools/cli/command.js';
 
 /** The commands of `hearsay` that need the laboratory. */
 export const LAB_COMMANDS: Commands = {

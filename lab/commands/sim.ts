@@ -1,6 +1,6 @@
 import { flag, toggle, usageError } from '../../src/platform/flags/options.js';
 import { oneOf, seed, wholeNumber } from '../../src/platform/flags/values.js';
-import { command, JSON_OUTPUT } from '../../src/launch/command.js';
+import { command, JSON_OUTPUT } from '../../src/tools/cli/command.js';
 import { EVENT_FORMATS } from '../../src/platform/observe/formatter.js';
 
 /** More threads are no faster, and each thread holds a database for every simulated replica. */

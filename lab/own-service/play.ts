@@ -5,9 +5,9 @@
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Source } from '../../src/platform/ports/source.js';
-import type { RandomUpdate } from '../../src/testing/convergence/kit.js';
+import type { RandomUpdate } from '../../src/tools/kit/convergence/kit.js';
 import type { Service } from '../../src/engine/contract/define.js';
-import type { Promises } from '../../src/testing/convergence/promises.js';
+import type { Promises } from '../../src/tools/kit/convergence/promises.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { clockFaults } from '../sim/faults/clocks.js';

@@ -4,15 +4,15 @@
  */
 
 import type { Source } from '../../src/platform/ports/source.js';
-import type { History, HistoryUpdate, Order } from '../../src/testing/convergence/history.js';
+import type { History, HistoryUpdate, Order } from '../../src/tools/kit/convergence/history.js';
 import {
   linesMissing,
   mistakeWords,
   nameOf,
   namesOf,
-} from '../../src/testing/convergence/report.js';
-import type { Promises } from '../../src/testing/convergence/promises.js';
-import { Trial, withoutOne } from '../../src/testing/convergence/trial.js';
+} from '../../src/tools/kit/convergence/report.js';
+import type { Promises } from '../../src/tools/kit/convergence/promises.js';
+import { Trial, withoutOne } from '../../src/tools/kit/convergence/trial.js';
 import type { Service } from '../../src/engine/contract/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import type { Finding, Sight } from './witness.js';

@@ -7,10 +7,10 @@
 import { HearsayError } from '../../src/base/errors.js';
 import type { Database, StateDatabase } from '../../src/platform/ports/database.js';
 import type { Arguments, Ordering, UpdateContext } from '../../src/engine/contract/contract.js';
-import type { HistoryUpdate } from '../../src/testing/convergence/history.js';
-import { brokenPromise, type Promises } from '../../src/testing/convergence/promises.js';
-import { rowsChanged } from '../../src/testing/convergence/replica.js';
-import { rowsOf } from '../../src/testing/convergence/trial.js';
+import type { HistoryUpdate } from '../../src/tools/kit/convergence/history.js';
+import { brokenPromise, type Promises } from '../../src/tools/kit/convergence/promises.js';
+import { rowsChanged } from '../../src/tools/kit/convergence/replica.js';
+import { rowsOf } from '../../src/tools/kit/convergence/trial.js';
 import type { Service } from '../../src/engine/contract/define.js';
 
 /** What one replica had executed at one moment, in its order, and what was to be seen there then. */

@@ -13,8 +13,8 @@ import {
   type ChildMessage,
   describeEnding,
   type Ending,
-} from '../../src/launch/cluster/child-process.js';
-import { PROGRAM } from '../../src/launch/package.js';
+} from '../../src/tools/cluster/child-process.js';
+import { PROGRAM } from '../../src/tools/cli/package.js';
 import type { Credentials } from './credentials.js';
 import { until } from './until.js';
 

@@ -3,7 +3,7 @@
  * of a killed server looks free until the server restarts.
  */
 
-import { bindIfFree } from '../../src/launch/ports.js';
+import { bindIfFree } from '../../src/tools/cli/ports.js';
 
 const HOST = '127.0.0.1';
 

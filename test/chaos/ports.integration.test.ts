@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { expect } from 'chai';
 import { reservePort, reservePorts } from '../../lab/processes/ports.js';
-import { bindIfFree } from '../../src/launch/ports.js';
+import { bindIfFree } from '../../src/tools/cli/ports.js';
 
 const MODULE = new URL('../../lab/processes/ports.js', import.meta.url).href;
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { hearsay, HearsayProcess } from '../launch/hearsay-process.js';
+import { hearsay, HearsayProcess } from '../tools/cli/hearsay-process.js';
 import { blocks } from './pages.js';
 
 const COMMANDS = blocks('docs/security.md', 'sh')

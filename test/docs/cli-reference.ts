@@ -3,8 +3,8 @@
 import { LAB_COMMANDS } from '../../lab/commands/index.js';
 import { rowOf } from '../../src/platform/flags/help.js';
 import { syntaxOf } from '../../src/platform/flags/options.js';
-import { loadAll, tableOf } from '../../src/launch/command.js';
-import { COMMANDS } from '../../src/launch/commands/index.js';
+import { loadAll, tableOf } from '../../src/tools/cli/command.js';
+import { COMMANDS } from '../../src/tools/commands/index.js';
 
 export const CLI_PAGE = 'docs/cli.md';
 

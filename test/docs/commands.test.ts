@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
-import { COMMANDS, flagsOf } from '../launch/command-line.js';
+import { COMMANDS, flagsOf } from '../tools/cli/command-line.js';
 import { allPages, blocks, filesIn, prose, read, ROOT } from './pages.js';
 
 interface Manifest {

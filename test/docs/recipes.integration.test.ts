@@ -13,7 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
-import { outputOf } from '../launch/command-line.js';
+import { outputOf } from '../tools/cli/command-line.js';
 import { blocks, ROOT } from './pages.js';
 
 const blockWith = (language: string, text: string): string =>

@@ -1,8 +1,8 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { splitLine } from '../../src/client/lines/split.js';
-import { parseCommand, quoteWord } from '../../src/client/lines/words.js';
-import { readArguments } from '../../src/client/lines/arguments.js';
+import { splitLine } from '../../src/tools/lines/split.js';
+import { parseCommand, quoteWord } from '../../src/tools/lines/words.js';
+import { readArguments } from '../../src/tools/lines/arguments.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { tableRows } from './pages.js';
 

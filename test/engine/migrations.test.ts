@@ -6,7 +6,7 @@ import { InvariantError } from '../../src/base/assert.js';
 import { FatalError } from '../../src/base/errors.js';
 import { SeededRandom } from '../../src/base/random.js';
 import type { Schema } from '../../src/engine/contract/contract.js';
-import { ConvergenceError, convergenceProperty } from '../../src/testing/convergence/kit.js';
+import { ConvergenceError, convergenceProperty } from '../../src/tools/kit/convergence/kit.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { hungry } from '../../src/services/hungry/hungry.js';
 import {

@@ -1,7 +1,7 @@
 /** Random updates of each service for the convergence kit: few users, movies and keys, so they meet. */
 
 import type { Random } from '../../src/base/random.js';
-import type { RandomUpdate } from '../../src/testing/convergence/kit.js';
+import type { RandomUpdate } from '../../src/tools/kit/convergence/kit.js';
 
 export function randomMoviesUpdate(random: Random): RandomUpdate {
   const user = String(1 + random.below(3));

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import type { Client } from '../../src/client/api.js';
-import { PROGRAM } from '../../src/launch/package.js';
+import { PROGRAM } from '../../src/tools/cli/package.js';
 
 const ON_DISK = ['--state', 'disk'];
 const valueOf = (n: number): string => `${n}`.padEnd(60_000, '.');

@@ -12,7 +12,7 @@ import { runChanging } from '../../lab/chaos/changing/run.js';
 import { type Scenario, SCENARIOS } from '../../lab/chaos/changing/scenarios.js';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/api.js';
-import { hearsay } from '../launch/hearsay-process.js';
+import { hearsay } from '../tools/cli/hearsay-process.js';
 import { Load } from './support/load.js';
 
 const NAMES = ['rm-1', 'rm-2', 'rm-3'] as const;

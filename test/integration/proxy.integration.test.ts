@@ -18,7 +18,7 @@ import { type Cluster, connect, createToken, startCluster } from '../../src/inde
 import { PACKAGE_ROOT } from '../../src/platform/package-root.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../src/wire/codec.js';
-import { ARGUMENTS, executablePath } from '../page/browser.js';
+import { ARGUMENTS, executablePath } from '../tools/page/browser.js';
 import { eventually, RawPeer } from '../platform/transport/support.js';
 import { type Nginx, nginxPath, startNginx } from './support/nginx.js';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { reservePort } from '../../lab/processes/ports.js';
-import { type Ended, HearsayProcess, hearsay } from '../launch/hearsay-process.js';
+import { type Ended, HearsayProcess, hearsay } from '../tools/cli/hearsay-process.js';
 import { until } from '../../lab/processes/until.js';
 
 describe('a replica on data that it cannot use', function () {

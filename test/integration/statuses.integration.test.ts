@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import type { Client, MemberStatus } from '../../src/client/api.js';
-import { HearsayProcess } from '../launch/hearsay-process.js';
+import { HearsayProcess } from '../tools/cli/hearsay-process.js';
 import { Load } from './support/load.js';
 import { Pace } from './support/pace.js';
 import { until } from '../../lab/processes/until.js';

@@ -5,7 +5,7 @@
  */
 
 import { parseArgs } from 'node:util';
-import { END_SIGNALS } from '../../src/launch/surroundings.js';
+import { END_SIGNALS } from '../../src/tools/cli/surroundings.js';
 import { testFails } from './directed.js';
 import { type DirectedTest, type Mutant, namesOf } from './mutant.js';
 import { MUTANTS, mutantOf } from './mutants.js';

@@ -8,7 +8,7 @@ import { expect } from 'chai';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import { deleteNineTenths } from '../../lab/processes/deletion.js';
 import { HearsayError } from '../../src/base/errors.js';
-import { PROGRAM } from '../../src/launch/package.js';
+import { PROGRAM } from '../../src/tools/cli/package.js';
 
 const REPLICAS = ['rm-1', 'rm-2', 'rm-3'];
 const STATES = [['memory'], ['disk', '--keep-history', '1h']];

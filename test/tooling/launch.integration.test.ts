@@ -47,7 +47,7 @@ function freshProject(): ProjectCopy {
       'scripts/build.mjs',
       'scripts/program.mjs',
     ],
-    'src/launch/quick-main.ts',
+    'src/tools/cli/quick-main.ts',
     ...['tsconfig.json', 'package.json', 'package-lock.json'],
   ]);
   project.write('src/main.ts', STAND_IN);

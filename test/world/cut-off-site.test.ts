@@ -5,7 +5,7 @@ import { between } from '../../lab/faults/partitions.js';
 import { MemorySpool } from '../../src/base/byte-source.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { BackupClient, Client } from '../../src/client/api.js';
-import { takeBackup } from '../../src/launch/backups.js';
+import { takeBackup } from '../../src/tools/cli/backups.js';
 import { decodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { expectRest } from './crowd.js';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { between } from '../../lab/faults/partitions.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { Client } from '../../src/client/api.js';
-import { statusTable } from '../../src/client/lines/status-table.js';
+import { statusTable } from '../../src/tools/lines/status-table.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { World } from './world.js';
 

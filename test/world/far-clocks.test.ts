@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { Host } from '../../lab/sim/host.js';
-import { statusTable } from '../../src/client/lines/status-table.js';
+import { statusTable } from '../../src/tools/lines/status-table.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { between, cut, expectRest, mend } from './crowd.js';
 import { sessionNumber } from './raw-frontend.js';

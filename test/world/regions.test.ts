@@ -5,7 +5,7 @@ import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { HearsayError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/api.js';
-import { statusTable } from '../../src/client/lines/status-table.js';
+import { statusTable } from '../../src/tools/lines/status-table.js';
 import { movies } from '../../src/services/movies/movies.js';
 import { Regions, ROUND_TRIP_MS } from './regions.js';
 

@@ -7,7 +7,7 @@ import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Client } from '../../src/client/api.js';
-import { statusTable } from '../../src/client/lines/status-table.js';
+import { statusTable } from '../../src/tools/lines/status-table.js';
 import { Api } from '../../src/server/http/api.js';
 import { SIGNATURES } from '../../src/server/replica/peer-versions.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';

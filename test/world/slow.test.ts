@@ -1,7 +1,7 @@
 /** A cluster whose messages are as slow as `hearsay up --slow` allows holds together all the same. */
 
 import { expect } from 'chai';
-import { SLOW_MAX_MS } from '../../src/launch/commands/up.js';
+import { SLOW_MAX_MS } from '../../src/tools/commands/up.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { DisturbedTransport } from '../../src/platform/transport/disturbed.js';
 import { World } from './world.js';

@@ -6,7 +6,7 @@
 import { z } from 'zod';
 import { HearsayError } from '../../base/errors.js';
 import type { ArgumentDescription } from '../../base/operation-description.js';
-import { unknownArgument } from '../../client/lines/arguments.js';
+import { unknownArgument } from '../../tools/lines/arguments.js';
 import type { Arguments, Json } from './contract.js';
 import { failureText } from './failure-text.js';
 import { hasVaryingDefault } from './generated-values.js';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { expect } from 'chai';
 import { z } from 'zod';
-import { tablesIn } from '../../../src/launch/backups.js';
+import { tablesIn } from '../../../src/tools/cli/backups.js';
 import type { UpdateBody } from '../../../src/log/record.js';
 import { Quota } from '../../../src/server/replica/state/quota.js';
 import { defineUpdate } from '../../../src/engine/contract/contract.js';

@@ -14,7 +14,7 @@ import {
   createToken,
   type HearsayError,
 } from '../../../src/index.js';
-import { startInProcess } from '../../../src/launch/cluster/in-process.js';
+import { startInProcess } from '../../../src/tools/cluster/in-process.js';
 import { readUserClaims } from '../../../src/platform/access/user-claims.js';
 import { refuse } from '../../../src/engine/contract/contract.js';
 import { defineService, inputOfService } from '../../../src/engine/contract/define.js';

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { ProcessCluster } from '../../../lab/processes/cluster.js';
-import { runLine } from '../../launch/command-line.js';
-import { hearsay, HearsayProcess } from '../../launch/hearsay-process.js';
+import { runLine } from '../../tools/cli/command-line.js';
+import { hearsay, HearsayProcess } from '../../tools/cli/hearsay-process.js';
 
 describe('a cluster with a key', () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-cluster-key-'));

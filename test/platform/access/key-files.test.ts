@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { openKeys, placeToListen } from '../../../src/platform/access/key-files.js';
 import { drawSecret, KEYS_MAX, readKeys } from '../../../src/platform/access/shared-keys.js';
-import { outputOf, refusalOf } from '../../launch/command-line.js';
+import { outputOf, refusalOf } from '../../tools/cli/command-line.js';
 import { SAVED_FORMS } from './saved-forms.js';
 
 type Interfaces = ReturnType<typeof networkInterfaces>;

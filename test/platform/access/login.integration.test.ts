@@ -23,11 +23,11 @@ import {
   kv,
   type TokenOptions,
 } from '../../../src/index.js';
-import { startInProcess } from '../../../src/launch/cluster/in-process.js';
+import { startInProcess } from '../../../src/tools/cluster/in-process.js';
 import { RealScheduler } from '../../../src/platform/runtime/system.js';
 import { FRONTEND_FLAGS } from '../../../src/server/flags.js';
 import { WebSocketTransport } from '../../../src/platform/transport/ws-transport.js';
-import { ARGUMENTS, executablePath } from '../../page/browser.js';
+import { ARGUMENTS, executablePath } from '../../tools/page/browser.js';
 
 const outcome = (promise: Promise<unknown>): Promise<string> =>
   promise.then(

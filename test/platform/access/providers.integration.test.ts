@@ -19,11 +19,11 @@ import { drawSecret } from '../../../src/platform/access/shared-keys.js';
 import { readToken } from '../../../src/platform/access/tokens.js';
 import { readValues } from '../../../src/platform/flags/options.js';
 import { connect, defineService, type HearsayError } from '../../../src/index.js';
-import { startInProcess } from '../../../src/launch/cluster/in-process.js';
+import { startInProcess } from '../../../src/tools/cluster/in-process.js';
 import { RealScheduler } from '../../../src/platform/runtime/system.js';
 import { FRONTEND_FLAGS } from '../../../src/server/flags.js';
 import { tableRows } from '../../docs/pages.js';
-import { runLine } from '../../launch/command-line.js';
+import { runLine } from '../../tools/cli/command-line.js';
 import { entraIssuer, OTHER_TENANT, type Shape, SHAPES, TENANT } from './provider-shapes.js';
 
 const outcome = (promise: Promise<unknown>): Promise<string> =>

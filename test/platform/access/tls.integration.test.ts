@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { connect } from '../../../src/client/connect.js';
-import { hearsay, HearsayProcess } from '../../launch/hearsay-process.js';
+import { hearsay, HearsayProcess } from '../../tools/cli/hearsay-process.js';
 import { makeAuthority, makeCertificate, type Pem } from '../../../lab/processes/certificates.js';
 
 describe('a cluster with TLS', () => {

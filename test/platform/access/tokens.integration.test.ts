@@ -12,8 +12,8 @@ import { drawSecret, keyOf, type SharedKey } from '../../../src/platform/access/
 import { makeToken, readTokenKeys } from '../../../src/platform/access/tokens.js';
 import type { Client } from '../../../src/client/api.js';
 import { connect } from '../../../src/client/connect.js';
-import { hearsay, HearsayProcess, until } from '../../launch/hearsay-process.js';
-import { ARGUMENTS, executablePath } from '../../page/browser.js';
+import { hearsay, HearsayProcess, until } from '../../tools/cli/hearsay-process.js';
+import { ARGUMENTS, executablePath } from '../../tools/page/browser.js';
 
 describe('a front end that asks for tokens', () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-tokens-'));

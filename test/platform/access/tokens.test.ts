@@ -7,10 +7,10 @@ import { createToken } from '../../../src/platform/access/create-token.js';
 import { openTokenKeys, tokenKeyOf } from '../../../src/platform/access/key-files.js';
 import { drawSecret, keyOf } from '../../../src/platform/access/shared-keys.js';
 import { makeToken, readToken, type TokenWish } from '../../../src/platform/access/tokens.js';
-import { credentialsFrom } from '../../../src/launch/secret-files.js';
+import { credentialsFrom } from '../../../src/tools/cli/secret-files.js';
 import { RealScheduler } from '../../../src/platform/runtime/system.js';
-import { refusalOf, runLine } from '../../launch/command-line.js';
-import { FakeSurroundings } from '../../launch/fake-surroundings.js';
+import { refusalOf, runLine } from '../../tools/cli/command-line.js';
+import { FakeSurroundings } from '../../tools/cli/fake-surroundings.js';
 import { SAVED_FORMS } from './saved-forms.js';
 
 const key = keyOf(drawSecret());

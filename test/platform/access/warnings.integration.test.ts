@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect } from 'chai';
 import { drawSecret } from '../../../src/platform/access/shared-keys.js';
 import { connect, createToken } from '../../../src/index.js';
-import { HearsayProcess } from '../../launch/hearsay-process.js';
+import { HearsayProcess } from '../../tools/cli/hearsay-process.js';
 
 const SERVICE = ['--service', 'dist/examples/prices.js'];
 const NO_CLAIMS = /prices declares claims \(roles, shop\).* --user-claims FILE.* --token-key FILE/;

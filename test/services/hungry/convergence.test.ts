@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { SeededRandom } from '../../../src/base/random.js';
-import { convergenceProperty } from '../../../src/testing/convergence/kit.js';
+import { convergenceProperty } from '../../../src/tools/kit/convergence/kit.js';
 import { hungry } from '../../../src/services/hungry/hungry.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { randomHungryUpdate } from './random-hungry-update.js';

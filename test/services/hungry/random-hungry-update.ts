@@ -1,7 +1,7 @@
 /** Random updates of hungry on the small menu for the convergence kit: few of everything, so they meet. */
 
 import type { Random } from '../../../src/base/random.js';
-import type { RandomUpdate } from '../../../src/testing/convergence/kit.js';
+import type { RandomUpdate } from '../../../src/tools/kit/convergence/kit.js';
 import { ALICE, OXFORD } from './small-data.js';
 
 /** The last one is not on the menu at first: `order` refuses it until a `setItem` has put it there. */

@@ -1,0 +1,73 @@
+/** Reads an archive, and checks that its feed continues its backup without a gap. */
+
+import { describeProgress } from '../../base/byte-source.js';
+import { HearsayError } from '../../base/errors.js';
+import { cursorOfSnapshot } from '../../wire/history/cursor.js';
+import { type ChangePage, decodePage } from '../../wire/history/page.js';
+import { type DecodedSnapshot, decodeSnapshot } from '../../server/replica/disk/snapshot.js';
+import {
+  archiveFault,
+  type ArchiveIndex,
+  backupFileIn,
+  readIndex,
+  readPages,
+  type StoredPage,
+} from './archive-folder.js';
+import { type Backup, readBackup } from '../../server/storage/backup-file.js';
+import type { Transfer } from '../cli/transfer.js';
+
+export interface Archive {
+  readonly folder: string;
+  readonly index: ArchiveIndex;
+  readonly backup: Backup;
+  readonly base: DecodedSnapshot;
+  /** The earliest time to which the archive can return. The backup may hold updates from after its own time. */
+  readonly earliestMs: number;
+}
+
+/** Checks the index and the backup. Throws HearsayError INVALID naming a damaged file. */
+export async function openArchive(folder: string, transfer: Transfer): Promise<Archive> {
+  const index = readIndex(folder);
+  const file = backupFileIn(folder);
+  const backup = await readBackup(file, transfer.progressOf('checking'));
+  if (backup.hash !== index.backupHash) throw archiveFault(file, "is not this archive's backup");
+  const base = decodeSnapshot(backup.snapshot);
+  const earliestMs = Math.max(Date.parse(backup.header.takenAt), base.state.latest.physicalMs + 1);
+  return { folder, index, backup, base, earliestMs };
+}
+
+/** Yields the feed after the backup, and shows the progress as `step`. */
+export async function* pagesOf(
+  { folder, index, backup, base }: Archive,
+  transfer: Transfer,
+  step: string,
+): AsyncGenerator<ChangePage> {
+  const onProgress = transfer.progressOf(step);
+  const total = index.segments.reduce((sum, bytes) => sum + bytes, 0);
+  let done = 0;
+  let cursor = cursorOfSnapshot(backup.header.clusterId, base.state);
+  for await (const stored of readPages(folder, index)) {
+    const page = decodeStored(stored);
+    if (page.after !== cursor) throw archiveFault(stored.file, 'has a gap in its updates');
+    cursor = page.cursor;
+    done += stored.bytes.length;
+    onProgress(describeProgress(done, total));
+    yield page;
+  }
+}
+
+function decodeStored({ bytes, file }: StoredPage): ChangePage {
+  try {
+    return decodePage(bytes);
+  } catch (cause) {
+    if (!(cause instanceof HearsayError)) throw cause;
+    throw new HearsayError('INVALID', `${file} cannot be read: ${cause.message}`, { cause });
+  }
+}
+
+export async function countUpdates(archive: Archive, transfer: Transfer): Promise<number> {
+  let count = 0;
+  for await (const { records } of pagesOf(archive, transfer, 'checking'))
+    for (const { updates } of records) count += updates.length;
+  return count;
+}

@@ -1,0 +1,155 @@
+/** Keeps an archive up to date: takes its backup once, then appends the change feed. */
+
+import { withProgress } from '../../base/byte-source.js';
+import { FatalError, HearsayError } from '../../base/errors.js';
+import type { BackupClient } from '../../client/api.js';
+import { cursorOfSnapshot } from '../../wire/history/cursor.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import { pause } from '../../platform/runtime/retry.js';
+import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
+import { type ArchivePosition, type ArchiveWriter, backupFileIn } from './archive-folder.js';
+import { writeBackup } from '../../server/storage/backup-file.js';
+import { reasonOf } from '../../platform/files/remedies.js';
+import { contentOf, takeBackup, writing } from '../cli/backups.js';
+import type { Transfer } from '../cli/transfer.js';
+import { isoTime } from './point-in-time.js';
+
+/** The time between two reads of the feed, and between two attempts after a failure. */
+const ROUND_MS = 1000;
+/** Pages are committed together up to this size or for one round, because a commit takes three syncs. */
+const COMMIT_BYTES = 4 * 1024 * 1024;
+/** A lasting failure is logged again after this long. */
+const REMIND_MS = 60_000;
+
+/** Takes the backup with which an archive begins. */
+export async function beginArchive(
+  writer: ArchiveWriter,
+  client: BackupClient,
+  scheduler: Scheduler,
+  transfer: Transfer,
+): Promise<ArchivePosition> {
+  const { header, snapshot } = await takeBackup(client, scheduler, transfer);
+  await contentOf({ header, snapshot, hash: '' }, transfer);
+  const cursor = cursorOfSnapshot(header.clusterId, decodeSnapshot(snapshot).state);
+  // A cluster without history must fail before the folder is bound to this backup.
+  for await (const _ of client.changePages({ after: cursor })) break;
+  const position = { cursor, completeMs: Date.parse(header.takenAt) };
+  const file = backupFileIn(writer.folder);
+  await writing(file, async () => {
+    const reporting = withProgress(snapshot, transfer.progressOf('writing'));
+    const hash = await writeBackup(file, header, reporting);
+    await writer.begin(hash, position);
+  });
+  return position;
+}
+
+export interface ArchiverInit {
+  readonly writer: Pick<ArchiveWriter, 'folder' | 'append'>;
+  readonly position: ArchivePosition;
+  readonly connect: () => Promise<Pick<BackupClient, 'changePages' | 'close'>>;
+  readonly scheduler: Scheduler;
+  readonly log: (line: string) => void;
+  readonly signal: AbortSignal;
+}
+
+export class Archiver {
+  readonly #init: ArchiverInit;
+  #position: ArchivePosition;
+  #client: Awaited<ReturnType<ArchiverInit['connect']>> | null = null;
+  /** When the present failure was last logged; null if there is none. */
+  #warnedAtMs: number | null = null;
+
+  constructor(init: ArchiverInit) {
+    this.#init = init;
+    this.#position = init.position;
+  }
+
+  /** Runs until the signal, and returns the archive's end. Rejects if the feed cannot continue without a gap. */
+  async run(): Promise<ArchivePosition> {
+    const { scheduler, signal } = this.#init;
+    try {
+      while (!signal.aborted) {
+        await this.#catchUp().catch((error: unknown) => this.#onFeedError(error));
+        if (!signal.aborted) await pause(scheduler, ROUND_MS);
+      }
+      return this.#position;
+    } finally {
+      await this.#client?.close();
+    }
+  }
+
+  /** Reads to the feed's end instead of following, because only an end proves up to when the archive is complete. */
+  async #catchUp(): Promise<void> {
+    const { connect, scheduler, signal, log } = this.#init;
+    this.#client ??= await connect();
+    const beganMs = Math.floor(scheduler.wallMs());
+    let { cursor, completeMs } = this.#position;
+    let pages: Uint8Array[] = [];
+    let bytes = 0;
+    let commitAtMs = scheduler.monotonicMs() + ROUND_MS;
+    try {
+      for await (const page of this.#client.changePages({ after: cursor, signal })) {
+        if (page.after !== cursor) throw new FatalError('the feed has a gap; please report this');
+        pages.push(page.bytes);
+        bytes += page.bytes.length;
+        cursor = page.cursor;
+        if (bytes < COMMIT_BYTES && scheduler.monotonicMs() < commitAtMs) continue;
+        const full = pages;
+        [pages, bytes] = [[], 0];
+        await this.#store(full, { cursor, completeMs });
+        commitAtMs = scheduler.monotonicMs() + ROUND_MS;
+      }
+      signal.throwIfAborted();
+      completeMs = Math.max(completeMs, beganMs);
+    } finally {
+      // If the cluster has just been lost, these pages are its last updates.
+      if (pages.length > 0 || completeMs > this.#position.completeMs)
+        await this.#store(pages, { cursor, completeMs });
+    }
+    if (this.#warnedAtMs !== null) log('the archive is up to date again');
+    this.#warnedAtMs = null;
+  }
+
+  /** Retries while the disk is full or fails. The cluster keeps the updates meanwhile. */
+  async #store(pages: readonly Uint8Array[], position: ArchivePosition): Promise<void> {
+    const { writer, scheduler, signal } = this.#init;
+    for (;;) {
+      try {
+        await writer.append(pages, position);
+        this.#position = position;
+        return;
+      } catch (error) {
+        if (error instanceof FatalError) throw error;
+        this.#warn(`cannot write to ${writer.folder}: ${reasonOf(error)}`);
+        signal.throwIfAborted();
+        await pause(scheduler, ROUND_MS);
+      }
+    }
+  }
+
+  async #onFeedError(error: unknown): Promise<void> {
+    if (this.#init.signal.aborted) return;
+    if (!(error instanceof HearsayError)) throw error;
+    if (!error.retriable) {
+      const isLost = error.code === 'EXPIRED' || error.code === 'INVALID';
+      const remedy = isLost ? '; it remains usable, but start a new archive in another folder' : '';
+      const message = `${error.message}. ${this.#describeEnd()}${remedy}`;
+      throw new HearsayError(error.code, message, { cause: error });
+    }
+    this.#warn(error.message);
+    // A restarted cluster may have other addresses, and the token's file may have a new token.
+    await this.#client?.close();
+    this.#client = null;
+  }
+
+  #warn(cause: string): void {
+    const nowMs = this.#init.scheduler.monotonicMs();
+    if (this.#warnedAtMs !== null && nowMs - this.#warnedAtMs < REMIND_MS) return;
+    this.#warnedAtMs = nowMs;
+    this.#init.log(`warning: ${cause}; retrying. ${this.#describeEnd()}`);
+  }
+
+  #describeEnd(): string {
+    return `The archive ends at ${isoTime(this.#position.completeMs)}`;
+  }
+}

@@ -1,0 +1,163 @@
+/** Loads the state that `restore` and `export` are given: a backup, or an archive replayed up to a time. */
+
+import { existsSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Spool } from '../../base/byte-source.js';
+import { digestOf } from '../../base/digest.js';
+import { HearsayError } from '../../base/errors.js';
+import { printable, printableJson } from '../../base/printable.js';
+import { flag, type Values } from '../../platform/flags/options.js';
+import { numberOf } from '../../log/record.js';
+import { packSnapshot } from '../../server/replica/disk/snapshot.js';
+import { Replay } from '../../server/replica/state/replay.js';
+import type { Service } from '../../engine/contract/define.js';
+import { services } from '../../services/registry.js';
+import { isFolder } from './archive-folder.js';
+import { writeFileAtomically } from '../../platform/files/atomic-file.js';
+import type { Backup } from '../../server/storage/backup-file.js';
+import { openPagedDatabase, UNSAVED_LIMITS } from '../../engine/sqlite/pages/paged-database.js';
+import { ScratchStore } from '../../engine/sqlite/pages/scratch-store.js';
+import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
+import { inputName, loadBackup, writing } from '../cli/backups.js';
+import { loadService } from '../service-file/own-service.js';
+import type { Surroundings } from '../cli/surroundings.js';
+import type { DiskTransfer } from '../cli/transfer.js';
+import { type Archive, openArchive, pagesOf } from './archive.js';
+import { type Choice, Cut } from './cut.js';
+import { describeTime, isoTime, readPointInTime } from './point-in-time.js';
+import { ReplayReport } from './report.js';
+
+export const POINT_FLAGS = {
+  until: flag(
+    '--until TIME',
+    "replay an archive's updates before this time, such as 14:04 or 2026-03-01T13:04Z (default: all)",
+  ),
+  leftOut: flag('--left-out FILE', 'write the updates that --until leaves out, as JSON lines'),
+};
+
+export interface WantedPoint extends Values<typeof POINT_FLAGS> {
+  /** The value of `--service`. */
+  readonly service?: string | undefined;
+}
+
+export interface RestorePoint extends Backup {
+  /** The lines that describe a replay. Absent for a backup. */
+  readonly report?: string;
+}
+
+/** The snapshot is readable until the transfer ends. Rejects with HearsayError INVALID. */
+export async function loadRestorePoint(
+  source: string,
+  wanted: WantedPoint,
+  surroundings: Pick<Surroundings, 'stdin' | 'scheduler'>,
+  transfer: DiskTransfer,
+): Promise<RestorePoint> {
+  const { until, leftOut } = wanted;
+  if (leftOut !== undefined) expectLeftOutFile(leftOut, until);
+  if (source === '-' || !isFolder(source)) {
+    if (until === undefined) return loadBackup(source, surroundings, transfer);
+    const cause = `--until needs an archive, and ${inputName(source)} is not a folder`;
+    throw invalid(`${cause}: name the folder that "hearsay archive" writes`);
+  }
+  const untilMs =
+    until === undefined ? null : readPointInTime(until, '--until', surroundings.scheduler.wallMs());
+  const archive = await openArchive(source, transfer);
+  if (untilMs !== null) expectCovered(archive, untilMs);
+  const service = await serviceFor(archive, wanted.service);
+  return replayArchive(archive, service, untilMs, leftOut, transfer);
+}
+
+function expectLeftOutFile(file: string, until: string | undefined): void {
+  if (until === undefined) throw invalid('--left-out needs --until: otherwise nothing is left out');
+  if (file === '-') throw invalid('--left-out needs the name of a file');
+  if (!isFolder(dirname(file))) throw invalid(`there is no folder ${dirname(file)} for --left-out`);
+  // `mktemp` makes an empty file.
+  if (!existsSync(file) || (statSync(file).isFile() && statSync(file).size === 0)) return;
+  throw invalid(`${file} already exists and was not changed: choose a new name`);
+}
+
+function expectCovered({ folder, earliestMs, index }: Archive, untilMs: number): void {
+  const asked = `--until means ${describeTime(untilMs)}, but the archive in ${folder}`;
+  if (untilMs < earliestMs) {
+    const remedy = 'check the date and time zone, or use an older archive or backup';
+    throw invalid(`${asked} begins at ${describeTime(earliestMs)}: ${remedy}`);
+  }
+  if (untilMs > index.completeMs) {
+    const remedy = 'let "hearsay archive" catch up, or omit --until to restore all that it holds';
+    throw invalid(`${asked} ends at ${describeTime(index.completeMs)}: ${remedy}`);
+  }
+}
+
+async function serviceFor(archive: Archive, given: string | undefined): Promise<Service> {
+  const { service: name } = archive.backup.header;
+  const service = given === undefined ? services.get(name) : await loadService(given);
+  if (service?.name === name) return service;
+  const instead = service === undefined ? '' : `, not of ${service.name}`;
+  const remedy = `give --service ${services.has(name) ? name : 'FILE'}`;
+  throw invalid(
+    `replaying ${archive.folder} needs the code of the service ${name}${instead}: ${remedy}`,
+  );
+}
+
+async function replayArchive(
+  archive: Archive,
+  service: Service,
+  untilMs: number | null,
+  leftOutFile: string | undefined,
+  transfer: DiskTransfer,
+): Promise<RestorePoint> {
+  const report = new ReplayReport();
+  const replay = await openReplay(archive, service, report, transfer);
+  const cut = new Cut(untilMs ?? Number.POSITIVE_INFINITY);
+  const leftOut = transfer.newSpool();
+  for await (const { records } of pagesOf(archive, transfer, 'replaying')) {
+    const choices = records.flatMap((record) => cut.choose(record));
+    for (const choice of choices) report.note(choice);
+    if (leftOutFile !== undefined) listLeftOut(choices, leftOut);
+    await replay.execute(choices.filter(({ reason }) => reason === null));
+  }
+  if (leftOutFile !== undefined)
+    await writing(leftOutFile, () => writeFileAtomically(leftOutFile, [leftOut]));
+  const { state, image } = replay.snapshot();
+  transfer.onEnd(() => image.close());
+  const snapshot = packSnapshot(state, image);
+  const { header, hash } = archive.backup;
+  const { schemaHash } = service;
+  const takenAt = isoTime(untilMs ?? archive.index.completeMs);
+  return {
+    header: { ...header, schemaHash, takenAt, bytes: snapshot.length },
+    snapshot,
+    hash: digestOf(`${hash} ${schemaHash} ${takenAt} ${report.replayed}`),
+    report: report.lines().map(printable).join('\n'),
+  };
+}
+
+/** Opens the backup's state in place, so that the state need not fit into memory. */
+async function openReplay(
+  { base }: Archive,
+  service: Service,
+  report: ReplayReport,
+  transfer: DiskTransfer,
+): Promise<Replay> {
+  const store = new ScratchStore(base.database, transfer.folder);
+  const options = { edition: service.edition ?? 1, isInterruptible: true };
+  const database = await openPagedDatabase(store, UNSAVED_LIMITS, transfer.newSpool, options);
+  transfer.onEnd(() => database.close());
+  return Replay.open({
+    ...{ service, database, state: base.state },
+    watchdog: threadWatchdog(),
+    onDifference: (body, how) => report.noteDifference(body, how),
+  });
+}
+
+function listLeftOut(choices: readonly Choice[], to: Spool): void {
+  const lines = choices.flatMap(({ update: { body, result, error }, reason }) => {
+    if (reason === null) return [];
+    const { operation, args, user, stamp } = body;
+    const line = { id: numberOf(body), operation, args, user, timeMs: stamp.physicalMs };
+    return [`${printableJson({ ...line, result, error, reason })}\n`];
+  });
+  if (lines.length > 0) to.append(Buffer.from(lines.join('')));
+}
+
+const invalid = (message: string): HearsayError => new HearsayError('INVALID', message);

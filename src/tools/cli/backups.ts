@@ -1,0 +1,286 @@
+/**
+ * Takes and inspects backups. A backup is the snapshot of one replica, which is always causally
+ * consistent. The replica must cover the timestamp of a query made just before, so the backup holds
+ * all acknowledged updates.
+ */
+
+import type { ByteSource, OnProgress } from '../../base/byte-source.js';
+import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import { NOW } from '../../base/operation-description.js';
+import { printable, printableJson } from '../../base/printable.js';
+import type { BackupClient, MemberStatus, PlainTimestamp } from '../../client/api.js';
+import { cursorOfSnapshot } from '../../wire/history/cursor.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import { pause } from '../../platform/runtime/retry.js';
+import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
+import { SnapshotDownload } from '../../server/replica/life/snapshot-download.js';
+import {
+  type Backup,
+  type BackupHeader,
+  decodeBackup,
+  mayBeBackup,
+  readBackup,
+} from '../../server/storage/backup-file.js';
+import { RECENT_WRITES } from '../../engine/merged/recent-writes.js';
+import { openImage } from '../../engine/sqlite/pages/paged-database.js';
+import { reasonOf } from '../../platform/files/remedies.js';
+import { inputStream, isStdin } from './streams.js';
+import type { Surroundings } from './surroundings.js';
+import type { Transfer } from './transfer.js';
+
+/** How long to retry while no replica is up to date or the donor fails. */
+const PATIENCE_MS = 60_000;
+const AGAIN_MS = 100;
+
+const INCOMPLETE =
+  'warning: too few replicas answered, so this snapshot may lack acknowledged updates';
+
+const absenceNote = (name: string): string =>
+  `this snapshot lacks any updates that only the absent replica ${name} holds`;
+
+export interface TakenBackup {
+  readonly header: BackupHeader;
+  readonly snapshot: ByteSource;
+}
+
+/** The updates that were acknowledged when an attempt began. */
+interface Attempt extends Pick<BackupHeader, 'takenAt' | 'guarantee'> {
+  readonly timestamp: PlainTimestamp;
+}
+
+/** The first piece takes long: the replica builds the snapshot and syncs its disk. */
+export const BACKUP_OPTIONS = { timeoutMs: 30_000 } as const;
+
+/** Downloads a snapshot. Rejects with HearsayError. */
+export async function takeBackup(
+  client: BackupClient,
+  scheduler: Scheduler,
+  transfer: Transfer,
+): Promise<TakenBackup> {
+  const under = new SnapshotDownload(transfer.newSpool);
+  const attempts: Attempt[] = [];
+  const awaited = new Set<string>();
+  let untilMs: number | null = null;
+  for (;;) {
+    const attempt = await beginAttempt(client, scheduler);
+    attempts.push(attempt);
+    const { members } = await client.status();
+    for (const name of members.flatMap((member) => member.awaited ?? [])) awaited.add(name);
+    const donor = donorOf(members, attempt.timestamp);
+    const { cluster } = client;
+    let trouble = new HearsayError('UNAVAILABLE', 'no replica holds all that was acknowledged');
+    try {
+      if (donor !== null && cluster !== null) {
+        const snapshot = await download(client, donor, scheduler, under, transfer);
+        const { takenAt, guarantee } = latestCoveredBy(snapshot, attempts);
+        if (guarantee === 'causal') transfer.warn(INCOMPLETE);
+        for (const name of awaited) transfer.warn(printable(`warning: ${absenceNote(name)}`));
+        const { service, schemaHash, clusterId } = cluster;
+        const header = {
+          ...{ service, schemaHash, clusterId, replica: donor, takenAt, guarantee },
+          ...(awaited.size === 0 ? {} : { awaited: [...awaited] }),
+          bytes: snapshot.length,
+        };
+        return { header, snapshot };
+      }
+    } catch (error) {
+      if (!(error instanceof HearsayError) || !error.retriable) throw error;
+      trouble = error;
+    }
+    // The next attempt promises a later timestamp, so it must not resume this snapshot.
+    under.close();
+    untilMs ??= scheduler.monotonicMs() + PATIENCE_MS;
+    if (scheduler.monotonicMs() >= untilMs) throw trouble;
+    await pause(scheduler, AGAIN_MS);
+  }
+}
+
+async function beginAttempt(client: BackupClient, scheduler: Scheduler): Promise<Attempt> {
+  const takenAt = new Date(scheduler.wallMs()).toISOString();
+  const { timestamp, guarantee } = await client.query(NOW.name);
+  return { takenAt, timestamp, guarantee };
+}
+
+/** A replica may send a snapshot that it took for an earlier attempt, or for a requester that gave up. */
+function latestCoveredBy(snapshot: ByteSource, attempts: readonly Attempt[]): Attempt {
+  const { valueTimestamp, membership } = decodeSnapshot(snapshot).state;
+  const held: Record<string, number> = Object.fromEntries(valueTimestamp.entries());
+  for (const { origin, final } of membership?.dropped ?? []) held[origin] = final;
+  const covered = attempts.findLast(({ timestamp }) => covers(held, timestamp));
+  if (covered !== undefined) return covered;
+  throw new HearsayError('UNAVAILABLE', 'the snapshot lacks acknowledged updates; try again');
+}
+
+const covers = (held: PlainTimestamp, wanted: PlainTimestamp): boolean =>
+  Object.entries(wanted).every(([origin, count]) => (held[origin] ?? 0) >= count);
+
+/**
+ * Chooses a replica that covers `timestamp`. Avoids the primary, because a snapshot stalls its replica
+ * briefly.
+ */
+export function donorOf(
+  members: readonly MemberStatus[],
+  timestamp: PlainTimestamp,
+): string | null {
+  const cost = ({ role, status }: MemberStatus): number =>
+    (status.value === 'ACTIVE' ? 0 : 2) + (role === 'primary' ? 1 : 0);
+  const [best] = members
+    .filter(({ valueTS }) => valueTS !== null && covers(valueTS, timestamp))
+    .toSorted((one, other) => cost(one) - cost(other));
+  return best?.name ?? null;
+}
+
+async function download(
+  client: BackupClient,
+  replica: string,
+  scheduler: Scheduler,
+  under: SnapshotDownload,
+  transfer: Transfer,
+): Promise<ByteSource> {
+  const onProgress = transfer.progressOf('downloading');
+  for (;;) {
+    try {
+      const part = await client.snapshotPart(replica, under.request.resume);
+      const whole = under.take({ ...part, kind: 'snapshot-part' });
+      if (whole !== null) return whole;
+      onProgress(under.progress);
+    } catch (error) {
+      // OVERLOADED means that another backup is in progress.
+      if (!(error instanceof HearsayError) || error.code !== 'OVERLOADED') throw error;
+      await pause(scheduler, AGAIN_MS);
+    }
+  }
+}
+
+export const inputName = (file: string): string => (isStdin(file) ? 'standard input' : file);
+
+/** Reads and checks the backup that a file argument names. */
+export async function loadBackup(
+  file: string,
+  surroundings: Pick<Surroundings, 'stdin'>,
+  transfer: Transfer,
+): Promise<Backup> {
+  const onChecked = transfer.progressOf('checking');
+  const stream = inputStream(file, surroundings);
+  if (stream === null) return readBackup(file, onChecked);
+  const spool = transfer.newSpool();
+  try {
+    for await (const chunk of stream) {
+      spool.append(chunk as Buffer);
+      transfer.progressOf('reading')(`${(spool.length / 1e6).toFixed(1)} MB`);
+      // An endless stream of other data must not fill the disk.
+      if (!mayBeBackup(spool)) break;
+    }
+  } catch (cause) {
+    if (cause instanceof FatalError) throw cause;
+    throw new FatalError(`cannot read ${inputName(file)}: ${thrownText(cause)}`, { cause });
+  }
+  return decodeBackup(spool, inputName(file), onChecked);
+}
+
+export interface BackupContent extends Pick<BackupHeader, 'awaited'> {
+  readonly service: string;
+  readonly takenAt: string;
+  readonly clusterId: string;
+  readonly replica: string;
+  readonly guarantee: 'causal' | 'fresh';
+  readonly hash: string;
+  /** The change feed after this cursor has exactly the updates that the backup lacks. */
+  readonly cursor: string;
+  /** Number of sessions that the backup remembers to deduplicate retries. */
+  readonly sessions: number;
+  /** Number of rows by table. */
+  readonly rows: Readonly<Record<string, number>>;
+}
+
+/** Summarizes a backup. Throws HearsayError INVALID if its content cannot be restored. */
+export async function contentOf(
+  { header, snapshot, hash }: Backup,
+  transfer: Transfer,
+): Promise<BackupContent> {
+  const { service, takenAt, clusterId, replica, guarantee, awaited } = header;
+  const { state, database } = decodeSnapshot(snapshot);
+  const known = [...state.executed, ...state.results.sessions].map(([session]) => session);
+  const rows = await inDatabase(database, transfer.progressOf('counting rows'), rowsOf);
+  const told = { service, takenAt, clusterId, replica, guarantee, hash };
+  const cursor = cursorOfSnapshot(clusterId, state);
+  return { ...told, cursor, sessions: new Set(known).size, rows, ...(awaited && { awaited }) };
+}
+
+/** Opens the state of a backup while `use` runs. Throws HearsayError INVALID if the state is damaged. */
+export async function inDatabase<Result>(
+  image: ByteSource,
+  onProgress: OnProgress,
+  use: (database: StateDatabase) => Result | Promise<Result>,
+): Promise<Result> {
+  // SQLite reads in any order, so only the amount shows progress.
+  let readBytes = 0;
+  const subarray = (start: number, end: number): Uint8Array => {
+    readBytes += end - start;
+    onProgress(`${(readBytes / 1e6).toFixed(1)} MB read`);
+    return image.subarray(start, end);
+  };
+  let database: StateDatabase | null = null;
+  try {
+    database = await openImage({ length: image.length, subarray });
+    return await use(database);
+  } catch (cause) {
+    if (cause instanceof HearsayError || cause instanceof FatalError) throw cause;
+    const message = `the state in this backup cannot be read: ${thrownText(cause)}`;
+    throw new HearsayError('INVALID', message, { cause });
+  } finally {
+    database?.close();
+  }
+}
+
+/** Returns the names of the service's tables, sorted. */
+export const tablesIn = (database: StateDatabase): readonly string[] =>
+  database
+    .all<{ name: string }>(
+      `SELECT name FROM sqlite_schema
+       WHERE type = 'table' AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\' ORDER BY name`,
+    )
+    .map(({ name }) => name)
+    .filter((name) => name !== RECENT_WRITES);
+
+function rowsOf(database: StateDatabase): Readonly<Record<string, number>> {
+  const entries = tablesIn(database).map((name) => {
+    const counted = database.get<{ rows: number }>(`SELECT count(*) AS rows FROM "${name}"`);
+    return [name, counted?.rows ?? 0] as const;
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Formats the summary as lines under `title`, or as one JSON object. */
+export function shown(title: string, content: BackupContent, json: boolean): string {
+  if (json) return printableJson(content);
+  const { service, takenAt, clusterId, replica, guarantee, hash, sessions, rows } = content;
+  const counts = Object.entries(rows);
+  const all = counts.reduce((sum, [, count]) => sum + count, 0);
+  const each = counts.map(([name, count]) => `${name} ${count}`).join(', ');
+  const lines = [
+    title,
+    `  service  ${service}`,
+    `  taken    ${takenAt}, of ${replica} in cluster ${clusterId}`,
+    `  rows     ${all}${counts.length > 1 ? ` (${each})` : ''}`,
+    `  sessions ${sessions}`,
+    `  sha256   ${hash}`,
+    `  cursor   ${content.cursor}`,
+  ];
+  if (guarantee === 'causal') {
+    lines.push('  too few replicas answered to know whether the last updates are in it');
+  }
+  for (const name of content.awaited ?? []) lines.push(`  ${absenceNote(name)}`);
+  return lines.map(printable).join('\n');
+}
+
+/** Runs `write`, and adds the file's name to a system error. */
+export async function writing<Result>(file: string, write: () => Promise<Result>): Promise<Result> {
+  try {
+    return await write();
+  } catch (cause) {
+    if (cause instanceof HearsayError) throw cause;
+    throw new FatalError(`cannot write ${file}: ${reasonOf(cause)}`, { cause });
+  }
+}

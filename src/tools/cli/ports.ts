@@ -1,0 +1,85 @@
+/**
+ * Finds free ports by binding them, and probes whether a port is open. Another program may take a free
+ * port before its process binds it, so callers must be able to retry.
+ */
+
+import { connect, createServer, type Server } from 'node:net';
+import { FatalError } from '../../base/errors.js';
+import { parseUrl } from '../../platform/transport/address.js';
+
+const PORT_MAX = 65_535;
+
+/** Ports wanted in one series, counted up from its first port. */
+export interface PortsWanted {
+  readonly from: number;
+  readonly count: number;
+}
+
+export type FindFreePorts = typeof findFreePorts;
+
+/**
+ * Returns distinct free ports for each series. Throws FatalError if the ports run out or binding fails
+ * unexpectedly.
+ */
+export async function findFreePorts(
+  host: string,
+  wanted: readonly PortsWanted[],
+): Promise<number[][]> {
+  const bound: Server[] = [];
+  try {
+    const found: number[][] = [];
+    for (const { from, count } of wanted) {
+      const ports: number[] = [];
+      for (let port = from; ports.length < count; port++) {
+        if (port > PORT_MAX) throw new FatalError(`no ${count} free ports from ${from} upward`);
+        const server = await bindIfFree(host, port);
+        if (server === null) continue;
+        bound.push(server);
+        ports.push(port);
+      }
+      found.push(ports);
+    }
+    return found;
+  } finally {
+    await Promise.all(bound.map((server) => new Promise((resolve) => server.close(resolve))));
+  }
+}
+
+/** Listens on a port, and drops every connection. Returns null if the port is busy. */
+export function bindIfFree(host: string, port: number): Promise<Server | null> {
+  return new Promise((resolve, reject) => {
+    const server = createServer((socket) => socket.destroy());
+    server.once('error', (error: NodeJS.ErrnoException) => {
+      if (error.code === 'EADDRINUSE' || error.code === 'EACCES') resolve(null);
+      else reject(new FatalError(`cannot listen on ${host}:${port}: ${error.message}`));
+    });
+    server.listen({ host, port, exclusive: true }, () => resolve(server));
+  });
+}
+
+/** A slower answer is inconclusive: the host may be far away or busy. */
+const PROBE_MS = 300;
+
+/** The errors that prove that no server is there. */
+const UNREACHABLE: ReadonlyMap<unknown, string> = new Map([
+  ['ECONNREFUSED', 'nothing listens there'],
+  ['ENOTFOUND', 'there is no such host'],
+]);
+
+/** Returns why the URL is unreachable, or null if a server may be there. */
+export function troubleAt(url: string): Promise<string | null> {
+  const address = parseUrl(url);
+  if (address === null) return Promise.resolve(null);
+  return new Promise((resolve) => {
+    const socket = connect(address.port, address.host);
+    const answer = (trouble: string | null): void => {
+      socket.destroy();
+      resolve(trouble);
+    };
+    socket.once('connect', () => answer(null));
+    socket.once('error', ({ code }: NodeJS.ErrnoException) =>
+      answer(UNREACHABLE.get(code) ?? null),
+    );
+    socket.setTimeout(PROBE_MS, () => answer(null));
+  });
+}

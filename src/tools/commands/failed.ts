@@ -1,0 +1,92 @@
+import { HearsayError } from '../../base/errors.js';
+import {
+  type FailedListing,
+  type ListedUpdate,
+  listFailed,
+  resolveFailed,
+} from '../../client/failed-updates.js';
+import { printable, printableJson } from '../../base/printable.js';
+import { argument, toggle, usageError } from '../../platform/flags/options.js';
+import { oneOf } from '../../platform/flags/values.js';
+import { command, JSON_OUTPUT } from '../cli/command.js';
+import { CLUSTER, printAnswer } from '../cli/reach.js';
+import { pause } from '../../platform/runtime/retry.js';
+
+/** Characters of arguments and errors on a screen; `--json` has all of them. */
+const SHOWN_LENGTH = 300;
+
+const DONE = { retry: 'retried', discard: 'discarded' } as const;
+
+export const failedCommand = command({
+  about: 'lists, retries or discards causal updates whose apply failed',
+  notes: [
+    'Deploy the fixed service to all replicas before you retry. An update takes effect once, however often you retry it.',
+    'Exit status: 0 done, 1 an update failed again, 2 no such update, 3 outcome unknown (safe to repeat).',
+  ],
+  options: {
+    action: argument(
+      'list|retry|discard',
+      'the action',
+      oneOf(['list', 'retry', 'discard']),
+    ).default('list'),
+    id: argument(
+      'ID',
+      'the update to retry or discard; put -- before an id that begins with a dash',
+    ),
+    all: toggle('--all', 'retry or discard every failed update, oldest first'),
+    cluster: CLUSTER,
+    json: JSON_OUTPUT,
+  },
+
+  check({ action, id, all }) {
+    if (action === 'list' && id !== undefined) throw usageError('failed list takes no id');
+    if (action !== 'list' && all === (id !== undefined)) {
+      throw usageError(`failed ${action} needs either the id of an update or --all`);
+    }
+  },
+
+  async run({ action, id, cluster, json }, surroundings) {
+    const { scheduler, stderr } = surroundings;
+    let stillFailed: readonly ListedUpdate[] = [];
+    const exitStatus = await printAnswer({ cluster, json }, surroundings, async (client) => {
+      const listing = await listFailed(client);
+      for (const name of listing.unreachable) {
+        stderr.write(`warning: ${name} cannot be reached, and may hold further failed updates\n`);
+      }
+      if (action === 'list') {
+        return json
+          ? printableJson(listing)
+          : listing.updates.map(describe).join('\n\n') || 'no failed updates';
+      }
+      const chosen = chosenIds(listing, id);
+      const after = await resolveFailed(client, action, [...chosen], (ms) => pause(scheduler, ms));
+      stillFailed = after.updates.filter((update) => chosen.has(update.id));
+      for (const update of stillFailed) chosen.delete(update.id);
+      if (json) return printableJson({ [DONE[action]]: [...chosen], stillFailed });
+      const summary = `${chosen.size} ${DONE[action]}, ${stillFailed.length} still failed`;
+      return [...stillFailed.map(describe), summary].join('\n\n');
+    });
+    return stillFailed.length > 0 ? 1 : exitStatus;
+  },
+});
+
+function chosenIds({ updates }: FailedListing, id: string | undefined): Set<string> {
+  const ids = new Set(updates.map((update) => update.id));
+  if (id === undefined) return ids;
+  if (ids.has(id)) return new Set([id]);
+  throw new HearsayError('INVALID', `${id} is not a failed update; "hearsay failed" lists them`);
+}
+
+function describe({ id, operation, args, user, timeMs, replicas, error }: ListedUpdate): string {
+  const lines = [
+    id,
+    `  update    ${operation} ${shortened(JSON.stringify(args))}`,
+    `  sent      ${new Date(timeMs).toISOString()}${user === '' ? '' : ` by ${user}`}`,
+    `  failed at ${replicas.join(', ')}`,
+    `  error     ${shortened(error)}`,
+  ];
+  return lines.map((line) => printable(line)).join('\n');
+}
+
+const shortened = (text: string): string =>
+  text.length <= SHOWN_LENGTH ? text : `${text.slice(0, SHOWN_LENGTH)}…`;

@@ -1,0 +1,22 @@
+import { usageError } from '../../platform/flags/options.js';
+import { FRONTEND_FLAGS, locatesCluster, serviceSettings } from '../../server/flags.js';
+import { command } from '../cli/command.js';
+import { loadService } from '../service-file/own-service.js';
+import { launcherOptions, runProcess, withReloadSignal } from '../cli/run-process.js';
+
+export const frontendCommand = command({
+  about: 'runs one front end',
+  notes: ['A front end passes client requests to the replicas. It stores no data.'],
+  options: (service) => ({ ...FRONTEND_FLAGS, settings: serviceSettings(service) }),
+
+  check(_options, given) {
+    if (!locatesCluster(given)) throw usageError('frontend needs --join, --discover or --members');
+  },
+
+  async run(flags, surroundings) {
+    const { runFrontend } = await import('../../server/frontend/run.js');
+    const service = await loadService(flags.service);
+    const options = { ...flags, ...launcherOptions(surroundings), service };
+    return runProcess(() => runFrontend(options), withReloadSignal(options, surroundings));
+  },
+});

@@ -1,0 +1,71 @@
+import { join } from 'node:path';
+import { forbid, type Given, usageError, type Values } from '../../platform/flags/options.js';
+import { checkStorageFlags, locatesCluster, REPLICA_FLAGS } from '../../server/flags.js';
+import type { ReplicaOptions } from '../../server/shared/options.js';
+import { command } from '../cli/command.js';
+import { loadService } from '../service-file/own-service.js';
+import { launcherOptions } from '../cli/run-process.js';
+import { COMPILED_ENDING } from '../service-file/compiled.js';
+import { runUnlessRetired } from '../cli/stay-retired.js';
+import type { Surroundings } from '../cli/surroundings.js';
+
+export const replicaCommand = command({
+  about: 'runs one replica',
+  notes: [
+    'Start the first replica of a cluster with --init, and the others with --join or --discover. ' +
+      'After a restart, a replica rejoins the cluster that its data belongs to.',
+  ],
+  options: REPLICA_FLAGS,
+
+  check: (flags, given) => checkReplicaFlags('replica', flags, given),
+
+  async run(flags, surroundings) {
+    const { runReplica } = await import('../../server/replica/run.js');
+    const options = await replicaOptions(flags, surroundings);
+    return runUnlessRetired(
+      (onRemoved) => runReplica(options, { onHalt: surroundings.die, onRemoved }),
+      options,
+      surroundings,
+    );
+  },
+});
+
+type Flags = Values<typeof REPLICA_FLAGS>;
+
+export function checkReplicaFlags(
+  commandName: string,
+  { name, members, data, ephemeral, init, replace }: Flags,
+  given: Given,
+): void {
+  const hasCluster = locatesCluster(given) || init;
+  checkStorageFlags(given);
+  forbid(given, '--ephemeral', ['--stay-retired'], 'an ephemeral replica stores nothing');
+  forbid(
+    given,
+    '--members',
+    ['--init', '--replace'],
+    'it founds the cluster and replaces a lost disk by itself',
+  );
+  if (members.length > 0 && !members.some((member) => member.name === name)) {
+    throw usageError(`--members must include this replica, ${name}`);
+  }
+  if (data === null && !ephemeral)
+    throw usageError(`${commandName} needs --data DIR or --ephemeral`);
+  if (ephemeral && !hasCluster) {
+    throw usageError(`${commandName} needs --init, --join, --discover or --members`);
+  }
+  if (replace && !hasCluster) throw usageError('--replace needs --join, --discover or --init');
+}
+
+export async function replicaOptions(
+  flags: Flags,
+  surroundings: Surroundings,
+): Promise<ReplicaOptions> {
+  return {
+    ...flags,
+    ...launcherOptions(surroundings),
+    printsFaults: flags.service.endsWith(COMPILED_ENDING),
+    service: await loadService(flags.service),
+    logDirectory: flags.logDirectory ?? (flags.data === null ? null : join(flags.data, 'log')),
+  };
+}

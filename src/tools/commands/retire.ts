@@ -1,0 +1,63 @@
+import { createInterface } from 'node:readline';
+import { HearsayError } from '../../base/errors.js';
+import type { Client } from '../../client/api.js';
+import { printable } from '../../base/printable.js';
+import { argument, toggle } from '../../platform/flags/options.js';
+import { processName } from '../../platform/flags/values.js';
+import { command, JSON_OUTPUT } from '../cli/command.js';
+import { changeMembers, CLUSTER } from '../cli/reach.js';
+import type { Surroundings } from '../cli/surroundings.js';
+
+export const retireCommand = command({
+  about: 'removes a running or dead replica from the cluster for good',
+  notes: [
+    'A running replica hands over its updates, renames its data folder to NAME.retired-DATE and exits.',
+    'Exit status: 0 retired, 2 no such replica, 3 outcome unknown (safe to retry).',
+  ],
+  options: {
+    name: argument('NAME', 'the name of the replica to retire', processName).required(),
+    force: toggle(
+      '--force',
+      'retire the replica even if updates may be lost or it is still running',
+    ),
+    cluster: CLUSTER,
+    json: JSON_OUTPUT,
+  },
+
+  run({ name, force, cluster, json }, surroundings) {
+    return changeMembers({ cluster, json }, surroundings, async (client) => {
+      const warning = await lastCopyWarning(client, name);
+      if (warning !== null) {
+        surroundings.stderr.write(`${printable(warning)}\n`);
+        if (!force && !json && !(await isConfirmed(surroundings))) {
+          throw new HearsayError('REFUSED', `${name} was not retired`);
+        }
+      }
+      return client.retire(name, { force });
+    });
+  },
+});
+
+/** Returns a warning if at most one reachable replica would remain, otherwise null. */
+async function lastCopyWarning(client: Client, name: string): Promise<string | null> {
+  const { members } = await client.status();
+  const others = members.filter((member) => member.name !== name);
+  const left = others.filter(({ status }) => status.value !== 'UNREACHABLE');
+  if (others.length === members.length || others.length === 0 || left.length > 1) return null;
+  const [last] = left;
+  return last === undefined
+    ? `without ${name} no reachable replica is left: updates that only ${name} holds may be lost`
+    : `without ${name} only ${last.name} holds the data: there is no other copy if its disk is lost`;
+}
+
+/** Asks for confirmation on a terminal. A script is not asked. */
+async function isConfirmed({ stdin, stderr }: Surroundings): Promise<boolean> {
+  if (stdin.isTTY !== true || stderr.isTTY !== true) return true;
+  const reader = createInterface({ input: stdin, output: stderr, terminal: false });
+  const answer = await new Promise<string>((resolve) => {
+    reader.question('Retire it anyway? (yes or no) ', resolve);
+    reader.once('close', () => resolve(''));
+  });
+  reader.close();
+  return /^\s*y(?:es)?\s*$/i.test(answer);
+}

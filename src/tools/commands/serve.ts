@@ -1,0 +1,87 @@
+import { isName } from '../../base/ids.js';
+import { flag, usageError, type Values } from '../../platform/flags/options.js';
+import { address } from '../../platform/flags/values.js';
+import { FRONTEND_FLAGS, REPLICA_FLAGS, serviceSettings } from '../../server/flags.js';
+import type { RunInit } from '../../server/replica/run.js';
+import type { FrontendOptions, ReplicaOptions, Running } from '../../server/shared/options.js';
+import { frontendName, startBoth } from '../../server/both-servers.js';
+import { command } from '../cli/command.js';
+import { runUnlessRetired } from '../cli/stay-retired.js';
+import { checkReplicaFlags, replicaOptions } from './replica.js';
+
+const CLIENT_ADDRESS = {
+  clientListen: flag(
+    '--client-listen HOST:PORT',
+    'address to bind for clients',
+    address,
+  ).required(),
+  clientAdvertise: flag(
+    '--client-advertise HOST:PORT',
+    'address that clients dial, if it differs from --client-listen',
+    address,
+  ).default(null),
+};
+
+type ServeOptions = ReplicaOptions & FrontendOptions & Values<typeof CLIENT_ADDRESS>;
+
+export const serveCommand = command({
+  about: 'runs one replica and one front end in one process',
+  notes: [
+    'Start the first machine with --init, and the others with --join or --discover. --name, --listen and ' +
+      '--advertise describe the replica. Clients connect to --client-listen, and the front end is called NAME-fe.',
+  ],
+  options: (service) => ({
+    ...CLIENT_ADDRESS,
+    ...REPLICA_FLAGS,
+    ...FRONTEND_FLAGS,
+    advertise: REPLICA_FLAGS.advertise,
+    settings: serviceSettings(service),
+  }),
+
+  check(flags, given) {
+    checkReplicaFlags('serve', flags, given);
+    if (!isName(frontendName(flags.name))) {
+      throw usageError(
+        '--name must have at most 29 characters, because the front end is called NAME-fe',
+      );
+    }
+    if (flags.listen === flags.clientListen && !flags.listen.endsWith(':0')) {
+      throw usageError('--listen is for replicas and --client-listen for clients: use two ports');
+    }
+  },
+
+  async run(flags, surroundings) {
+    const options = { ...flags, ...(await replicaOptions(flags, surroundings)) };
+    return runUnlessRetired(
+      (onRemoved) => runBoth(options, { onHalt: surroundings.die, onRemoved }),
+      options,
+      surroundings,
+    );
+  },
+});
+
+async function runBoth(options: ServeOptions, init: RunInit): Promise<Running> {
+  const { runFrontend } = await import('../../server/frontend/run.js');
+  const { runReplica } = await import('../../server/replica/run.js');
+  const { replica, frontend, close, kill } = await startBoth({
+    ...options,
+    soon: (run) => setImmediate(run),
+    startFrontend: (wrapTransport, ownReplica) =>
+      runFrontend({
+        ...options,
+        name: frontendName(options.name),
+        listen: options.clientListen,
+        advertise: options.clientAdvertise,
+        join: [...new Set([ownReplica.address, ...options.join])],
+        ownReplica,
+        wrapTransport,
+      }),
+    startReplica: (wrapTransport) => runReplica({ ...options, wrapTransport }, init),
+  });
+  return {
+    address: frontend.address,
+    isReady: () => replica.isReady() && frontend.isReady(),
+    close,
+    kill,
+  };
+}

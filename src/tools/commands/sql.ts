@@ -1,0 +1,70 @@
+import { HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import { printable, printableJson } from '../../base/printable.js';
+import type { SqlAnswer, SqlCell } from '../../base/sql-query.js';
+import { sqlTable } from '../lines/sql-table.js';
+import { runSql } from '../../client/sql.js';
+import { argument, toggle, usageError } from '../../platform/flags/options.js';
+import { csvLine } from '../../services/csv/text.js';
+import { command, JSON_OUTPUT } from '../cli/command.js';
+import { errorText, exitStatusOf } from '../cli/errors.js';
+import { CLUSTER, printAnswer } from '../cli/reach.js';
+
+export const sqlCommand = command({
+  about: 'runs one read-only SQL statement, or lists the tables',
+  notes: [
+    'Exit status: 0 done, 1 no administrator, 2 wrong statement or too many rows, 3 no answer.',
+  ],
+  options: {
+    statement: argument('STATEMENT', 'one SELECT, in quotes'),
+    json: JSON_OUTPUT,
+    csv: toggle('--csv', 'print the result as CSV'),
+    cluster: CLUSTER,
+  },
+
+  check({ json, csv }) {
+    if (json && csv) throw usageError('choose either --json or --csv');
+  },
+
+  async run({ statement, json, csv, cluster }, surroundings) {
+    const { stdout, stderr } = surroundings;
+    const isTerminal = stdout.isTTY === true;
+    let answer: SqlAnswer | undefined;
+    const exitStatus = await printAnswer({ cluster, json }, surroundings, async (client) => {
+      answer = await runSql(client, statement);
+      if (json) return printableJson(answer);
+      if (csv) return csvOf(answer, isTerminal);
+      // A terminal without a size reports 0 columns.
+      return sqlTable(answer, (isTerminal && stdout.columns) || undefined);
+    });
+    for (const warning of answer?.warnings ?? []) stderr.write(`warning: ${printable(warning)}\n`);
+    if (answer?.truncated !== true) return exitStatus;
+    // A script must not take a part of the rows for all of them.
+    const error = truncation(answer.rows.length);
+    stderr.write(`${errorText(error)}\n`);
+    return exitStatusOf(error);
+  },
+});
+
+function truncation(count: number): HearsayError {
+  const bytes = `${LIMITS.sqlBytes / 1024} KiB`;
+  const message =
+    count === 0
+      ? `the first row exceeds ${bytes}: select fewer columns, or use substr`
+      : `only the first ${count} rows are shown, because an answer holds ${LIMITS.sqlRows} rows or ${bytes}: ` +
+        'use LIMIT and OFFSET, or "hearsay export"';
+  return new HearsayError('TOO_LARGE', message);
+}
+
+/** A file gets the exact text, and a terminal gets escapes for control characters. */
+function csvOf({ columns, rows }: SqlAnswer, isTerminal: boolean): string {
+  const valueOf = (cell: SqlCell): string | number | bigint | Uint8Array | null => {
+    if (typeof cell === 'string') return isTerminal ? printable(cell) : cell;
+    if (cell === null || typeof cell === 'number') return cell;
+    if ('blob' in cell) return Buffer.from(cell.blob, 'hex');
+    return 'integer' in cell ? BigInt(cell.integer) : cell.real;
+  };
+  const text = [columns, ...rows].map((row) => csvLine(row.map(valueOf))).join('');
+  // `printAnswer` adds the last line feed.
+  return text.slice(0, -1);
+}

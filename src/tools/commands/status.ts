@@ -1,0 +1,40 @@
+import { printableJson } from '../../base/printable.js';
+import { statusTable } from '../lines/status-table.js';
+import { argument, usageError } from '../../platform/flags/options.js';
+import { either, processName, valueType } from '../../platform/flags/values.js';
+import { command, JSON_OUTPUT } from '../cli/command.js';
+import { CLUSTER, printAnswer } from '../cli/reach.js';
+
+const STATUSES = ['ACTIVE', 'OVERLOADED', 'OFFLINE', 'random', 'auto'] as const;
+const CHOICES = STATUSES.map((status) => status.toLowerCase());
+
+const statusInAnyCase = {
+  ...valueType(either(CHOICES), (typed) => STATUSES[CHOICES.indexOf(typed.toLowerCase())]),
+  suggestions: CHOICES,
+};
+
+export const statusCommand = command({
+  about: 'shows all replicas and front ends, and can set the status of a replica',
+  notes: [
+    'The STATE column is a hash of the whole state of each replica. It shows "-" while a replica is ' +
+      'still hashing a large state: run the command again.',
+  ],
+  options: {
+    name: argument('NAME', 'the replica to change', processName),
+    value: argument(CHOICES.join('|'), 'the new status', statusInAnyCase),
+    cluster: CLUSTER,
+    json: JSON_OUTPUT,
+  },
+
+  check({ name, value }) {
+    if (name === undefined || value !== undefined) return;
+    throw usageError(`the new status of ${name} is missing: ${CHOICES.join('|')}`);
+  },
+
+  run: ({ name, value, cluster, json }, surroundings) =>
+    printAnswer({ cluster, json }, surroundings, async (client) => {
+      if (name !== undefined && value !== undefined) await client.setStatus(name, value);
+      const status = await client.status({ hash: true });
+      return json ? printableJson(status) : statusTable(client.service, status);
+    }),
+});

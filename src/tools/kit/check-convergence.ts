@@ -1,0 +1,49 @@
+/** The convergence kit for a service's own tests, with all that it needs. */
+
+import type { Source } from '../../platform/ports/source.js';
+import type { ConvergenceInit, ConvergenceSummary } from './convergence/kit.js';
+import type { Service } from '../../engine/contract/define.js';
+import type { PromisesOf } from './workload.js';
+
+export interface ConvergenceOptions<Known extends Service = Service>
+  extends Omit<ConvergenceInit, 'database' | 'environment' | 'random' | 'promises'> {
+  /** A whole number; the same one tries the same histories. @default 1 */
+  readonly seed?: number;
+  /** What holds in every state, whatever came before it. @default nothing is promised */
+  readonly promises?: PromisesOf<Known>;
+}
+
+/**
+ * Tries to prove that two replicas of a service could end up different. It executes random histories of updates in
+ * several orders, on both builds of SQLite, at another time and in another time zone. Rejects with a small
+ * counterexample, or resolves with what it has tried.
+ */
+export async function checkConvergence<Known extends Service>(
+  service: Known,
+  { seed = 1, ...init }: ConvergenceOptions<Known>,
+): Promise<ConvergenceSummary> {
+  const { convergenceProperty } = await import('./convergence/kit.js');
+  const { ProcessEnvironment } = await import('./environment.js');
+  const { SeededRandom } = await import('../../base/random.js');
+  if (init.source !== undefined) await trySeed(init.earlier ?? service, init.source);
+  const versions = init.earlier === undefined ? [service] : [service, init.earlier];
+  const environment = await ProcessEnvironment.open(versions);
+  try {
+    const [database, random] = [environment.databaseFor(service, false), new SeededRandom(seed)];
+    return convergenceProperty(service, { ...init, database, environment, random });
+  } finally {
+    environment.close();
+  }
+}
+
+/** Throws what the start of a replica would throw. The synchronous property would miss the failure of an `async` seed. */
+async function trySeed(service: Service, source: Source): Promise<void> {
+  const { fillTables } = await import('../../engine/contract/fill-tables.js');
+  const { openSqlDatabase } = await import('../../engine/sqlite/sql-database.js');
+  const database = await openSqlDatabase({ edition: service.edition });
+  try {
+    await fillTables(service, database, source, () => {});
+  } finally {
+    database.close();
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * A property test for convergence. It executes random histories in several causal orders, and checks that the
+ * states and the results of forced updates agree. Forced updates keep their order, while causal updates move
+ * around them. The original order also runs under each variation, such as the other build of SQLite.
+ *
+ *     convergenceProperty(service, { database, random: new SeededRandom(seed), makeUpdate })
+ */
+
+import { assert } from '../../../base/assert.js';
+import type { Claims } from '../../../base/claims.js';
+import { HearsayError } from '../../../base/errors.js';
+import type { Random } from '../../../base/random.js';
+import type { StateDatabase } from '../../../platform/ports/database.js';
+import type { Source } from '../../../platform/ports/source.js';
+import type { Arguments } from '../../../engine/contract/contract.js';
+import type { Service } from '../../../engine/contract/define.js';
+import { type MadeUpdate, type Order, randomHistory, randomOrder } from './history.js';
+import type { Promises } from './promises.js';
+import { ConvergenceError, Trial } from './trial.js';
+import type { Environment, Variation } from './variation.js';
+
+export { ConvergenceError };
+
+/** An update to test. The test chooses its session, stamp and dependencies. */
+export interface RandomUpdate {
+  readonly operation: string;
+  /** The complete arguments, including those that a lookup would add. Generated defaults may be omitted. */
+  readonly args: Readonly<Record<string, unknown>>;
+  /** @default no user */
+  readonly user?: string;
+  /** The claims of the user's token. @default none */
+  readonly claims?: Claims;
+}
+
+export interface ConvergenceInit {
+  /** An empty database, used as scratch space. */
+  readonly database: StateDatabase;
+  /** @default only `database` is used, the clock and the time zone stay, and endless code hangs */
+  readonly environment?: Environment;
+  /** The same seed produces the same histories. */
+  readonly random: Random;
+  /** Returns an update with valid arguments. Choose among few keys, so that updates conflict. */
+  readonly makeUpdate: (random: Random) => RandomUpdate;
+  /** Invariants that must hold after every update. @default none */
+  readonly promises?: Promises;
+  /** Initial data for the service's `seed`. @default none: the tables are empty at first */
+  readonly source?: Source;
+  /**
+   * The previous version, to test the migration. `makeUpdate` must then return updates of that version. Executing
+   * them before the migration must equal executing them after it. @default no migration is tested
+   */
+  readonly earlier?: Service;
+  /** @default 50 */
+  readonly histories?: number;
+  /** Updates in one history. @default 24 */
+  readonly updates?: number;
+  /** Random orders for each history, in addition to its original order. @default 4 */
+  readonly orders?: number;
+}
+
+/** How much was tested. */
+export interface ConvergenceSummary {
+  /** Updates that were executed. */
+  readonly updates: number;
+  /** Updates that were left out, because `authorize` or the schema of the claims denied them. */
+  readonly denied: number;
+  /** How many of the executed updates were forced. */
+  readonly forced: number;
+  /** Orders that differed from their history's original order. */
+  readonly reorderings: number;
+}
+
+/**
+ * The variations of a group run at once, which saves time. Histories take turns at the two time zones, of which one
+ * always has another date.
+ */
+const variedIn = (count: number): readonly (readonly Variation[])[] => [
+  ['pages', 'reversed'],
+  ['clock', count % 2 === 0 ? 'west' : 'east'],
+];
+
+/** Throws ConvergenceError, with a small counterexample, when two replicas could end up different. */
+export function convergenceProperty(service: Service, init: ConvergenceInit): ConvergenceSummary {
+  const { random, histories = 50, updates = 24, orders = 4 } = init;
+  const trial = new Trial(service, init);
+  let reorderings = 0;
+  let forced = 0;
+  let denied = 0;
+  const hasPermissions = (init.earlier ?? service).permissions !== undefined;
+  for (let count = 0; count < histories; count++) {
+    const draws = random.child(`history ${count}`);
+    const made = randomHistory(draws, updates, () => {
+      return checked(init.earlier ?? service, service, init.makeUpdate(draws));
+    });
+    // oxlint-disable-next-line no-restricted-globals -- `makeUpdate` may have read the real clock
+    const clockAheadMs = Date.now();
+    const history = made.map((update) => ({ ...update, clockAheadMs }));
+    const asMade: Order = hasPermissions ? trial.permitted(history) : [...history.keys()];
+    denied += history.length - asMade.length;
+    forced += asMade.filter((number) => history[number]?.ordering === 'forced').length;
+    const permitted = new Set(asMade);
+    const reordered = (): Order =>
+      randomOrder(draws, history).filter((number) => permitted.has(number));
+    // Repeating the original order exposes a nondeterministic `apply`.
+    const others = [asMade, ...Array.from({ length: orders }, reordered)];
+    for (const [place, other] of others.entries()) {
+      if (other.join() !== asMade.join()) reorderings += 1;
+      const plain = { history, first: asMade, second: other };
+      // Only the last order calls `forget`, so a failure can be attributed to it.
+      const forgets = place === others.length - 1 && init.earlier === undefined;
+      const pair = { ...plain, forgets };
+      if (!trial.fails(pair)) continue;
+      const wrong = forgets && trial.fails(plain) ? plain : pair;
+      throw new ConvergenceError(trial.describe(trial.shrink(wrong)));
+    }
+    for (const variations of variedIn(count)) {
+      const pair = { history, first: asMade, second: asMade, variations };
+      if (!trial.fails(pair)) continue;
+      const singles = variations.map((variation) => ({ ...pair, variations: [variation] }));
+      const wrong = singles.find((single) => trial.fails(single)) ?? pair;
+      throw new ConvergenceError(trial.describe(trial.shrink(wrong)));
+    }
+  }
+  if (denied > 0 && denied === histories * updates) {
+    const cause = `${service.name} denied every update that makeUpdate drew`;
+    const remedy = 'return a `user` and `claims` that may write';
+    throw new HearsayError('INVALID', `this proves nothing: ${cause}; ${remedy}`);
+  }
+  return { updates: histories * updates - denied, denied, forced, reorderings };
+}
+
+/** Parses an update. Both versions must parse it alike, since they run side by side during an upgrade. */
+function checked(
+  earlier: Service,
+  service: Service,
+  { operation, args, user = '', claims }: RandomUpdate,
+): MadeUpdate {
+  const parsed = earlier.parse('update', operation, args, user);
+  const ordering = earlier.orderingOf(operation);
+  assert(ordering !== undefined, `${operation} was parsed, so it is an update`);
+  const made = {
+    operation,
+    ordering,
+    user,
+    ...(claims === undefined ? {} : { claims }),
+    args: parsed,
+    sent: completed(earlier, operation, args, parsed),
+  };
+  if (earlier === service) return made;
+  const { name, version } = service;
+  const what = `${operation} of ${name} is not the same in versions ${earlier.version} and ${version}`;
+  if (service.orderingOf(operation) !== ordering) {
+    throw new ConvergenceError(
+      `${what}: it was ${ordering}; give the changed operation a new name`,
+    );
+  }
+  const [before, now] = [parsed, service.parse('update', operation, parsed, user)].map((each) =>
+    JSON.stringify(each),
+  );
+  if (before !== now) {
+    throw new ConvergenceError(
+      `${what}: ${before} is read as ${now}; make new arguments optional, without a default`,
+    );
+  }
+  return made;
+}
+
+/** Fills in generated values, as the front end does for an update with a lookup. Other arguments stay unparsed. */
+function completed(
+  service: Service,
+  operation: string,
+  given: Arguments,
+  parsed: Arguments,
+): Arguments {
+  const sent = { ...given };
+  if (!service.operations.some(({ name, hasLookup }) => name === operation && hasLookup))
+    return sent;
+  for (;;) {
+    const name = service.generatedArgument?.(operation, sent);
+    if (name === undefined || sent[name] === parsed[name]) return sent;
+    sent[name] = parsed[name];
+  }
+}

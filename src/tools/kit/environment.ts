@@ -1,0 +1,125 @@
+/** Gives the convergence kit both builds of SQLite, another clock and time zone, and a way to stop endless code. */
+
+import { url as debuggerUrl } from 'node:inspector';
+import { createContext, Script } from 'node:vm';
+import { assert } from '../../base/assert.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+import type { Environment } from './convergence/variation.js';
+import type { Service } from '../../engine/contract/define.js';
+import type { PageStore } from '../../engine/sqlite/pages/page-file.js';
+import { openPagedDatabase } from '../../engine/sqlite/pages/paged-database.js';
+import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+
+/** One update, with its check and the promises, may take this long. */
+const STEP_LIMIT_MS = 10_000;
+/** Each timeout starts a thread, so one timeout covers the steps that begin within this time. */
+const SLICE_MS = 100;
+
+/** 400 days, 7 hours, 11 minutes and 13.017 seconds, so that every field of a date changes. */
+const LATER_MS = ((400 * 24 + 7) * 60 + 11) * 60_000 + 13_017;
+
+/** The names of these zones have the opposite sign. */
+const ZONES = { west: 'Etc/GMT+12', east: 'Etc/GMT-14' } as const;
+
+/** The pages stay in the database's memory, since the kit never saves them. */
+const NO_STORE: PageStore = {
+  ...{ where: 'memory', head: null, pageCount: 0 },
+  read: () => [],
+  save: () => Promise.resolve(),
+  wait: () => {},
+  close: () => {},
+};
+
+type Builds = readonly [memory: StateDatabase, pages: StateDatabase];
+
+export class ProcessEnvironment implements Environment {
+  readonly #databases: ReadonlyMap<Service, Builds>;
+  readonly #limitMs: number;
+  readonly #context = createContext({ slice: () => {} });
+  readonly #slice = new Script('slice()');
+  #isInterrupted = false;
+
+  /** Each database has a WebAssembly module of its own, because an interruption damages the module. */
+  static async open(
+    services: readonly Service[],
+    limitMs = STEP_LIMIT_MS,
+  ): Promise<ProcessEnvironment> {
+    const databases = new Map<Service, Builds>();
+    for (const service of services) {
+      const options = { edition: service.edition, isInterruptible: true };
+      databases.set(service, [
+        await openSqlDatabase(options),
+        await openPagedDatabase(NO_STORE, undefined, undefined, options),
+      ]);
+    }
+    return new ProcessEnvironment(databases, limitMs);
+  }
+
+  private constructor(databases: ReadonlyMap<Service, Builds>, limitMs: number) {
+    this.#databases = databases;
+    this.#limitMs = limitMs;
+  }
+
+  databaseFor(service: Service, isOnPages: boolean): StateDatabase {
+    const builds = this.#databases.get(service);
+    assert(builds !== undefined, `no database was opened for ${service.name}`);
+    return builds[isOnPages ? 1 : 0];
+  }
+
+  atLaterTime<Result>(work: () => Result): Result {
+    const restorations = [Date, performance].map((clock) => {
+      const own = Object.getOwnPropertyDescriptor(clock, 'now');
+      const now = clock.now.bind(clock);
+      clock.now = () => now() + LATER_MS;
+      return () =>
+        own === undefined
+          ? Reflect.deleteProperty(clock, 'now')
+          : Reflect.defineProperty(clock, 'now', own);
+    });
+    try {
+      return work();
+    } finally {
+      for (const restore of restorations) restore();
+    }
+  }
+
+  /** Has no effect in a worker thread, where Node ignores a change of TZ. */
+  inTimeZone<Result>(zone: keyof typeof ZONES, work: () => Result): Result {
+    const { env } = process;
+    const own = env['TZ'];
+    env['TZ'] = ZONES[zone];
+    try {
+      return work();
+    } finally {
+      if (own === undefined) delete env['TZ'];
+      else env['TZ'] = own;
+    }
+  }
+
+  finishes(step: () => boolean): boolean {
+    let hasMore = true;
+    const slice = (): void => {
+      const endMs = process.uptime() * 1000 + SLICE_MS;
+      do hasMore = step();
+      while (hasMore && process.uptime() * 1000 < endMs);
+    };
+    Object.assign(this.#context, { slice });
+    // A developer may pause service code at a breakpoint.
+    const options = debuggerUrl() === undefined ? { timeout: this.#limitMs + SLICE_MS } : {};
+    try {
+      // oxlint-disable-next-line no-unmodified-loop-condition -- `slice` changes it
+      while (hasMore) this.#slice.runInContext(this.#context, { ...options, displayErrors: false });
+      return true;
+    } catch (error) {
+      if (Reflect.get(Object(error), 'code') !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
+      this.#isInterrupted = true;
+      return false;
+    }
+  }
+
+  /** Leaves damaged modules to the garbage collector. */
+  close(): void {
+    if (!this.#isInterrupted)
+      for (const database of [...this.#databases.values()].flat()) database.close();
+  }
+}

@@ -1,0 +1,170 @@
+/** Formats the status of a cluster as a table. */
+
+import { describeBytes } from '../../base/bytes.js';
+import { NEAR_MS } from '../../base/distance.js';
+import { compareNames } from '../../base/ids.js';
+import type { ClusterStatus, MemberStatus, PlainTimestamp } from '../../client/api.js';
+import {
+  absenceNotes,
+  clockWarnings,
+  DIVERGENCE_REMEDY,
+  divergences,
+  majorityNotes,
+  roleOf,
+  statusOf,
+} from '../../client/member-notes.js';
+import { printable } from '../../base/printable.js';
+
+/** Digits of a state hash that tell equal states from different ones on a screen. */
+const HASH_SHOWN = 8;
+
+/** One line for the cluster, and one for each process. */
+export function statusTable(service: string, status: ClusterStatus): string {
+  const { clusterId, epoch, view, members, frontends } = status;
+  const [primaryName = ''] = view?.owner.split('.') ?? [];
+  const primary = view === null ? ', no primary' : `, view ${view.n} led by ${primaryName}`;
+  const rows = [
+    ['NAME', 'ROLE', 'STATUS', 'PID', 'ADDRESS', 'RECORDS', 'LAG', 'COUNTED', 'STATE', 'APPLIED'],
+    ...members.map(memberRow),
+    ...frontends.map(({ name, pid, address }) => [name, 'front end', '', orDash(pid), address]),
+  ];
+  const lines = [
+    `${service}, cluster ${clusterId}, epoch ${epoch}${primary}`,
+    '',
+    ...aligned(rows),
+    ...siteLines(status),
+    ...versionLines(status),
+    ...waits(members),
+    ...majorityNotes(members),
+    ...failures(members),
+    ...diskWarnings(members),
+    ...absenceNotes(members),
+    ...clockWarnings(members),
+    ...divergenceLines(members),
+  ];
+  return lines.map((line) => printable(line)).join('\n');
+}
+
+/** Lists the zones and the round trips to each member, unless the cluster is one unnamed site. */
+function siteLines({ members, frontends }: ClusterStatus): string[] {
+  const hasZones = [...members, ...frontends].some(({ zone }) => typeof zone === 'string');
+  if (!hasZones && members.every(({ roundTripMs }) => (roundTripMs ?? 0) <= NEAR_MS)) return [];
+  const cell = (ms: number | null | undefined): string =>
+    typeof ms === 'number' ? `${ms.toFixed(ms < 10 ? 1 : 0)} ms` : '-';
+  const rows = [
+    ['ROUND TRIP', 'ZONE', ...members.map(({ name }) => name)],
+    ...members.map(({ name, zone, peerRoundTripsMs }) => [
+      `from ${name}`,
+      zone ?? '-',
+      ...members.map((peer) => cell(peerRoundTripsMs?.[peer.name])),
+    ]),
+    // Only the front end that answered has a process id, and has reported its round trips.
+    ...frontends.map(({ name, zone, pid }) => [
+      `from ${name}`,
+      zone ?? '-',
+      ...members.map(({ roundTripMs }) => cell(pid === null ? null : roundTripMs)),
+    ]),
+  ];
+  return ['', ...aligned(rows)];
+}
+
+/** Lists the processes by the versions that they run. An upgrade is complete when one line remains. */
+function versionLines({ members, frontends }: ClusterStatus): string[] {
+  const groups = new Map<string, string[]>();
+  for (const { name, serviceVersion, serviceDigest, protocol } of [...members, ...frontends]) {
+    const code = serviceDigest?.slice(0, HASH_SHOWN) ?? 'earlier release';
+    const versions =
+      serviceVersion === undefined
+        ? 'unknown version'
+        : `service version ${serviceVersion} (${code}), protocol ${protocol ?? '-'}`;
+    groups.set(versions, [...(groups.get(versions) ?? []), name]);
+  }
+  if (groups.size === 1 && groups.has('unknown version')) return [];
+  // Scripts find a process by its name, so names are repeated only while they matter.
+  const listOf = (names: string[]): string =>
+    groups.size === 1 ? 'all processes' : names.join(', ');
+  return ['', ...[...groups].map(([versions, names]) => `${versions}: ${listOf(names)}`)];
+}
+
+function failures(members: readonly MemberStatus[]): string[] {
+  const counts = members.flatMap(({ name, failedUpdates }) =>
+    (failedUpdates ?? 0) > 0 ? [`${failedUpdates} at ${name}`] : [],
+  );
+  return counts.length === 0
+    ? []
+    : ['', `failed updates: ${counts.join(', ')}; "hearsay failed" lists them`];
+}
+
+function diskWarnings(members: readonly MemberStatus[]): string[] {
+  const lines = members.flatMap(({ name, disk }) => {
+    if (disk == null || disk.level === 'ok') return [];
+    const [free, reserve] = [disk.freeBytes, disk.reserveBytes].map((bytes) =>
+      describeBytes(bytes),
+    );
+    return disk.level === 'low'
+      ? [`DISK LOW: ${name} has ${free} free, and will refuse updates that add data at ${reserve}`]
+      : [`DISK FULL: ${name} has ${free} free, and refuses updates that add data below ${reserve}`];
+  });
+  return lines.length === 0 ? [] : ['', ...lines, 'delete data, free space or enlarge the disk'];
+}
+
+function memberRow(member: MemberStatus): string[] {
+  const { name, status, pid, address, logRecords, lagRecords, counted, stateHash, valueTS } =
+    member;
+  return [
+    name,
+    roleOf(member),
+    status.source === 'auto' ? statusOf(member) : `${status.value} (${status.source})`,
+    orDash(pid),
+    address,
+    orDash(logRecords),
+    orDash(lagRecords),
+    counted === null ? '-' : counted ? 'yes' : 'no',
+    stateHash?.slice(0, HASH_SHOWN) ?? '-',
+    valueTS === null ? '-' : shortTimestamp(valueTS),
+  ];
+}
+
+function divergenceLines(members: readonly MemberStatus[]): string[] {
+  const found = divergences(members).map((sentence) => `DIVERGED: ${sentence}`);
+  const rebuilds = members.flatMap(({ name, rebuildsFrom = null }) =>
+    rebuildsFrom === null ? [] : [`${name} is leaving to be rebuilt from ${rebuildsFrom}`],
+  );
+  return found.length === 0 ? rebuilds : ['', ...found, DIVERGENCE_REMEDY, ...rebuilds];
+}
+
+/** Lists what membership changes and restarts wait for. */
+function waits(members: readonly MemberStatus[]): string[] {
+  const lines = members.flatMap(({ name, waitsFor }) =>
+    waitsFor === null ? [] : [`${name} waits for ${waitsFor}`],
+  );
+  return lines.length === 0 ? [] : ['', ...lines];
+}
+
+/** Counts by member, over all its starts: how many records of each are applied. */
+function shortTimestamp(timestamp: PlainTimestamp): string {
+  const counts = new Map<string, number>();
+  for (const [origin, count] of Object.entries(timestamp)) {
+    const [name = origin] = origin.split('.');
+    counts.set(name, (counts.get(name) ?? 0) + count);
+  }
+  const entries = [...counts].sort(([one], [other]) => compareNames(one, other));
+  return entries.length === 0 ? '-' : entries.map(([name, count]) => `${name}:${count}`).join(' ');
+}
+
+const orDash = (value: number | null): string => (value === null ? '-' : String(value));
+
+function aligned(rows: readonly (readonly string[])[]): string[] {
+  const widths: number[] = [];
+  for (const row of rows) {
+    for (const [column, cell] of row.entries()) {
+      widths[column] = Math.max(widths[column] ?? 0, cell.length);
+    }
+  }
+  return rows.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column] ?? 0))
+      .join('  ')
+      .trimEnd(),
+  );
+}

@@ -1,0 +1,197 @@
+/**
+ * Connects the page to the cluster, and collects its events and status. Calls `onChange` when the views must
+ * redraw.
+ */
+
+import { thrownText } from '../../../base/errors.js';
+import {
+  connect,
+  HearsayError,
+  type ClientOptions,
+  type ClusterStatus,
+  type Disturbed,
+  type PageClient,
+  type PlainTimestamp,
+} from '../../../browser.js';
+import type { ControlAction, TraceEvent } from '../../../wire/messages.js';
+import { namedDots } from '../captions.js';
+import { Diagram, type Dot } from '../diagram.js';
+import { Unrepeated } from '../../../platform/observe/event-filter.js';
+import { LOG_REFUSED } from '../../../platform/observe/trace.js';
+import { Ways } from '../../../platform/observe/ways.js';
+
+/** Events are drawn in batches, so that most causes and their effects appear together. */
+const BATCH_MS = 250;
+const LOOK_MS = 1000;
+/** The minimum interval between hash requests, which read the whole state. */
+const HASH_MS = 5000;
+
+/** Returns a canonical text for a timestamp. */
+const textOf = (timestamp: PlainTimestamp): string =>
+  Object.entries(timestamp)
+    .map(([origin, count]) => `${origin}:${count}`)
+    .toSorted((one, other) => (one < other ? -1 : 1))
+    .join(' ');
+
+/** Returns the applied timestamp if all replicas share it, or else null. */
+function appliedBy({ members }: ClusterStatus): string | null {
+  const applied = new Set(
+    members.map(({ valueTS }) => (valueTS === null ? null : textOf(valueTS))),
+  );
+  const [first = null] = applied;
+  return applied.size === 1 ? first : null;
+}
+
+export class Cluster {
+  readonly diagram = new Diagram();
+  readonly ways = new Ways();
+  status: ClusterStatus | null = null;
+  /** Whether all replicas have the same state, or null while they are converging. */
+  areAlike: boolean | null = null;
+  /** The latest connection or status error. */
+  trouble: string | null = null;
+  client: PageClient | null = null;
+  /** The faults that users injected, or null if no launcher controls the processes. */
+  disturbed: Disturbed | null = null;
+  /** The front end requires a token, and the page has no valid token. */
+  needsToken = false;
+  /** The page's token is no administrator's, so the diagram stays empty. */
+  isLogRefused = false;
+  /** The dots that carry the name of an update. */
+  named: readonly Dot[] = [];
+  readonly #who: ClientOptions;
+  readonly #onChange: () => void;
+  /** Recent events come again with every new connection. */
+  readonly #seen = new Unrepeated();
+  #events: TraceEvent[] = [];
+  #timers: number[] = [];
+  #hashedAtMs = 0;
+  #hashedFor = '';
+  #connectionChanges = 0;
+  #isClosed = false;
+
+  constructor(who: ClientOptions, onChange: () => void) {
+    this.#who = who;
+    this.#onChange = onChange;
+    void this.#open();
+  }
+
+  /** Changes whenever the rows or tables may have changed. A restart can change them without an update. */
+  get revision(): string {
+    const applied = this.status?.members.map(({ valueTS }) => valueTS && textOf(valueTS));
+    return JSON.stringify([this.#connectionChanges, this.status?.epoch, applied]);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const timer of this.#timers) clearInterval(timer);
+    void this.client?.close();
+  }
+
+  /** Fetches the status of all processes. */
+  look = async (): Promise<void> => {
+    const { client } = this;
+    if (client === null || document.hidden) return;
+    try {
+      const wantsHash = this.#isWorthHashing();
+      await this.#lookForDisturbances();
+      const status = await client.status({ hash: wantsHash });
+      this.status = status;
+      this.#knowProcesses(status);
+      this.trouble = null;
+      if (appliedBy(status) === null) this.areAlike = null;
+      else if (wantsHash) {
+        const hashes = status.members.map(({ stateHash }) => stateHash);
+        // A large state is still being read.
+        this.areAlike = hashes.includes(null) ? null : new Set(hashes).size === 1;
+      }
+    } catch (error) {
+      this.trouble = thrownText(error);
+    }
+    this.#onChange();
+  };
+
+  /** An unreachable process reports no zone, so it keeps its last zone or gets the launcher's. */
+  #knowProcesses({ frontends, members }: ClusterStatus): void {
+    const processes = [...frontends, ...members];
+    this.diagram.know(
+      frontends.map(({ name }) => name),
+      members.map(({ name }) => name),
+    );
+    for (const [name, zone] of Object.entries(this.disturbed?.regions ?? {}))
+      this.diagram.setZone(name, zone);
+    for (const { name, zone } of processes) if (zone != null) this.diagram.setZone(name, zone);
+  }
+
+  /** Injects or removes a fault in a process or a region. */
+  control = async (name: string, action: ControlAction): Promise<void> => {
+    this.disturbed = (await this.client?.control(name, action)) ?? null;
+  };
+
+  /** Fetches the injected faults, which a user of another page may have changed. */
+  #lookForDisturbances = async (): Promise<void> => {
+    const [first] = this.status?.members ?? [];
+    if (this.disturbed !== null && first !== undefined) await this.control(first.name, 'look');
+  };
+
+  /** Whether all replicas have reached the same timestamp, and it has not been hashed yet. */
+  #isWorthHashing(): boolean {
+    const applied = this.status === null ? null : appliedBy(this.status);
+    const now = performance.now();
+    const isKnown = this.areAlike !== null && applied === this.#hashedFor;
+    if (applied === null || isKnown || now < this.#hashedAtMs + HASH_MS) return false;
+    this.#hashedAtMs = now;
+    this.#hashedFor = applied;
+    return true;
+  }
+
+  async #open(): Promise<void> {
+    while (!this.#isClosed) {
+      try {
+        const client = await connect('./', this.#who);
+        if (this.#isClosed) return void client.close();
+        this.client = client;
+        this.needsToken = false;
+        break;
+      } catch (error) {
+        this.trouble = thrownText(error);
+        this.needsToken = error instanceof HearsayError && error.code === 'UNAUTHORIZED';
+        this.#onChange();
+        // A retry needs another token, which creates a new Cluster.
+        if (this.needsToken) return;
+      }
+    }
+    this.client?.watch((event) => {
+      if (event.event === LOG_REFUSED) this.isLogRefused = true;
+      else if (this.#seen.isNew(event)) this.#events.push(event);
+    });
+    this.client?.onFrontend(() => {
+      this.#connectionChanges++;
+      this.#onChange();
+    });
+    await this.#findControls();
+    this.#timers = [
+      window.setInterval(() => this.#drawEvents(), BATCH_MS),
+      window.setInterval(() => void this.look(), LOOK_MS),
+    ];
+    await this.look();
+  }
+
+  /** Checks whether a launcher controls the processes. Only then can the page inject faults. */
+  async #findControls(): Promise<void> {
+    try {
+      await this.control('rm-1', 'look');
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+    }
+  }
+
+  #drawEvents(): void {
+    if (this.#events.length === 0) return;
+    const events = this.#events.splice(0).sort((one, other) => one.at - other.at);
+    this.diagram.add(events);
+    this.named = namedDots(this.diagram.dots);
+    for (const event of events) this.ways.add(event);
+    this.#onChange();
+  }
+}

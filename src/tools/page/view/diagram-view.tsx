@@ -1,0 +1,350 @@
+/**
+ * Shows the diagram, which follows new events until the user drags or pauses it. A click on an update
+ * highlights its dependencies and its route. The arrow keys step through events.
+ */
+
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { describeEvent } from '../../../platform/observe/text.js';
+import type { Step } from '../../../platform/observe/ways.js';
+import type { Dot } from '../diagram.js';
+import type { Cluster } from './cluster.js';
+import {
+  type Choice,
+  type Colours,
+  draw,
+  labelWidthOf,
+  type Lanes,
+  laneY,
+  screenX,
+  type View,
+} from './drawing.js';
+
+const HEIGHT = 330;
+const ZOOM_MAX = 6;
+const ZOOM_MIN = 0.15;
+/** A finger is less exact than a mouse. */
+const NEAR = 22;
+/** Empty room at the right, where the next events come. */
+const AHEAD = 60;
+
+const LEGEND = [
+  ['request', 'request and answer'],
+  ['gossip', 'gossip'],
+  ['fetch', 'fetch on demand'],
+  ['order', 'order by the primary'],
+] as const;
+
+/** Leaves room for a lane's name, its zone and a note. */
+const LANE_HEIGHT_MIN = 46;
+
+export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Lanes }) {
+  const canvas = useRef<HTMLCanvasElement>(null);
+  const [follows, setFollows] = useState(true);
+  const [choice, setChoice] = useState<Choice | null>(null);
+  /** The values that the drawing loop reads at each frame. */
+  const now = useRef({ from: 0, zoom: 1, follows, choice, lanes });
+  Object.assign(now.current, { follows, choice, lanes });
+
+  useEffect(() => {
+    const element = canvas.current;
+    if (element === null) return;
+    return startDrawing(element, cluster, now.current);
+  }, [cluster]);
+
+  const choose = (dot: Dot | null): void => {
+    if (dot === null) return setChoice(null);
+    const { id } = dot.event;
+    const update = id !== undefined && cluster.ways.get(id) !== null ? id : null;
+    const past = update === null ? new Set<string>() : cluster.ways.pastOf(update);
+    setChoice({ dot, update, past });
+    setFollows(false);
+  };
+  const zoomBy = (factor: number, at?: number): void => {
+    const view = now.current;
+    const width = canvas.current?.clientWidth ?? 0;
+    const centre = at ?? (view.follows ? width : width / 2);
+    const offset = centre - labelWidthOf(cluster.diagram);
+    const x = view.from + offset / view.zoom;
+    view.zoom = Math.min(ZOOM_MAX, Math.max(ZOOM_MIN, view.zoom * factor));
+    view.from = x - offset / view.zoom;
+  };
+  const pointer = usePointer(now.current, {
+    onDrag: () => setFollows(false),
+    onClick: (x, y) => choose(nearest(cluster, canvas.current, now.current, x, y)),
+    onPinch: zoomBy,
+  });
+  const onKey = (event: KeyboardEvent): void => {
+    const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
+    if (event.key === ' ') setFollows(!follows);
+    else if (event.key === 'Escape') setChoice(null);
+    else if (event.key === '+') zoomBy(1.5);
+    else if (event.key === '-') zoomBy(1 / 1.5);
+    else if (step === undefined) return;
+    else choose(neighbour(cluster, choice?.dot ?? null, step));
+    event.preventDefault();
+  };
+
+  return (
+    <section class="card gossip" aria-label="Events">
+      <header>
+        <h2>Events</h2>
+        <ul class="legend">
+          {LEGEND.map(([kind, words]) => (
+            <li class={kind}>{words}</li>
+          ))}
+        </ul>
+        <div class="buttons">
+          <button type="button" onClick={() => zoomBy(1 / 1.5)} title="Zoom out (-)">
+            −
+          </button>
+          <button type="button" onClick={() => zoomBy(1.5)} title="Zoom in (+)">
+            +
+          </button>
+          <button type="button" class={follows ? '' : 'on'} onClick={() => setFollows(!follows)}>
+            {follows ? 'Pause' : 'Follow'}
+          </button>
+        </div>
+      </header>
+      <canvas
+        ref={canvas}
+        style={{ height: `${Math.max(HEIGHT, cluster.diagram.lanes.length * LANE_HEIGHT_MIN)}px` }}
+        tabIndex={0}
+        role="img"
+        aria-label="Space-time diagram of all processes: arrow keys go from event to event"
+        onKeyDown={onKey}
+        onWheel={(event) => {
+          if (event.ctrlKey) zoomBy(event.deltaY < 0 ? 1.2 : 1 / 1.2, event.offsetX);
+          else if (event.deltaX !== 0) {
+            now.current.from += event.deltaX / now.current.zoom;
+            setFollows(false);
+          } else return;
+          event.preventDefault();
+        }}
+        {...pointer}
+      />
+      {cluster.isLogRefused ? (
+        <p class="hint">To see the events, enter a token with the role admin.</p>
+      ) : choice === null ? (
+        <p class="hint">
+          Each dot is an event, and each colour an update. Click an update to see its dependencies
+          and how it reached every replica.
+        </p>
+      ) : choice.update === null ? (
+        <p class="hint">
+          <b>{choice.dot.event.host}</b> {describeEvent(choice.dot.event)}
+        </p>
+      ) : (
+        <WayView cluster={cluster} id={choice.update} past={choice.past} />
+      )}
+    </section>
+  );
+}
+
+interface FrameState {
+  from: number;
+  zoom: number;
+  follows: boolean;
+  choice: Choice | null;
+  lanes: Lanes;
+}
+
+/** Redraws after each change, and scrolls smoothly to new events. */
+function startDrawing(element: HTMLCanvasElement, cluster: Cluster, now: FrameState): () => void {
+  const context = element.getContext('2d');
+  if (context === null) return () => {};
+  let colours = coloursOf(element);
+  const theme = matchMedia('(prefers-color-scheme: dark)');
+  const onTheme = (): void => {
+    colours = coloursOf(element);
+    drawn = '';
+  };
+  theme.addEventListener('change', onTheme);
+  let drawn = '';
+  let frame = requestAnimationFrame(function loop() {
+    frame = requestAnimationFrame(loop);
+    const { clientWidth: width, clientHeight: height } = element;
+    const { diagram } = cluster;
+    const labelWidth = labelWidthOf(diagram);
+    if (now.follows) {
+      const goal = Math.max(0, diagram.width - (width - labelWidth - AHEAD) / now.zoom);
+      const way = goal - now.from;
+      now.from = Math.abs(way) < 0.5 || Math.abs(way) > 5000 ? goal : now.from + way * 0.15;
+    }
+    const state = [
+      width,
+      height,
+      now.from,
+      now.zoom,
+      diagram.total,
+      diagram.lanes,
+      JSON.stringify(now.lanes),
+    ].join();
+    const key = `${state} ${now.choice?.dot.x} ${now.choice?.update}`;
+    if (key === drawn) return;
+    drawn = key;
+    const scale = devicePixelRatio;
+    if (element.width !== width * scale || element.height !== height * scale) {
+      element.width = width * scale;
+      element.height = height * scale;
+    }
+    context.setTransform(scale, 0, 0, scale, 0, 0);
+    const view: View = { from: now.from, zoom: now.zoom, width, height, labelWidth };
+    draw(context, cluster, view, now.choice, colours, now.lanes);
+  });
+  return () => {
+    cancelAnimationFrame(frame);
+    theme.removeEventListener('change', onTheme);
+  };
+}
+
+function coloursOf(element: HTMLElement): Colours {
+  const style = getComputedStyle(element);
+  const colour = (name: string): string => style.getPropertyValue(`--${name}`).trim();
+  return {
+    text: colour('text'),
+    faint: colour('faint'),
+    line: colour('line'),
+    back: colour('card'),
+    warning: colour('warning'),
+    arrows: {
+      request: colour('request'),
+      answer: colour('request'),
+      gossip: colour('gossip'),
+      fetch: colour('fetch'),
+      order: colour('order'),
+    },
+    updates: Array.from({ length: 7 }, (_, index) => colour(`update-${index + 1}`)),
+  };
+}
+
+/** Finds the event nearest to a point on the canvas, or null if none is close. */
+function nearest(
+  { diagram }: Cluster,
+  element: HTMLCanvasElement | null,
+  now: FrameState,
+  x: number,
+  y: number,
+): Dot | null {
+  if (element === null) return null;
+  const { clientWidth: width, clientHeight: height } = element;
+  const view: View = {
+    from: now.from,
+    zoom: now.zoom,
+    width,
+    height,
+    labelWidth: labelWidthOf(diagram),
+  };
+  let found: Dot | null = null;
+  let least = NEAR;
+  for (const dot of diagram.dots) {
+    const lane = diagram.lanes.indexOf(dot.event.host);
+    const away = Math.hypot(
+      screenX(dot.x, view) - x,
+      laneY(lane, diagram.lanes.length, height) - y,
+    );
+    // At equal distance, prefer an update to a message.
+    const distance = away + (dot.event.id?.includes(':') === true ? 0 : 4);
+    if (distance < least) [found, least] = [dot, distance];
+  }
+  return found;
+}
+
+function neighbour({ diagram: { dots } }: Cluster, dot: Dot | null, step: number): Dot | null {
+  const at = dot === null ? dots.length - 1 : dots.indexOf(dot) + step;
+  return dots[Math.min(Math.max(at, 0), dots.length - 1)] ?? null;
+}
+
+interface PointerListeners {
+  readonly onDrag: () => void;
+  readonly onClick: (x: number, y: number) => void;
+  readonly onPinch: (factor: number, x: number) => void;
+}
+
+/** Handles gestures: one pointer drags, two pointers zoom, and a pointer that did not move clicks. */
+function usePointer(now: FrameState, { onDrag, onClick, onPinch }: PointerListeners) {
+  const fingers = useRef(new Map<number, { x: number; y: number }>());
+  const moved = useRef(0);
+  const end = (event: PointerEvent): void => {
+    const wasAlone = fingers.current.size === 1;
+    if (fingers.current.delete(event.pointerId) && wasAlone && moved.current < 5) {
+      onClick(event.offsetX, event.offsetY);
+    }
+  };
+  return {
+    onPointerDown: (event: PointerEvent): void => {
+      if (fingers.current.size === 0) moved.current = 0;
+      fingers.current.set(event.pointerId, { x: event.offsetX, y: event.offsetY });
+      (event.target as Element).setPointerCapture(event.pointerId);
+    },
+    onPointerMove: (event: PointerEvent): void => {
+      const finger = fingers.current.get(event.pointerId);
+      if (finger === undefined) return;
+      const dx = event.offsetX - finger.x;
+      const other = [...fingers.current].find(([id]) => id !== event.pointerId)?.[1];
+      if (other !== undefined) {
+        const before = Math.abs(finger.x - other.x);
+        const after = Math.abs(event.offsetX - other.x);
+        if (before > 10 && after > 10) onPinch(after / before, (event.offsetX + other.x) / 2);
+      } else if (moved.current + Math.abs(dx) >= 5) {
+        now.from -= dx / now.zoom;
+        onDrag();
+      }
+      moved.current += Math.abs(dx);
+      Object.assign(finger, { x: event.offsetX, y: event.offsetY });
+    },
+    onPointerUp: end,
+    onPointerCancel: (event: PointerEvent): void => void fingers.current.delete(event.pointerId),
+  };
+}
+
+function WayView({
+  cluster,
+  id,
+  past,
+}: {
+  cluster: Cluster;
+  id: string;
+  past: ReadonlySet<string>;
+}) {
+  const way = cluster.ways.get(id);
+  if (way === null)
+    return <p class="hint">This update is too old: the page has dropped its events.</p>;
+  const after = (atMs: number): string => `${Math.max(0, Math.round(atMs - way.beganMs))} ms`;
+  const steps = (all: readonly Step[]) =>
+    all
+      .toSorted((one, other) => one.atMs - other.atMs)
+      .map(({ host, atMs }) => (
+        <li>
+          {host} <small>{after(atMs)}</small>
+        </li>
+      ));
+  const replicas = cluster.status?.members.length ?? 0;
+  const last = way.executed.reduce((latest, { atMs }) => Math.max(latest, atMs), 0);
+  const isEverywhere = replicas > 0 && way.executed.length >= replicas;
+  return (
+    <div class="way">
+      <p>
+        <b class={`update-${(way.number % 7) + 1}`}>{way.operation}</b>{' '}
+        {way.sent.length === 0 ? '' : `through ${way.sent.map(({ host }) => host).join(' and ')} `}
+        {way.doneMs === null ? 'has no known answer' : `was done after ${after(way.doneMs)}`}
+        {isEverywhere ? `, and every replica had it after ${after(last)}.` : '.'}
+      </p>
+      <dl>
+        <dt>accepted by</dt>
+        <dd>
+          <ul>{steps(way.taken)}</ul>
+        </dd>
+        <dt>executed at</dt>
+        <dd>
+          <ul>{steps(way.executed)}</ul>
+        </dd>
+        <dt>depends on</dt>
+        <dd>
+          {past.size === 0
+            ? 'no update in the diagram'
+            : `${past.size} ${past.size === 1 ? 'update' : 'updates'}, highlighted above; all other updates are concurrent or later`}
+        </dd>
+      </dl>
+    </div>
+  );
+}

@@ -1,0 +1,141 @@
+/** Renders the page: a header with the user, and either the cluster views or the shop. */
+
+import { render } from 'preact';
+import { useEffect, useReducer, useState } from 'preact/hooks';
+import { shopOperations } from '../../shop/model.js';
+import { Cluster } from './cluster.js';
+import { DiagramView } from './diagram-view.js';
+import type { Lanes } from './drawing.js';
+import { OperationsView } from './operations-view.js';
+import { ReplicasView } from './replicas-view.js';
+import { ShopView } from './shop-view.js';
+import { TablesView } from './tables-view.js';
+
+/** The front end's `--page-user`. */
+const FIRST_USER = decodeURIComponent(document.body.dataset['user'] ?? '1');
+
+/** The storage key of the user at the last visit. A launch for another user ignores that visit. */
+const USER = `hearsay-user ${FIRST_USER}`;
+
+/**
+ * The storage key of the access token. A link can carry a token as `#token=…`, which browsers never send to a
+ * server.
+ */
+const TOKEN = 'hearsay-token';
+
+function firstToken(): string {
+  const [, brought] = /^#token=([\w.-]+)$/.exec(location.hash) ?? [];
+  if (brought === undefined) return localStorage.getItem(TOKEN) ?? '';
+  history.replaceState(null, '', location.pathname);
+  return brought;
+}
+
+function Page() {
+  const [token, setToken] = useState(firstToken);
+  const [user, setUser] = useState(() => localStorage.getItem(USER) ?? FIRST_USER);
+  const [cluster, setCluster] = useState<Cluster | null>(null);
+  const [, redraw] = useReducer((count: number) => count + 1, 0);
+  const [showsShop, setShowsShop] = useState(true);
+
+  useEffect(() => {
+    localStorage.setItem(USER, user);
+    localStorage.setItem(TOKEN, token);
+    let frame = 0;
+    const opened = new Cluster(token === '' ? { user } : { token }, () => {
+      cancelAnimationFrame(frame);
+      frame = requestAnimationFrame(() => redraw(null));
+    });
+    setCluster(opened);
+    return () => {
+      cancelAnimationFrame(frame);
+      opened.close();
+    };
+  }, [user, token]);
+
+  if (cluster === null) return null;
+  const { status, client, trouble, needsToken } = cluster;
+  const isShop = client !== null && shopOperations(client.operations) !== null;
+  const shownUser = token === '' ? user : (client?.user ?? '');
+  const isOrdering = isShop && showsShop;
+  return (
+    <>
+      <header class="top">
+        <h1>
+          hearsay <small>{client?.service ?? ''}</small>
+        </h1>
+        {isShop ? (
+          <nav>
+            <button type="button" class={showsShop ? 'on' : ''} onClick={() => setShowsShop(true)}>
+              Order food
+            </button>
+            <button type="button" class={showsShop ? '' : 'on'} onClick={() => setShowsShop(false)}>
+              Watch the cluster
+            </button>
+          </nav>
+        ) : null}
+        <p class="where">
+          {status === null
+            ? ''
+            : `epoch ${status.epoch}, ${status.view === null ? 'no primary' : `view ${status.view.n}`}`}
+          {client?.frontend == null
+            ? `${status === null ? '' : ', '}not connected`
+            : ` · through ${client.frontend.replace(/^wss?:\/\//, '')}`}
+        </p>
+        <label class="user">
+          You are user
+          <input
+            // With `value`, each redraw would erase what is being typed.
+            key={shownUser}
+            defaultValue={shownUser}
+            disabled={token !== ''}
+            onChange={(event) => setUser(event.currentTarget.value.trim())}
+            size={8}
+            aria-label="user"
+          />
+        </label>
+        {token === '' && !needsToken ? null : (
+          <label class="user">
+            Token
+            <input
+              type="password"
+              defaultValue={token}
+              onChange={(event) => setToken(event.currentTarget.value.trim())}
+              size={8}
+              aria-label="token"
+            />
+          </label>
+        )}
+      </header>
+      {trouble === null ? null : (
+        <p class="trouble banner" role="alert">
+          {trouble}
+        </p>
+      )}
+      {isOrdering ? (
+        <ShopView client={client} />
+      ) : (
+        <main>
+          <DiagramView cluster={cluster} lanes={lanesOf(cluster)} />
+          <ReplicasView cluster={cluster} />
+          <OperationsView cluster={cluster} />
+          <TablesView cluster={cluster} />
+        </main>
+      )}
+    </>
+  );
+}
+
+/** Lists the processes that are down, muted or cut off. */
+function lanesOf({ status, disturbed }: Cluster): Lanes {
+  const gone = (status?.members ?? [])
+    .filter((member) => ['UNREACHABLE', 'OFFLINE'].includes(member.status.value))
+    .map(({ name }) => name);
+  const { silent = [], cutOff = [] } = disturbed ?? {};
+  return { gone, silent, cutOff };
+}
+
+const root = document.getElementById('page');
+if (root !== null) {
+  root.textContent = '';
+  render(<Page />, root);
+}

@@ -1,0 +1,268 @@
+/** Shows the status of each replica, with controls to change it. */
+
+import { useEffect, useRef, useState } from 'preact/hooks';
+import type { MemberStatus } from '../../../browser.js';
+import {
+  absenceNotes,
+  clockWarnings,
+  DIVERGENCE_REMEDY,
+  divergences,
+} from '../../../client/member-notes.js';
+import type { ControlAction } from '../../../wire/messages.js';
+import type { Cluster } from './cluster.js';
+import { describeRoundTrip, type Site, sitesOf } from './sites.js';
+
+const STATUSES = ['auto', 'ACTIVE', 'OVERLOADED', 'OFFLINE', 'random'] as const;
+
+/** The faults that the page can inject if a launcher started the cluster. */
+const FAULTS = [
+  ['kill', 'Kill', 'kill -9; the launcher restarts the process'],
+  ['pause', 'Pause', 'freezes the process; its connections stay open'],
+  ['stop', 'Stop', 'shuts the process down until you start it'],
+] as const;
+/** Faults that one button turns on and off. */
+const SWITCHES = {
+  silent: [
+    ['gossip-off', 'Mute', 'stops its gossip; peers still fetch records on demand'],
+    ['gossip-on', 'Unmute', 'resumes gossip and sends the backlog'],
+  ],
+  cutOff: [
+    ['cut-off', 'Cut off', 'partitions it from the processes that are not cut off'],
+    ['connect', 'Connect', 'ends the partition'],
+  ],
+} as const;
+const REPAIRS = {
+  pause: ['resume', 'Resume', 'unfreezes the process'],
+  stop: ['start', 'Start', 'restarts the process'],
+} as const;
+
+export function ReplicasView({ cluster }: { cluster: Cluster }) {
+  const members = (cluster.status?.members ?? []).toSorted((one, other) =>
+    one.name.localeCompare(other.name, 'en', { numeric: true }),
+  );
+  const diverged = divergences(members);
+  return (
+    <section class="card replicas" aria-label="Replicas">
+      <header>
+        <h2>Replicas</h2>
+        <p class="hint">
+          {cluster.areAlike === true && diverged.length === 0 ? 'All have the same state.' : ''}
+        </p>
+        {cluster.disturbed === null ? null : <GossipSwitch cluster={cluster} />}
+      </header>
+      {diverged.length === 0 ? null : (
+        <div class="diverged" role="alert">
+          {diverged.map((sentence) => (
+            <p key={sentence} class="trouble">
+              <b>Diverged:</b> {sentence}.
+            </p>
+          ))}
+          <p>{DIVERGENCE_REMEDY}</p>
+        </div>
+      )}
+      {[...absenceNotes(members), ...clockWarnings(members)].map((warning) => (
+        <p key={warning} class="trouble">
+          {warning}
+        </p>
+      ))}
+      {sitesOf(cluster).map((site) => (
+        <SiteView key={site.zone} cluster={cluster} site={site} />
+      ))}
+    </section>
+  );
+}
+
+function SiteView({ cluster, site }: { cluster: Cluster; site: Site }) {
+  const { zone, members, frontends } = site;
+  const { regions = {}, cutOff = [] } = cluster.disturbed ?? {};
+  const launched = Object.keys(regions).filter((name) => regions[name] === zone);
+  const isCutOff = launched.length > 0 && launched.every((name) => cutOff.includes(name));
+  return (
+    <div class={zone === '' ? '' : `site ${isCutOff ? 'cut-off' : ''}`} data-zone={zone}>
+      {zone === '' ? null : (
+        <div class="head">
+          <h3>{zone}</h3>
+          <span class="hint" title="from the front end of this page">
+            {describeRoundTrip(site)}
+          </span>
+          {launched.length === 0 ? null : (
+            <div class="buttons">
+              <button
+                type="button"
+                class={isCutOff ? 'on' : ''}
+                onClick={() =>
+                  void cluster
+                    .control(zone, isCutOff ? 'connect' : 'cut-off')
+                    .then(cluster.look, cluster.look)
+                }
+              >
+                {isCutOff ? 'Connect region' : 'Cut off region'}
+              </button>
+            </div>
+          )}
+        </div>
+      )}
+      <ul>
+        {members.map((member) => (
+          <ReplicaView key={member.name} cluster={cluster} member={member} />
+        ))}
+      </ul>
+      {cluster.disturbed === null && zone === '' ? null : (
+        <ul aria-label="Front ends">
+          {frontends.map(({ name, address }) => (
+            <li key={name} data-frontend={name}>
+              <div class="head">
+                <b>{name}</b>
+                {address === null ? null : <a href={`http://${address}/`}>{address}</a>}
+              </div>
+              <Buttons cluster={cluster} name={name} switches={['cutOff']} />
+            </li>
+          ))}
+        </ul>
+      )}
+    </div>
+  );
+}
+
+/** Switches gossip on or off for all replicas. */
+function GossipSwitch({ cluster }: { cluster: Cluster }) {
+  const { status, disturbed } = cluster;
+  const names = (status?.members ?? []).map(({ name }) => name);
+  const isOff = names.length > 0 && names.every((name) => disturbed?.silent.includes(name));
+  const action = isOff ? 'gossip-on' : 'gossip-off';
+  const change = async (): Promise<void> => {
+    for (const name of names) await cluster.control(name, action);
+    await cluster.look();
+  };
+  return (
+    <button type="button" class={isOff ? 'on' : ''} onClick={() => void change()}>
+      Switch gossip {isOff ? 'on' : 'off'}
+    </button>
+  );
+}
+
+/** Shows the fault buttons of a process, if a launcher started the cluster. */
+function Buttons({
+  cluster,
+  name,
+  breaks = [],
+  switches,
+}: {
+  cluster: Cluster;
+  name: string;
+  breaks?: typeof FAULTS | readonly [];
+  switches: readonly (keyof typeof SWITCHES)[];
+}) {
+  const [trouble, setTrouble] = useState<string | null>(null);
+  const { disturbed } = cluster;
+  if (disturbed === null) return null;
+  const button = (
+    [action, words, about]: readonly [ControlAction, string, string],
+    isUndoing: boolean,
+  ) => (
+    <button
+      type="button"
+      title={about}
+      class={isUndoing ? 'on' : ''}
+      onClick={() => {
+        const done = cluster.control(name, action).then(
+          () => setTrouble(null),
+          (error: unknown) => setTrouble(error instanceof Error ? error.message : String(error)),
+        );
+        void done.then(cluster.look);
+      }}
+    >
+      {words}
+    </button>
+  );
+  const held = disturbed.held[name];
+  return (
+    <>
+      <div class="buttons">
+        {held !== undefined
+          ? button(REPAIRS[held], true)
+          : [
+              ...breaks.map((each) => button(each, false)),
+              ...switches.map((each) => {
+                const isOn = disturbed[each].includes(name);
+                return button(SWITCHES[each][isOn ? 1 : 0], isOn);
+              }),
+            ]}
+      </div>
+      {trouble === null ? null : <p class="trouble">{trouble}</p>}
+    </>
+  );
+}
+
+function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStatus }) {
+  const { name, status, role, lagRecords, valueTS, waitsFor } = member;
+  const [trouble, setTrouble] = useState<string | null>(null);
+  const attempt = async (action: () => Promise<unknown>): Promise<void> => {
+    try {
+      await action();
+      setTrouble(null);
+    } catch (error) {
+      setTrouble(error instanceof Error ? error.message : String(error));
+    }
+    await cluster.look();
+  };
+  const isGone = status.value === 'UNREACHABLE';
+  return (
+    <li class={isGone || status.value === 'OFFLINE' ? 'gone' : ''} data-replica={name}>
+      <div class="head">
+        <b>{name}</b>
+        {role === 'primary' ? <span class="badge">primary</span> : null}
+        <span class={`status ${status.value.toLowerCase()}`}>{status.value}</span>
+        <span class="lag">
+          {lagRecords === null || lagRecords === 0 ? '' : `${lagRecords} behind`}
+        </span>
+        <select
+          aria-label={`status of ${name}`}
+          disabled={isGone}
+          value={status.source === 'auto' ? 'auto' : ''}
+          onChange={(event) => {
+            const value = event.currentTarget.value as (typeof STATUSES)[number];
+            void attempt(async () => cluster.client?.setStatus(name, value));
+          }}
+        >
+          <option value="" disabled>
+            set status
+          </option>
+          {STATUSES.map((value) => (
+            <option value={value}>{value.toLowerCase()}</option>
+          ))}
+        </select>
+      </div>
+      {valueTS === null ? <p class="timestamp">unknown</p> : <Timestamp entries={valueTS} />}
+      {waitsFor === null ? null : <p class="hint">waits for {waitsFor}</p>}
+      <Buttons cluster={cluster} name={name} breaks={FAULTS} switches={['silent', 'cutOff']} />
+      {trouble === null ? null : <p class="trouble">{trouble}</p>}
+    </li>
+  );
+}
+
+/** Shows a vector timestamp, and highlights the entries that just changed. */
+function Timestamp({ entries }: { entries: Readonly<Record<string, number>> }) {
+  const before = useRef<Readonly<Record<string, number>>>(entries);
+  const sorted = Object.entries(entries).toSorted(([one], [other]) =>
+    one.localeCompare(other, 'en', { numeric: true }),
+  );
+  const last = before.current;
+  useEffect(() => {
+    before.current = entries;
+  });
+  if (sorted.length === 0) return <p class="timestamp">nothing yet</p>;
+  return (
+    <p class="timestamp" title="vector timestamp: how many updates of each replica it reflects">
+      {sorted.map(([origin, count]) => (
+        <span
+          key={`${origin} ${count}`}
+          title={origin}
+          class={last[origin] === count ? '' : 'moved'}
+        >
+          {origin.startsWith('!') ? 'order' : origin.replace(/\..*/, '')}:{count}
+        </span>
+      ))}
+    </p>
+  );
+}

@@ -1,0 +1,98 @@
+/** Drives the shop model for the page: sends its requests through a client, and applies the replies. */
+
+import { HearsayError, type PageClient } from '../../../browser.js';
+import type { Question } from '../../shop/answers.js';
+import {
+  EMPTY_SHOP,
+  type Failure,
+  finishQuery,
+  finishUpdate,
+  type Instructions,
+  questionOf,
+  type Reply,
+  type ShopModel,
+  type ShopUpdate,
+  STALE_AFTER,
+  startQuery,
+  startUpdate,
+} from '../../shop/model.js';
+import type { Arguments } from '../../../wire/messages.js';
+
+const INSTRUCTIONS: Instructions = { reload: 'press Reload', checkOrders: 'check your orders' };
+
+export interface PageShop extends ShopModel {
+  readonly tipText: string;
+  /** Whether the notice belongs beside the details form instead of the order. */
+  readonly isNoticeAtDetails: boolean;
+}
+
+export class ShopDriver {
+  shop: PageShop = { ...EMPTY_SHOP, tipText: '', isNoticeAtDetails: false };
+  readonly #client: PageClient;
+  readonly #onChange: () => void;
+  #nextId = 1;
+
+  constructor(client: PageClient, onChange: () => void) {
+    this.#client = client;
+    this.#onChange = onChange;
+  }
+
+  reload(): void {
+    this.#apply({ notice: null });
+    for (const question of ['motd', 'menu', 'deliveries', 'orders', 'details'] as const)
+      void this.#query(question);
+  }
+
+  /** Changes the cart, the delivery or the tip, and fetches the new price. */
+  changeOrder(change: Partial<PageShop>): void {
+    this.#apply(change);
+    void this.#query('cost');
+  }
+
+  /** Sends an update, unless another is in progress. */
+  async send(update: ShopUpdate, args: Arguments): Promise<void> {
+    if (this.shop.sent !== null) return;
+    this.#apply({
+      ...startUpdate(update, this.#nextId++),
+      isNoticeAtDetails: update.kind === 'register',
+    });
+    const timer = setInterval(() => this.#countSecond(), 1000);
+    const reply = await this.#client
+      .update(update.kind, args)
+      .then(({ result }): Reply => ({ kind: 'done', result }), failureOf)
+      .finally(() => clearInterval(timer));
+    this.#apply(finishUpdate(this.shop, update, reply, INSTRUCTIONS));
+    if (update.kind === 'order' && reply.kind === 'done') this.#apply({ tipText: '' });
+    for (const question of STALE_AFTER[update.kind]) void this.#query(question);
+  }
+
+  async #query(question: Question): Promise<void> {
+    const id = this.#nextId++;
+    const { change, args } = startQuery(this.shop, question, id);
+    this.#apply(change);
+    if (args === null) return;
+    const reply = await this.#client
+      .query(question, args)
+      .then(({ value }): Reply => ({ kind: 'value', value }), failureOf);
+    if (questionOf(this.shop, id) === undefined) return;
+    this.#apply(finishQuery(this.shop, question, reply, INSTRUCTIONS));
+    // The price needs a delivery option.
+    if (question === 'deliveries') await this.#query('cost');
+  }
+
+  #countSecond(): void {
+    const { sent } = this.shop;
+    if (sent !== null) this.#apply({ sent: { ...sent, seconds: sent.seconds + 1 } });
+  }
+
+  #apply(change: Partial<PageShop>): void {
+    this.shop = { ...this.shop, ...change };
+    this.#onChange();
+  }
+}
+
+function failureOf(error: unknown): Failure {
+  if (!(error instanceof HearsayError)) throw error;
+  const { code, message, definite } = error;
+  return { kind: 'failed', code, message, definite };
+}

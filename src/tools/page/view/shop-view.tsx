@@ -1,0 +1,320 @@
+/** Draws the shop: menu, checkout, orders and the user's details. */
+
+import type { ComponentChildren } from 'preact';
+import { useEffect, useMemo, useReducer, useState } from 'preact/hooks';
+import type { PageClient } from '../../../browser.js';
+import type { Details } from '../../shop/answers.js';
+import {
+  billOf,
+  cancelQuestion,
+  checkoutOf,
+  chosenDelivery,
+  dishCount,
+  INVALID_TIP,
+  noticeOf,
+  quantityOf,
+  shortageText,
+  withQuantity,
+} from '../../shop/model.js';
+import { pounds, readPounds } from '../../shop/money.js';
+import { ShopDriver } from './shop-driver.js';
+
+export function ShopView({ client }: { client: PageClient }) {
+  const [, redraw] = useReducer((count: number) => count + 1, 0);
+  const driver = useMemo(() => new ShopDriver(client, () => redraw(null)), [client]);
+  useEffect(() => driver.reload(), [driver]);
+  const { answers, isNoticeAtDetails } = driver.shop;
+  return (
+    <div class="shop">
+      <MenuView driver={driver} />
+      <div class="side">
+        <CheckoutView driver={driver} />
+        <OrdersView driver={driver} />
+        <DetailsView
+          key={`${client.user} ${answers.details?.postcode}`}
+          details={answers.details ?? null}
+          onSave={(details) => driver.send({ kind: 'register' }, details)}
+        >
+          {isNoticeAtDetails ? <NoticeView driver={driver} /> : null}
+        </DetailsView>
+      </div>
+    </div>
+  );
+}
+
+function MenuView({ driver }: { driver: ShopDriver }) {
+  const { shop } = driver;
+  const { answers, cart } = shop;
+  const menu = answers.menu ?? [];
+  const courses = [...new Set(menu.map(({ course }) => course))];
+  const bill = billOf(shop);
+  return (
+    <section class="card menu" aria-label="Menu">
+      <header>
+        <h2>Menu</h2>
+        <p class="hint">{answers.motd ?? ''}</p>
+      </header>
+      {courses.map((course) => (
+        <div class="course">
+          <h3>{course}</h3>
+          <ul>
+            {menu
+              .filter((dish) => dish.course === course)
+              .map(({ item, name, about, price, stock }) => (
+                <li key={item} class={stock === 0 ? 'gone' : ''}>
+                  <div>
+                    <b>{name}</b>
+                    <small>{about ?? ''}</small>
+                  </div>
+                  <span class="price">{pounds(price)}</span>
+                  <small class="stock">{stock === 0 ? 'sold out' : `${stock} left`}</small>
+                  <Quantity
+                    name={name}
+                    quantity={quantityOf(shop, item)}
+                    stock={stock}
+                    onChange={(quantity) =>
+                      driver.changeOrder({ cart: withQuantity(cart, item, quantity) })
+                    }
+                  />
+                </li>
+              ))}
+          </ul>
+        </div>
+      ))}
+      {cart.size === 0 ? null : (
+        <a class="to-cart" href="#order">
+          {dishCount(cart.values())}
+          {bill === null ? '' : `, ${pounds(bill.total)}`}: go to your order
+        </a>
+      )}
+    </section>
+  );
+}
+
+function CheckoutView({ driver }: { driver: ShopDriver }) {
+  const { shop } = driver;
+  const { cart } = shop;
+  const { menu = [], deliveries = [], cost } = shop.answers;
+  const delivery = chosenDelivery(shop);
+  const bill = billOf(shop);
+  const checkout = checkoutOf(shop);
+  return (
+    <section class="card cart" id="order" aria-label="Your order">
+      <header>
+        <h2>Your order</h2>
+      </header>
+      {shop.isNoticeAtDetails ? null : <NoticeView driver={driver} />}
+      {cart.size === 0 ? (
+        <p class="hint">Add a dish from the menu.</p>
+      ) : (
+        <form
+          onSubmit={(event) => {
+            event.preventDefault();
+            if (checkout.kind === 'ready') void driver.send(checkout.update, checkout.args);
+          }}
+        >
+          <table>
+            {cost?.items.map(({ item, name, quantity, total }) => (
+              <tr key={item}>
+                <td>
+                  {quantity} × {name}
+                </td>
+                <td>{pounds(total)}</td>
+              </tr>
+            ))}
+          </table>
+          {bill?.short.map(({ item, left }) => (
+            <p class="trouble">
+              {menu.find((dish) => dish.item === item)?.name ?? item}: {shortageText(left)}.
+            </p>
+          ))}
+          <label>
+            Delivery
+            <select
+              value={delivery?.delivery ?? ''}
+              onChange={(event) => driver.changeOrder({ delivery: event.currentTarget.value })}
+            >
+              {deliveries.map(({ delivery: name, price, minutes }) => (
+                <option value={name}>
+                  {name}: {pounds(price)}, {minutes} min
+                </option>
+              ))}
+            </select>
+            {delivery?.about}
+          </label>
+          <label>
+            Tip in pounds
+            <input
+              inputMode="decimal"
+              value={shop.tipText}
+              placeholder="none"
+              onInput={({ currentTarget: { value } }) =>
+                driver.changeOrder({ tipText: value, tip: readPounds(value) })
+              }
+            />
+          </label>
+          {checkout.kind === 'invalid-tip' ? <p class="trouble">{INVALID_TIP}</p> : null}
+          {checkout.kind === 'no-address' ? (
+            <p class="trouble">
+              Delivery needs an address. Save your details below, or choose collect.
+            </p>
+          ) : null}
+          <button type="submit" class="main" disabled={checkout.kind !== 'ready'}>
+            Order{bill === null ? '' : ` for ${pounds(bill.total)}`}
+          </button>
+        </form>
+      )}
+    </section>
+  );
+}
+
+function OrdersView({ driver }: { driver: ShopDriver }) {
+  const { orders } = driver.shop.answers;
+  return (
+    <section class="card orders" aria-label="Your orders">
+      <header>
+        <h2>Your orders</h2>
+        <div class="buttons">
+          <button type="button" onClick={() => driver.reload()}>
+            Reload
+          </button>
+        </div>
+      </header>
+      {orders?.length === 0 ? <p class="hint">None yet.</p> : null}
+      <ul>
+        {orders?.map(({ orderId, status, items: dishes, total }) => (
+          <li key={orderId} class={status === 'cancelled' ? 'gone' : ''}>
+            <div>
+              <b>Order {orderId}</b> {status}
+              <small>
+                {dishes.map(({ name, quantity }) => `${quantity} × ${name}`).join(', ')}
+              </small>
+            </div>
+            <span class="price">{pounds(total)}</span>
+            {status === 'placed' ? (
+              <button
+                type="button"
+                disabled={driver.shop.sent !== null}
+                onClick={() => {
+                  if (!confirm(cancelQuestion({ orderId, total }))) return;
+                  void driver.send({ kind: 'cancel', orderId }, { orderId });
+                }}
+              >
+                Cancel
+              </button>
+            ) : null}
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function NoticeView({ driver }: { driver: ShopDriver }) {
+  const notice = noticeOf(driver.shop);
+  if (notice === null) return null;
+  const resultClass = notice.role === 'good' ? 'good' : 'trouble';
+  return (
+    <p class={driver.shop.sent === null ? resultClass : 'hint'} role="status">
+      {notice.text}
+    </p>
+  );
+}
+
+function Quantity({
+  name,
+  quantity,
+  stock,
+  onChange,
+}: {
+  name: string;
+  quantity: number;
+  stock: number;
+  onChange: (quantity: number) => void;
+}) {
+  if (quantity === 0) {
+    return (
+      <button
+        type="button"
+        disabled={stock === 0}
+        aria-label={`Add ${name}`}
+        onClick={() => onChange(1)}
+      >
+        Add
+      </button>
+    );
+  }
+  return (
+    <span class="quantity">
+      <button type="button" aria-label={`One ${name} less`} onClick={() => onChange(quantity - 1)}>
+        −
+      </button>
+      <b>{quantity}</b>
+      <button type="button" aria-label={`One ${name} more`} onClick={() => onChange(quantity + 1)}>
+        +
+      </button>
+    </span>
+  );
+}
+
+const FIELDS = [
+  ['first', 'First name', 'given-name'],
+  ['last', 'Last name', 'family-name'],
+  ['phone', 'Phone', 'tel'],
+  ['address', 'Address', 'street-address'],
+  ['postcode', 'Postcode', 'postal-code'],
+] as const;
+
+type Field = (typeof FIELDS)[number][0];
+
+function DetailsView({
+  details,
+  onSave,
+  children,
+}: {
+  details: Details | null;
+  onSave: (details: Readonly<Record<Field, string>>) => Promise<void>;
+  /** The result of saving. */
+  children: ComponentChildren;
+}) {
+  const empty = { first: '', last: '', phone: '', postcode: '', address: '' };
+  const [texts, setTexts] = useState<Readonly<Record<Field, string>>>(
+    details === null ? empty : pick(details),
+  );
+  return (
+    <section class="card details" aria-label="Your details">
+      <header>
+        <h2>Your details</h2>
+      </header>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault();
+          void onSave(texts);
+        }}
+      >
+        {FIELDS.map(([name, label, autocomplete]) => (
+          <label>
+            {label}
+            <input
+              name={name}
+              autocomplete={autocomplete}
+              required
+              value={texts[name]}
+              onInput={(event) => setTexts({ ...texts, [name]: event.currentTarget.value })}
+            />
+          </label>
+        ))}
+        <button type="submit">Save</button>
+      </form>
+      {children}
+    </section>
+  );
+}
+
+const pick = ({ first, last, phone, postcode, address }: Details) => ({
+  first,
+  last,
+  phone,
+  postcode,
+  address,
+});

@@ -1,0 +1,20 @@
+/** The start of a standby: a child of `hearsay up --watch` that gets its command line only at the next reload. */
+
+import type { LauncherChannel } from '../cluster/launcher-channel.js';
+import { preload } from '../service-file/own-service.js';
+
+/** The second word of a standby's command line. The role precedes it, and the URLs of libraries follow it. */
+export const STANDBY = '--standby';
+
+/** Returns the command line to run. A standby loads its code, and then waits for the launcher. */
+export async function wordsToRun(
+  words: readonly string[],
+  launcher: LauncherChannel | null,
+): Promise<readonly string[]> {
+  const [role, second, ...libraries] = words;
+  if (second !== STANDBY || launcher === null) return words;
+  await preload(libraries);
+  if (role === 'replica') await import('../../server/replica/run.js');
+  else await import('../../server/frontend/run.js');
+  return launcher.begun;
+}

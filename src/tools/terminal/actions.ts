@@ -1,0 +1,78 @@
+/** Declares the actions that change the state: key presses, and events from the terminal and the cluster. */
+
+import type { ClusterStatus, PlainTimestamp } from '../../client/api.js';
+import type { Page } from './shop/shop.js';
+import type { LogLine, Outcome, Panel, SettableStatus, Size } from './state.js';
+import type { Edit } from './text-field.js';
+
+export type KeyAction =
+  | { readonly kind: 'focus'; readonly panel: Panel }
+  /** Moves to the next or previous field or panel. */
+  | { readonly kind: 'step'; readonly by: 1 | -1 }
+  /** Moves the cursor or the view of the focused panel. */
+  | { readonly kind: 'move'; readonly by: 1 | -1; readonly unit: 'line' | 'page' | 'end' }
+  | { readonly kind: 'shift'; readonly by: 1 | -1 }
+  | { readonly kind: 'edit'; readonly edit: Edit }
+  /** Submits the form. */
+  | { readonly kind: 'run' }
+  /** Closes the open overlay or filter, or else returns to the operations. */
+  | { readonly kind: 'back' }
+  | { readonly kind: 'open-filter' }
+  | { readonly kind: 'accept-filter' }
+  | { readonly kind: 'cycle-level' }
+  | { readonly kind: 'toggle-pause' }
+  /** Switches the log between one line for each update and one line for each event. */
+  | { readonly kind: 'toggle-fold' }
+  | { readonly kind: 'toggle-zoom' }
+  | { readonly kind: 'toggle-raw' }
+  | { readonly kind: 'toggle-help' }
+  /** Switches between the ordering screen and the operations. */
+  | { readonly kind: 'switch-screen' }
+  /** Opens a page of the ordering screen. */
+  | { readonly kind: 'go'; readonly page: Page }
+  /** Changes the quantity of the selected dish. */
+  | { readonly kind: 'quantity'; readonly by: 1 | -1 | 'none' }
+  | { readonly kind: 'empty-cart' | 'cancel-order' | 'refresh' }
+  | { readonly kind: 'open-replicas' }
+  /** Selects the status that `set-status` sends. */
+  | { readonly kind: 'choose-status'; readonly by: 1 | -1 }
+  | { readonly kind: 'set-status' }
+  /** Repairs the screen after another program wrote on it. */
+  | { readonly kind: 'redraw' }
+  | { readonly kind: 'quit' };
+
+export type Action =
+  | KeyAction
+  /** `text` is empty if the paste is too long for a request. */
+  | { readonly kind: 'pasted'; readonly text: string; readonly length: number }
+  /** The terminal sent invalid UTF-8, which was discarded. */
+  | { readonly kind: 'unreadable' }
+  /** The first action. It loads the data of the first screen. */
+  | { readonly kind: 'started' }
+  | { readonly kind: 'resized'; readonly size: Size }
+  | { readonly kind: 'frontend-changed'; readonly frontend: string | null }
+  /** A request is still unanswered after `seconds`. */
+  | { readonly kind: 'waited'; readonly id: number; readonly seconds: number }
+  /** A request has finished. `timestamp` is the session's timestamp after it. */
+  | {
+      readonly kind: 'answered';
+      readonly id: number;
+      readonly outcome: Exclude<Outcome, { kind: 'waiting' }>;
+      readonly timestamp: PlainTimestamp;
+    }
+  /** The cluster's status has arrived, or its request failed. */
+  | {
+      readonly kind: 'status-received';
+      readonly id: number;
+      readonly answer: ClusterStatus | Error;
+    }
+  /** A request to set a replica's status has finished. */
+  | {
+      readonly kind: 'status-set';
+      readonly id: number;
+      readonly name: string;
+      readonly value: SettableStatus;
+      readonly error: string | null;
+    }
+  /** New lines of the log, oldest first. */
+  | { readonly kind: 'logged'; readonly lines: readonly LogLine[] };

@@ -1,0 +1,240 @@
+/**
+ * Runs the terminal client: draws `frameOf(state)`, turns keys into actions, and performs the requests of
+ * `update`. The client restores the terminal before the process ends, also after a signal or an uncaught
+ * error.
+ */
+
+import { HearsayError } from '../../base/errors.js';
+import { Unrepeated } from '../../platform/observe/event-filter.js';
+import type { Consistency, TraceEvent } from '../../wire/messages.js';
+import type { Client } from '../../client/api.js';
+import type { Action } from './actions.js';
+import { frameOf } from './frame.js';
+import { actionOf, takesText } from './keymap.js';
+import { logLineOf, noticeLine } from './log/log-pane.js';
+import { paint, wantsColours } from './looks.js';
+import type { Call, Request } from './request.js';
+import { initialState, LOG_LINES_KEPT, type Outcome, type State } from './state.js';
+import { Tty } from './tty.js';
+import { update } from './update.js';
+
+export interface TerminalInit {
+  /**
+   * Called once, after the terminal is restored, if the user quits, the terminal closes or a signal arrives. The
+   * callback must close the client and end the process.
+   */
+  readonly onQuit: () => void;
+}
+
+export interface Terminal {
+  /** Shows a line of the launcher in the log. */
+  notice(text: string): void;
+  /** Restores the terminal without calling `onQuit`. A second call does nothing. */
+  close(): void;
+}
+
+/** Limits drawing to 30 frames a second. */
+const FRAME_MS = 33;
+
+const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+
+/** Whether stdin and stdout are a terminal that supports drawing. Otherwise the command uses line mode. */
+export function hasTerminal(): boolean {
+  return process.stdin.isTTY && process.stdout.isTTY && process.env.TERM !== 'dumb';
+}
+
+/** Takes over the terminal. Throws HearsayError INVALID if there is none. */
+export function runTerminal(client: Client, { onQuit }: TerminalInit): Terminal {
+  if (!hasTerminal()) {
+    throw new HearsayError('INVALID', 'there is no terminal to draw on; pipe lines in instead');
+  }
+  return new TerminalClient(client, onQuit);
+}
+
+class TerminalClient implements Terminal {
+  readonly #client: Client;
+  readonly #onQuit: () => void;
+  readonly #tty: Tty;
+  readonly #hasColours = wantsColours(process.env);
+  readonly #stopListening: (() => void)[] = [];
+  /** Recent events come again with every new connection. */
+  readonly #seen = new Unrepeated();
+  #state: State;
+  /** Events since the last frame. */
+  #events: TraceEvent[] = [];
+  #frameTimer: NodeJS.Timeout | null = null;
+  /** Schedules the next status request while the list of replicas is open. */
+  #statusTimer: NodeJS.Timeout | null = null;
+  #isOpen = true;
+
+  constructor(client: Client, onQuit: () => void) {
+    this.#client = client;
+    this.#onQuit = onQuit;
+    const { user, service, operations, frontend, timestamp } = client;
+    this.#tty = new Tty({
+      takesText: () => takesText(this.#state),
+      onKey: (key) => {
+        const action = actionOf(key, this.#state);
+        if (action !== null) this.#dispatch(action);
+      },
+      onPaste: ({ text, length }) => this.#dispatch({ kind: 'pasted', text, length }),
+      onUnreadable: () => this.#dispatch({ kind: 'unreadable' }),
+      onResize: () => this.#dispatch({ kind: 'resized', size: this.#tty.size }),
+      onGone: () => this.#quit(),
+    });
+    const { size } = this.#tty;
+    this.#state = initialState({ size, user, service, operations, frontend, timestamp });
+    this.#listenToProcess();
+    this.#stopListening.push(
+      client.watch((event) => this.#note(event)),
+      client.onFrontend((now) => this.#dispatch({ kind: 'frontend-changed', frontend: now })),
+    );
+    this.#dispatch({ kind: 'started' });
+    this.#draw();
+  }
+
+  notice(text: string): void {
+    this.#dispatch({ kind: 'logged', lines: [noticeLine(text)] });
+  }
+
+  close(): void {
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
+    if (this.#frameTimer !== null) clearTimeout(this.#frameTimer);
+    if (this.#statusTimer !== null) clearTimeout(this.#statusTimer);
+    for (const stop of this.#stopListening) stop();
+    this.#tty.close();
+  }
+
+  #quit(): void {
+    if (!this.#isOpen) return;
+    this.close();
+    this.#onQuit();
+  }
+
+  #listenToProcess(): void {
+    const quit = (): void => this.#quit();
+    const close = (): void => this.close();
+    const redraw = (): void => this.#redraw();
+    for (const signal of SIGNALS) process.on(signal, quit);
+    process.on('SIGCONT', redraw);
+    process.on('uncaughtExceptionMonitor', close);
+    // A listener of ours alone would keep a rejection from ending the process.
+    const reportsRejections = process.listenerCount('unhandledRejection') > 0;
+    if (reportsRejections) process.prependListener('unhandledRejection', close);
+    this.#stopListening.push(() => {
+      for (const signal of SIGNALS) process.off(signal, quit);
+      process.off('SIGCONT', redraw);
+      process.off('uncaughtExceptionMonitor', close);
+      process.off('unhandledRejection', close);
+    });
+  }
+
+  #dispatch(action: Action): void {
+    if (!this.#isOpen) return;
+    const { state, requests } = update(this.#state, action);
+    this.#state = state;
+    for (const request of requests) this.#perform(request);
+    this.#drawSoon();
+  }
+
+  #note(event: TraceEvent): void {
+    if (!this.#seen.isNew(event)) return;
+    this.#events.push(event);
+    // Drop events that the log would not keep, before they are formatted.
+    if (this.#events.length > 2 * LOG_LINES_KEPT)
+      this.#events = this.#events.slice(-LOG_LINES_KEPT);
+    this.#drawSoon();
+  }
+
+  #drawSoon(): void {
+    if (!this.#isOpen) return;
+    this.#frameTimer ??= setTimeout(() => this.#draw(), FRAME_MS);
+  }
+
+  #draw(): void {
+    this.#frameTimer = null;
+    if (this.#events.length > 0) {
+      // Events arrive grouped by host, but the log shows them by time.
+      const inOrder = this.#events.toSorted((one, other) => one.at - other.at);
+      const lines = inOrder.slice(-LOG_LINES_KEPT).map(logLineOf);
+      this.#events = [];
+      this.#state = update(this.#state, { kind: 'logged', lines }).state;
+    }
+    this.#tty.draw(frameOf(this.#state).map((line) => paint(line, this.#hasColours)));
+  }
+
+  #redraw(): void {
+    this.#tty.invalidate();
+    this.#draw();
+  }
+
+  #perform(request: Request): void {
+    switch (request.kind) {
+      case 'quit':
+        return this.#quit();
+      case 'redraw':
+        return this.#redraw();
+      case 'call':
+        return void this.#call(request.call, request.consistency);
+      case 'get-status':
+        this.#statusTimer = setTimeout(() => void this.#getStatus(request.id), request.afterMs);
+        return;
+      case 'set-status':
+        return void this.#setStatus(request);
+    }
+  }
+
+  async #getStatus(id: number): Promise<void> {
+    const answer = await this.#client.status().catch(asHearsayError);
+    this.#dispatch({ kind: 'status-received', id, answer });
+  }
+
+  async #setStatus({ id, name, value }: Extract<Request, { kind: 'set-status' }>): Promise<void> {
+    const error = await this.#client.setStatus(name, value).catch(asHearsayError);
+    this.#dispatch({ kind: 'status-set', id, name, value, error: error?.message ?? null });
+  }
+
+  async #call(call: Call, consistency: Consistency): Promise<void> {
+    const { id } = call;
+    const startedMs = performance.now();
+    const waiting = setInterval(() => {
+      const seconds = Math.floor((performance.now() - startedMs) / 1000);
+      this.#dispatch({ kind: 'waited', id, seconds });
+    }, 1000);
+    const outcome = await outcomeOf(this.#client, call, consistency).finally(() => {
+      clearInterval(waiting);
+    });
+    this.#dispatch({
+      kind: 'answered',
+      id,
+      outcome: { ...outcome, tookMs: performance.now() - startedMs },
+      timestamp: this.#client.timestamp,
+    });
+  }
+}
+
+/** An outcome without its duration. */
+type Untimed<Kind> = Kind extends { readonly tookMs: number } ? Omit<Kind, 'tookMs'> : never;
+
+async function outcomeOf(
+  client: Client,
+  { operation, args }: Call,
+  consistency: Consistency,
+): Promise<Untimed<Outcome>> {
+  try {
+    return operation.kind === 'query'
+      ? { kind: 'value', ...(await client.query(operation.name, args, { consistency })) }
+      : { kind: 'done', ...(await client.update(operation.name, args)) };
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+    const { code, message, definite } = error;
+    return { kind: 'failed', code, message, definite };
+  }
+}
+
+/** Returns a cluster error for display. Any other error is a bug, and is rethrown. */
+function asHearsayError(error: unknown): HearsayError {
+  if (error instanceof HearsayError) return error;
+  throw error;
+}

@@ -1,0 +1,181 @@
+/**
+ * Updates and draws the list of replicas, in which the user can set a replica's status. The open list polls
+ * the cluster. Each opening has an id, so late answers for an earlier list are ignored.
+ */
+
+import type { ClusterStatus, MemberStatus } from '../../client/api.js';
+import { clockWarnings, roleOf, statusOf } from '../../client/member-notes.js';
+import { clip, type Line, pad, type Role, span, wrap } from './line.js';
+import { only, type Step } from './request.js';
+import { around, clamp, type Move, scrolled } from './scroll.js';
+import { type Replicas, type SettableStatus, type Size, type State, STATUSES } from './state.js';
+
+/** Explains each status to the user. */
+const MEANING: Readonly<Record<SettableStatus, string>> = {
+  ACTIVE: 'reports ACTIVE under any load',
+  OVERLOADED: 'reports OVERLOADED, so front ends prefer other replicas',
+  OFFLINE: 'drained; takes no requests, but still gossips and votes',
+  random: 'changes its status at random, for experiments',
+  auto: 'reports its measured status',
+};
+
+/** The pause between status requests. */
+const ASK_AGAIN_MS = 1000;
+
+export function openReplicas(state: State): Step {
+  const id = state.nextId;
+  const replicas: Replicas = {
+    ...{ id, status: null, failure: null },
+    ...{ chosen: null, value: 'ACTIVE', note: null },
+  };
+  return {
+    state: { ...state, nextId: id + 1, replicas },
+    requests: [{ kind: 'get-status', id, afterMs: 0 }],
+  };
+}
+
+/** Stores the cluster's status or the error, and schedules the next request. */
+export function statusReceived(state: State, id: number, answer: ClusterStatus | Error): Step {
+  const { replicas } = state;
+  if (replicas === null || replicas.id !== id) return only(state);
+  const requests = [{ kind: 'get-status', id, afterMs: ASK_AGAIN_MS }] as const;
+  if (answer instanceof Error) {
+    return { state: { ...state, replicas: { ...replicas, failure: answer.message } }, requests };
+  }
+  const names = answer.members.map(({ name }) => name);
+  const stays = replicas.chosen !== null && names.includes(replicas.chosen);
+  const chosen = stays ? replicas.chosen : (names[0] ?? null);
+  const known = { ...replicas, status: answer, failure: null, chosen };
+  return { state: { ...state, replicas: known }, requests };
+}
+
+export function moveChosen(state: State, replicas: Replicas, action: Move): State {
+  const names = replicas.status?.members.map(({ name }) => name) ?? [];
+  const present = Math.max(0, names.indexOf(replicas.chosen ?? ''));
+  const index = scrolled(present, action, state.size.rows, names.length - 1);
+  return { ...state, replicas: { ...replicas, chosen: names[index] ?? null, note: null } };
+}
+
+export function chooseStatus(state: State, replicas: Replicas, by: 1 | -1): State {
+  const index = clamp(STATUSES.indexOf(replicas.value) + by, 0, STATUSES.length - 1);
+  const value = STATUSES[index] ?? replicas.value;
+  return { ...state, replicas: { ...replicas, value, note: null } };
+}
+
+export function setStatus(state: State, replicas: Replicas): Step {
+  const { id, chosen: name, value } = replicas;
+  if (name === null) return only(state);
+  const note = { text: `asking ${name} to be ${value} …`, role: 'faint' } as const;
+  return {
+    state: { ...state, replicas: { ...replicas, note } },
+    requests: [{ kind: 'set-status', id, name, value }],
+  };
+}
+
+/** Shows the result of setting a replica's status. */
+export function statusSet(
+  state: State,
+  id: number,
+  done: { readonly name: string; readonly value: SettableStatus; readonly error: string | null },
+): State {
+  const { replicas } = state;
+  if (replicas === null || replicas.id !== id) return state;
+  const { name, value, error } = done;
+  const note =
+    error === null
+      ? ({ text: `${name}: ${MEANING[value]}`, role: 'good' } as const)
+      : ({ text: `${name} is not ${value}: ${error}`, role: 'bad' } as const);
+  return { ...state, replicas: { ...replicas, note } };
+}
+
+/** The widths of all columns except the last. */
+const WIDTHS = { name: 9, role: 10, status: 21, lag: 8, counted: 9 } as const;
+
+export function replicasLines(replicas: Replicas, { columns, rows }: Size): Line[] {
+  const { status, failure, note } = replicas;
+  const below = [
+    [],
+    ...choiceLines(replicas, columns),
+    ...(note === null ? [] : wrap(note.text, columns, note.role)),
+    ...(failure === null ? [] : wrap(failure, columns, 'bad')),
+  ];
+  if (status === null) return [[span('Asking the replicas …', 'faint')], ...below];
+  const above = [...headLines(status, columns), HEADING];
+  const room = Math.max(1, rows - above.length - below.length);
+  const members = status.members.map((member) => memberLine(member, replicas.chosen));
+  const chosen = status.members.findIndex(({ name }) => name === replicas.chosen);
+  const parts = [...members, ...status.frontends.map(frontendLine)];
+  return [...above, ...around(parts, Math.max(0, chosen), room), ...below];
+}
+
+const HEADING: Line = [
+  span('   '),
+  span(pad('replica', WIDTHS.name), 'faint'),
+  span(pad('role', WIDTHS.role), 'faint'),
+  span(pad('status', WIDTHS.status), 'faint'),
+  span(pad('lag', WIDTHS.lag), 'faint'),
+  span(pad('in sync', WIDTHS.counted), 'faint'),
+  span('address', 'faint'),
+];
+
+/** Draws cluster, epoch and primary, and what blocks a membership change. */
+function headLines({ clusterId, epoch, view, members }: ClusterStatus, columns: number): Line[] {
+  const [primary = ''] = view?.owner.split('.') ?? [];
+  const waits = new Set(members.flatMap(({ waitsFor }) => (waitsFor === null ? [] : [waitsFor])));
+  return [
+    [
+      span('cluster ', 'faint'),
+      span(clip(clusterId, 24)),
+      span('   epoch ', 'faint'),
+      span(String(epoch), 'strong'),
+      ...(view === null
+        ? [span('   no primary', 'warning')]
+        : [span('   view ', 'faint'), span(`${view.n}`), span(' led by ', 'faint'), span(primary)]),
+    ],
+    ...clockWarnings(members).flatMap((warning) => wrap(warning, columns, 'warning')),
+    ...[...waits].flatMap((words) => wrap(`waits for ${words}`, columns, 'warning')),
+    [],
+  ];
+}
+
+function memberLine(member: MemberStatus, chosen: string | null): Line {
+  const { name, status, lagRecords, counted, address } = member;
+  const isChosen = name === chosen;
+  const shown = status.source === 'auto' ? statusOf(member) : `${status.value} (${status.source})`;
+  return [
+    span(isChosen ? ' ▸ ' : '   ', 'strong'),
+    span(pad(name, WIDTHS.name), isChosen ? 'selected' : 'plain'),
+    span(pad(roleOf(member), WIDTHS.role), member.role === 'primary' ? 'strong' : 'plain'),
+    span(pad(shown, WIDTHS.status), STATUS_ROLES[status.value]),
+    span(pad(lagRecords === null ? '-' : String(lagRecords), WIDTHS.lag)),
+    span(pad(counted === null ? '-' : counted ? 'yes' : 'no', WIDTHS.counted)),
+    span(address, 'faint'),
+  ];
+}
+
+const STATUS_ROLES: Readonly<Record<MemberStatus['status']['value'], Role>> = {
+  ACTIVE: 'good',
+  OVERLOADED: 'warning',
+  OFFLINE: 'warning',
+  UNREACHABLE: 'bad',
+};
+
+function frontendLine({ name, address }: ClusterStatus['frontends'][number]): Line {
+  const { role, status, lag, counted } = WIDTHS;
+  return [
+    span('   '),
+    span(pad(name, WIDTHS.name)),
+    span(pad('front end', role + status + lag + counted), 'faint'),
+    span(address, 'faint'),
+  ];
+}
+
+/** Draws the settable statuses, and explains the selected one. */
+function choiceLines({ chosen, value }: Replicas, columns: number): Line[] {
+  if (chosen === null) return [];
+  const choices = STATUSES.map((each) => span(` ${each} `, each === value ? 'selected' : 'plain'));
+  return [
+    [span(`set ${chosen} to `, 'faint'), ...choices],
+    ...wrap(`${value}: ${MEANING[value]}`, columns, 'faint'),
+  ];
+}

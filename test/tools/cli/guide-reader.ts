@@ -1,0 +1,169 @@
+/**
+ * Somebody who reads a page and does what it says: types its commands, changes files as its diffs show, and
+ * compares what is printed. npm and npx are stand-ins that need no network: they install this very build.
+ */
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import {
+  chmodSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { read, ROOT } from '../../docs/pages.js';
+
+const NPM = `#!/bin/sh
+PATH="$PWD/node_modules/.bin:$PATH"
+if [ "$1" = install ]; then
+  mkdir -p node_modules/.bin
+  ln -sfn '${ROOT}' node_modules/hearsay
+  ln -sfn '${ROOT}/node_modules/zod' node_modules/zod
+  ln -sfn '${ROOT}/dist/src/program/main.js' node_modules/.bin/hearsay
+else
+  exec $(node -p 'require("./package.json").scripts[process.argv[1]]' "$1")
+fi
+`;
+
+const NPX = `#!/bin/sh
+PATH="$PWD/node_modules/.bin:$PATH" exec "$@"
+`;
+
+interface Printed {
+  readonly status: number | null;
+  /** Of both outputs, as they came. */
+  readonly text: string;
+}
+
+export class GuideReader {
+  readonly #home = realpathSync(mkdtempSync(join(tmpdir(), 'hearsay-guide-')));
+  #folder = join(this.#home, 'empty');
+  /** What the first terminal runs. */
+  #cluster: ChildProcess | null = null;
+  #last: Printed = { status: 0, text: '' };
+
+  constructor() {
+    mkdirSync(this.#folder);
+    for (const [name, text] of Object.entries({ npm: NPM, npx: NPX })) {
+      mkdirSync(join(this.#home, 'bin'), { recursive: true });
+      writeFileSync(join(this.#home, 'bin', name), text);
+      chmodSync(join(this.#home, 'bin', name), 0o755);
+    }
+  }
+
+  /** Does all that stands in the page's blocks, one after the other. */
+  async follow(page: string): Promise<void> {
+    const text = read(page);
+    const blocks = [...text.matchAll(BLOCK)];
+    for (const [number, { 1: language, 2: block = '', index }] of blocks.entries()) {
+      if (language === 'sh') {
+        // A block of no language is what the command before it prints when it fails.
+        await this.#type(block, blocks[number + 1]?.[1] === '');
+      } else if (language === 'console') await this.#compare(block);
+      else if (language === 'diff') this.#change(block, text.slice(0, index));
+      else expect(shape(this.#last.text)).to.include.members(shape(block));
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#end();
+    rmSync(this.#home, { recursive: true, force: true });
+  }
+
+  /** Types the lines of a block; the last one may have to fail, where the page shows how. */
+  async #type(block: string, isLastToFail: boolean): Promise<void> {
+    const lines = block.trimEnd().split('\n');
+    for (const [index, line] of lines.entries()) {
+      const [, folder] = /^cd (\S+)$/.exec(line) ?? [];
+      if (folder !== undefined) this.#folder = join(this.#folder, folder);
+      else if (line === 'npm start') await this.#start();
+      else {
+        this.#last = await this.#run(line);
+        const isToFail = isLastToFail && index === lines.length - 1;
+        expect(this.#last.status === 0, `${line}: ${this.#last.text}`).to.equal(!isToFail);
+      }
+    }
+  }
+
+  async #compare(block: string): Promise<void> {
+    for (const command of block.split(/^\$ /m).slice(1)) {
+      const [line = ''] = command.split('\n', 1);
+      const { text } = await this.#run(line);
+      expect(`${line}\n${text}`).to.equal(command);
+    }
+  }
+
+  /** In the file that was named last before the block. */
+  #change(diff: string, before: string): void {
+    const file = [...before.matchAll(/`([\w-]+(?:\.test)?\.js)`/g)].at(-1)?.[1] ?? '';
+    const path = join(this.#folder, file);
+    const side = (other: string): string =>
+      diff.replace(/^(.)(.*\n)/gm, (_, mark: string, line: string) => (mark === other ? '' : line));
+    const parts = readFileSync(path, 'utf8').split(side('+'));
+    expect(parts, `${file} has these lines once:\n${side('+')}`).to.have.length(2);
+    writeFileSync(path, parts.join(side('-')));
+  }
+
+  async #start(): Promise<void> {
+    await this.#end();
+    const cluster = this.#spawn('npm start');
+    this.#cluster = cluster;
+    await new Promise<void>((resolve, reject) => {
+      let text = '';
+      cluster.stderr?.on('data', (chunk: string) => {
+        text += chunk;
+        if (/^ready$/m.test(text)) resolve();
+      });
+      cluster.once('close', () => reject(new Error(`npm start ended: ${text}`)));
+    });
+  }
+
+  /** As `q` does in the client. */
+  async #end(): Promise<void> {
+    const cluster = this.#cluster;
+    if (cluster === null || cluster.exitCode !== null) return;
+    const ended = new Promise((resolve) => cluster.once('close', resolve));
+    cluster.stdin?.end();
+    await ended;
+  }
+
+  #run(line: string): Promise<Printed> {
+    const child = this.#spawn(`{ ${line}\n} 2>&1`);
+    child.stdin?.end();
+    let text = '';
+    child.stdout?.on('data', (chunk: string) => (text += chunk));
+    return new Promise((resolve) => {
+      child.once('close', (status) => resolve({ status, text }));
+    });
+  }
+
+  #spawn(line: string): ChildProcess {
+    const { PATH = '', ...environment } = process.env;
+    const child = spawn('bash', ['-c', line], {
+      cwd: this.#folder,
+      env: {
+        ...environment,
+        PATH: `${join(this.#home, 'bin')}:${PATH}`,
+        XDG_DATA_HOME: join(this.#home, 'data'),
+      },
+    });
+    child.stdout.setEncoding('utf8');
+    child.stderr.setEncoding('utf8');
+    return child;
+  }
+}
+
+const BLOCK = /^```(\w*)\n(.*?)^```$/gms;
+
+/** The lines of a story without what another run tells differently: names, numbers, updates, times. */
+const shape = (text: string): string[] =>
+  text
+    .split('\n')
+    .map((line) => line.trim())
+    .filter((line) => line !== '' && !/^\d+\.\d+ s /.test(line))
+    .map((line) => line.replace(/(?:\w+ )?\{.*\}|^none$/, 'VALUES').replace(/\d+/g, 'N'));

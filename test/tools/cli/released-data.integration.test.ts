@@ -1,0 +1,82 @@
+/** Data that the released version wrote are opened whole, and go on. */
+
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { type Service, startCluster } from '../../../src/index.js';
+import { serviceByName } from '../../../src/services/registry.js';
+import { ROOT } from '../../docs/pages.js';
+import { HearsayProcess } from './hearsay-process.js';
+import { postcodesIo } from '../../services/hungry/small-data.js';
+import { PostcodeSite } from '../../integration/support/postcode-site.js';
+
+const RELEASED = join(ROOT, 'test/tools/cli/released-data');
+
+const NAMES = readdirSync(RELEASED).flatMap((file) => /^(.*)\.txt$/.exec(file)?.[1] ?? []);
+
+interface Run {
+  readonly lines: string[];
+  readonly answers: string[];
+}
+
+/** The user, and what is asked and answered between two starts. */
+function expected(name: string): { readonly user: string; readonly runs: readonly Run[] } {
+  const text = readFileSync(join(RELEASED, `${name}.txt`), 'utf8');
+  const user = /^# user (.*)$/m.exec(text)?.[1] ?? '';
+  const runs = text.split('# again\n').map((part) => {
+    const all = part.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
+    const lines = all.filter((line) => line.startsWith('> ')).map((line) => line.slice(2));
+    return { lines, answers: all.filter((line) => !line.startsWith('> ')) };
+  });
+  return { user, runs };
+}
+
+describe('data of the released version', function () {
+  this.timeout(180_000);
+  let data: string;
+  let site: PostcodeSite;
+
+  beforeEach(async () => {
+    data = mkdtempSync(join(tmpdir(), 'hearsay-released-'));
+    site = await PostcodeSite.open();
+    site.reply = postcodesIo.found({ latitude: 51.50354, longitude: -0.127695 });
+  });
+
+  afterEach(async () => {
+    await HearsayProcess.endAll();
+    await site.close();
+    rmSync(data, { recursive: true, force: true });
+  });
+
+  const replicas = (): string[] => readdirSync(data).filter((name) => name.startsWith('rm-'));
+
+  /** Starts the cluster of `data`, asks all lines, and stops it. */
+  async function answersOf(service: Service, user: string, lines: readonly string[]) {
+    const settings = service.name === 'hungry' ? { postcodesIo: site.url } : {};
+    const cluster = await startCluster({ service, dataDir: data, settings });
+    const client = new HearsayProcess('client', user, '--frontend', cluster.frontends[0] ?? '');
+    client.input(`${lines.join('\n')}\n`);
+    const { stdout, stderr } = await client.ended;
+    await cluster.close();
+    // Right after a start, the replicas may not be in sync yet.
+    expect(stderr.replaceAll(/^warning: too few replicas answered.*\n/gm, '')).to.equal('');
+    return stdout.trimEnd().split('\n');
+  }
+
+  expect(NAMES).to.have.length(9);
+  for (const name of NAMES) {
+    it(`${name} opens with all that was acknowledged, and goes on`, async () => {
+      execFileSync('tar', ['-xzf', join(RELEASED, `${name}.tar.gz`), '-C', data]);
+      const before = replicas();
+      const { user, runs } = expected(name);
+      for (const { lines, answers } of runs) {
+        const given = await answersOf(serviceByName(name.split('-')[0] ?? ''), user, lines);
+        expect(given).to.deep.equal(answers);
+      }
+      // Who cannot use its directory puts it away and takes a copy of the others.
+      expect(replicas()).to.deep.equal(before);
+    });
+  }
+});

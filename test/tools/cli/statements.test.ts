@@ -1,0 +1,74 @@
+/** The warnings about constant SQL when a service is loaded. */
+
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { compileService } from '../../../src/tools/service-file/compile.js';
+import { examine } from '../../../src/tools/service-file/examine.js';
+import type { Service } from '../../../src/engine/contract/define.js';
+import { defineService } from '../../../src/engine/contract/define.js';
+import { services } from '../../../src/services/registry.js';
+import { z } from 'zod';
+
+const shop = defineService({
+  name: 'shop',
+  version: 1,
+  tables: { items: { key: { item: z.string() }, columns: { count: z.int() } } },
+  queries: {},
+  updates: {},
+});
+
+async function warningsOf(file: string, service: Service): Promise<readonly string[]> {
+  const compilation = await compileService(file);
+  if ('problem' in compilation) throw new Error(compilation.problem);
+  return (await examine(service, compilation.compiled)).warnings;
+}
+
+describe('the SQL of a service file', function () {
+  this.timeout(30_000);
+
+  it('gets a warning for each constant statement that SQLite rejects, and for no other', async () => {
+    const lines: [code: string, warning?: string][] = [
+      ["const TABLE = 'items', WRONG = 'SELECT cuont FROM items';"],
+      ["let changing = 'nothing'; changing = 'items';"],
+      ['export function f(db: any, other: any, name: string) {'],
+      ["  db.all('SELECT item FROM items WHERE count > ?', [1]);"],
+      ["  db.all('SELECT item FROM itmes WHERE count > ?', [1]);", '5:3: no such table: itmes'],
+      ["  db.get('SELCT 1');", '6:3: near "SELCT": syntax error'],
+      ['  db.get(WRONG);', '7:3: no such column: cuont'],
+      [`  other.get(\`SELECT x FROM \${TABLE}\` + ' LIMIT 1');`, '8:3: no such column: x'],
+      [`  db.get(\`SELECT x FROM \${name}\`); db.get('SELECT 1 FROM ' + changing);`],
+      ["  other.get('key'); db.get('SELECT item FROM ' + name.trim());"],
+      ["  db.put('item', { item: name });", '11:3: no such table: item'],
+      ['  db.patch(TABLE, { item: name }, { cont: 1 });', '12:3: no such column: cont'],
+      ["  db.put('items', { item: name, ...other, count: name ? f : other });"],
+      ["  const sql = 'SELECT y FROM items';"],
+      ['  db.run(sql);', '15:3: no such column: y'],
+      ['}'],
+      ['export const g = (db: any, sql: string) => db.run(sql);'],
+    ];
+    const folder = mkdtempSync(join(tmpdir(), 'hearsay-sql-'));
+    try {
+      const file = join(folder, 'shop.ts');
+      writeFileSync(file, lines.map(([code]) => code).join('\n'));
+      const warnings = (await warningsOf(file, shop)).map((line) =>
+        line.replace(/.*shop\.ts:/, ''),
+      );
+      expect(warnings).to.deep.equal(lines.flatMap(([, warning]) => warning ?? []));
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  });
+
+  it('gets no warning in the built-in services, but many against other tables', async () => {
+    for (const [name, service] of services) {
+      const source = new URL(`../../../src/services/${name}/${name}.ts`, import.meta.url);
+      const own = (warnings: readonly string[]): string[] =>
+        warnings.filter((line) => line.includes(join('service', name)));
+      expect(own(await warningsOf(fileURLToPath(source), service))).to.deep.equal([]);
+      expect(own(await warningsOf(fileURLToPath(source), shop))).to.have.length.above(3);
+    }
+  });
+});

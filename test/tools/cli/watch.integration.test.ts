@@ -1,0 +1,223 @@
+/** `hearsay up --watch` on TypeScript in a folder without packages. The tests share one cluster, and run in order. */
+
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { chromium } from 'playwright-core';
+import { ARGUMENTS, executablePath } from '../page/browser.js';
+import type { PageClient } from '../../../src/client/api.js';
+import { connect } from '../../../src/client/connect.js';
+import { optionsOf } from './command-line.js';
+import { HearsayProcess, until } from './hearsay-process.js';
+
+interface Edit {
+  readonly top?: string;
+  readonly header?: string;
+  readonly columns?: string;
+}
+
+const sourceOf = ({ top = '', header = 'version: 1', columns = '' }: Edit): string => `${top}
+import { defineService } from 'hearsay';
+import { z } from 'zod';
+import { STEP } from './step.js';
+const plain = { about: '', anonymous: true, args: z.object({}) };
+export default defineService({
+  name: 'tally', edition: 2, ${header},
+  claims: z.object({ role: z.string().default('none') }), tables: { causal: { key: { k: z.int() }, counters: ['n'] } },
+  schema: { forced: 'CREATE TABLE forced (k INTEGER PRIMARY KEY, n INTEGER${columns}) WITHOUT ROWID' },
+  queries: {
+    step: { ...plain, run: (): number => STEP },
+    sums: { ...plain, run: (db) => db.all('SELECT n FROM causal UNION ALL SELECT sum(n) FROM forced').map(({ n }) => n) },
+    fail: { ...plain, run() { throw new Error('no luck'); } },
+    role: { ...plain, run: (_db, _args, { claims }) => claims.role },
+  },
+  updates: {
+    add: { ...plain, ordering: 'causal', apply(db) { db.ensure('causal', { k: 1 }); db.add('causal', { k: 1 }, { n: STEP }); } },
+    append: { ...plain, ordering: 'forced',
+      apply: (db) => db.run('INSERT INTO forced (k, n) SELECT count(*), ? FROM forced', [STEP]) },
+  },
+});`;
+
+const connectTo = async (up: HearsayProcess): Promise<PageClient> =>
+  (await connect(up.urls('fe'), { user: 'ann', timeoutMs: 60_000 })) as PageClient;
+
+describe('hearsay up --watch', function () {
+  this.timeout(120_000);
+  let folder: string;
+  let up: HearsayProcess;
+  let client: PageClient;
+
+  /** Saves as many editors do: by renaming a new file over the old one. */
+  function save(name: string, text: string): void {
+    writeFileSync(join(folder, 'saving'), text);
+    renameSync(join(folder, 'saving'), join(folder, name));
+  }
+
+  const saveStep = (step: number): void => save('step.ts', `export const STEP: number = ${step};`);
+
+  /** Returns what the launcher prints from the action on, once that matches. */
+  function printedAfter(action: () => unknown, pattern: RegExp): Promise<string> {
+    const { length } = up.stderr;
+    action();
+    const printed = (): string => up.stderr.slice(length);
+    return until(`${pattern}`, () => (pattern.test(printed()) ? printed() : null)).catch(() => {
+      throw new Error(`${pattern} is not in: ${printed()}`);
+    });
+  }
+
+  const edit = (change: Edit, pattern: RegExp): Promise<string> =>
+    printedAfter(() => save('tally.ts', sourceOf(change)), pattern);
+
+  const ask = async (query: string): Promise<unknown> =>
+    (await client.query(query, {}, { consistency: 'fresh' })).value;
+
+  async function start(...flags: string[]): Promise<void> {
+    const place = ['--service', join(folder, 'tally.ts'), '--data', join(folder, 'data')];
+    const claims = ['--user-claims', join(folder, 'users.json')];
+    up = new HearsayProcess('up', '--watch', ...place, ...claims, ...flags);
+    await up.untilSaid(/^ready$/m);
+    client = await connectTo(up);
+  }
+
+  async function expectEqualReplicas(): Promise<void> {
+    const hashes = await until('replicas at one position', async () => {
+      const { members } = await client.status({ hash: true });
+      const positions = new Set(members.map(({ statePosition }) => statePosition));
+      const found = members.map(({ stateHash }) => stateHash);
+      return positions.size === 1 && found.every((hash) => typeof hash === 'string') ? found : null;
+    });
+    expect(hashes).to.deep.equal([hashes[0], hashes[0], hashes[0]]);
+  }
+
+  before(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'hearsay-watch-'));
+    save('tally.ts', sourceOf({}));
+    saveStep(1);
+    save('users.json', '{}');
+    await start();
+  });
+
+  after(async () => {
+    await client.close();
+    await HearsayProcess.endAll();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  it('runs a changed apply only for new updates, also at a replica that was stopped', async () => {
+    const steps = client.watchQuery('step', {})[Symbol.asyncIterator]();
+    expect((await steps.next()).value).to.include({ value: 1 });
+    await client.control('rm-3', 'stop');
+    await up.untilSaid(/rm-3.* waits to be started again/);
+    await client.update('add', {});
+    await client.update('append', {});
+    await printedAfter(() => saveStep(10), /^reloaded tally, version 1/m);
+    expect((await steps.next()).value).to.include({ value: 10 });
+    await steps.return?.();
+    await client.update('add', {});
+    await client.update('append', {});
+    expect(await ask('sums')).to.deep.equal([11, 11]);
+    await expectEqualReplicas();
+  });
+
+  it('prints an error of the service with its position', async () => {
+    await printedAfter(
+      () => ask('fail').catch(() => {}),
+      /fail of the service failed.*tally\.ts:13:37\)$/m,
+    );
+  });
+
+  it('follows the file of --user-claims, and keeps running while that file is broken', async () => {
+    await printedAfter(() => save('users.json', '{"ann":'), /--user-claims .*\n.*keeps running/);
+    await printedAfter(() => saveStep(20), /--user-claims .*\n.*keeps running; save a fix$/m);
+    await printedAfter(() => saveStep(10), /keeps running/);
+    expect(await ask('role')).to.equal('none');
+    await printedAfter(() => save('users.json', '{"ann":{"role":"chief"}}'), /^reloaded/m);
+    expect(await ask('role')).to.equal('chief');
+  });
+
+  it('keeps the last good version while the file is broken, also in a restarted replica', async () => {
+    await edit({ top: 'const a: = 1;' }, /tally\.ts:1:10: Unexpected "="\n.*keeps running/);
+    await edit(
+      { top: "type A = 1; throw new Error('no');" },
+      /tally\.ts:1:19: no\n.*keeps running/,
+    );
+    await edit({ header: 'version: 0' }, /tally\.ts:6:16: the version of tally is a whole number/);
+    await edit({ top: 'process.exit(3);' }, /it exits with status 3/);
+    await edit({ top: 'for (;;);' }, /is still loading/);
+    await printedAfter(() => client.control('rm-2', 'kill'), /^rm-2 pid \d+ ws:/m);
+    await expectEqualReplicas();
+    expect(await ask('sums')).to.deep.equal([11, 11]);
+  });
+
+  it('follows a new import whose file comes later, and warns of its SQL', async () => {
+    await edit({ top: "import './lib/more.js';" }, /Could not resolve "\.\/lib\/more\.js"/);
+    mkdirSync(join(folder, 'lib'));
+    const more = "Object.freeze((db: any) => db.get('SELECT m FROM forced')).call;";
+    await printedAfter(
+      () => save('lib/more.ts', more),
+      /more\.ts:1:28: no such column: m\nreloaded/,
+    );
+  });
+
+  it('prints the migration for changed tables, and goes back if it fails on the rows', async () => {
+    const columns = ', m TEXT';
+    const printed = await edit({ columns }, /type "reset"/);
+    const [, version, migrations] = /takes `(.*?)` and `(.*)`/.exec(printed) ?? [];
+    const failing = `${version}, ${migrations?.replace("' }", "; UPDATE forced SET k = 0' }")}`;
+    await edit({ columns, header: failing }, /UNIQUE constraint failed[^]*keeps running/);
+    expect(await ask('sums')).to.deep.equal([11, 11]);
+    const browser = executablePath && (await chromium.launch({ executablePath, args: ARGUMENTS }));
+    try {
+      const page = browser ? await browser.newPage() : null;
+      await page?.goto(up.urls('fe')[0]?.replace('ws:', 'http:') ?? '');
+      await page?.click('.tables summary');
+      await page?.click('.tables nav button:text-is("forced")');
+      await page?.waitForSelector('.tables nav button.on:text-is("forced")');
+      await edit({ columns, header: `${version}, ${migrations}` }, /^reloaded tally, version 2/m);
+      // The open page shows the new column by itself.
+      await page?.waitForSelector('.tables th:text-is("m")');
+    } finally {
+      if (browser) await browser.close();
+    }
+    expect(await ask('sums')).to.deep.equal([11, 11]);
+  });
+
+  it('resets the data on request, at the same address', async () => {
+    await edit({}, /these data are of version 2[^]*type "reset"/);
+    await printedAfter(() => up.type('reset'), /^reset tally, version 1/m);
+    await client.close();
+    client = await connectTo(up);
+    expect(await ask('sums')).to.deep.equal([null]);
+    expect(existsSync(join(folder, 'data/before-reset/rm-1/hearsay.json'))).to.equal(true);
+  });
+
+  it('replays the log of a crashed run with the code of that run', async () => {
+    await client.update('add', {});
+    await client.update('append', {});
+    await client.close();
+    up.killGroup('SIGKILL');
+    await up.ended;
+    saveStep(100);
+    await start();
+    expect([await ask('step'), await ask('sums')]).to.deep.equal([100, [10, 10]]);
+    await expectEqualReplicas();
+  });
+
+  it('stops at Ctrl-C, and starts without data with --reset', async () => {
+    await client.close();
+    up.killGroup('SIGINT');
+    expect((await up.ended).status).to.equal(0);
+    expect(existsSync(join(folder, 'data/running.compiled.json'))).to.equal(false);
+    await start('1', '1', '--reset');
+    expect(await ask('sums')).to.deep.equal([null]);
+  });
+
+  it('needs a service file and a data folder', async () => {
+    const messageOf = (...words: string[]): Promise<unknown> =>
+      optionsOf(['up', ...words]).catch(({ message }: Error) => message);
+    expect(await messageOf('--watch')).to.contain('--watch needs the file of your own service');
+    expect(await messageOf('--watch', '--ephemeral')).to.contain('keeps no data');
+    expect(await messageOf('--reset', '--state', 'postgres://a/b')).to.contain('cannot empty');
+  });
+});

@@ -1,0 +1,80 @@
+/** Orders food on the page, in a real browser and against a real cluster. */
+
+import { expect } from 'chai';
+import { type Browser, chromium, type Page } from 'playwright-core';
+import { HearsayProcess } from '../cli/hearsay-process.js';
+import { ARGUMENTS, executablePath } from './browser.js';
+
+const ORDER = '.cart [type=submit]';
+const ONE_MORE = '[aria-label="One Charred Leeks more"]';
+/** No test here looks up a postcode. */
+const UNUSED_URL = 'http://127.0.0.1:9';
+
+describe('the shop of the page', () => {
+  let cluster: HearsayProcess;
+  let browser: Browser;
+  let page: Page;
+
+  /** Clicks these buttons before any reply can arrive. Returns whether the user can order at that moment. */
+  const clickAtOnce = (...selectors: string[]): Promise<boolean> =>
+    page.evaluate(`(async () => {
+      for (const selector of ${JSON.stringify(selectors)}) document.querySelector(selector).click();
+      await Promise.resolve();
+      return !document.querySelector('${ORDER}').disabled;
+    })()`);
+
+  before(async function () {
+    if (executablePath === undefined) return this.skip();
+    const service = [
+      '--service',
+      'hungry',
+      '--postcodes-io',
+      UNUSED_URL,
+      '--getthedata',
+      UNUSED_URL,
+    ];
+    cluster = new HearsayProcess('up', '1', '1', '--ephemeral', '--no-client', ...service);
+    await cluster.untilSaid(/^ready$/m);
+    browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+  });
+
+  after(async () => {
+    await browser?.close();
+    await HearsayProcess.endAll();
+  });
+
+  beforeEach(async () => {
+    page = await browser.newPage();
+    await page.goto((cluster.urls('fe')[0] ?? '').replace('ws:', 'http:'));
+    await page.click('[aria-label="Add Charred Leeks"]');
+    await page.selectOption('.cart select', 'collect');
+    await page.waitForSelector(`${ORDER}:enabled`);
+  });
+
+  afterEach(() => page?.close());
+
+  it('takes no order at the price of an earlier cart', async () => {
+    const earlier = await page.textContent(ORDER);
+    expect(await clickAtOnce(ONE_MORE)).to.equal(false);
+    expect(await page.textContent(`${ORDER}:enabled`)).not.to.equal(earlier);
+  });
+
+  it('orders once, keeps a dish that was added meanwhile, and cancels', async () => {
+    await clickAtOnce(ORDER, ORDER, ONE_MORE);
+    await page.waitForSelector('.orders li');
+    expect(await page.locator('.quantity b').allTextContents()).to.deep.equal(['1']);
+    page.once('dialog', (dialog) => void dialog.accept());
+    await page.click('.orders button:text("Cancel")');
+    await page.waitForSelector('.orders li.gone');
+    expect(await page.locator('.orders li').count()).to.equal(1);
+    expect(await page.textContent('[role=status]')).to.include('Your refund is £');
+  });
+
+  it('asks a new user for an address before a delivery', async () => {
+    await page.fill('[aria-label=user]', 'newcomer');
+    await page.keyboard.press('Tab');
+    await page.click('[aria-label="Add Charred Leeks"]');
+    await page.waitForSelector('text=Delivery needs an address');
+    expect(await page.isDisabled(ORDER)).to.equal(true);
+  });
+});
