@@ -15,7 +15,7 @@ import { build } from 'esbuild';
 const PLACED = /node_modules[\\/]classic-level[\\/][\w-]+\.js$/;
 
 /** Modules that import what is not in the bundle. */
-const IMPORTING = /src[\\/](launch[\\/]own-service|storage[\\/]pages[\\/]paged-database)\.ts$/;
+const IMPORTING = /[\\/](service-file[\\/]own-service|pages[\\/]paged-database)\.ts$/;
 
 /**
  * quick-main.ts calls the bundle as a function, and gives it what only a module has: a compiled script knows

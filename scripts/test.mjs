@@ -27,15 +27,15 @@ const DEFAULT_JOBS = Math.min(availableParallelism(), 4);
 
 /** These integration tests choose their own ports, or need none. The rest may use those of `hearsay up`. */
 const OWN_PORTS = [
-  /^(chaos|deploy|discovery|storage|tooling|transport)\//,
+  /^(chaos|deploy|engine|platform\/(discovery|files|journal|transport)|tooling)\//,
   // The exceptions call `startCluster`.
-  /^(integration|server)\/(?!(generated-values|proxy|quota)\.)/,
-  /^(access\/cluster-key|launch\/(default-data|runaway|sim)|page\/(offline|react))\./,
+  /^(integration|server)\/(?!(generated-values|proxy|quota)\.|history\/)/,
+  /^(platform\/access\/cluster-key|tools\/cli\/(default-data|runaway|sim)|tools\/page\/(offline|react))\./,
 ];
 /** These jobs take longest. They start first, so that no core is idle for long at the end. */
-const LONG_JOBS = ['deploy/', 'sim/seeds.', 'world/', 'chaos/run.', 'service/', 'integration/'];
+const LONG_JOBS = ['deploy/', 'sim/seeds.', 'world/', 'chaos/run.', 'engine/', 'integration/'];
 /** These tests skip without the right to create namespaces, which no installed program can give. */
-const NEEDS_PRIVILEGES = /^(integration\/namespaces|storage\/journal-process)\./;
+const NEEDS_PRIVILEGES = /^(integration\/namespaces|platform\/journal\/journal-process)\./;
 
 const nameOf = (path) => relative(tests, path).replaceAll('\\', '/');
 const isIntegration = (file) => file.endsWith('.integration.test.js');

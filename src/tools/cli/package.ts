@@ -8,7 +8,7 @@ import { PACKAGE_ROOT } from '../../platform/package-root.js';
 export const PACKAGE = fileURLToPath(PACKAGE_ROOT).replace(/[\\/]$/, '');
 
 /** The bundled `hearsay` command. */
-export const PROGRAM = fileURLToPath(new URL('../../program/main.js', import.meta.url));
+export const PROGRAM = fileURLToPath(new URL('dist/src/program/main.js', PACKAGE_ROOT));
 
 interface Manifest {
   readonly version: string;
