@@ -232,7 +232,7 @@ if (existsSync(join(root, 'db/movies'))) await keepShippedStates();
 /** Builds the initial states of the shipped services, so that no new cluster waits for them. */
 async function keepShippedStates() {
   rmSync(join(dist, 'src/shipped'), { recursive: true, force: true });
-  const contents = `export { keepShippedState } from './src/server/replica/disk/initial-state.ts';
+  const contents = `export { keepShippedState } from './src/server/process/initial-state.ts';
     export { services } from './src/services/registry.ts';`;
   const outfile = join(program, 'shipped-states.js');
   buildSync({

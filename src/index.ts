@@ -50,7 +50,9 @@ export type { Source, SourceRow } from './platform/ports/source.js';
 export type { Claims } from './base/claims.js';
 export type { PermissionsOutline } from './engine/contract/permissions.js';
 export type { ArgumentDescription, OperationDescription } from './base/operation-description.js';
-export { defineQuery, defineUpdate, refuse } from './engine/contract/contract.js';
+export { refuse } from './base/refusal.js';
+export { defineQuery, defineUpdate } from './engine/contract/contract.js';
+export type { Refusal } from './base/refusal.js';
 export type {
   Attempt,
   CallerContext,
@@ -61,7 +63,6 @@ export type {
   Outside,
   Query,
   QueryContext,
-  Refusal,
   ServiceDefinition,
   ServiceInput,
   Setting,

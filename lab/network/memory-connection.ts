@@ -17,7 +17,7 @@ import {
   describeOwnClose,
   describePeerClose,
   SILENT_PEER_WORDS,
-} from '../../src/platform/transport/words.js';
+} from '../../src/platform/runtime/network-errors.js';
 
 interface Frame {
   readonly kind: 'frame';

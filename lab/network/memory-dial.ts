@@ -5,7 +5,7 @@
 
 import type { Connection } from '../../src/platform/ports/transport.js';
 import type { MemoryConnection, MemoryLink } from './memory-connection.js';
-import { describeDialError, describeTimeout } from '../../src/platform/transport/words.js';
+import { describeDialError, describeTimeout } from '../../src/platform/runtime/network-errors.js';
 
 /** A dial arrives, and finds: the dialling end of a new connection, nobody, or no way there. */
 export type MemoryDialArrival = MemoryConnection | 'refused' | 'unheard';

@@ -27,7 +27,7 @@ import {
   describeListenError,
   describeLoss,
   SILENT_PEER_WORDS,
-} from '../../src/platform/transport/words.js';
+} from '../../src/platform/runtime/network-errors.js';
 
 export interface MemoryNetworkComponents {
   readonly scheduler: Scheduler;

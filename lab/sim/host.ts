@@ -5,7 +5,7 @@
 
 import type { Name } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
-import type { WrapTransport } from '../../src/server/both-servers.js';
+import type { WrapTransport } from '../../src/server/process/both-servers.js';
 import type { Discovery } from '../../src/platform/ports/discovery.js';
 import type { EventSink } from '../../src/platform/ports/event-sink.js';
 import type { Scheduler } from '../../src/platform/ports/scheduler.js';

@@ -6,12 +6,8 @@
 import { z } from 'zod';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Database } from '../../src/platform/ports/database.js';
-import {
-  defineUpdate,
-  type Ordering,
-  type Refusal,
-  refuse,
-} from '../../src/engine/contract/contract.js';
+import { type Refusal, refuse } from '../../src/base/refusal.js';
+import { defineUpdate, type Ordering } from '../../src/engine/contract/contract.js';
 import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
 import { withTraps } from './faults/failing-apply.js';
 import { spend } from './simulated-watchdog.js';

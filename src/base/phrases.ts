@@ -50,3 +50,13 @@ function editDistance(from: string, to: string): number {
 
 const at = (row: readonly number[], index: number): number =>
   row[index] ?? Number.POSITIVE_INFINITY;
+
+/** Describes an argument that the operation lacks, and suggests the known names. */
+export function unknownArgument(
+  operation: string,
+  argument: string,
+  names: readonly string[],
+): string {
+  if (names.length === 0) return `${operation} takes no arguments, but got ${show(argument)}`;
+  return `${operation} takes no argument ${show(argument)}; ${alternatives(argument, names)}`;
+}

@@ -10,7 +10,7 @@ import { newSessionId, type Origin, type SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { NOW } from '../base/operation-description.js';
 import type { Random } from '../base/random.js';
-import { needsTrimming } from '../frontend/past.js';
+import { needsTrimming } from '../timestamp/past.js';
 import type { Discovery } from '../platform/ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../platform/ports/scheduler.js';
 import type { Transport } from '../platform/ports/transport.js';

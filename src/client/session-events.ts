@@ -2,7 +2,7 @@
 
 import type { ErrorCode } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
-import type { Past } from '../frontend/past.js';
+import type { Past } from '../timestamp/past.js';
 import type { Stamp } from '../timestamp/stamp.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type {

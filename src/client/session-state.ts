@@ -4,7 +4,7 @@ import type { SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { TimeSlots } from '../base/time-slots.js';
 import { TransientMap } from '../base/transient-map.js';
-import type { Past } from '../frontend/past.js';
+import type { Past } from '../timestamp/past.js';
 import { type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Arguments } from '../wire/messages.js';

@@ -5,7 +5,7 @@
 
 import { unreachable } from '../base/assert.js';
 import { ERROR_CODES } from '../base/errors.js';
-import { forgetClosed, learn } from '../frontend/past.js';
+import { forgetClosed, learn } from '../timestamp/past.js';
 import { laterStamp } from '../timestamp/stamp.js';
 import type { Failed, LookedUp } from '../wire/messages.js';
 import { recallFollowers } from './session-burst.js';

@@ -4,7 +4,7 @@
  */
 
 import { LIMITS } from '../base/limits.js';
-import { learn } from '../frontend/past.js';
+import { learn } from '../timestamp/past.js';
 import type { Arguments } from '../wire/messages.js';
 import type { QueuedUpdate } from './api.js';
 import {

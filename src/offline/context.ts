@@ -1,7 +1,7 @@
 /** What the sender and the watches of one tab share. */
 
 import type { ClientOptions } from '../client/api.js';
-import type { Past } from '../frontend/past.js';
+import type { Past } from '../timestamp/past.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { Answered, Updated } from '../wire/messages.js';
 import type { Journal } from './journal.js';

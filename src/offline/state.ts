@@ -6,7 +6,7 @@
 import type { ErrorCode } from '../base/errors.js';
 import type { Origin, SessionId } from '../base/ids.js';
 import type { PlainTimestamp } from '../client/api.js';
-import { forgetClosed, learn, type Past } from '../frontend/past.js';
+import { forgetClosed, learn, type Past } from '../timestamp/past.js';
 import { laterStamp, type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Answered, Arguments } from '../wire/messages.js';

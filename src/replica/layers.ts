@@ -47,7 +47,7 @@ import {
   raiseLabel,
   tendMembership,
 } from './members/advance.js';
-import { onClaimGranted, onClaimRefused } from './members/claim.js';
+import { onClaimGranted, onClaimRefused } from './members/fence.js';
 import { noteFetched, onRetired } from './members/ending.js';
 import { followLog } from './members/follow-log.js';
 import { askToLeave, onLeave } from './members/leave.js';

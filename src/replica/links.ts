@@ -9,7 +9,7 @@ import { gossipToAll, startOver } from './gossip/gossip.js';
 import { noteTold } from './gossip/timestamp-table.js';
 import { dropWaitingOf } from './gossip/waiting.js';
 import { endQuiet, sendHeartbeat } from './heartbeat.js';
-import { areBothForming, noteStart, objectionTo, refuseClaim } from './members/claim.js';
+import { areBothForming, noteStart, objectionTo, refuseClaim } from './members/fence.js';
 import { addPeer, forgetStrangers } from './members/follow-log.js';
 import { isLatecomer, rejectLatecomer } from './members/forming.js';
 import { dropOperatorsOf } from './members/operators.js';

@@ -2,12 +2,8 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { InvariantError } from '../../src/base/assert.js';
 import { HearsayError } from '../../src/base/errors.js';
-import {
-  defineQuery,
-  defineUpdate,
-  type Json,
-  refuse,
-} from '../../src/engine/contract/contract.js';
+import { refuse } from '../../src/base/refusal.js';
+import { defineQuery, defineUpdate, type Json } from '../../src/engine/contract/contract.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { openService } from './support.js';
 

@@ -1,7 +1,8 @@
 /** A service in two versions: guests and what they said, and tables that are kept for them. */
 
 import { z } from 'zod';
-import { defineQuery, refuse } from '../../src/engine/contract/contract.js';
+import { refuse } from '../../src/base/refusal.js';
+import { defineQuery } from '../../src/engine/contract/contract.js';
 import { defineService } from '../../src/engine/contract/define.js';
 
 const TABLES = 3;

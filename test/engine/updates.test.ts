@@ -2,13 +2,13 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { InvariantError } from '../../src/base/assert.js';
 import { HearsayError } from '../../src/base/errors.js';
+import { refuse } from '../../src/base/refusal.js';
 import {
   type Arguments,
   defineQuery,
   defineUpdate,
   type Json,
   type Outside,
-  refuse,
 } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { openService } from './support.js';

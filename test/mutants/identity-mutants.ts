@@ -13,7 +13,7 @@ import type * as collect from '../../src/replica/gossip/compaction.js';
 import type * as horizon from '../../src/replica/gossip/horizon.js';
 import type { GossipState } from '../../src/replica/gossip/state.js';
 import type * as table from '../../src/replica/gossip/timestamp-table.js';
-import type * as claim from '../../src/replica/members/claim.js';
+import type * as claim from '../../src/replica/members/fence.js';
 import type * as forming from '../../src/replica/members/forming.js';
 import type * as recover from '../../src/replica/members/recover.js';
 import type * as propose from '../../src/replica/members/propose.js';
@@ -50,7 +50,7 @@ type Objection = ReturnType<typeof claim.objectionTo>;
 
 /** Takes some objections to the start of another process for none. */
 const granting = (isIgnored: (reason: NonNullable<Objection>['reason']) => boolean): Wrapper =>
-  wrap<typeof claim>('src/replica/members/claim.ts', {
+  wrap<typeof claim>('src/replica/members/fence.ts', {
     objectionTo:
       (objectionTo) =>
       (...start) => {
@@ -232,7 +232,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     rule: 'E',
     about: 'a disk that has forgotten records is granted, if it has forgotten no promise',
     wrappers: [
-      wrap<typeof claim>('src/replica/members/claim.ts', {
+      wrap<typeof claim>('src/replica/members/fence.ts', {
         objectionTo: (objectionTo) => (turn, known, counterpart) => {
           const held = counterpart.replicaTimestamp.merge(turn.state.received.value());
           const replicaTimestamp = known === undefined ? held : held.merge(known.timestamp);
@@ -250,7 +250,7 @@ export const IDENTITY_MUTANTS: readonly Mutant[] = [
     rule: 'E',
     about: 'a disk that has forgotten promises is granted, if it has forgotten no record',
     wrappers: [
-      wrap<typeof claim>('src/replica/members/claim.ts', {
+      wrap<typeof claim>('src/replica/members/fence.ts', {
         objectionTo: (objectionTo) => (turn, known, counterpart) =>
           objectionTo(turn, known, { ...counterpart, promises: Number.MAX_SAFE_INTEGER }),
       }),

@@ -9,7 +9,7 @@ import type * as target from '../../src/frontend/target.js';
 import { fail } from '../../src/frontend/turn.js';
 import type * as sharedQuery from '../../src/server/frontend/live/shared-query.js';
 import type * as serviceState from '../../src/server/replica/state/service-state.js';
-import type * as past from '../../src/frontend/past.js';
+import type * as past from '../../src/timestamp/past.js';
 import { nextStamp, ZERO_STAMP } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { ClientUpdate } from '../../src/wire/messages.js';
@@ -114,7 +114,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     rule: 'A7',
     about: 'the second form of a session’s past leaves out what it has read',
     wrappers: [
-      wrap<typeof past>('src/frontend/past.ts', {
+      wrap<typeof past>('src/timestamp/past.ts', {
         learn: (learn) => (state, timestamp, other) => {
           const isOneForm = state.alternative === state.prev;
           learn(state, timestamp, other ?? (isOneForm ? undefined : VectorTimestamp.zero));

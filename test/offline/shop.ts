@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { OperationsOf, Optimistic } from '../../src/offline/api.js';
-import { refuse } from '../../src/engine/contract/contract.js';
+import { refuse } from '../../src/base/refusal.js';
 import { defineService } from '../../src/engine/contract/define.js';
 
 const ITEM = z.object({ item: z.string() });

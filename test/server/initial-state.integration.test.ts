@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { strToU8, zipSync } from 'fflate';
-import { prepareInitialState } from '../../src/server/replica/disk/initial-state.js';
+import { prepareInitialState } from '../../src/server/process/initial-state.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { movies } from '../../src/services/movies/movies.js';

@@ -6,7 +6,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { BackupClient } from '../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
 import type { Database } from '../../src/platform/ports/database.js';
-import { refuse } from '../../src/engine/contract/contract.js';
+import { refuse } from '../../src/base/refusal.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import { World } from './world.js';
 

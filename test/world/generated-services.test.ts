@@ -13,7 +13,8 @@ import { World } from '../../lab/sim/world.js';
 import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Database } from '../../src/platform/ports/database.js';
-import { type ApplyContext, refuse } from '../../src/engine/contract/contract.js';
+import { refuse } from '../../src/base/refusal.js';
+import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 

@@ -1,7 +1,7 @@
 /** Three stages of one service. The later two add operations, arguments and values to the first. */
 
 import { z } from 'zod';
-import { refuse } from '../../src/engine/contract/contract.js';
+import { refuse } from '../../src/base/refusal.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 
 function till(version: number, isExtended: boolean): Service {

@@ -5,7 +5,8 @@
 
 import { z } from 'zod';
 import type { Database } from '../../../src/platform/ports/database.js';
-import { type Json, refuse } from '../../../src/engine/contract/contract.js';
+import { refuse } from '../../../src/base/refusal.js';
+import type { Json } from '../../../src/engine/contract/contract.js';
 import { defineService } from '../../../src/engine/contract/define.js';
 import type { MergedDatabase } from '../../../src/engine/merged/definition.js';
 import { INITIAL_WRITES, SEEDED_BOARDS, type TableWrite } from '../../check/boards-model.js';

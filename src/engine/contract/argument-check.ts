@@ -6,11 +6,10 @@
 import { z } from 'zod';
 import { HearsayError } from '../../base/errors.js';
 import type { ArgumentDescription } from '../../base/operation-description.js';
-import { unknownArgument } from '../../tools/lines/arguments.js';
 import type { Arguments, Json } from './contract.js';
-import { failureText } from './failure-text.js';
+import { failureText } from '../../base/failure-text.js';
 import { hasVaryingDefault } from './generated-values.js';
-import { show } from '../../base/phrases.js';
+import { show, unknownArgument } from '../../base/phrases.js';
 
 /** The part of a zod issue that messages are made from. */
 type Issue = z.core.$ZodIssue;

@@ -12,26 +12,25 @@ import type { OperationDescription } from '../../base/operation-description.js';
 import type { Database, Edition, StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import { UserCheck } from './argument-check.js';
-import {
-  type ApplyContext,
-  type Arguments,
-  type CallerContext,
-  isRefusal,
-  type Json,
-  type NoTables,
-  type Ordering,
-  type Outcomes,
-  type Outside,
-  type Query,
-  type Refusal,
-  type Schema,
-  type Schemas,
-  type ServiceInput,
-  type Setting,
-  type Update,
-  type UpdateContext,
+import { isRefusal, type Refusal } from '../../base/refusal.js';
+import type {
+  ApplyContext,
+  Arguments,
+  CallerContext,
+  Json,
+  NoTables,
+  Ordering,
+  Outcomes,
+  Outside,
+  Query,
+  Schema,
+  Schemas,
+  ServiceInput,
+  Setting,
+  Update,
+  UpdateContext,
 } from './contract.js';
-import { failureText } from './failure-text.js';
+import { failureText } from '../../base/failure-text.js';
 import type { TableDefinitions } from '../merged/definition.js';
 import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
 import { forgetWrites } from '../merged/sweep.js';

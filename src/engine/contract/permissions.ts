@@ -5,8 +5,9 @@ import { assert } from '../../base/assert.js';
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Database } from '../../platform/ports/database.js';
-import type { Attempt, Refusal } from './contract.js';
-import { failureText } from './failure-text.js';
+import type { Refusal } from '../../base/refusal.js';
+import type { Attempt } from './contract.js';
+import { failureText } from '../../base/failure-text.js';
 import { expectSynchronous } from './returned-values.js';
 import { definitionOf } from './schema-parts.js';
 

@@ -7,7 +7,7 @@ import type { SecureContextOptions } from 'node:tls';
 import type { JWK } from 'jose';
 import { z } from 'zod';
 import { thrownText } from '../../base/errors.js';
-import { errorCodeOf } from '../transport/words.js';
+import { errorCodeOf } from '../runtime/network-errors.js';
 
 /** The certificates of `--tls-ca`. */
 export type Authorities = SecureContextOptions['ca'];

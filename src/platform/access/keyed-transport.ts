@@ -10,7 +10,7 @@ import type { Scheduler } from '../ports/scheduler.js';
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
 import { TroubleLog } from '../runtime/trouble-log.js';
 import { parseAddress } from '../transport/address.js';
-import { describeTimeout } from '../transport/words.js';
+import { describeTimeout } from '../runtime/network-errors.js';
 import { decodeFrame, encodeFrames } from '../../wire/codec.js';
 import type { Message } from '../../wire/messages.js';
 import { CredentialCheck } from './credential-check.js';

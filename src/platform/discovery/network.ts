@@ -4,7 +4,7 @@ import { lookup } from 'node:dns/promises';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import type { SecureContextOptions } from 'node:tls';
-import { describeDialError, describeLoss, errorCodeOf } from '../transport/words.js';
+import { describeDialError, describeLoss, errorCodeOf } from '../runtime/network-errors.js';
 import type { Lookup } from './dns-name.js';
 import type { PostJson } from './etcd/gateway.js';
 

@@ -7,7 +7,7 @@ import { bytesOf } from '../../base/bytes.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { CloseReason, Connection } from '../ports/transport.js';
-import { isDeparture } from '../transport/words.js';
+import { isDeparture } from './network-errors.js';
 import { decodeFrame, encodeFrames } from '../../wire/codec.js';
 import { isKeyExchange } from '../../wire/key-exchange.js';
 import type { Hello, Message, Rejected } from '../../wire/messages.js';

@@ -8,7 +8,7 @@ import { HearsayError } from '../../base/errors.js';
 import { isSessionId, parseOrigin, type SessionId } from '../../base/ids.js';
 import { indexOrEnd } from '../../base/index-or-end.js';
 import { LIMITS } from '../../base/limits.js';
-import { learn, type Past } from '../../frontend/past.js';
+import { learn, type Past } from '../../timestamp/past.js';
 import { show } from '../../base/phrases.js';
 import { laterStamp, PHYSICAL_MAX_MS, type Stamp, ZERO_STAMP } from '../../timestamp/stamp.js';
 import { type FlatEntries, VectorTimestamp } from '../../timestamp/vector-timestamp.js';

@@ -13,7 +13,7 @@ import {
   describeOwnClose,
   describePeerClose,
   describeTimeout,
-} from './words.js';
+} from '../runtime/network-errors.js';
 
 /** The part of a browser's WebSocket that is used here; the `ws` package has the same. */
 export interface BrowserWebSocket {

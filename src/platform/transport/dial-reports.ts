@@ -3,7 +3,7 @@
 import type { EventSink } from '../ports/event-sink.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { Transport } from '../ports/transport.js';
-import { errorCodeOf, isTlsTrouble } from './words.js';
+import { errorCodeOf, isTlsTrouble } from '../runtime/network-errors.js';
 
 /** A peer that starts or restarts is reachable within this time. */
 const GRACE_MS = 5000;

@@ -15,7 +15,7 @@ import type {
   Transport,
 } from '../ports/transport.js';
 import { ForwardingConnection } from './forwarding-connection.js';
-import { describeTimeout, SILENT_PEER_WORDS } from './words.js';
+import { describeTimeout, SILENT_PEER_WORDS } from '../runtime/network-errors.js';
 
 export interface DisturbedTransportInit {
   readonly inner: Transport;

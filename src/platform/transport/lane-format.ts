@@ -3,7 +3,7 @@
  * header: lane number (32 bits), kind (8 bits) and length (32 bits).
  */
 
-import { closeMessage } from './words.js';
+import { closeMessage } from '../runtime/network-errors.js';
 
 export const PIECE = {
   /** Begins a lane; no bytes. */

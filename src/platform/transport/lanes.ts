@@ -14,7 +14,12 @@ import {
   pieceAt,
 } from './lane-format.js';
 import { expectFits } from './limits.js';
-import { CLOSE_CODES, describeOwnClose, describePeerClose, NO_ROOM } from './words.js';
+import {
+  CLOSE_CODES,
+  describeOwnClose,
+  describePeerClose,
+  NO_ROOM,
+} from '../runtime/network-errors.js';
 
 /** The client requests lanes with this header, and a server that supports them echoes it. */
 export const LANES_HEADER = 'hearsay-lanes';

@@ -16,7 +16,7 @@ import { formatAddress } from './address.js';
 import { HandshakeFailures } from './handshake-failures.js';
 import type { TransportLimits } from './limits.js';
 import type { Nuisance } from './nuisances.js';
-import { errorCodeOf } from './words.js';
+import { errorCodeOf } from '../runtime/network-errors.js';
 
 /** How often a listener checks its TLS files while no connection arrives. */
 const CHECK_FILES_MS = 1000;

@@ -5,7 +5,7 @@ import { BlockList, isIP } from 'node:net';
 import type { WebPolicy } from '../ports/transport.js';
 import { isLoopbackHost, parseUrl } from './address.js';
 import type { Nuisance } from './nuisances.js';
-import { closeMessage } from './words.js';
+import { closeMessage } from '../runtime/network-errors.js';
 
 const PROXY_HEADERS = [
   'forwarded',

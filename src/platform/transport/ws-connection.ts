@@ -17,7 +17,7 @@ import {
   errorCodeOf,
   NO_ROOM,
   SILENT_PEER_WORDS,
-} from './words.js';
+} from '../runtime/network-errors.js';
 
 export interface WebSocketConnectionComponents {
   readonly webSocket: WebSocket;

@@ -27,7 +27,7 @@ import type { TransportLimits } from './limits.js';
 import { type Nuisance, NuisanceReporter } from './nuisances.js';
 import { certificateTrouble, createTlsServer, type TlsAccess } from './tls.js';
 import { isCrossOrigin, proxyHostOf, WebAccess } from './web-access.js';
-import { describeListenError, errorCodeOf, isUnansweredName } from './words.js';
+import { describeListenError, errorCodeOf, isUnansweredName } from '../runtime/network-errors.js';
 import { serverOptions, WebSocketConnection } from './ws-connection.js';
 
 /** The kernel's accept queue, sized for many clients that connect at once. */

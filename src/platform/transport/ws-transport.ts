@@ -18,7 +18,12 @@ import { formatAddress, parseDialled, schemeOf, undialable } from './address.js'
 import { Heartbeat } from './heartbeat.js';
 import { type TransportLimits, withDefaults } from './limits.js';
 import { describeRejection, dialOptions, type TlsAccess } from './tls.js';
-import { CERTIFICATE_REJECTED, describeDialError, describeTimeout, errorCodeOf } from './words.js';
+import {
+  CERTIFICATE_REJECTED,
+  describeDialError,
+  describeTimeout,
+  errorCodeOf,
+} from '../runtime/network-errors.js';
 import { openWebSocket, WebSocketConnection } from './ws-connection.js';
 import { WebSocketListener } from './ws-listener.js';
 

@@ -5,7 +5,7 @@
 
 import { updateCounted } from '../gossip/counted.js';
 import { activateWhenReported, dropWhenHeld } from './activate.js';
-import { grantClaims, notePromises, updateClaim } from './claim.js';
+import { grantClaims, notePromises, updateClaim } from './fence.js';
 import { beginAnewWhenBehind, haltWhenOutdated, leave } from './ending.js';
 import { formWhenReady } from './forming.js';
 import { answerOperators } from './operators.js';

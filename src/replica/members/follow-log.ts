@@ -3,7 +3,7 @@
 import { trace } from '../../base/followed-requests.js';
 import { compareNames, type Name } from '../../base/ids.js';
 import type { MembershipChange } from '../../log/membership.js';
-import { noteStart } from './claim.js';
+import { noteStart } from './fence.js';
 import { resumeRequest } from '../gossip/resume.js';
 import { allWaiting } from '../gossip/waiting.js';
 import { readyAll } from '../order/pending.js';

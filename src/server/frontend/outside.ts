@@ -2,7 +2,11 @@
 
 import { thrownText } from '../../base/errors.js';
 import type { Outside } from '../../engine/contract/contract.js';
-import { describeDialError, errorCodeOf, describeLoss } from '../../platform/transport/words.js';
+import {
+  describeDialError,
+  errorCodeOf,
+  describeLoss,
+} from '../../platform/runtime/network-errors.js';
 
 /** A lookup's answers are a few KiB; more is a mistake or an attack. */
 const BODY_BYTES = 64 * 1024;

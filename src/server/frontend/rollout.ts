@@ -7,7 +7,7 @@ import { updatesOf } from '../../frontend/turn.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
-import { failureText } from '../../engine/contract/failure-text.js';
+import { failureText } from '../../base/failure-text.js';
 import type { Answer, Collected, Declined, ReplicaHello } from '../../wire/messages.js';
 import { NEWEST_PROTOCOL } from '../../wire/versions.js';
 import { MemberSignatures } from '../shared/signatures/member-signatures.js';

@@ -17,7 +17,7 @@ import {
 } from '../../platform/runtime/session-text.js';
 import type { Service } from '../../engine/contract/define.js';
 import { atTime } from '../../engine/environment/update-time.js';
-import { forgetClosed, learn, needsTrimming } from '../../frontend/past.js';
+import { forgetClosed, learn, needsTrimming } from '../../timestamp/past.js';
 import { compareStamps, laterStamp } from '../../timestamp/stamp.js';
 import { durabilityOf } from '../../wire/durability.js';
 import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';

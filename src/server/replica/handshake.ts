@@ -4,7 +4,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import type { Counterpart } from '../../replica/events.js';
 import { isMember } from '../../replica/gossip/label.js';
-import { areBothForming } from '../../replica/members/claim.js';
+import { areBothForming } from '../../replica/members/fence.js';
 import { isDispensable } from '../../replica/members/ending.js';
 import { retirement } from '../../replica/members/tell.js';
 import type { ReplicaState } from '../../replica/state.js';

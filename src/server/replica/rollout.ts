@@ -11,7 +11,7 @@ import type { AnswerBasis, ReplicaEffect } from '../../replica/effects.js';
 import type { LinkId, Objection } from '../../replica/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Service } from '../../engine/contract/define.js';
-import { failureText } from '../../engine/contract/failure-text.js';
+import { failureText } from '../../base/failure-text.js';
 import type { Message, Query, QueryCall } from '../../wire/messages.js';
 import {
   type Call,

@@ -1,7 +1,7 @@
 /** Prices a cart with its delivery, and checks the stock. Both `cost` and `order` use it. */
 
 import type { Database } from '../../platform/ports/database.js';
-import { type Refusal, refuse } from '../../engine/contract/contract.js';
+import { type Refusal, refuse } from '../../base/refusal.js';
 import { show } from '../../base/phrases.js';
 
 /** The arguments of `cost` and `order`. */

@@ -2,7 +2,8 @@
 
 import { z } from 'zod';
 import type { Database } from '../../platform/ports/database.js';
-import { defineQuery, isRefusal } from '../../engine/contract/contract.js';
+import { isRefusal } from '../../base/refusal.js';
+import { defineQuery } from '../../engine/contract/contract.js';
 import {
   DELIVERY_NAMES,
   type DeliveryName,

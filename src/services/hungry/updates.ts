@@ -4,7 +4,8 @@
  */
 
 import { z } from 'zod';
-import { defineUpdate, isRefusal, refuse } from '../../engine/contract/contract.js';
+import { isRefusal, refuse } from '../../base/refusal.js';
+import { defineUpdate } from '../../engine/contract/contract.js';
 import { priceCart, type Shortage } from './cart.js';
 import {
   ADDRESS,

@@ -11,7 +11,8 @@
 
 import { z } from 'zod';
 import type { Database } from '../../platform/ports/database.js';
-import { defineQuery, defineUpdate, refuse } from '../../engine/contract/contract.js';
+import { refuse } from '../../base/refusal.js';
+import { defineQuery, defineUpdate } from '../../engine/contract/contract.js';
 import { CHANGE, jsonOf, KEY, parseJson, PREFIX, VALUE } from './forms.js';
 
 export const CAUSAL_SCHEMA = `

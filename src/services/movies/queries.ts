@@ -2,7 +2,8 @@
 
 import { z } from 'zod';
 import type { Database } from '../../platform/ports/database.js';
-import { defineQuery, type Refusal, refuse } from '../../engine/contract/contract.js';
+import { type Refusal, refuse } from '../../base/refusal.js';
+import { defineQuery } from '../../engine/contract/contract.js';
 import { isUser, limit, MOVIE_ID, USER_ID } from './forms.js';
 import { NO_GENRES } from './releases.js';
 import { allFilms, findFilms, isOfGenre, type MovieRow } from './titles.js';

@@ -12,7 +12,8 @@
 
 import { z } from 'zod';
 import type { Database } from '../../platform/ports/database.js';
-import { defineUpdate, refuse, type UpdateContext } from '../../engine/contract/contract.js';
+import { refuse } from '../../base/refusal.js';
+import { defineUpdate, type UpdateContext } from '../../engine/contract/contract.js';
 import { MOVIE_ID, RATING, TAG } from './forms.js';
 import { halfStarsOf, refuseUnknownMovie } from './queries.js';
 

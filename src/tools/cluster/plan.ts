@@ -9,7 +9,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import type { Random } from '../../base/random.js';
-import { prepareInitialState } from '../../server/replica/disk/initial-state.js';
+import { prepareInitialState } from '../../server/process/initial-state.js';
 import type { Service } from '../../engine/contract/define.js';
 import { hasCode, makeDirectory, writeFileAtomically } from '../../platform/files/atomic-file.js';
 import { readIdentity } from '../../server/storage/replica-directory.js';

@@ -14,7 +14,7 @@ export const frontendCommand = command({
   },
 
   async run(flags, surroundings) {
-    const { runFrontend } = await import('../../server/frontend/run.js');
+    const { runFrontend } = await import('../../server/process/frontend.js');
     const service = await loadService(flags.service);
     const options = { ...flags, ...launcherOptions(surroundings), service };
     return runProcess(() => runFrontend(options), withReloadSignal(options, surroundings));

@@ -2,7 +2,7 @@ import { resolve } from 'node:path';
 import { printable } from '../../base/printable.js';
 import { argument, flag } from '../../platform/flags/options.js';
 import { DEFAULT_SERVICE, SERVICE } from '../../server/flags.js';
-import { prepareInitialState } from '../../server/replica/disk/initial-state.js';
+import { prepareInitialState } from '../../server/process/initial-state.js';
 import { command } from '../cli/command.js';
 import { Notices, showingProgress } from '../cli/notices.js';
 import { loadService } from '../service-file/own-service.js';

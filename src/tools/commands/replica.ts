@@ -20,7 +20,7 @@ export const replicaCommand = command({
   check: (flags, given) => checkReplicaFlags('replica', flags, given),
 
   async run(flags, surroundings) {
-    const { runReplica } = await import('../../server/replica/run.js');
+    const { runReplica } = await import('../../server/process/replica.js');
     const options = await replicaOptions(flags, surroundings);
     return runUnlessRetired(
       (onRemoved) => runReplica(options, { onHalt: surroundings.die, onRemoved }),

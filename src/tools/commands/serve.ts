@@ -2,9 +2,9 @@ import { isName } from '../../base/ids.js';
 import { flag, usageError, type Values } from '../../platform/flags/options.js';
 import { address } from '../../platform/flags/values.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS, serviceSettings } from '../../server/flags.js';
-import type { RunInit } from '../../server/replica/run.js';
+import type { RunInit } from '../../server/process/replica.js';
 import type { FrontendOptions, ReplicaOptions, Running } from '../../server/shared/options.js';
-import { frontendName, startBoth } from '../../server/both-servers.js';
+import { frontendName, startBoth } from '../../server/process/both-servers.js';
 import { command } from '../cli/command.js';
 import { runUnlessRetired } from '../cli/stay-retired.js';
 import { checkReplicaFlags, replicaOptions } from './replica.js';
@@ -61,8 +61,8 @@ export const serveCommand = command({
 });
 
 async function runBoth(options: ServeOptions, init: RunInit): Promise<Running> {
-  const { runFrontend } = await import('../../server/frontend/run.js');
-  const { runReplica } = await import('../../server/replica/run.js');
+  const { runFrontend } = await import('../../server/process/frontend.js');
+  const { runReplica } = await import('../../server/process/replica.js');
   const { replica, frontend, close, kill } = await startBoth({
     ...options,
     soon: (run) => setImmediate(run),

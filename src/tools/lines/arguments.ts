@@ -5,7 +5,7 @@ import type {
   ArgumentDescription,
   OperationDescription,
 } from '../../base/operation-description.js';
-import { alternatives, show } from '../../base/phrases.js';
+import { show, unknownArgument } from '../../base/phrases.js';
 import { readJson } from '../../platform/runtime/read-json.js';
 
 /** Characters of a text up to which a message shows how to write it in quotes. */
@@ -51,16 +51,6 @@ export function named<Named extends { readonly name: string }>(
   if (exact !== undefined) return exact;
   const near = all.filter((each) => each.name.toLowerCase() === name.toLowerCase());
   return near.length === 1 ? near[0] : undefined;
-}
-
-/** Says that an operation has no such argument, and which it has. */
-export function unknownArgument(
-  operation: string,
-  argument: string,
-  names: readonly string[],
-): string {
-  if (names.length === 0) return `${operation} takes no arguments, but got ${show(argument)}`;
-  return `${operation} takes no argument ${show(argument)}; ${alternatives(argument, names)}`;
 }
 
 function readText(

@@ -14,7 +14,7 @@ export async function wordsToRun(
   const [role, second, ...libraries] = words;
   if (second !== STANDBY || launcher === null) return words;
   await preload(libraries);
-  if (role === 'replica') await import('../../server/replica/run.js');
-  else await import('../../server/frontend/run.js');
+  if (role === 'replica') await import('../../server/process/replica.js');
+  else await import('../../server/process/frontend.js');
   return launcher.begun;
 }

@@ -2,7 +2,7 @@
 
 import { parentPort, workerData } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
-import { prepareInitialState } from '../../server/replica/disk/initial-state.js';
+import { prepareInitialState } from '../../server/process/initial-state.js';
 import type { Service } from '../../engine/contract/define.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { loadCompiled, preload } from '../service-file/own-service.js';

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { spend } from '../../../lab/sim/simulated-watchdog.js';
-import { refuse } from '../../../src/engine/contract/contract.js';
+import { refuse } from '../../../src/base/refusal.js';
 import { defineService, type Service } from '../../../src/engine/contract/define.js';
 
 const common = { about: '', anonymous: true };

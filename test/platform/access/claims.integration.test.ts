@@ -16,7 +16,7 @@ import {
 } from '../../../src/index.js';
 import { startInProcess } from '../../../src/tools/cluster/in-process.js';
 import { readUserClaims } from '../../../src/platform/access/user-claims.js';
-import { refuse } from '../../../src/engine/contract/contract.js';
+import { refuse } from '../../../src/base/refusal.js';
 import { defineService, inputOfService } from '../../../src/engine/contract/define.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { checkConvergence, simulate, type Workload } from '../../../src/testing.js';

@@ -8,7 +8,7 @@ import { Links } from '../../../src/platform/runtime/links.js';
 import type { LinkTrouble } from '../../../src/platform/runtime/trouble-log.js';
 import type { Connection } from '../../../src/platform/ports/transport.js';
 import { kv } from '../../../src/services/kv/kv.js';
-import { describeLoss, SILENT_PEER_WORDS } from '../../../src/platform/transport/words.js';
+import { describeLoss, SILENT_PEER_WORDS } from '../../../src/platform/runtime/network-errors.js';
 import { encodeFrames, PROTOCOL_VERSIONS } from '../../../src/wire/codec.js';
 import type { Message } from '../../../src/wire/messages.js';
 

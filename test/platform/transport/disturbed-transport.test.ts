@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { LIMITS } from '../../../src/base/limits.js';
 import type { Connection } from '../../../src/platform/ports/transport.js';
 import { DisturbedTransport } from '../../../src/platform/transport/disturbed.js';
-import { SILENT_PEER_WORDS } from '../../../src/platform/transport/words.js';
+import { SILENT_PEER_WORDS } from '../../../src/platform/runtime/network-errors.js';
 import { MemoryWorld } from './memory-world.js';
 
 const ADDRESS = 'b:1';

@@ -9,7 +9,7 @@ import {
   describeListenError,
   describeLoss,
   describePeerClose,
-} from '../../../src/platform/transport/words.js';
+} from '../../../src/platform/runtime/network-errors.js';
 
 describe('addresses', () => {
   it('are read with and without the scheme', () => {

@@ -2,7 +2,7 @@ import { expect } from 'chai';
 import { LIMITS } from '../../../src/base/limits.js';
 import { Distribution, metricsOf, oldNames } from '../../../src/server/metrics/metric.js';
 import { OperationMeter } from '../../../src/server/frontend/metrics.js';
-import { metricsAnswer } from '../../../src/server/metrics/registry.js';
+import { metricsAnswer } from '../../../src/server/process/metrics-registry.js';
 import { kv } from '../../../src/services/kv/kv.js';
 import { ZERO_STAMP } from '../../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { wholeOf } from '../../../src/base/byte-source.js';
-import { prepareInitialState } from '../../../src/server/replica/disk/initial-state.js';
+import { prepareInitialState } from '../../../src/server/process/initial-state.js';
 import { encodeSnapshot } from '../../../src/server/replica/disk/snapshot.js';
 import { EMPTY_SNAPSHOT } from '../../../src/replica/state.js';
 import type { Service } from '../../../src/engine/contract/define.js';

@@ -1,12 +1,8 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import { type Random, SeededRandom } from '../../../src/base/random.js';
-import {
-  type Json,
-  type Refusal,
-  refuse,
-  type UpdateContext,
-} from '../../../src/engine/contract/contract.js';
+import { type Refusal, refuse } from '../../../src/base/refusal.js';
+import type { Json, UpdateContext } from '../../../src/engine/contract/contract.js';
 import { randomHistory, randomOrder } from '../../../src/tools/kit/convergence/history.js';
 import {
   ConvergenceError,

@@ -4,7 +4,8 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import { SeededRandom } from '../../../src/base/random.js';
 import type { Database } from '../../../src/platform/ports/database.js';
-import { refuse, type Update } from '../../../src/engine/contract/contract.js';
+import { refuse } from '../../../src/base/refusal.js';
+import type { Update } from '../../../src/engine/contract/contract.js';
 import { convergenceProperty, type RandomUpdate } from '../../../src/tools/kit/convergence/kit.js';
 import {
   defineService,

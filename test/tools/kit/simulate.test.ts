@@ -1,7 +1,8 @@
 import { expect } from 'chai';
 import { z } from 'zod';
 import type { Database } from '../../../src/platform/ports/database.js';
-import { type Json, type Refusal, refuse } from '../../../src/engine/contract/contract.js';
+import { type Refusal, refuse } from '../../../src/base/refusal.js';
+import type { Json } from '../../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../../src/engine/contract/define.js';
 import { hungry } from '../../../src/services/hungry/hungry.js';
 import { simulate } from '../../../src/testing.js';

@@ -5,7 +5,7 @@
 
 import { thrownText } from '../../../base/errors.js';
 import type { Scheduler, TimerHandle } from '../../ports/scheduler.js';
-import { describeTimeout } from '../../transport/words.js';
+import { describeTimeout } from '../../runtime/network-errors.js';
 import {
   type EtcdChange,
   type EtcdEntry,

@@ -14,7 +14,7 @@ import { isMemberIn, toldEpoch } from '../../../replica/gossip/label.js';
 import type { Reflected } from '../../../replica/snapshots.js';
 import type { Fetch } from '../../../wire/messages.js';
 import type { ReplicaContext } from '../components.js';
-import { LogArchive } from './log-archive.js';
+import { LogArchive } from './joiner-spool.js';
 
 /** Catching up may outlast the first hold. A learner that then loses its connection has this long to return. */
 const RETURN_MS = 30_000;

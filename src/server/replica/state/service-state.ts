@@ -14,7 +14,7 @@ import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../../platform/ports/database.js';
 import type { AnswerBasis } from '../../../replica/effects.js';
 import { mergesForcedWrites, type Service } from '../../../engine/contract/define.js';
-import { failureText } from '../../../engine/contract/failure-text.js';
+import { failureText } from '../../../base/failure-text.js';
 import { answerSql } from '../../../engine/sql/read-only-sql.js';
 import { stampTextFrom } from '../../../timestamp/stamp.js';
 import type { Answer, Declined, Outcome, Query, QueryCall } from '../../../wire/messages.js';

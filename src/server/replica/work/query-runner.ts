@@ -7,7 +7,7 @@ import { SQL } from '../../../base/sql-query.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { ReplicaEffect } from '../../../replica/effects.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
-import { failureText } from '../../../engine/contract/failure-text.js';
+import { failureText } from '../../../base/failure-text.js';
 import type { CallOutcome, QueryCall } from '../../../wire/messages.js';
 import { declined, type ServiceState } from '../state/service-state.js';
 import { Probation, retryIn } from '../../shared/probation.js';

@@ -12,8 +12,8 @@ import { withDefaults } from '../../../../src/platform/flags/options.js';
 import { reservePort } from '../../../../lab/processes/ports.js';
 import type { StateDatabase } from '../../../../src/platform/ports/database.js';
 import { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../../../src/server/flags.js';
-import { runFrontend } from '../../../../src/server/frontend/run.js';
-import { runReplica } from '../../../../src/server/replica/run.js';
+import { runFrontend } from '../../../../src/server/process/frontend.js';
+import { runReplica } from '../../../../src/server/process/replica.js';
 import type { Running } from '../../../../src/server/shared/options.js';
 import { kv } from '../../../../src/services/kv/kv.js';
 import {

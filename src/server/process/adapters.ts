@@ -33,7 +33,7 @@ import { DisturbedTransport } from '../../platform/transport/disturbed.js';
 import { WebSocketTransport } from '../../platform/transport/ws-transport.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import type { Address } from '../flags.js';
-import type { FrontendOptions, ReplicaOptions } from './options.js';
+import type { FrontendOptions, ReplicaOptions } from '../shared/options.js';
 
 /** A process is ready after this time even if peers are missing. */
 const READY_PATIENCE_MS = 3000;

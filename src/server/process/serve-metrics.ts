@@ -3,7 +3,7 @@
 import type { HttpAnswer } from '../../platform/ports/transport.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { RealScheduler } from '../../platform/runtime/system.js';
-import type { Metric } from './metric.js';
+import type { Metric } from '../metrics/metric.js';
 
 type Answer = () => Promise<HttpAnswer>;
 
@@ -21,7 +21,7 @@ export function serveMetrics<Source>(
 ): Answer {
   let answering: Promise<Answer> | null = null;
   return async () => {
-    answering ??= import('./registry.js').then(async ({ metricsAnswer }) => {
+    answering ??= import('./metrics-registry.js').then(async ({ metricsAnswer }) => {
       const answer = metricsAnswer(name, metrics, gather);
       await pause(new RealScheduler(), FIRST_LOOKS_MS);
       return answer;

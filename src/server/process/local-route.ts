@@ -8,8 +8,8 @@ import type {
   Connection,
   ListenInit,
   Transport,
-} from '../platform/ports/transport.js';
-import { withoutScheme } from '../platform/runtime/address-book.js';
+} from '../../platform/ports/transport.js';
+import { withoutScheme } from '../../platform/runtime/address-book.js';
 
 type Soon = (run: () => void) => void;
 

@@ -1,6 +1,6 @@
 /** Wires the replica and the front end of `hearsay serve`. This file does no I/O, so the simulator runs it too. */
 
-import type { Transport } from '../platform/ports/transport.js';
+import type { Transport } from '../../platform/ports/transport.js';
 import { LocalRoute } from './local-route.js';
 
 export const frontendName = (replica: string): string => `${replica}-fe`;

@@ -2,7 +2,7 @@
 
 import { collectDefaultMetrics, Gauge, type MetricType, Registry } from 'prom-client';
 import type { HttpAnswer } from '../../platform/ports/transport.js';
-import { Distribution, type Metric, type Sample } from './metric.js';
+import { Distribution, type Metric, type Sample } from '../metrics/metric.js';
 
 /**
  * Serves metrics, labelled with the name of the process. `gather` runs once for each response, so that all values

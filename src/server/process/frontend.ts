@@ -7,13 +7,13 @@ import { HearsayError } from '../../base/errors.js';
 import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import { settingsOf } from '../../engine/contract/settings.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
-import { withLimitedSchemas } from './limited-schemas.js';
+import { withLimitedSchemas } from '../frontend/limited-schemas.js';
 import { Api } from '../http/api.js';
 import { Waves } from '../http/waves.js';
 import { processEndpoints } from '../shared/endpoints.js';
-import { pageFile } from '../http/page-files.js';
-import { FRONTEND_METRICS, OperationMeter } from './metrics.js';
-import { serveMetrics } from '../metrics/serve.js';
+import { pageFile } from './page-files.js';
+import { FRONTEND_METRICS, OperationMeter } from '../frontend/metrics.js';
+import { serveMetrics } from './serve-metrics.js';
 import { announceReadiness } from '../shared/announce.js';
 import type { FrontendOptions, Running } from '../shared/options.js';
 import {
@@ -24,10 +24,10 @@ import {
   openSinks,
   readiness,
   openNetwork,
-} from '../shared/adapters.js';
-import { AccessWarnings } from './access-warnings.js';
-import { FrontendDriver } from './driver.js';
-import { httpOutside } from './outside.js';
+} from './adapters.js';
+import { AccessWarnings } from '../frontend/access-warnings.js';
+import { FrontendDriver } from '../frontend/driver.js';
+import { httpOutside } from '../frontend/outside.js';
 import { readUserClaims } from '../../platform/access/user-claims.js';
 
 /** Starts a front end; resolves once it serves. Rejects with FatalError or HearsayError. */

@@ -23,10 +23,10 @@ import { spaceOfReplica } from '../../platform/files/disk-space.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { processEndpoints } from '../shared/endpoints.js';
-import { ReplicaMeter } from './meter.js';
-import { REPLICA_METRICS } from './metrics.js';
+import { ReplicaMeter } from '../replica/meter.js';
+import { REPLICA_METRICS } from '../replica/metrics.js';
 import { EditionWarnings } from '../../engine/execution/edition-warnings.js';
-import { serveMetrics } from '../metrics/serve.js';
+import { serveMetrics } from './serve-metrics.js';
 import { announceReadiness } from '../shared/announce.js';
 import type { ReplicaOptions, Running } from '../shared/options.js';
 import {
@@ -37,11 +37,11 @@ import {
   openSinks,
   readiness,
   openNetwork,
-} from '../shared/adapters.js';
-import { prepareInitialState } from './disk/initial-state.js';
-import type { RestoredBackup } from './life/components.js';
-import { type WantedCluster, type LifeComponents, ReplicaLife } from './life/life.js';
-import { quotaFrom } from './state/quota.js';
+} from './adapters.js';
+import { prepareInitialState } from './initial-state.js';
+import type { RestoredBackup } from '../replica/life/components.js';
+import { type WantedCluster, type LifeComponents, ReplicaLife } from '../replica/life/life.js';
+import { quotaFrom } from '../replica/state/quota.js';
 
 /** Callbacks for a replica that stops by itself. */
 export interface RunInit {

@@ -1,8 +1,8 @@
 /** Turns whatever a service throws or refuses with into text that can be stored, sent and logged. */
 
-import { thrownText } from '../../base/errors.js';
-import { LIMITS } from '../../base/limits.js';
-import { isRefusal } from './contract.js';
+import { thrownText } from './errors.js';
+import { LIMITS } from './limits.js';
+import { isRefusal } from './refusal.js';
 
 /** Leaves room for our own words in a message, which the wire limits to 16 times `stringLength`. */
 const TEXT_LENGTH_MAX = 15 * LIMITS.stringLength;

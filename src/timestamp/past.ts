@@ -4,7 +4,7 @@
  */
 
 import type { Origin } from '../base/ids.js';
-import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { VectorTimestamp } from './vector-timestamp.js';
 
 export interface Past {
   prev: VectorTimestamp;

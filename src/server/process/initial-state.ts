@@ -6,22 +6,22 @@
 
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { wholeOf } from '../../../base/byte-source.js';
-import { FatalError, HearsayError } from '../../../base/errors.js';
-import type { Source } from '../../../platform/ports/source.js';
-import type { Service } from '../../../engine/contract/define.js';
-import { fillTables } from '../../../engine/contract/fill-tables.js';
-import { filesOfFolder, findImportFiles } from '../../storage/import/find.js';
-import { sourceOf } from '../../storage/import/source.js';
-import type { FoundFiles } from '../../storage/import/files.js';
+import { wholeOf } from '../../base/byte-source.js';
+import { FatalError, HearsayError } from '../../base/errors.js';
+import type { Source } from '../../platform/ports/source.js';
+import type { Service } from '../../engine/contract/define.js';
+import { fillTables } from '../../engine/contract/fill-tables.js';
+import { filesOfFolder, findImportFiles } from '../storage/import/find.js';
+import { sourceOf } from '../storage/import/source.js';
+import type { FoundFiles } from '../storage/import/files.js';
 import {
   hasInitialState,
   type InitialState,
   readInitialState,
   writeInitialState,
-} from '../../storage/initial-state.js';
-import { openSqlDatabase } from '../../../engine/sqlite/sql-database.js';
-import { PACKAGE_ROOT } from '../../../platform/package-root.js';
+} from '../storage/initial-state.js';
+import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { PACKAGE_ROOT } from '../../platform/package-root.js';
 
 /** The folders of initial data that come with the program, by the service's name. */
 const SHIPPED_DATA = new URL('db/', PACKAGE_ROOT);
