@@ -8,13 +8,13 @@ import { assert } from '../../src/base/assert.js';
 import type { FatalError, HearsayError } from '../../src/base/errors.js';
 import { type MemberId, memberIdOf, type Name } from '../../src/base/ids.js';
 import type { Random } from '../../src/base/random.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 import {
   startBoth,
   type Stoppable,
   type WrapTransport,
 } from '../../src/server/process/both-servers.js';
 import type { FrontendDriver } from '../../src/server/frontend/driver.js';
-import { CLUSTER_VERSIONS } from '../../src/log/membership.js';
 import type { ReplicaDriver } from '../../src/server/replica/driver.js';
 import {
   type LifeComponents,

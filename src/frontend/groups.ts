@@ -5,7 +5,7 @@
 
 import { compareNames } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
-import { GROUPS_VERSION } from '../log/membership.js';
+import { clusterSupports } from '../compat/capabilities.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { candidates, UNTRIED } from './routing.js';
 import { canServe } from './sharing.js';
@@ -32,7 +32,7 @@ interface Pair {
 export function groupsOf(turn: Turn, calls: readonly CausalCall[]): (readonly CausalCall[])[] {
   const { known, self, replicas } = turn.state;
   const version = known?.configuration.version ?? 0;
-  if (calls.length === 1 || version < GROUPS_VERSION) return calls.map((call) => [call]);
+  if (calls.length === 1 || !clusterSupports(version, 'groups')) return calls.map((call) => [call]);
   let held = VectorTimestamp.zero;
   for (const replica of replicas.values())
     if (canServe(turn, replica)) held = held.merge(replica.holds);

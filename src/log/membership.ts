@@ -375,12 +375,6 @@ export class Membership {
   }
 }
 
-/** The oldest and newest cluster version that this program can run (rules I). */
-export const CLUSTER_VERSIONS = [1, 4] as const;
-
-/** From this cluster version on, every member can read a record that carries a group of updates (rule A22). */
-export const GROUPS_VERSION = 4;
-
 /** The first configuration of a cluster, in force from the start. */
 export const founded = (members: readonly Member[], version: number): KeptMembership => ({
   configuration: { epoch: 1, members, leaving: [], closing: [], version },

@@ -1,6 +1,7 @@
 /** Follows readings of clocks through the layers: trusted time, stored floor and forgetting (rules A31, A32). */
 
 import { trace } from '../base/followed-requests.js';
+import { clusterSupports } from '../compat/capabilities.js';
 import type { Heartbeat } from '../wire/messages.js';
 import { CLOCK_WRONG_MS, hearClock, onClock, trustedTime } from './gossip/clocks.js';
 import { forgetOld, nextFloor, noteFloor, repairedFloor } from './gossip/horizon.js';
@@ -8,9 +9,6 @@ import type { Peer } from './gossip/state.js';
 import { heartbeatAll } from './heartbeat.js';
 import { writeLog } from './order/write-log.js';
 import type { ReplicaState, ReplicaTurn } from './state.js';
-
-/** Replicas of earlier cluster versions rely on the highest floor that they have heard from a peer. */
-const FLOOR_REPAIR_VERSION = 3;
 
 export function onOwnClock(turn: ReplicaTurn, wallMs: number): void {
   const beforeMs = trustedTime(turn.state, turn.nowMs);
@@ -41,11 +39,12 @@ function followTime(turn: ReplicaTurn, beforeMs: number): void {
   if (floorMs !== null || hasJumped) heartbeatAll(turn);
 }
 
-/** A forming cluster has not raised its version yet, so the hellos decide. */
+/** An older replica relies on the highest floor that it has heard. While a cluster forms, the hellos decide. */
 function allKnowRepairs({ membership, self, peers }: ReplicaState): boolean {
   const { version, members } = membership.configuration;
-  if (version >= FLOOR_REPAIR_VERSION) return true;
+  if (clusterSupports(version, 'floorRepair')) return true;
   return members.every(
-    ({ name }) => name === self.name || (peers.get(name)?.versions[1] ?? 0) >= FLOOR_REPAIR_VERSION,
+    ({ name }) =>
+      name === self.name || clusterSupports(peers.get(name)?.versions[1] ?? 0, 'floorRepair'),
   );
 }

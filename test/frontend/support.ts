@@ -6,11 +6,11 @@
 
 import { expect } from 'chai';
 import type { MemberId, Name, Origin, SessionId } from '../../src/base/ids.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 import type { FrontendEffect, FrontendEvent } from '../../src/frontend/events.js';
 import { emptyState, type FrontendState } from '../../src/frontend/state.js';
 import { step } from '../../src/frontend/step.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
-import { CLUSTER_VERSIONS } from '../../src/log/membership.js';
 import { ZERO_BALLOT } from '../../src/timestamp/ballot.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { ForcedAnswered, ForcedStanding, Tip } from '../../src/wire/forced-messages.js';

@@ -1,9 +1,9 @@
 /** Lives of replicas' processes on a network in memory, whose time a test moves. */
 
 import { FatalError, type HearsayError } from '../../src/base/errors.js';
-import { CLUSTER_VERSIONS } from '../../src/log/membership.js';
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 import { Conversation } from '../../src/server/shared/ask.js';
 import { foundedCluster, UNKNOWN_CLUSTER } from '../../src/server/shared/handshake.js';
 import type { BeginningState, WantedCluster } from '../../src/server/replica/life/components.js';

@@ -1,7 +1,7 @@
 /** Replicas are upgraded one at a time, under load (rules I). */
 
 import { expect } from 'chai';
-import { CLUSTER_VERSIONS } from '../../src/log/membership.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 import { inScenes } from './membership-scene.js';
 
 const [, NEWEST] = CLUSTER_VERSIONS;

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { CLUSTER_VERSIONS } from '../../src/log/membership.js';
+import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 import { inWorlds } from './world.js';
 
 describe('a simulated world', () => {

@@ -5,18 +5,16 @@
 
 import { type MemberId, nameOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { clusterSupports } from '../../compat/capabilities.js';
 import type { Absence } from '../../log/membership.js';
 import { provenTime, trustedTime } from '../gossip/clocks.js';
 import { promisedFloor } from '../gossip/horizon.js';
 import { handOver } from '../order/handover.js';
 import type { MembersTurn } from './state.js';
 
-/** Replicas of earlier cluster versions cannot read a configuration with absences. */
-const ABSENCE_VERSION = 3;
-
 export function absencesWith({ state, nowMs }: MembersTurn, id: MemberId): readonly Absence[] {
   const { absent = [], version } = state.membership.configuration;
-  if (version < ABSENCE_VERSION) return absent;
+  if (!clusterSupports(version, 'absences')) return absent;
   return [...absent, { id, untilMs: trustedTime(state, nowMs) + LIMITS.absenceMs }];
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { type MemberId, memberOf as memberOfOrigin } from '../../base/ids.js';
+import { clusterSupports, clusterVersionWith } from '../../compat/capabilities.js';
 import type { Configuration } from '../../log/membership.js';
 import type { Counterpart, LinkId } from '../events.js';
 import { isMember, isMemberIn, memberOf } from '../gossip/label.js';
@@ -13,9 +14,6 @@ import type { MembersState, MembersTurn } from './state.js';
 
 type ReplicaCounterpart = Extract<Counterpart, { role: 'replica' }>;
 
-/** Replicas of earlier cluster versions never leave epoch 1. */
-const FORMED_VERSION = 3;
-
 /** Every running process redials a restarted replica within this time, ms. */
 const REDIAL_MS = 5000;
 
@@ -23,10 +21,10 @@ const LATECOMERS_MAX = 64;
 
 /** Describes what keeps the cluster in epoch 1, or returns null. */
 export function formingObstacle({ self, peers, forming, counted }: MembersState): string | null {
-  if (self.versions[1] < FORMED_VERSION) return `${self.name} to be upgraded`;
+  if (!clusterSupports(self.versions[1], 'laterEpochs')) return `${self.name} to be upgraded`;
   for (const { name, link, versions } of peers.values()) {
     if (link === null) return `${name} to start, with its data or with an empty directory`;
-    if (versions[1] < FORMED_VERSION) return `${name} to be upgraded`;
+    if (!clusterSupports(versions[1], 'laterEpochs')) return `${name} to be upgraded`;
   }
   const [frontend] = forming.outdatedFrontends.values();
   if (frontend !== undefined) return `${frontend} to be upgraded`;
@@ -75,7 +73,7 @@ function withIdentities(state: MembersState): Configuration {
     .filter((id) => !members.some((member) => member.id === id))
     .slice(0, LATECOMERS_MAX);
   const epoch = configuration.epoch + 1;
-  return { ...configuration, epoch, members, leaving, version: FORMED_VERSION };
+  return { ...configuration, epoch, members, leaving, version: clusterVersionWith('laterEpochs') };
 }
 
 /** Parts with the identities that took a member's name between the ordering of epoch 2 and its commit. */

@@ -10,7 +10,7 @@ import { getHeapStatistics } from 'node:v8';
 import { type FatalError, HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import { CLUSTER_VERSIONS } from '../../log/membership.js';
+import { CLUSTER_VERSIONS } from '../../compat/capabilities.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { ReplicaPlace } from '../../platform/ports/replica-place.js';
 import { DEFAULT_TUNING } from '../../replica/state.js';

@@ -1,0 +1,55 @@
+/**
+ * Names what an earlier release lacks, and the release that brought it. All releases so far have version 0.1.0, so
+ * commits name them, as in CHANGELOG.md. The codec omits newer messages and fields by itself (`since` in `src/wire`).
+ */
+
+/** The oldest and newest cluster version that this program can run (rules I). */
+export const CLUSTER_VERSIONS = [1, 4] as const;
+
+/** The newest versions of each release. A change that needs a higher version adds the row `next`. */
+export const RELEASES = {
+  '12d5f3d1': { protocol: 3, cluster: 2 },
+  '4342f3c': { protocol: 3, cluster: 2 },
+  '14286d9': { protocol: 4, cluster: 3 },
+  '3ff2e899': { protocol: 5, cluster: 4 },
+} as const;
+
+export const CAPABILITIES = {
+  /** What the other end of one connection can do. */
+  protocol: {
+    pings: '14286d9',
+    durability: '14286d9', // A21
+    failedUpdates: '14286d9', // A19
+    announcedChanges: '14286d9', // A23
+    comparisonAtCuts: '14286d9', // A17
+    snapshotLock: '14286d9',
+    rebuild: '14286d9', // C6
+    laterEpochs: '14286d9', // C7
+    bursts: '3ff2e899', // A27
+    storedUpdates: '3ff2e899', // A28
+    overrunVerdicts: '3ff2e899', // A26
+    history: '3ff2e899',
+    eventRelay: '3ff2e899',
+  },
+  /** What every member can do, once the cluster version has risen. */
+  cluster: {
+    floorRepair: '14286d9',
+    laterEpochs: '14286d9', // C7
+    absences: '14286d9', // D10
+    rebuild: '14286d9', // C6
+    resolutions: '14286d9', // A19
+    groups: '3ff2e899', // A22
+  },
+} as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;
+
+export type Capability = keyof typeof CAPABILITIES.protocol;
+type ClusterCapability = keyof typeof CAPABILITIES.cluster;
+
+export const supports = (protocol: number, capability: Capability): boolean =>
+  protocol >= RELEASES[CAPABILITIES.protocol[capability]].protocol;
+
+export const clusterVersionWith = (capability: ClusterCapability): number =>
+  RELEASES[CAPABILITIES.cluster[capability]].cluster;
+
+export const clusterSupports = (version: number, capability: ClusterCapability): boolean =>
+  version >= clusterVersionWith(capability);
