@@ -6,7 +6,7 @@ import { checkReadiness, spawnChild, type SpawnChild } from '../src/tools/cluste
 import { LocalCluster } from '../src/tools/cluster/local-cluster.js';
 import { planCluster } from '../src/tools/cluster/plan.js';
 import { Supervisor } from '../src/tools/cluster/supervisor.js';
-import { findFreePorts } from '../src/tools/cli/ports.js';
+import { findFreePorts, firstPortsOf } from '../src/tools/cli/ports.js';
 import { RealScheduler, SystemRandom } from '../src/platform/runtime/system.js';
 import { kv } from '../src/services/kv/kv.js';
 import type { BenchProcess } from './figures.js';
@@ -61,6 +61,7 @@ export async function startBenchCluster(init: BenchClusterInit): Promise<BenchCl
       { spawnChild: spawnAndRecord, checkReadiness, scheduler, say },
       { restart: false },
     );
+  const firstPorts = firstPortsOf(process.env);
   const cluster = new LocalCluster(
     {
       frontends: frontendCount,
@@ -71,7 +72,7 @@ export async function startBenchCluster(init: BenchClusterInit): Promise<BenchCl
       ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
     },
     plan,
-    { newRunner, connect: connectForCommand, findFreePorts, scheduler, random },
+    { newRunner, connect: connectForCommand, findFreePorts, firstPorts, scheduler, random },
   );
   return {
     frontends: await cluster.start(),

@@ -106,8 +106,10 @@ export async function keepCompiled(folder, files) {
 
 /** Starts a small cluster, has it do something, and ends it. */
 function runCluster(main, scratch) {
-  // What somebody has set for his own clusters is not for this one.
-  const own = Object.entries(process.env).filter(([name]) => !name.startsWith('HEARSAY_'));
+  // The user's keys and tokens are not for this cluster, but the user's choice of ports is.
+  const own = Object.entries(process.env).filter(
+    ([name]) => !/^HEARSAY_(?!FIRST_PORT$)/.test(name),
+  );
   const places = { XDG_DATA_HOME: scratch, LOCALAPPDATA: scratch };
   const child = spawn(process.execPath, [main, 'up', '1', '2', '1', '--data', scratch], {
     env: { ...Object.fromEntries(own), ...places, HEARSAY_COMPILED: 'keep' },

@@ -25,13 +25,6 @@ const LINGER_MS = 10_000;
 /** Most integration tests start several processes of their own. */
 const DEFAULT_JOBS = Math.min(availableParallelism(), 4);
 
-/** These integration tests choose their own ports, or need none. The rest may use those of `hearsay up`. */
-const OWN_PORTS = [
-  /^(chaos|deploy|engine|platform\/(discovery|files|journal|transport)|tooling)\//,
-  // The exceptions call `startCluster`.
-  /^(integration|server)\/(?!(generated-values|proxy|quota)\.|history\/)/,
-  /^(platform\/access\/cluster-key|tools\/cli\/(default-data|runaway|sim)|tools\/page\/(offline|react))\./,
-];
 /** These jobs take longest. They start first, so that no core is idle for long at the end. */
 const LONG_JOBS = ['deploy/', 'sim/seeds.', 'world/', 'chaos/run.', 'engine/', 'integration/'];
 /** These tests skip without the right to create namespaces, which no installed program can give. */
@@ -73,8 +66,7 @@ function jobsOf(chosen) {
   for (const file of chosen) {
     const isUnit = !isIntegration(file);
     const name = isUnit && isQuick(file) ? `${dirname(file)}/` : file;
-    const usesDefaultPorts = !isUnit && !OWN_PORTS.some((pattern) => pattern.test(file));
-    if (!jobs.has(name)) jobs.set(name, { name, isUnit, usesDefaultPorts, files: [] });
+    if (!jobs.has(name)) jobs.set(name, { name, isUnit, files: [] });
     jobs.get(name).files.push(file);
   }
   const rankOf = ({ name }) => [...LONG_JOBS, ''].findIndex((prefix) => name.startsWith(prefix));
@@ -132,15 +124,11 @@ function readReport(job, reportFile, end) {
   return { ...report, failed: [failure(reason)] };
 }
 
-/** Runs all jobs. Only the first worker takes jobs that use the default ports, so no two of those overlap. */
 async function runAll(jobs, workers, run) {
-  const serial = jobs.filter((job) => job.usesDefaultPorts);
-  const parallel = jobs.filter((job) => !job.usesDefaultPorts);
+  const queue = [...jobs];
   const reports = [];
-  const work = async (_, worker) => {
-    for (const queue of worker === 0 ? [serial, parallel] : [parallel]) {
-      while (queue.length > 0) reports.push(await run(queue.shift()));
-    }
+  const work = async () => {
+    while (queue.length > 0) reports.push(await run(queue.shift()));
   };
   await Promise.all(Array.from({ length: workers }, work));
   return reports;

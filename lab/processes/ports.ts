@@ -7,9 +7,9 @@ import { bindIfFree } from '../../src/tools/cli/ports.js';
 
 const HOST = '127.0.0.1';
 
-/** Browsers and `fetch` refuse some ports up to 10080. Outgoing connections use ports from 32768. */
+/** Browsers and `fetch` refuse some ports up to 10080. scripts/isolate-tests.mjs hands out those from 24200. */
 const FIRST_PORT = 10_100;
-const PORT_COUNT = 10_000;
+const PORT_COUNT = 7000;
 
 /** Processes start at different ports, so a leftover client seldom reaches the server of another test. */
 let nextIndex = (process.pid * 20) % PORT_COUNT;

@@ -7,6 +7,7 @@ import { type Finished, ProjectCopy } from './project-copy.js';
 const TOOL_FILES = [
   ...['tsconfig.json', 'package.json', '.mocharc.json', 'scripts/property-seed.mjs'],
   ...['scripts/build.mjs', 'scripts/program.mjs', 'scripts/test.mjs', 'scripts/mocha-reporter.mjs'],
+  'scripts/isolate-tests.mjs',
 ];
 
 const PASSES = "it('passes', () => undefined);\n";
@@ -80,6 +81,16 @@ describe('build and test scripts', () => {
     const first = await draw();
     expect(await draw()).to.equal(first);
     expect(await draw({ PROPERTY_SEED: '7' })).not.to.equal(first);
+  });
+
+  it('give a process of plain Mocha other ports and another data folder than a running one', async () => {
+    project.write('show.js', 'console.log(JSON.stringify(process.env));');
+    const { stdout } = await project.tool('mocha', 'show.js');
+    const other = JSON.parse(stdout.split('\n')[0] ?? '') as NodeJS.ProcessEnv;
+    const distance = Number(other.HEARSAY_FIRST_PORT) - Number(process.env.HEARSAY_FIRST_PORT);
+    expect(Math.abs(distance)).to.be.at.least(200);
+    expect(other.XDG_DATA_HOME).not.to.equal(process.env.XDG_DATA_HOME);
+    expect(existsSync(other.XDG_DATA_HOME ?? '.'), 'the folder is left behind').to.equal(false);
   });
 
   it('run the second suite even if the first fails, and fail', async () => {

@@ -5,9 +5,31 @@
 
 import { connect, createServer, type Server } from 'node:net';
 import { FatalError } from '../../base/errors.js';
+import { wholeNumber } from '../../platform/flags/values.js';
 import { parseUrl } from '../../platform/transport/address.js';
+import type { Surroundings } from './surroundings.js';
 
 const PORT_MAX = 65_535;
+
+const DEFAULT_FIRST_PORT = 7100;
+const REPLICA_PORT_OFFSET = 100;
+
+/** The ports from which a local cluster searches for free ones. */
+export interface FirstPorts {
+  readonly frontend: number;
+  readonly replica: number;
+}
+
+/** Throws HearsayError INVALID for a wrong HEARSAY_FIRST_PORT. */
+export function firstPortsOf(environment: Surroundings['environment']): FirstPorts {
+  // Not HEARSAY_PORT: Kubernetes sets that variable for a Service named hearsay.
+  const name = 'HEARSAY_FIRST_PORT';
+  const typed = environment[name];
+  const frontend = typed
+    ? wholeNumber(1, PORT_MAX - REPLICA_PORT_OFFSET).parse(typed, name)
+    : DEFAULT_FIRST_PORT;
+  return { frontend, replica: frontend + REPLICA_PORT_OFFSET };
+}
 
 /** Ports wanted in one series, counted up from its first port. */
 export interface PortsWanted {

@@ -16,6 +16,7 @@ import { serviceByName } from '../../services/registry.js';
 import { parseUrl, URL_FORM, webSocketUrl } from '../../platform/transport/address.js';
 import { errorText, exitStatusOf } from './errors.js';
 import { isServiceFile, loadService } from '../service-file/own-service.js';
+import { firstPortsOf } from './ports.js';
 import type { RunningCluster } from './running-clusters.js';
 import type { Surroundings } from './surroundings.js';
 
@@ -87,8 +88,6 @@ interface LocalFilter {
 
 type WantedFrontends = readonly string[] | LocalFilter;
 
-const DEFAULT_FRONTEND = 'ws://127.0.0.1:7100';
-
 /** A front end that starts at the same time as the command gets this long to listen, ms. */
 const PATIENCE_MS = 700;
 /** The wait for a local cluster that is known to be starting. */
@@ -97,8 +96,11 @@ const LOOK_AGAIN_MS = 50;
 
 type World = Pick<
   Surroundings,
-  'connect' | 'runningClusters' | 'troubleAt' | 'scheduler' | 'stderr'
+  'connect' | 'runningClusters' | 'troubleAt' | 'scheduler' | 'stderr' | 'environment'
 >;
+
+const defaultFrontend = ({ environment }: World): string =>
+  `ws://127.0.0.1:${firstPortsOf(environment).frontend}`;
 
 /**
  * Returns a connected client. Rejects with UNAVAILABLE if no front end listens within `patienceMs`,
@@ -208,13 +210,14 @@ async function findLocalCluster(
   );
   const ready = meant.filter((_, index) => answers[index]?.kind === 'found');
   const [first] = ready;
-  if (first !== undefined) return preferDefault(first, ready);
+  if (first !== undefined) return preferDefault(first, ready, world);
   const [starting] = meant;
   if (starting !== undefined) {
     const why = `the cluster of ${starting.service} that was started here does not answer yet`;
     return { kind: 'starting', why };
   }
-  if (service === null && data === null) return probeFrontends([DEFAULT_FRONTEND], here, world);
+  if (service === null && data === null)
+    return probeFrontends([defaultFrontend(world)], here, world);
   const words = [
     ...(service === null ? [] : ['--service', wanted.serviceFile ?? service]),
     ...(data === null ? [] : ['--data', data]),
@@ -224,10 +227,14 @@ async function findLocalCluster(
 }
 
 /** Among several running clusters, prefers the one at the default address. */
-function preferDefault(first: RunningCluster, ready: readonly RunningCluster[]): Found {
+function preferDefault(
+  first: RunningCluster,
+  ready: readonly RunningCluster[],
+  world: World,
+): Found {
   if (ready.length === 1) return { kind: 'found', frontends: first.frontends, notice: null };
   const all = `several clusters run here: ${ready.map(describe).join('; ')}`;
-  const usual = ready.find(({ frontends }) => frontends.includes(DEFAULT_FRONTEND));
+  const usual = ready.find(({ frontends }) => frontends.includes(defaultFrontend(world)));
   if (usual === undefined) {
     throw new HearsayError('INVALID', `${all}; choose one with --service, --data or --frontend`);
   }

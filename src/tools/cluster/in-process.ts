@@ -15,7 +15,7 @@ import { runReplica } from '../../server/process/replica.js';
 import type { Running } from '../../server/shared/options.js';
 import type { Service } from '../../engine/contract/define.js';
 import { expectNodeForServers } from '../../platform/transport/bun.js';
-import { findFreePorts } from '../cli/ports.js';
+import { findFreePorts, firstPortsOf } from '../cli/ports.js';
 import type { Cluster, ClusterOptions } from './api.js';
 import { LocalCluster } from './local-cluster.js';
 import { FRONTENDS_MAX, lockDataFolder, planCluster, REPLICAS_MAX } from './plan.js';
@@ -47,6 +47,7 @@ export async function startInProcess(
     webOrigin.parse(each, 'allowOrigins'),
   );
   const userClaims = userClaimsOf(options);
+  const firstPorts = firstPortsOf(process.env);
   const random = new SystemRandom();
   const unlock = data === null ? null : await lockDataFolder(data);
   let cluster: LocalCluster<InProcessRunner> | undefined;
@@ -63,6 +64,7 @@ export async function startInProcess(
         newRunner: () => new InProcessRunner(service, userClaims),
         connect: (urls, given) => connectForCommand(urls, { ...given, token: ownToken(options) }),
         findFreePorts,
+        firstPorts,
         random,
         scheduler: new RealScheduler(),
       },

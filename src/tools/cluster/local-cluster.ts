@@ -6,7 +6,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { pause } from '../../platform/runtime/retry.js';
-import type { FindFreePorts } from '../cli/ports.js';
+import type { FindFreePorts, FirstPorts } from '../cli/ports.js';
 import type { Surroundings } from '../cli/surroundings.js';
 import { type ClusterPlan, type Founding, replicaName } from './plan.js';
 import { regionOf } from './regions.js';
@@ -19,8 +19,6 @@ import {
 } from './runner.js';
 
 const HOST = '127.0.0.1';
-const FIRST_FRONTEND_PORT = 7100;
-const FIRST_REPLICA_PORT = 7200;
 
 /** With their pauses, the attempts outlast the 5 s in which the children of a killed launcher exit. */
 const ATTEMPTS_MAX = 16;
@@ -41,6 +39,7 @@ export interface LocalClusterComponents<R extends Runner>
   /** Each attempt to start gets a runner of its own. */
   readonly newRunner: () => R;
   readonly findFreePorts: FindFreePorts;
+  readonly firstPorts: FirstPorts;
 }
 
 export class LocalCluster<R extends Runner = Runner> {
@@ -117,7 +116,7 @@ export class LocalCluster<R extends Runner = Runner> {
         'cannot add a replica: these data come from --members; start the replica with --join',
       );
     }
-    const wanted = { from: FIRST_REPLICA_PORT, count: 1 };
+    const wanted = { from: this.#components.firstPorts.replica, count: 1 };
     const [[port = 0] = []] = await this.#components.findFreePorts(HOST, [wanted]);
     const numbers = this.#replicas.map(({ name }) => Number(name.slice('rm-'.length)));
     const added = this.#specOf('replica', replicaName(Math.max(0, ...numbers) + 1), port);
@@ -148,9 +147,10 @@ export class LocalCluster<R extends Runner = Runner> {
 
   async #attemptStart(): Promise<void> {
     const { replicas } = this.#plan;
-    const [frontendPorts = [], replicaPorts = []] = await this.#components.findFreePorts(HOST, [
-      { from: FIRST_FRONTEND_PORT, count: this.#options.frontends },
-      { from: FIRST_REPLICA_PORT, count: replicas.length },
+    const { findFreePorts, firstPorts } = this.#components;
+    const [frontendPorts = [], replicaPorts = []] = await findFreePorts(HOST, [
+      { from: firstPorts.frontend, count: this.#options.frontends },
+      { from: firstPorts.replica, count: replicas.length },
     ]);
     if (this.#isStopped) throw new StartError('stopped before it started', 3, null);
     this.#replicas = replicas.map((name, index) =>

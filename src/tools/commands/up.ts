@@ -44,7 +44,7 @@ import { command } from '../cli/command.js';
 import { defaultData } from '../cli/default-data.js';
 import { Notices, showingProgress } from '../cli/notices.js';
 import { compileOnce, isServiceFile, loadService } from '../service-file/own-service.js';
-import { findFreePorts } from '../cli/ports.js';
+import { findFreePorts, firstPortsOf } from '../cli/ports.js';
 import { ClusterNote } from '../cli/running-clusters.js';
 import type { Surroundings } from '../cli/surroundings.js';
 import type { Reloader, ReloaderInit } from '../reload/reloader.js';
@@ -188,6 +188,7 @@ function describeRegions(processes: readonly ProcessSpec[]): string[] {
 async function runUp(given: UpOptions, surroundings: Surroundings): Promise<number> {
   const options = { ...defaultsFor(given), ...given };
   const { scheduler, random, stdin, stderr } = surroundings;
+  const firstPorts = firstPortsOf(surroundings.environment);
   let service = await loadService(options.service);
   const interrupted = interruption(surroundings);
   const notices = new Notices(stderr);
@@ -241,6 +242,7 @@ async function runUp(given: UpOptions, surroundings: Surroundings): Promise<numb
     cluster = new LocalCluster({ ...options, service: code, data, pageUser, settings }, plan, {
       ...surroundings,
       findFreePorts,
+      firstPorts,
       newRunner: () =>
         new Supervisor(
           {

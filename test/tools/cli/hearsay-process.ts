@@ -1,16 +1,9 @@
 /** The real program as a child process, for tests: what it says, how it ends, what it leaves behind. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const PROGRAM = fileURLToPath(new URL('../../../src/program/main.js', import.meta.url));
-
-/** Launchers note here what they run: clusters of other tests, or of whoever tests, are none of theirs. */
-const DATA_HOME = mkdtempSync(join(tmpdir(), 'hearsay-home-'));
-process.on('exit', () => rmSync(DATA_HOME, { recursive: true, force: true }));
 
 /** Two noisy cores start a cluster in seconds; nothing below ever takes this long unless it hangs. */
 const PATIENCE_MS = 60_000;
@@ -35,10 +28,7 @@ export class HearsayProcess {
   /** Starts `hearsay WORDS…` at the head of its own process group, as a shell does in a terminal. */
   constructor(...words: readonly string[]) {
     this.#line = words.join(' ');
-    this.#child = spawn(process.execPath, [PROGRAM, ...words], {
-      detached: true,
-      env: { ...process.env, XDG_DATA_HOME: DATA_HOME },
-    });
+    this.#child = spawn(process.execPath, [PROGRAM, ...words], { detached: true });
     HearsayProcess.#all.add(this);
     // The encoding keeps a character whole that comes in two pieces.
     this.#child.stdout?.setEncoding('utf8').on('data', (text: string) => {

@@ -13,7 +13,7 @@ import { type ClusterPlan, Founding } from '../../../src/tools/cluster/plan.js';
 import { type Obstacle, type Runner, StartError } from '../../../src/tools/cluster/runner.js';
 import { Supervisor } from '../../../src/tools/cluster/supervisor.js';
 import { retireSurplus } from '../../../src/tools/commands/up.js';
-import type { PortsWanted } from '../../../src/tools/cli/ports.js';
+import { firstPortsOf, type PortsWanted } from '../../../src/tools/cli/ports.js';
 import { optionsOf } from './command-line.js';
 import { FakeParts, settle } from './fake-parts.js';
 import { fakeClient, FakeSurroundings } from './fake-surroundings.js';
@@ -56,7 +56,9 @@ async function recorded(
     random,
     scheduler,
     newRunner: () => runner,
-    findFreePorts: async () => [[7100], [7200, 7203]],
+    firstPorts: firstPortsOf(world.environment),
+    findFreePorts: async (_host, wanted) =>
+      wanted.map(({ from, count }) => Array.from({ length: count }, (_, at) => from + 3 * at)),
   });
   await cluster.start();
   return { cluster, lines };
@@ -87,6 +89,15 @@ describe('the processes of a local cluster', () => {
       listen: '127.0.0.1:7100',
       logDirectory: '/d/log',
     });
+  });
+
+  it('listen from HEARSAY_FIRST_PORT, and replicas 100 ports higher', async () => {
+    const world = new FakeSurroundings();
+    world.environment['HEARSAY_FIRST_PORT'] = '9000';
+    const { cluster } = await recorded({ replicas: ['rm-1'] }, world);
+    await cluster.addReplica();
+    const ports = cluster.processes.map(({ address }) => address.split(':')[1]);
+    expect(ports).to.deep.equal(['9100', '9100', '9000']);
   });
 
   it('have the numbers that they are given', async () => {
@@ -162,7 +173,8 @@ describe('starting a local cluster', () => {
         },
         { restart: true },
       );
-    return new LocalCluster(init, init, { connect, random, scheduler, findFreePorts, newRunner });
+    const ports = { findFreePorts, firstPorts: firstPortsOf({}) };
+    return new LocalCluster(init, init, { connect, random, scheduler, newRunner, ...ports });
   }
 
   /** The first replica fails to start this many times. */

@@ -48,6 +48,24 @@ describe('finding the cluster that a command is for', () => {
     expect(await found(ANY)).to.deep.equal([USUAL]);
   });
 
+  it('takes the default address from HEARSAY_FIRST_PORT', async () => {
+    world.environment['HEARSAY_FIRST_PORT'] = '7101';
+    expect(await found(ANY)).to.deep.equal(FOOD.frontends);
+    world.clusters = [MOVIES, FOOD];
+    expect(await found(ANY)).to.deep.equal(FOOD.frontends);
+  });
+
+  it('rejects a wrong HEARSAY_FIRST_PORT, and ignores an empty one', async () => {
+    for (const typed of ['0', '65436', 'ws://h:1']) {
+      world.environment['HEARSAY_FIRST_PORT'] = typed;
+      expect(String(await found(ANY))).to.contain(
+        `HEARSAY_FIRST_PORT must be a whole number from 1 to 65435, not "${typed}"`,
+      );
+    }
+    world.environment['HEARSAY_FIRST_PORT'] = '';
+    expect(await found(ANY)).to.deep.equal([USUAL]);
+  });
+
   it('takes what was named, whatever runs here', async () => {
     world.clusters = [FOOD];
     expect(await found({ frontends: ['ws://h:1', 'ws://h:2'] })).to.deep.equal([

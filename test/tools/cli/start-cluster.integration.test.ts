@@ -12,7 +12,7 @@ import {
   kv,
   startCluster,
 } from '../../../src/index.js';
-import { until } from './hearsay-process.js';
+import { hearsay, until } from './hearsay-process.js';
 
 describe('startCluster', function () {
   this.timeout(180_000);
@@ -37,6 +37,17 @@ describe('startCluster', function () {
       const found = await memberNames();
       return found.join(' ') === names.join(' ') ? true : null;
     });
+
+  it('listens from HEARSAY_FIRST_PORT, where a command without --frontend finds it', async () => {
+    await start({ replicas: 1 });
+    try {
+      expect(cluster.frontends).to.deep.equal([`ws://127.0.0.1:${process.env.HEARSAY_FIRST_PORT}`]);
+      await client.update('set', { key: 'a', value: 1 });
+      expect(await hearsay('query', 'get', 'key=a')).to.include({ status: 0, stdout: '1\n' });
+    } finally {
+      await stop();
+    }
+  });
 
   it('starts beside others that go for the same ports', async () => {
     const starts = Array.from({ length: 4 }, () => startCluster({ service: kv, replicas: 2 }));

@@ -49,6 +49,7 @@ describe('hearsay up', function () {
     expect(answered.mean).to.be.closeTo(mean, 1e-9);
     const names = ['fe-1', 'fe-2', 'rm-1', 'rm-2', 'rm-3', 'rm-4'];
     expect([...first.pids().keys()].sort()).to.deep.equal(names);
+    expect(first.urls('fe')).to.include(`ws://127.0.0.1:${process.env.HEARSAY_FIRST_PORT}`);
     expect(stderr.trimEnd().split('\n').at(-1)).to.equal('ready');
     await first.untilAllEnded();
     expect(readdirSync(join(folder, 'log')).join()).to.include('rm-1');
