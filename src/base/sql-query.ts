@@ -49,7 +49,3 @@ export function expectSqlAccess(
       : 'SQL needs a token with the role admin: "hearsay token make --role admin" makes one';
   throw new HearsayError('UNAUTHORIZED', message);
 }
-
-/** Whether this is the error of a process from a release without the query. */
-export const lacksSql = ({ code, message }: Pick<HearsayError, 'code' | 'message'>): boolean =>
-  code === 'INVALID' && /^[\w-]+ has no query "!sql"/.test(message);

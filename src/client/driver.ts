@@ -10,6 +10,7 @@ import { newSessionId, type Origin, type SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { NOW } from '../base/operation-description.js';
 import type { Random } from '../base/random.js';
+import { burstLimitOf } from '../compat/older-peers.js';
 import { needsTrimming } from '../timestamp/past.js';
 import type { Discovery } from '../platform/ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../platform/ports/scheduler.js';
@@ -21,13 +22,11 @@ import { PageQuestions } from '../platform/runtime/page-questions.js';
 import { ABOVE_CORE_IDS, Questions } from '../platform/runtime/questions.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { copyArguments } from '../wire/arguments.js';
-import { DURABILITY_PROTOCOL, durabilityOf } from '../wire/durability.js';
-import { FAILED_UPDATES_PROTOCOL, type FailedUpdatesPage } from '../wire/failed-updates.js';
-import { HISTORY_PROTOCOL } from '../wire/history-messages.js';
+import { durabilityOf } from '../wire/durability.js';
+import type { FailedUpdatesPage } from '../wire/failed-updates.js';
 import type {
   BackupPart,
   ClientToFrontend,
-  ClientUpdate,
   ControlAction,
   FrontendHello,
   FrontendToClient,
@@ -35,7 +34,6 @@ import type {
   OperationDescription,
   SetStatus,
 } from '../wire/messages.js';
-import { BURST_PROTOCOL, STORED_UPDATES_PROTOCOL } from '../wire/versions.js';
 import { unlessAborted } from './abortable.js';
 import type {
   BackupClient,
@@ -59,7 +57,7 @@ import { FrontendConnection } from './frontend-connection.js';
 import { Login, type LoginOptions } from './login.js';
 import { type ClusterAccess, rebuildReplica, retireReplica } from './membership.js';
 import { OwnCluster } from './own-cluster.js';
-import { noStoredUpdates, Preparer, readPrepared } from './prepared-updates.js';
+import { Preparer, readPrepared } from './prepared-updates.js';
 import type { SessionCall, SessionEffect, SessionEvent } from './session-events.js';
 import { hasPast, newSession, type SessionState } from './session-state.js';
 import { stepSession } from './session.js';
@@ -78,14 +76,6 @@ async function onceAwaited(run: () => void): Promise<void> {
   await Promise.resolve();
   await Promise.resolve();
   run();
-}
-
-function whyTooOld(frontend: FrontendHello, { isStored, durability }: ClientUpdate): string | null {
-  const [, protocol] = frontend.protocol;
-  if (isStored === true && protocol < STORED_UPDATES_PROTOCOL)
-    return noStoredUpdates(frontend).message;
-  if (durability !== 'two-zones' || protocol >= DURABILITY_PROTOCOL) return null;
-  return `upgrade the front end ${frontend.name} to use minZones`;
 }
 
 export class SessionClient implements PageClient, BackupClient {
@@ -315,15 +305,9 @@ export class SessionClient implements PageClient, BackupClient {
         return VectorTimestamp.of(Object.entries(timestamp) as [Origin, number][]);
       },
       page: async (request) => {
-        const { frontend, address } = this.#connection;
         this.#login.beforeRequest();
-        if (frontend === null || address === null)
+        if (this.#connection.address === null)
           throw new HearsayError('UNAVAILABLE', 'no front end can be reached');
-        if (frontend.protocol[1] < HISTORY_PROTOCOL)
-          throw new HearsayError(
-            'VERSION',
-            `upgrade the front end ${frontend.name} to read changes`,
-          );
         return this.#pages.askPage(this.#defaults.timeoutMs, (requestId) =>
           this.#connection.send({ kind: 'get-changes', requestId, ...request }),
         );
@@ -356,13 +340,6 @@ export class SessionClient implements PageClient, BackupClient {
   }
 
   async failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage> {
-    const { frontend } = this.#connection;
-    if (frontend !== null && frontend.protocol[1] < FAILED_UPDATES_PROTOCOL) {
-      throw new HearsayError(
-        'VERSION',
-        `upgrade the front end ${frontend.name} to list failed updates`,
-      );
-    }
     const page = { kind: 'get-failed-updates', name: nameOf(name), after } as const;
     return this.#ask((requestId) => ({ ...page, requestId }));
   }
@@ -496,7 +473,6 @@ export class SessionClient implements PageClient, BackupClient {
     const { changes } = this.#cluster;
     return {
       scheduler: this.#components.scheduler,
-      protocol: () => this.#connection.frontend?.protocol[1],
       status: () => this.status(),
       ask: (make, timeoutMs) => this.#ask(make, timeoutMs),
       mayGoOn: () => !this.#loop.isStopped && this.#cluster.changes === changes,
@@ -529,8 +505,7 @@ export class SessionClient implements PageClient, BackupClient {
     const wallMs = this.#components.scheduler.wallMs();
     const clockMs = hello?.clockMs;
     const clock = clockMs === undefined ? {} : { clock: { clockMs, wayMs, wallMs } };
-    const keepsOrder = (hello?.protocol[1] ?? 0) >= BURST_PROTOCOL;
-    this.#loop.handle({ kind: 'connected', ...clock, keepsOrder, nowMs });
+    this.#loop.handle({ kind: 'connected', ...clock, burstLimit: burstLimitOf(hello), nowMs });
     for (const send of this.#unsent.values()) send();
   }
 
@@ -587,23 +562,10 @@ export class SessionClient implements PageClient, BackupClient {
     }
   }
 
-  /** Fails an update at a front end of an earlier release, if that front end would ignore one of its requirements. */
-  #send(message: ClientToFrontend): void {
-    const { frontend } = this.#connection;
-    if (message.kind !== 'client-update' || frontend === null)
-      return this.#connection.send(message);
-    const why = whyTooOld(frontend, message);
-    if (why === null) return this.#connection.send(message);
-    const { requestId } = message;
-    this.#components.scheduler.soon(() =>
-      this.#onMessage({ kind: 'failed', requestId, code: 'VERSION', message: why, definite: true }),
-    );
-  }
-
   #perform(effect: SessionEffect): void {
     switch (effect.kind) {
       case 'send':
-        return this.#send(effect.message);
+        return this.#connection.send(effect.message);
       case 'updated': {
         const { result, copies, timestamp, repeated } = effect.message;
         const done = { result, copies, timestamp: timestamp.toJSON() };

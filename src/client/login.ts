@@ -5,8 +5,8 @@
 
 import { decodeJwt } from 'jose';
 import { HearsayError, thrownText } from '../base/errors.js';
+import { isExpiredToken } from '../compat/wording.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
-import { TOKEN_EXPIRED } from '../wire/token-expired.js';
 import { unlessAborted } from './abortable.js';
 import type { CachingTokenSource, ConnectInput, ConnectOptions, TokenSource } from './api.js';
 import { checkToken, withDefaults } from './checks.js';
@@ -190,7 +190,7 @@ export class Login {
   /** Whether the token has expired during the session, and the token function may still replace the token. */
   #isLate(why: string): boolean {
     if (this.#init.nextToken === undefined || this.#refusal !== null) return false;
-    if (!this.#wasAccepted || !why.includes(TOKEN_EXPIRED)) return false;
+    if (!this.#wasAccepted || !isExpiredToken(why)) return false;
     const nowMs = this.#init.scheduler.monotonicMs();
     this.#expiredAtMs ??= nowMs;
     return nowMs - this.#expiredAtMs < (this.#init.lateTokenMs ?? LATE_TOKEN_MS);

@@ -11,13 +11,9 @@ import { majorityNotes } from './member-notes.js';
 /** Long enough to copy a large state. */
 const REBUILD_MS = 600_000;
 const POLL_MS = 300;
-/** An older front end would never receive the request. */
-const FIRST_PROTOCOL = 4;
 
 export interface ClusterAccess {
   readonly scheduler: Scheduler;
-  /** The highest protocol version of the front end; undefined without a connection. */
-  readonly protocol: () => number | undefined;
   readonly status: () => Promise<ClusterStatus>;
   readonly ask: <Result>(
     make: (requestId: number) => ClientToFrontend,
@@ -36,9 +32,6 @@ export async function rebuildReplica(
   const { scheduler } = cluster;
   const before = await cluster.status();
   expectCopyable(reachableMember(before, name), reachableMember(before, from));
-  if ((cluster.protocol() ?? FIRST_PROTOCOL) < FIRST_PROTOCOL) {
-    throw new HearsayError('REFUSED', 'upgrade the front end before you rebuild a replica');
-  }
   const { id } = await cluster.ask<{ id: string }>((requestId) => ({
     kind: 'rebuild',
     name,

@@ -5,11 +5,12 @@
 
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
+import { supports } from '../compat/capabilities.js';
 import type { Scheduler, TimerHandle } from '../platform/ports/scheduler.js';
 import type { Connection, Transport } from '../platform/ports/transport.js';
 import { ForwardingConnection } from '../platform/transport/forwarding-connection.js';
 import { decodeFrame, encodeFrames } from '../wire/codec.js';
-import { type Message, MESSAGES } from '../wire/messages.js';
+import type { Message } from '../wire/messages.js';
 
 /** Rounds are counted instead of time, because browsers suspend the timers of hidden pages. */
 const ROUNDS_TO_PING = 2;
@@ -67,7 +68,7 @@ function pingFor(firstFrame: Uint8Array): Message | null {
   try {
     const [hello] = decodeFrame(firstFrame);
     if (hello?.kind !== 'hello') return null;
-    return hello.protocol[1] >= MESSAGES.ping.since
+    return supports(hello.protocol[1], 'pings')
       ? { kind: 'ping', serial: 0 }
       : { kind: 'status-request', requestId: 0, hash: false };
   } catch (error) {

@@ -16,7 +16,6 @@ import { alternatives, show } from '../base/phrases.js';
 import { laterStamp, nextStamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
 import type { ClientToFrontend, FrontendHello, LookedUp, MessageOf } from '../wire/messages.js';
-import { STORED_UPDATES_PROTOCOL } from '../wire/versions.js';
 import type { PreparedUpdate } from './api.js';
 import type { SessionCall, StoredIdentity } from './session-events.js';
 import type { SessionState } from './session-state.js';
@@ -39,9 +38,6 @@ interface PreparerInit {
   ) => Promise<Reply>;
   readonly isOpen: () => boolean;
 }
-
-export const noStoredUpdates = ({ name }: FrontendHello): HearsayError =>
-  new HearsayError('VERSION', `upgrade the front end ${name} to send stored updates`);
 
 export class Preparer {
   readonly #init: PreparerInit;
@@ -101,7 +97,6 @@ export class Preparer {
   #hasLookup(operation: string): boolean {
     const hello = this.#init.frontend();
     if (hello === null) throw new HearsayError('UNAVAILABLE', 'no front end has answered yet');
-    if (hello.protocol[1] < STORED_UPDATES_PROTOCOL) throw noStoredUpdates(hello);
     const updates = hello.operations.filter(({ kind }) => kind === 'update');
     const known = updates.find(({ name }) => name === operation);
     if (known !== undefined) return known.hasLookup;

@@ -61,8 +61,8 @@ interface Burst {
   window: number;
   /** Some of them wait to be sent again. */
   isStalled: boolean;
-  /** The front end's protocol has `follows`. */
-  keepsOrder: boolean;
+  /** How many of them the front end can keep in order. */
+  limit: number;
 }
 
 /** The cluster's clock, as a front end reported it. */
@@ -140,7 +140,7 @@ export function newSession({ session, user, pipeline, hasOthers }: SessionInit):
     connected: false,
     nextRequestId: 1,
     open: new TransientMap(),
-    burst: { updates: [], window: LIMITS.burstUpdates, isStalled: false, keepsOrder: false },
+    burst: { updates: [], window: LIMITS.burstUpdates, isStalled: false, limit: 1 },
     generating: new Set(),
     agenda: new TimeSlots(LATE_MS),
     backlogs: { update: new Backlog(), query: new Backlog() },

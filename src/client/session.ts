@@ -104,7 +104,7 @@ const OUTDATED: SessionError = {
 
 function onConnected(
   turn: Turn,
-  { clock, keepsOrder = false }: Extract<SessionEvent, { kind: 'connected' }>,
+  { clock, burstLimit = 1 }: Extract<SessionEvent, { kind: 'connected' }>,
 ): void {
   const { state } = turn;
   if (clock !== undefined) {
@@ -115,7 +115,7 @@ function onConnected(
   for (const open of state.open.values())
     if (isOutdated(turn, open)) failCall(turn, open, OUTDATED);
   state.connected = true;
-  state.burst.keepsOrder = keepsOrder;
+  state.burst.limit = burstLimit;
   state.lastHeardMs = turn.nowMs;
   for (const open of state.open.values()) {
     resend(turn, open);

@@ -2,7 +2,8 @@
 
 import { HearsayError } from '../base/errors.js';
 import { printable } from '../base/printable.js';
-import { lacksSql, SQL, type SqlAnswer, type SqlCell } from '../base/sql-query.js';
+import { SQL, type SqlAnswer, type SqlCell } from '../base/sql-query.js';
+import { lacksSql } from '../compat/wording.js';
 import type { PageClient } from './api.js';
 
 const STALE = 'too few replicas answered, so the rows may lack acknowledged updates';

@@ -3,9 +3,10 @@
  * front ends announce only that the state has changed, and are also polled.
  */
 
+import { supports } from '../compat/capabilities.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import { ChangingAnswers } from '../platform/runtime/changing-answers.js';
-import { type ClientQuery, MESSAGES, type TraceEvent } from '../wire/messages.js';
+import type { ClientQuery, TraceEvent } from '../wire/messages.js';
 import type { QueryResult } from './api.js';
 import type { FrontendConnection } from './frontend-connection.js';
 
@@ -86,7 +87,7 @@ export class WatchedQueries {
   }
 
   get #isAnnounced(): boolean {
-    return (this.#connection().frontend?.protocol[1] ?? 0) >= MESSAGES['answer-changed'].since;
+    return supports(this.#connection().frontend?.protocol[1] ?? 0, 'announcedChanges');
   }
 
   #follow(on: boolean): void {

@@ -21,13 +21,13 @@ export const CAPABILITIES = {
     durability: '14286d9', // A21
     failedUpdates: '14286d9', // A19
     announcedChanges: '14286d9', // A23
-    comparisonAtCuts: '14286d9', // A17
     snapshotLock: '14286d9',
     rebuild: '14286d9', // C6
     laterEpochs: '14286d9', // C7
     bursts: '3ff2e899', // A27
     storedUpdates: '3ff2e899', // A28
     overrunVerdicts: '3ff2e899', // A26
+    comparisonAtCuts: '3ff2e899', // A17
     history: '3ff2e899',
     eventRelay: '3ff2e899',
   },

@@ -7,7 +7,7 @@
 import { ERROR_CODES } from '../base/errors.js';
 import type { ClientUpdate, Declined, Failed } from '../wire/messages.js';
 import { wasSentBack } from './stamps.js';
-import type { LinkId, PendingUpdate, Replica, Restamping, UpdateCall } from './state.js';
+import type { LinkId, PendingUpdate, Restamping, UpdateCall } from './state.js';
 import { closeCausal, failUpdate, type Turn } from './turn.js';
 
 const OUT_OF_TURN = 'the update could not follow its predecessor; retry it after the predecessor';
@@ -37,12 +37,6 @@ export function mayForward(turn: Turn, call: UpdateCall): boolean {
   if (isEarly) return giveBack(turn, call);
   known.forwarded = Math.max(known.forwarded, n);
   return true;
-}
-
-/** Returns a follower if one of these replicas would ignore its predecessor, and otherwise true. */
-export function keepsTurnAt(turn: Turn, call: UpdateCall, asked: readonly Replica[]): boolean {
-  if (call.request.follows === undefined) return true;
-  return asked.every(({ keepsOrder }) => keepsOrder) || giveBack(turn, call);
 }
 
 /** Notes that an attempt is returned. Returns true if the connection has certainly never forwarded the update. */

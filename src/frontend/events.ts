@@ -41,7 +41,6 @@ export type FrontendEvent = {
       readonly name: Name;
       readonly memberId: MemberId;
       readonly zone?: string | null;
-      readonly keepsOrder?: boolean;
     }
   | { readonly kind: 'replica-down'; readonly link: LinkId }
   | { readonly kind: 'round-trip'; readonly link: LinkId; readonly roundTripMs: number }

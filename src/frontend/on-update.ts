@@ -92,9 +92,7 @@ export function startUpdate(
     isJudged: false,
   };
   // Groups may leave in another order, but a session's updates must be judged in the order of their arrival.
-  const connected = [...turn.state.replicaByLink.values()];
-  if (hasCandidate(turn.state, UNTRIED) && connected.every(({ keepsOrder }) => keepsOrder))
-    judge(turn, call);
+  if (hasCandidate(turn.state, UNTRIED)) judge(turn, call);
   turn.state.gathered.push(call);
 }
 

@@ -4,7 +4,7 @@ import { traceRequest } from '../base/followed-requests.js';
 import type { Name } from '../base/ids.js';
 import { numberOf } from '../log/record.js';
 import { TimestampBuilder } from '../timestamp/vector-timestamp.js';
-import { keepsTurnAt, mayForward } from './bursts.js';
+import { mayForward } from './bursts.js';
 import type { CausalCall, CheckedUpdate, PendingForced, PendingUpdate, Replica } from './state.js';
 import { closeCausal, conclude, isOver, type Turn } from './turn.js';
 
@@ -22,7 +22,7 @@ export function sendUpdate(
   detail?: string,
 ): void {
   if (asked.length === 0 || isOver(turn, pending)) return;
-  if (!keepsAnyUpdate(turn, pending, asked)) return conclude(turn, pending);
+  if (!keepsAnyUpdate(turn, pending)) return conclude(turn, pending);
   const names: Name[] = asked.map(({ name }) => name);
   const calls = pending.kind === 'forced' ? [pending] : pending.calls;
   const requests = calls.map((call) => call.request);
@@ -51,8 +51,6 @@ export function sendUpdate(
   for (const replica of asked) {
     if (replica.link === null) continue;
     pending.tried.add(replica.name);
-    // A replica that was started with an earlier release would acknowledge a group after it has stored one update.
-    if (more.length > 0 && !replica.keepsOrder) continue;
     // The replica is asked again after reconnecting, so its earlier refusal does not count.
     pending.declined.delete(replica.name);
     pending.outstanding.set(replica.name, { link: replica.link, atMs: turn.nowMs });
@@ -69,17 +67,10 @@ export function sendUpdate(
   }
 }
 
-/** Returns to their clients the updates that may not go to these replicas. False if no update is left. */
-function keepsAnyUpdate(
-  turn: Turn,
-  pending: PendingUpdate | PendingForced,
-  asked: readonly Replica[],
-): boolean {
+/** Returns to their clients the updates that may not be forwarded. False if no update is left. */
+function keepsAnyUpdate(turn: Turn, pending: PendingUpdate | PendingForced): boolean {
   if (pending.kind === 'forced') return pending.wasSent || mayForward(turn, pending);
-  for (const call of pending.calls) {
-    if (!call.isOver && !keepsTurnAt(turn, call, asked)) closeCausal(turn, call);
-    judge(turn, call);
-  }
+  for (const call of pending.calls) judge(turn, call);
   if (!pending.wasSent) pending.calls = pending.calls.filter((call) => !call.isOver);
   return pending.calls.some((call) => !call.isOver);
 }

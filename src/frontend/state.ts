@@ -69,8 +69,6 @@ export interface Replica {
   memberId: MemberId | null;
   /** The zone in the replica's latest hello. */
   zone: string | null;
-  /** The replica's protocol has `follows` and `more` (rules A22, A27). */
-  keepsOrder: boolean;
   /** Null until it is measured. An earlier release answers no pings. */
   roundTripMs: number | null;
   /** The round trip by which the replica is ranked. It ignores small changes. */
@@ -388,7 +386,6 @@ export function unknownReplica(name: Name): Replica {
     link: null,
     memberId: null,
     zone: null,
-    keepsOrder: false,
     roundTripMs: null,
     rankedMs: Number.POSITIVE_INFINITY,
     lagMs: 0,

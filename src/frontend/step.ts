@@ -200,7 +200,6 @@ function onReplicaUp(turn: Turn, event: Extract<FrontendEvent, { kind: 'replica-
   replica.link = event.link;
   replica.memberId = event.memberId;
   replica.zone = event.zone ?? null;
-  replica.keepsOrder = event.keepsOrder === true;
   replica.lastHeardMs = nowMs;
   state.replicas.set(event.name, replica);
   state.replicaByLink.set(event.link, replica);

@@ -9,8 +9,9 @@ import type { ClientComponents } from '../client/driver.js';
 import { FrontendConnection } from '../client/frontend-connection.js';
 import { Login, logIn, type LoginOptions, userOf } from '../client/login.js';
 import { OwnCluster } from '../client/own-cluster.js';
-import { noStoredUpdates } from '../client/prepared-updates.js';
 import { FRONTEND_PATIENCE_MS, GRACE_MS } from '../client/session-requests.js';
+import { supports } from '../compat/capabilities.js';
+import { noStoredUpdates } from '../compat/older-peers.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { withoutScheme } from '../platform/runtime/address-book.js';
 import { Questions } from '../platform/runtime/questions.js';
@@ -23,7 +24,6 @@ import type {
   FrontendHello,
   FrontendToClient,
 } from '../wire/messages.js';
-import { STORED_UPDATES_PROTOCOL } from '../wire/versions.js';
 
 /** The pauses between attempts to get a usable token. They stay shorter while the network may be the cause. */
 const TOKEN_FIRST_MS = 250;
@@ -242,7 +242,7 @@ export class Link {
 
   #objectionTo(hello: FrontendHello, address: string, known: readonly string[]): string | null {
     const { cluster, protocol } = hello;
-    if (protocol[1] < STORED_UPDATES_PROTOCOL) return noStoredUpdates(hello).message;
+    if (!supports(protocol[1], 'storedUpdates')) return noStoredUpdates(hello.name);
     if (cluster.clusterId === UNKNOWN_CLUSTER) return `${address} has not found its replicas yet`;
     this.#cluster.expect(this.#init.ownClusterId());
     const greeting = { cluster, address: withoutScheme(address), known, nowMs: this.#nowMs };

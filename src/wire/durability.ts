@@ -2,9 +2,6 @@
 
 import type { ClientUpdate } from './messages.js';
 
-/** An earlier protocol drops the field. */
-export const DURABILITY_PROTOCOL = 4;
-
 /** The stricter option wins, so a request for speed never weakens a requirement. */
 export function durabilityOf(options: {
   readonly copies: number;

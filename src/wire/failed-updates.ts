@@ -3,11 +3,6 @@
 import type { OperationDescription } from '../base/operation-description.js';
 import type { MessageOf } from './messages.js';
 
-/** The first protocol version that can report failed updates. */
-export const FAILED_UPDATES_PROTOCOL = 4;
-/** The first cluster version in which every member can execute a retry or a discard. */
-export const RESOLUTIONS_CLUSTER_VERSION = 3;
-
 export interface FailedUpdate {
   /** The update id, `session:n`. */
   readonly id: string;

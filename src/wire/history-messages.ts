@@ -4,14 +4,12 @@ import { LIMITS } from '../base/limits.js';
 import { message, type MessagesOf, RELAYED_REPLY, RELAYED_REQUEST } from './declaration.js';
 import { bytes, flag, nullable, oneOf, requestId, text, timestamp } from './fields.js';
 
-export const HISTORY_PROTOCOL = 5;
-
 export const cursor = text(LIMITS.cursorLength);
 
 /** One record with its result and keys can exceed a message, so a reply may take several. */
 const piece = { requestId, bytes: bytes(LIMITS.snapshotPartBytes), isLast: flag };
 
-const added = { since: HISTORY_PROTOCOL };
+const added = { since: 5 };
 
 export const HISTORY_MESSAGES = {
   /** Asks for the page after a cursor, or for the oldest page. The page says whether it has passed `until`. */

@@ -4,8 +4,6 @@ import type { SessionId } from '../base/ids.js';
 import { message, type MessagesOf } from './declaration.js';
 import { digest, fields, nullable, oneOf, session, whole } from './fields.js';
 
-export const OVERRUN_PROTOCOL = 5;
-
 export interface UpdateMark {
   readonly session: SessionId;
   readonly n: number;
@@ -27,7 +25,7 @@ export const OVERRUN_MESSAGES = {
       /** The update that awaits a verdict at the sender. */
       stuckAt: nullable(updateMark),
     },
-    { since: OVERRUN_PROTOCOL },
+    { since: 5 },
   ),
 };
 

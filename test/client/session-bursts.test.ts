@@ -22,7 +22,8 @@ const ended = (effects: readonly SessionEffect[]): number[] =>
 describe('a burst (A27)', () => {
   let session: TestSession;
   let effects: SessionEffect[];
-  const connect = (keepsOrder = true) => session.step({ kind: 'connected', keepsOrder });
+  const connect = (burstLimit: number = LIMITS.burstUpdates) =>
+    session.step({ kind: 'connected', burstLimit });
 
   beforeEach(() => {
     session = new TestSession({}, false);
@@ -118,7 +119,7 @@ describe('a burst (A27)', () => {
 
   it('goes one at a time to a front end of an earlier release', () => {
     session.disconnected();
-    const first = sentUpdate(connect(false));
+    const first = sentUpdate(connect(1));
     expect(sent([...session.update(4, PLAIN), ...session.updated(first.requestId)])).to.deep.equal([
       '2',
     ]);

@@ -50,14 +50,6 @@ describe('a follower at a front end (A27)', () => {
     expect(reply(frontend.declines(second, 'UNAVAILABLE'), 'failed').definite).to.equal(false);
   });
 
-  it('never goes to a replica of an earlier release', () => {
-    const [old = 0] = asked(frontend.update(), 'update');
-    frontend.up(old, 'd1', false);
-    const effects = frontend.update(follower(2));
-    expect(asked(effects, 'update')).to.deep.equal([]);
-    expect(reply(effects, 'failed').definite).to.equal(true);
-  });
-
   it('is returned if it has a check or is forced', () => {
     frontend.update();
     expect(reply(frontend.update(follower(2), true), 'failed').definite).to.equal(true);

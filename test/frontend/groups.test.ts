@@ -75,12 +75,6 @@ describe('a group of updates at a front end (A22)', () => {
     expect(groupsTo(1, inOneTurn(lane(7), lane(7), lane(8)))).to.deep.equal(['99', '9']);
   });
 
-  it('never goes to a member that was started with an earlier release', () => {
-    frontend.up(1, 'd1', false);
-    const effects = inOneTurn({}, {});
-    expect([groupsTo(1, effects), groupsTo(2, effects)]).to.deep.equal([[], ['01']]);
-  });
-
   it('splits if a replica does not get the dependencies of some sessions', () => {
     frontend.update();
     frontend.acknowledges(1, { timestamp: ts({ 1: 2 }) });

@@ -45,6 +45,7 @@ export class FakeReplica {
   primary: string | null = null;
   /** Answers a request in another way than usual; null: as usual. */
   answer: (message: Message) => Message | null = () => null;
+  protocol: readonly [number, number] = PROTOCOL_VERSIONS;
   /** Answers no requests. */
   isSilent = false;
   /** All that came, hellos included. */
@@ -199,7 +200,7 @@ export class FakeReplica {
     return {
       kind: 'hello',
       role: 'replica',
-      protocol: PROTOCOL_VERSIONS,
+      protocol: this.protocol,
       name: name as Name,
       memberId: `${name}.d1` as MemberId,
       origin: this.#origin,

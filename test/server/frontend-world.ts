@@ -91,10 +91,13 @@ export class FrontendWorld {
     return replicas;
   }
 
-  async client(addresses = ['fe-1:7100']): Promise<SessionClient> {
+  async client(
+    addresses = ['fe-1:7100'],
+    options: { pipeline?: boolean } = {},
+  ): Promise<SessionClient> {
     const { scheduler, random } = this;
     const components = { scheduler, random, transport: this.network.transport('client') };
-    const made = new SessionClient(components, addresses, 'session-1' as SessionId, {});
+    const made = new SessionClient(components, addresses, 'session-1' as SessionId, options);
     this.running.push(made);
     await this.passing(made.ready());
     return made;

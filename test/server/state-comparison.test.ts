@@ -66,7 +66,7 @@ class SlowReplica {
           peer?.received.add(message.kind);
           scheduler.after(1, () => peer?.comparison.onMessage(number, message));
         },
-        versionOf: (link) => (cluster.older.has(link) || cluster.older.has(number) ? 4 : 5),
+        supports: (link) => !cluster.older.has(link) && !cluster.older.has(number),
       },
       loop: { fail: (error) => expect.fail(String(error)) },
     });

@@ -8,12 +8,8 @@ import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Offer } from '../../replica/events.js';
 import { stampText } from '../../timestamp/stamp.js';
-import {
-  FAILED_UPDATES_PROTOCOL,
-  type FailedUpdate,
-  type FailedUpdatesPage,
-} from '../../wire/failed-updates.js';
-import type { Acknowledged, Declined } from '../../wire/messages.js';
+import type { FailedUpdate, FailedUpdatesPage } from '../../wire/failed-updates.js';
+import type { Acknowledged } from '../../wire/messages.js';
 
 /** A discarded update keeps its row until the horizon, so that a client's late retry still gets the error. */
 const SCHEMA = `
@@ -167,8 +163,7 @@ export function withFailures(
   acknowledged: Acknowledged,
   offers: readonly (Offer | null)[],
   failed: Pick<FailedUpdates, 'errorOf' | 'isListed'>,
-  protocol: number,
-): Acknowledged | Declined {
+): Acknowledged {
   const errors = offers.map((offer) => (offer === null ? undefined : failed.errorOf(offer.body)));
   if (errors.every((each) => each === undefined)) return acknowledged;
   const [error] = errors;
@@ -181,7 +176,5 @@ export function withFailures(
     ? 'was rolled back and kept for an operator to retry or discard (hearsay failed)'
     : 'will not run again';
   const failure = `${body.operation} failed: ${error}; update ${numberOf(body)} ${fate}`;
-  if (protocol >= FAILED_UPDATES_PROTOCOL) return { ...acknowledged, failure };
-  // An older front end would report success. EXPIRED is its only code that is final and leaves the outcome open.
-  return { kind: 'declined', requestId: acknowledged.requestId, code: 'EXPIRED', message: failure };
+  return { ...acknowledged, failure };
 }

@@ -9,8 +9,8 @@ import { decodeJwt, errors, type JWTPayload, jwtVerify, type JWTVerifyResult, Si
 import { areClaims, type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
+import { TOKEN_EXPIRED } from '../../compat/wording.js';
 import type { Visitor } from '../ports/visitor.js';
-import { TOKEN_EXPIRED } from '../../wire/token-expired.js';
 import { readKeys, type SharedKey } from './shared-keys.js';
 
 export type Role = 'user' | 'admin';

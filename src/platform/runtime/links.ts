@@ -5,7 +5,10 @@
 
 import { bytesOf } from '../../base/bytes.js';
 import { HearsayError } from '../../base/errors.js';
+import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { type Capability, supports } from '../../compat/capabilities.js';
+import { translateFor } from '../../compat/older-peers.js';
 import type { CloseReason, Connection } from '../ports/transport.js';
 import { isDeparture } from './network-errors.js';
 import { decodeFrame, encodeFrames } from '../../wire/codec.js';
@@ -47,7 +50,7 @@ interface Link {
   /** The role of the other end, once its hello was accepted. */
   role: Hello['role'] | null;
   /** The name in the peer's hello, even if rejected. Clients have no name. */
-  name: string | null;
+  name: Name | null;
   /** One side has sent `rejected`, so the reason is already logged. */
   isRejected: boolean;
   version: number;
@@ -73,6 +76,8 @@ export class Links {
   readonly #links = new Map<LinkId, Link>();
   /** The links with a message in their outbox. */
   #dirty: Link[] = [];
+  /** The answers that are given in the place of older peers. They arrive at the end of a flush. */
+  readonly #replies: [Link, Message][] = [];
   #nextId: LinkId = 1;
 
   /** Counts of what was sent since the start, bytes by the role of the receiver: for metrics. */
@@ -118,9 +123,9 @@ export class Links {
     return this.#nextId++;
   }
 
-  /** The protocol version agreed with the other end; the oldest until its hello has come. */
-  versionOf(id: LinkId): number {
-    return this.#links.get(id)?.version ?? OLDEST_PROTOCOL;
+  /** False until the peer's hello has come. */
+  supports(id: LinkId, capability: Capability): boolean {
+    return supports(this.#links.get(id)?.version ?? OLDEST_PROTOCOL, capability);
   }
 
   zoneOf(id: LinkId): string | null {
@@ -157,8 +162,9 @@ export class Links {
   flush(): void {
     let last: Encoded | null = null;
     for (const link of this.#dirty.sort(frontendsFirst)) {
-      const { outbox: messages, version } = link;
-      if (messages.length === 0) continue;
+      const { outbox, version } = link;
+      if (outbox.length === 0) continue;
+      const messages = translateFor(link, outbox, this.#replies);
       link.outbox = [];
       link.answerBytes = 0;
       // Both replicas of a pair get the same requests.
@@ -177,6 +183,9 @@ export class Links {
       }
     }
     this.#dirty = [];
+    if (this.#replies.length === 0) return;
+    for (const [{ id, role }, reply] of this.#replies.splice(0))
+      if (role !== null && this.#links.has(id)) this.#handlers.onMessage(id, reply, role);
   }
 
   /** Sends the reason, then closes. UNAVAILABLE is routine and is logged as a detail, not as a warning. */

@@ -9,7 +9,7 @@ import { decodePage } from '../../wire/history/page.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import { PageQuestions, type PageReply } from '../../platform/runtime/page-questions.js';
-import { type GetChanges, HISTORY_PROTOCOL, splitReply } from '../../wire/history-messages.js';
+import { type GetChanges, splitReply } from '../../wire/history-messages.js';
 import type { Declined } from '../../wire/messages.js';
 import { type ClientAccess, refusalOf } from './admission.js';
 
@@ -88,8 +88,6 @@ export class ChangeRelay {
 
   async #ask(link: LinkId, request: PageRequest): Promise<PageReply> {
     const { links } = this.#init;
-    if (links.versionOf(link) < HISTORY_PROTOCOL)
-      throw new HearsayError('REFUSED', 'a replica runs a release without history');
     const { after, until } = request;
     return this.questions.askPage(
       PAGE_MS,

@@ -27,7 +27,6 @@ import type {
   ReplicaHello,
   Updated,
 } from '../../wire/messages.js';
-import { BURST_PROTOCOL } from '../../wire/versions.js';
 import {
   clusterMismatch,
   clusterOf,
@@ -382,9 +381,7 @@ export class FrontendCluster {
 
   #handToCore(link: LinkId, name: Name, memberId: MemberId): void {
     const zone = this.#init.links.zoneOf(link);
-    const keepsOrder = this.#init.links.versionOf(link) >= BURST_PROTOCOL;
-    const nowMs = this.#nowMs();
-    this.#init.handle({ kind: 'replica-up', link, name, memberId, zone, keepsOrder, nowMs });
+    this.#init.handle({ kind: 'replica-up', link, name, memberId, zone, nowMs: this.#nowMs() });
   }
 
   #announceFrontends(): void {

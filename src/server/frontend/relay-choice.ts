@@ -8,11 +8,10 @@ import { isSilent } from '../../frontend/routing.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { MemberAddress } from '../../wire/messages.js';
-import { EVENT_RELAY_PROTOCOL } from '../../wire/versions.js';
 
 export interface RelayChoiceInit {
   readonly state: FrontendState;
-  readonly links: Pick<Links, 'send' | 'versionOf'>;
+  readonly links: Pick<Links, 'send' | 'supports'>;
 }
 
 export class RelayChoice {
@@ -50,7 +49,7 @@ export class RelayChoice {
     const { state, links } = this.#init;
     const unknownMs = Number.MAX_SAFE_INTEGER;
     return [...state.replicaByLink]
-      .filter(([link]) => links.versionOf(link) >= EVENT_RELAY_PROTOCOL)
+      .filter(([link]) => links.supports(link, 'eventRelay'))
       .filter(([, replica]) => !isSilent(replica, nowMs))
       .sort(
         ([, one], [, other]) => (one.roundTripMs ?? unknownMs) - (other.roundTripMs ?? unknownMs),

@@ -2,13 +2,20 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
-import { lacksSql } from '../../base/sql-query.js';
+import { supports } from '../../compat/capabilities.js';
+import { lacksOperation, lacksSql } from '../../compat/wording.js';
 import { updatesOf } from '../../frontend/turn.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { Service } from '../../engine/contract/define.js';
 import { failureText } from '../../base/failure-text.js';
-import type { Answer, Collected, Declined, ReplicaHello } from '../../wire/messages.js';
+import type {
+  Answer,
+  ClientUpdate,
+  Collected,
+  Declined,
+  ReplicaHello,
+} from '../../wire/messages.js';
 import { NEWEST_PROTOCOL } from '../../wire/versions.js';
 import { MemberSignatures } from '../shared/signatures/member-signatures.js';
 import {
@@ -21,9 +28,6 @@ import {
   type Signature,
   signatureOf,
 } from '../shared/signatures/signature.js';
-
-/** How the earlier releases word an operation or argument that they do not accept. */
-const NOT_ACCEPTED = / has no (query|update) | takes no argument| must be | needs /;
 
 export class FrontendRollout {
   readonly #service: Service;
@@ -83,6 +87,14 @@ export class FrontendRollout {
     ];
   }
 
+  get #allSupportBursts(): boolean {
+    for (const [name, protocol] of this.#protocols) {
+      if (!supports(protocol, 'bursts') && this.#state.replicas.get(name)?.link != null)
+        return false;
+    }
+    return true;
+  }
+
   get #signatures(): Signature[] {
     const members = this.#state.known?.configuration.members ?? [];
     return members.map((member) => this.#replicas.of(member)?.signature ?? this.#own);
@@ -90,9 +102,11 @@ export class FrontendRollout {
 
   /**
    * Whether some member seems unable to execute this update. Such an update is checked first, like a precondition.
-   * A check has no effect, so its failure is definite even while a replica does not answer.
+   * A check has no effect, so its failure is definite even while a replica does not answer. A follower cannot be checked,
+   * and returns to its client (rule A27).
    */
-  doubts(request: Call): boolean {
+  doubts(request: ClientUpdate): boolean {
+    if (request.follows !== undefined && !this.#allSupportBursts) return true;
     if (!this.#isMixed) return false;
     const own = this.#own;
     return this.#signatures.some(
@@ -120,15 +134,14 @@ export class FrontendRollout {
       const message = `no replica that can be reached runs SQL yet; upgrade ${name}, then retry`;
       return { ...declined, code: 'VERSION', message };
     }
-    if (!this.#isMixed || declined.code !== 'INVALID') return declined;
+    if (!this.#isMixed || !lacksOperation(declined)) return declined;
     const { pending: all, replicaByLink, known } = this.#state;
     const pending = all.get(declined.requestId);
     const earlier = (known?.configuration.members ?? [])
       .filter((member) => this.#replicas.of(member)?.signature === null)
       .map(({ name }) => name);
     const isFromEarlier = earlier.some((name) => name === replicaByLink.get(link)?.name);
-    if (pending === undefined || !isFromEarlier || !NOT_ACCEPTED.test(declined.message))
-      return declined;
+    if (pending === undefined || !isFromEarlier) return declined;
     // Replicas of an earlier release get no groups.
     const request = pending.kind === 'query' ? pending.query : updatesOf(pending)[0]?.request;
     if (request === undefined) return declined;

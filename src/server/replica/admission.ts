@@ -5,10 +5,11 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
+import { clusterSupports } from '../../compat/capabilities.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { Objection, Offer } from '../../replica/events.js';
 import type { LinkId } from '../../platform/runtime/links.js';
-import { RESOLUTIONS, RESOLUTIONS_CLUSTER_VERSION } from '../../wire/failed-updates.js';
+import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type { Forward } from '../../wire/forced-messages.js';
 import type { Update } from '../../wire/messages.js';
 import { Probation, schemaOverrun } from '../shared/probation.js';
@@ -197,7 +198,7 @@ export class Admission implements DriverPart {
     const version = membership.isForming
       ? Math.min(...met.map(({ versions }) => versions[1]))
       : membership.configuration.version;
-    if (version >= RESOLUTIONS_CLUSTER_VERSION) return;
+    if (clusterSupports(version, 'resolutions')) return;
     throw new HearsayError(
       'VERSION',
       'upgrade every replica before you retry or discard a failed update',

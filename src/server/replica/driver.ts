@@ -547,7 +547,7 @@ export class ReplicaDriver {
   #acknowledge({ link, message, offers }: Extract<ReplicaEffect, { kind: 'send' }>): void {
     const links = this.#links;
     if (offers === undefined || message.kind !== 'acknowledged') return links.send(link, message);
-    links.send(link, withFailures(message, offers, this.#service.failed, links.versionOf(link)));
+    links.send(link, withFailures(message, offers, this.#service.failed));
   }
 
   #forget(beforeMs: number): void {

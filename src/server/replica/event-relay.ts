@@ -7,12 +7,11 @@ import type { Name } from '../../base/ids.js';
 import { Newest, RECENT_EVENTS } from '../../platform/observe/trace.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import type { MessageOf, TraceEvent } from '../../wire/messages.js';
-import { EVENT_RELAY_PROTOCOL } from '../../wire/versions.js';
 import { EventStream, type EventStreamInit } from '../shared/event-stream.js';
 import type { DriverPart } from './parts.js';
 
 export interface EventRelayInit extends EventStreamInit {
-  readonly links: Pick<Links, 'send' | 'versionOf'>;
+  readonly links: Pick<Links, 'send' | 'supports'>;
 }
 
 interface Watched {
@@ -34,7 +33,7 @@ export class EventRelay implements DriverPart {
 
   onFrontendUp(link: LinkId, name: Name): void {
     const { links } = this.#init;
-    if (links.versionOf(link) < EVENT_RELAY_PROTOCOL) return;
+    if (!links.supports(link, 'eventRelay')) return;
     this.#frontends.set(link, name);
     if (this.#watched.has(name)) links.send(link, { kind: 'watch', on: true });
   }

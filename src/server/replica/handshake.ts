@@ -2,6 +2,8 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
+import { supports } from '../../compat/capabilities.js';
+import { DUPLICATE_NAME, OTHER_INITIAL_STATE } from '../../compat/wording.js';
 import type { Counterpart } from '../../replica/events.js';
 import { isMember } from '../../replica/gossip/label.js';
 import { areBothForming } from '../../replica/members/fence.js';
@@ -41,9 +43,6 @@ export interface ReplicaIntroduction {
   /** True if this replica has dialled an open connection to `name`, even before the hellos. */
   readonly hasDialled: (name: Name) => boolean;
 }
-
-/** Prefixes the refusal of a name in use. Joiners match it, because this refusal can be temporary. */
-export const DUPLICATE_NAME = 'DUPLICATE_NAME';
 
 export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
   const { state, cluster, initialHash, listed, address, zone } = introduction;
@@ -134,9 +133,9 @@ function isRedundantLink({ state, hasDialled }: ReplicaIntroduction, name: Name)
   return hasDialled(name) && (isFirst || isLinked);
 }
 
-/** A front end of protocol 3 with `--members` counts only answers of epoch 1. */
+/** An older front end with `--members` counts only answers of epoch 1. */
 const staysInFirstEpoch = ({ protocol, cluster }: FrontendHello): boolean =>
-  protocol[1] < 4 && cluster.epoch === 1;
+  !supports(protocol[1], 'laterEpochs') && cluster.epoch === 1;
 
 function refusalOfFrontend(
   { state, listed }: ReplicaIntroduction,
@@ -178,9 +177,6 @@ function refusalOfRival(state: ReplicaState, hello: ReplicaHello): HearsayError 
   if (membership.configuration.members.some(({ id }) => id === hello.memberId)) return null;
   return duplicate(hello.name, isOwn ? 'this replica' : (peer?.memberId ?? 'another'));
 }
-
-/** A joiner recognizes this refusal by these words, which all releases send. */
-export const OTHER_INITIAL_STATE = 'was given the initial state';
 
 /** Returns the reason why this process cannot join, or null. */
 function refusalOfJoiner(own: ReplicaIntroduction, hello: JoinerHello): HearsayError | null {

@@ -35,7 +35,6 @@ const FAILURE_SNAPSHOT_MS = 60_000;
 
 /** A smaller state is copied within milliseconds, so it needs neither the lock nor a hold on the log. */
 const SMALL_STATE_BYTES = 1024 * 1024;
-const LOCK_PROTOCOL = 4;
 
 /** After its last request, a joiner has this long to load the snapshot: a fixed time plus that of a slow disk. */
 const LOADING_MS = 30_000;
@@ -79,8 +78,7 @@ export class ReplicaDisk implements DriverPart {
     this.#context = context;
     this.lock = new SnapshotLock({
       ...{ name: state.self.name, scheduler, links },
-      peers: () =>
-        [...state.peerByLink.keys()].filter((link) => links.versionOf(link) >= LOCK_PROTOCOL),
+      peers: () => [...state.peerByLink.keys()],
       onAcquired: () => loop.flushSoon(),
     });
     this.hold = new LogHold(context);

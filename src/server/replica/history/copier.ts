@@ -8,12 +8,7 @@ import type { MemberId } from '../../../base/ids.js';
 import { readCursor } from '../../../wire/history/cursor.js';
 import { decodeSegment } from '../../../wire/history/segment.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
-import {
-  type GetSegment,
-  HISTORY_PROTOCOL,
-  joinReply,
-  type SegmentPiece,
-} from '../../../wire/history-messages.js';
+import { type GetSegment, joinReply, type SegmentPiece } from '../../../wire/history-messages.js';
 import type { ReplicaContext } from '../components.js';
 import type { History } from './history.js';
 import { textOf } from './pages.js';
@@ -105,9 +100,7 @@ export class HistoryCopier {
     if (dropped === 0 && counts.size === 0) return [];
     return [...state.peerByLink]
       .map(([link, { memberId }]) => ({ link, peer: memberId }))
-      .filter(
-        ({ link, peer }) => links.versionOf(link) >= HISTORY_PROTOCOL && !this.#exhausted.has(peer),
-      );
+      .filter(({ link, peer }) => links.supports(link, 'history') && !this.#exhausted.has(peer));
   }
 }
 

@@ -17,6 +17,7 @@ import type { ByteSource } from '../../../base/byte-source.js';
 import { FatalError, HearsayError, thrownText } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
+import { isDuplicateName } from '../../../compat/wording.js';
 import type { AddressSource } from '../../../platform/runtime/address-book.js';
 import { pause } from '../../../platform/runtime/retry.js';
 import type { ReplicaHello } from '../../../wire/messages.js';
@@ -24,7 +25,6 @@ import { type Asker, askReplica, type Conversation, Refusal } from '../../shared
 import { decodeSignature, missingPart, signatureOf } from '../../shared/signatures/signature.js';
 import { type Survey, surveyClusters } from '../../shared/which-cluster.js';
 import { decodeSnapshot } from '../disk/snapshot.js';
-import { DUPLICATE_NAME } from '../handshake.js';
 import type { SnapshotDownload } from './snapshot-download.js';
 
 /** Between two rounds of all addresses. */
@@ -165,7 +165,7 @@ export class Joiner {
     if (code === 'INVALID') throw new HearsayError('INVALID', own);
     if (code === 'VERSION') throw new FatalError(own);
     if (code !== 'REFUSED') return;
-    if (!message.startsWith(DUPLICATE_NAME)) throw new FatalError(own);
+    if (!isDuplicateName(message)) throw new FatalError(own);
     if (this.#init.isPatient) return;
     const nowMs = this.#init.scheduler.monotonicMs();
     this.#duplicateSinceMs ??= nowMs;

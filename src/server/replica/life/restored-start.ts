@@ -1,8 +1,8 @@
 /** Reports what happens to a restored backup at a start, so that no restore is dropped silently (rule C1). */
 
 import { HearsayError } from '../../../base/errors.js';
+import { isOtherInitialState } from '../../../compat/wording.js';
 import type { FirstCluster } from '../../shared/which-cluster.js';
-import { OTHER_INITIAL_STATE } from '../handshake.js';
 import type { RestoredBackup } from './components.js';
 
 export const describeRestored = ({ takenAt }: RestoredBackup): string =>
@@ -19,7 +19,7 @@ export const describeOldCluster = ({ clusterId, teller }: FirstCluster): string 
 /** Explains a joiner's error if the cluster did not begin with the restored backup. Returns other errors unchanged. */
 export function withRestoreRemedy(error: unknown, restored: RestoredBackup | null): unknown {
   if (restored === null || !(error instanceof HearsayError)) return error;
-  if (!error.message.includes(OTHER_INITIAL_STATE)) return error;
+  if (!isOtherInitialState(error.message)) return error;
   const message =
     `another cluster still runs, and joining it would drop ${describeRestored(restored)}. ` +
     'To use the backup, stop all replicas of that cluster, and start this replica with --init. ' +

@@ -10,7 +10,7 @@ import { isMember, isMemberIn } from '../../../replica/gossip/label.js';
 import type { Peer } from '../../../replica/gossip/state.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
-import { MESSAGES, type StateCheck, type StateCut } from '../../../wire/messages.js';
+import type { StateCheck, StateCut } from '../../../wire/messages.js';
 import { CutRound } from './cut-round.js';
 import { CopyFailure } from './state-copy.js';
 import {
@@ -44,7 +44,7 @@ export interface StateComparisonInit extends ReadingContext {
   readonly sink: Pick<EventSink, 'say'>;
   readonly links: {
     send(link: LinkId, message: StateCheck | StateCut): void;
-    versionOf(link: LinkId): number;
+    supports(link: LinkId, capability: 'comparisonAtCuts'): boolean;
   };
   readonly loop: { fail(error: unknown): void };
 }
@@ -318,7 +318,7 @@ export class StateComparison implements DriverPart {
   }
 
   #knowsCuts(link: LinkId): boolean {
-    return this.#init.links.versionOf(link) >= MESSAGES['state-cut'].since;
+    return this.#init.links.supports(link, 'comparisonAtCuts');
   }
 
   /** Learners and replicas that are leaving answer no client, so they take no part. */

@@ -5,6 +5,7 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import { type MemberId, type Name, nameOf } from '../../../base/ids.js';
+import { clusterSupports } from '../../../compat/capabilities.js';
 import type { Journal } from '../../../platform/ports/journal.js';
 import { describeForming } from '../../../replica/members/forming.js';
 import { isMember } from '../../../replica/gossip/label.js';
@@ -18,9 +19,6 @@ import type { DriverPart } from '../parts.js';
 
 /** The journal's metadata that name the donor. Without them a crash would turn a rebuild into a retirement. */
 const DONOR = 'rebuild-from';
-
-/** From this cluster version on, every primary understands `leave`. */
-const FIRST_VERSION = 3;
 
 /** Returns the donor of a rebuild that an earlier start accepted, or null. */
 export async function readDonor(journal: Journal): Promise<MemberId | null> {
@@ -97,7 +95,7 @@ export class Rebuilder implements DriverPart {
       return new HearsayError('REFUSED', `${name} is already being rebuilt from ${this.donor}`);
     }
     if (!isMember(state)) return new HearsayError('REFUSED', `${name} is joining or leaving`);
-    if (configuration.version < FIRST_VERSION) {
+    if (!clusterSupports(configuration.version, 'rebuild')) {
       return new HearsayError('REFUSED', 'upgrade all replicas before you rebuild one');
     }
     const silent = silentIn({ state, nowMs: scheduler.monotonicMs() }, configuration).join(', ');

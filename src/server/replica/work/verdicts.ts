@@ -9,11 +9,7 @@ import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import { isMember, isMemberIn } from '../../../replica/gossip/label.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
-import {
-  type OverrunMessage,
-  OVERRUN_PROTOCOL,
-  type UpdateMark,
-} from '../../../wire/overrun-messages.js';
+import type { OverrunMessage, UpdateMark } from '../../../wire/overrun-messages.js';
 import { keyOf, type Standing, type Standings } from './standings.js';
 import type { DriverPart } from '../parts.js';
 
@@ -24,7 +20,7 @@ export interface VerdictsInit {
   readonly state: ReplicaState;
   readonly standings: Standings;
   readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
-  readonly links: Pick<Links, 'send' | 'versionOf'>;
+  readonly links: Pick<Links, 'send' | 'supports'>;
   /** Whether the update's turn at this replica is over. */
   readonly isPast: (update: UpdateMark) => boolean;
   /** Called when the awaited update has the standing `ends` or `failed`. */
@@ -78,7 +74,7 @@ export class Verdicts implements DriverPart {
     const { state, links } = this.#init;
     // An earlier release has no limit, and executes the update however long that takes.
     const hasOldPeer = [...state.peerByLink.keys()].some(
-      (link) => links.versionOf(link) < OVERRUN_PROTOCOL,
+      (link) => !links.supports(link, 'overrunVerdicts'),
     );
     if (hasOldPeer) return this.#decide(question.update, 'ends');
     this.#sendToAll(question.update, 'stuck');
