@@ -8,6 +8,7 @@ const key = z.string().max(200);
 export const merged = defineService({
   name: 'merged',
   version: 1,
+  edition: 2,
   tables: { entries: { key: { key: z.string() }, columns: { value: z.string() } } },
   queries: {
     get: {

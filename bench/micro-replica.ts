@@ -7,8 +7,8 @@
 import type { MemberId, Name } from '../src/base/ids.js';
 import { SeededRandom } from '../src/base/random.js';
 import type { UpdateBody } from '../src/log/record.js';
-import type { ReplicaEffect } from '../src/replica/effects.js';
-import type { Counterpart, LinkId, ReplicaEvent } from '../src/replica/events.js';
+import type { ReplicaEffect } from '../src/replica/interface/effects.js';
+import type { Counterpart, LinkId, ReplicaEvent } from '../src/replica/interface/events.js';
 import { DEFAULT_TUNING, EMPTY_SNAPSHOT, type ReplicaState } from '../src/replica/state.js';
 import { startReplica, step } from '../src/replica/step.js';
 import { VectorTimestamp } from '../src/timestamp/vector-timestamp.js';

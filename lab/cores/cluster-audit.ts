@@ -7,7 +7,7 @@ import { assert } from '../../src/base/assert.js';
 import { FORCED_ORIGIN, type ForcedEntry, type ForcedLog } from '../../src/log/forced-log.js';
 import { numberOf, type TravellingRecord } from '../../src/log/record.js';
 import type { ForcedResult } from '../../src/log/results-table.js';
-import type { ReplicaEffect } from '../../src/replica/effects.js';
+import type { ReplicaEffect } from '../../src/replica/interface/effects.js';
 import type { Role } from '../../src/replica/order/state.js';
 import { isLater } from '../../src/timestamp/ballot.js';
 import type { Update } from '../../src/wire/messages.js';

@@ -6,8 +6,8 @@
 import type { Random } from '../../src/base/random.js';
 import type { UpdateBody } from '../../src/log/record.js';
 import type { ForcedResult } from '../../src/log/results-table.js';
-import type { ReplicaEffect } from '../../src/replica/effects.js';
-import type { LinkId, ReplicaEvent } from '../../src/replica/events.js';
+import type { ReplicaEffect } from '../../src/replica/interface/effects.js';
+import type { LinkId, ReplicaEvent } from '../../src/replica/interface/events.js';
 import type { ReplicaIdentity, ReplicaState, ReplicaTuning } from '../../src/replica/state.js';
 import { type Recovered, startReplica, step as stepReplica } from '../../src/replica/step.js';
 import type { Outcome, Query } from '../../src/wire/messages.js';

@@ -4,7 +4,7 @@ import type { MemberId, Name, Origin } from '../../src/base/ids.js';
 import { CLUSTER_VERSIONS } from '../../src/compat/capabilities.js';
 import { NO_FORCED } from '../../src/log/forced-log.js';
 import { founded, type Member } from '../../src/log/membership.js';
-import type { Counterpart } from '../../src/replica/events.js';
+import type { Counterpart } from '../../src/replica/interface/events.js';
 import {
   EMPTY_SNAPSHOT,
   type ReplicaIdentity,

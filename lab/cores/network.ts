@@ -3,7 +3,7 @@
  * A broken connection loses its parcels in flight, and each end learns of the break after the delay.
  */
 
-import type { LinkId } from '../../src/replica/events.js';
+import type { LinkId } from '../../src/replica/interface/events.js';
 import type { Greeting, Travelling } from './greeting.js';
 import type { VirtualTime } from './virtual-time.js';
 

@@ -4,7 +4,7 @@
  */
 
 import type { Heartbeat } from '../wire/messages.js';
-import type { LinkId } from './events.js';
+import type { LinkId } from './interface/events.js';
 import { trustedTime, wallAt } from './gossip/clocks.js';
 import { absentLaggard, isLogOverflowing } from './gossip/compaction.js';
 import { promisedFloor, stampToExceed } from './gossip/horizon.js';

@@ -8,7 +8,7 @@ import { unreachable } from '../base/assert.js';
 import { NOW } from '../base/operation-description.js';
 import type { ForcedMessage } from '../wire/forced-messages.js';
 import type { Fetched } from '../wire/messages.js';
-import type { ReplicaEvent } from './events.js';
+import type { ReplicaEvent } from './interface/events.js';
 import { acknowledgeFrom } from './gossip/acknowledge.js';
 import { compactRecords } from './gossip/compaction.js';
 import { updateCounted } from './gossip/counted.js';

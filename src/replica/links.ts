@@ -2,7 +2,7 @@
 
 import { trace } from '../base/followed-requests.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { Counterpart, LinkId } from './events.js';
+import type { Counterpart, LinkId } from './interface/events.js';
 import { updateCounted } from './gossip/counted.js';
 import { refetchFrom, retryFetches } from './gossip/fetch.js';
 import { gossipToAll, startOver } from './gossip/gossip.js';

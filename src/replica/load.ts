@@ -2,7 +2,7 @@
 
 import type { ErrorCode } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
-import type { LinkId } from './events.js';
+import type { LinkId } from './interface/events.js';
 import { isMember } from './gossip/label.js';
 import { send } from './gossip/turn.js';
 import type { ReplicaState, ReplicaTurn } from './state.js';

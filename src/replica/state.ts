@@ -15,12 +15,12 @@ import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { toldEpoch } from './gossip/label.js';
 import { emptyGossipState, type GossipSnapshot } from './gossip/state.js';
 import type { Turn } from './gossip/turn.js';
-import type { ReplicaIdentity, ReplicaTuning } from './identity.js';
+import type { ReplicaIdentity, ReplicaTuning } from './interface/identity.js';
 import { emptyMembersState, type MembersState, unknownMember } from './members/state.js';
 import { emptyForcedState } from './order/state.js';
 import { RESULT_TTL_MS } from './order/timing.js';
 
-export type { ReplicaIdentity, ReplicaTuning } from './identity.js';
+export type { ReplicaIdentity, ReplicaTuning } from './interface/identity.js';
 
 export interface ReplicaState extends MembersState {
   nextHeartbeatMs: number;

@@ -1,6 +1,6 @@
 /** Bugs in the history and the change feed (rule A30). */
 
-import type * as reader from '../../src/wire/history/reader.js';
+import type * as reader from '../../src/server/replica/history/reader.js';
 import type * as copier from '../../src/server/replica/history/copier.js';
 import type * as shared from '../../src/server/replica/history/shared-records.js';
 import type { Mutant } from './mutant.js';
@@ -12,7 +12,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
     rule: 'A30',
     about: 'a reader looks for other records of an update only in the segment of its page',
     wrappers: [
-      wrap<typeof reader>('src/wire/history/reader.ts', {
+      wrap<typeof reader>('src/server/replica/history/reader.ts', {
         selectEntries: (select) => (history, position, begun) => {
           const segments = history.segments.map((segment) => ({
             ...segment,

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { bytesOf } from '../../src/base/bytes.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { UpdateBody } from '../../src/log/record.js';
-import type { ReplicaEffect } from '../../src/replica/effects.js';
+import type { ReplicaEffect } from '../../src/replica/interface/effects.js';
 import { laggards, logBytes } from '../../src/replica/gossip/compaction.js';
 import { reflectedBy } from '../../src/replica/snapshots.js';
 import type { Heartbeat } from '../../src/wire/messages.js';

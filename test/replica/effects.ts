@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import { isAlias, type TravellingRecord } from '../../src/log/record.js';
-import type { ReplicaEffect } from '../../src/replica/effects.js';
+import type { ReplicaEffect } from '../../src/replica/interface/effects.js';
 import type { ReplicaToFrontend, ReplicaToReplica } from '../../src/wire/messages.js';
 
 type Sent = ReplicaToFrontend | ReplicaToReplica;

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Name } from '../../src/base/ids.js';
-import type { ReplicaEffect } from '../../src/replica/effects.js';
+import type { ReplicaEffect } from '../../src/replica/interface/effects.js';
 import {
   body,
   connectedReplica,

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import type { Name } from '../../src/base/ids.js';
-import type { ReplicaEffect } from '../../src/replica/effects.js';
-import type { Counterpart } from '../../src/replica/events.js';
+import type { ReplicaEffect } from '../../src/replica/interface/effects.js';
+import type { Counterpart } from '../../src/replica/interface/events.js';
 import { step } from '../../src/replica/step.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { Gossip } from '../../src/wire/messages.js';

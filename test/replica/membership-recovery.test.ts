@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { Name, Origin } from '../../src/base/ids.js';
 import type { ForcedEntry, ForcedTransition } from '../../src/log/forced-log.js';
-import type { ReplicaEffect } from '../../src/replica/effects.js';
+import type { ReplicaEffect } from '../../src/replica/interface/effects.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { body, effectsOf, memberOf, origin, record, sends, TestReplica, ts } from './support.js';
 

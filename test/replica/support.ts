@@ -12,8 +12,8 @@ import {
   type UpdateBody,
 } from '../../src/log/record.js';
 import { SeededRandom } from '../../src/base/random.js';
-import type { ReplicaEffect } from '../../src/replica/effects.js';
-import type { ReplicaEvent } from '../../src/replica/events.js';
+import type { ReplicaEffect } from '../../src/replica/interface/effects.js';
+import type { ReplicaEvent } from '../../src/replica/interface/events.js';
 import {
   DEFAULT_TUNING,
   EMPTY_SNAPSHOT,

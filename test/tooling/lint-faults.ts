@@ -45,8 +45,8 @@ export function step(count: number, message: Message): number {
   }
 }
 `,
-  'src/ports/clock.ts': 'export interface Clock {\n  nowMs(): number;\n}\n',
-  'src/server/replica/driver.ts': `import type { Clock } from '../../ports/clock.js';
+  'src/platform/ports/clock.ts': 'export interface Clock {\n  nowMs(): number;\n}\n',
+  'src/server/replica/driver.ts': `import type { Clock } from '../../platform/ports/clock.js';
 import { step } from '../../replica/step.js';
 
 export const drive = (clock: Clock): number => step(clock.nowMs(), { kind: 'bye' });
@@ -76,13 +76,13 @@ const FORBIDDEN_IMPORTS = `
   base/import-node < node:crypto
   timestamp/import-log < ../log/timer.js
   log/import-wire < type ../wire/messages.js
-  wire/import-log < ../log/timer.js
   wire/import-ws < ws
-  replica/import-storage < type ../storage/clock.js
+  compat/import-engine < ../engine/engine.js
+  replica/import-platform < type ../platform/ports/clock.js
   replica/import-running-messages < ../wire/messages.js
-  replica/import-codec < type ../wire/codec.js
   replica/import-node < node:fs
   replica/import-zod < zod
+  replica/import-laboratory < type ../../lab/sim/world.js
   replica/gossip/import-order < type ../order/quorum.js
   replica/gossip/import-members < ../members/settle.js
   replica/gossip/import-whole < type ../state.js
@@ -90,57 +90,39 @@ const FORBIDDEN_IMPORTS = `
   replica/members/import-whole < ../step.js
   frontend/import-replica < ../replica/step.js
   frontend/import-ws < ws
-  ports/import-base < ../base/ids.js
-  observe/import-node < node:fs
-  observe/import-wire < ../wire/codec.js
-  storage/import-wire < type ../wire/messages.js
-  storage/import-replica < ../replica/step.js
-  storage/import-ws < ws
-  storage/memory-import < node:fs
-  transport/import-wire < type ../wire/messages.js
-  transport/import-log < ../log/timer.js
-  transport/import-sql < sql.js
-  lab/network/import < ws
-  service/import-wire < ../wire/codec.js
-  service/import-replica < ../replica/step.js
-  service/import-node < node:path
+  platform/ports/import-base < ../../base/ids.js
+  platform/observe/import-node < node:fs
+  platform/runtime/import-transport < ../transport/dialer.js
+  platform/transport/import-engine < type ../../engine/engine.js
+  platform/transport/import-sql < sql.js
+  engine/import-replica < type ../replica/step.js
+  engine/import-server < ../server/replica/driver.js
+  services/import-wire < ../wire/codec.js
+  services/import-node < node:path
   server/replica/import-node < node:fs
   server/replica/import-ws < ws
-  server/replica/import-sql < sql.js
-  server/replica/import-storage < ../../storage/clock.js
-  server/replica/import-system < ../../runtime/system.js
-  server/replica/run < ../frontend/driver.js
+  server/replica/import-storage < ../storage/folder.js
+  server/replica/import-transport < ../../platform/transport/dialer.js
   server/replica/import-frontend < type ../frontend/driver.js
   server/frontend/import-replica < type ../replica/driver.js
   server/frontend/import-core < ../../replica/step.js
-  server/shared/adapters < type ../replica/driver.js
   server/shared/import-frontend < type ../frontend/driver.js
   server/metrics/import-replica < type ../replica/driver.js
+  server/process/import-tools < ../../tools/cli/help.js
   client/import-replica < ../replica/step.js
-  client/import-log < ../log/timer.js
-  client/import-storage < ../storage/clock.js
-  client/import-transport < ../transport/import-wire.js
-  client/session-import < node:fs
-  client/session-socket < ws
-  client/main < ../replica/step.js
-  discovery/import-log < ../log/timer.js
-  launch/import-replica < ../replica/step.js
-  launch/import-transport < ../transport/import-wire.js
-  launch/import-cores < ../../lab/cores/cluster.js
-  replica/import-laboratory < type ../../lab/sim/world.js
-  lab/sim/import-ws < ws
-  lab/sim/import-node < node:fs
-  lab/sim/import-storage < ../../src/storage/clock.js
-  lab/sim/import-entry < ../../src/main.js
+  client/import-engine < ../engine/engine.js
+  client/import-node < node:fs
+  offline/import-server < type ../server/replica/driver.js
+  tools/import-replica < ../replica/step.js
+  tools/import-cores < ../../lab/cores/cluster.js
   lab/check/import-log < ../../src/log/timer.js
-  lab/nowhere/import < ../check/finding.js
   nowhere/import < ../base/ids.js`;
 
 function importFault(line: string): Fault {
   const [path = '', what = ''] = line.split('<').map((part) => part.trim());
   const specifier = what.replace('type ', '');
   const text = `export ${what.startsWith('type ') ? 'type ' : ''}* from '${specifier}';\n`;
-  const report = path.includes('nowhere') ? 'in no folder' : specifier;
+  const report = path.includes('nowhere') ? 'has no row' : specifier;
   return { name: `${path} imports ${what}`, tool: 'imports', path: fileOf(path), text, report };
 }
 
@@ -150,11 +132,11 @@ const TIMERS = ['setTimeout(used, 1)', 'setInterval(used, 1)', 'setImmediate(use
 const PROCESS = ['process.pid', 'console.log(1)'];
 const CORE = ['base', 'timestamp', 'log', 'wire', 'replica', 'frontend'];
 const SIMULATED = [
-  'service',
+  'services',
   'lab/sim',
   'server',
   'lab/network',
-  'storage/memory',
+  'platform/journal/memory',
   'client/session',
 ];
 
@@ -181,27 +163,8 @@ export const FAULTS: readonly Fault[] = [
     text: "// One.\n\nimport {\n  next,\n} from '../timestamp/timestamp.js';\n",
   },
   {
-    ...{ name: 'a computed import', tool: 'imports', path: 'src/storage/computed.ts' },
+    ...{ name: 'a computed import', tool: 'imports', path: 'src/platform/computed.ts' },
     ...{ text: using('import(`./${name}`)'), report: 'computed' },
-  },
-  {
-    ...{ name: 'code in ports', tool: 'imports', path: 'src/ports/code.ts' },
-    ...{ text: using('1'), report: 'types only' },
-  },
-  {
-    ...{ name: 'a circle, of types only', tool: 'imports', path: 'src/base/ids.ts' },
-    text: `import type { next } from '../timestamp/timestamp.js';\n\nexport type Next = typeof next;\n${IDS}`,
-    report: 'in a circle: base/ids → timestamp/timestamp → base/ids',
-  },
-  {
-    ...{ name: 'a circle in the laboratory', tool: 'imports', path: 'lab/sim/one.ts' },
-    text: "import type { two } from './two.js';\n\nexport const one = (): typeof two => 2;\n",
-    report: 'in a circle: lab/sim/one → lab/sim/two → lab/sim/one',
-  },
-  {
-    ...{ name: 'its other half', tool: 'imports', path: 'lab/sim/two.ts' },
-    text: "import type { one } from './one.js';\n\nexport const two = 2 as const;\nexport type Two = typeof one;\nexport * from 'ws';\n",
-    report: 'ws',
   },
 
   ...CORE.flatMap((folder) => [
@@ -221,59 +184,81 @@ export const FAULTS: readonly Fault[] = [
   ),
   globalFault('core', 'client/session', 'setTimeout(used, 1)'),
   oxlint("'Date'", 'base/hidden', using('globalThis.Date.now()')),
-  oxlint('localeCompare', 'service/locale', using("'a'.localeCompare('b')")),
-  oxlint('no-console', 'storage/console', using("console.log('a')")),
-  oxlint('no-process-env', 'storage/environment', using('process.env.HOME')),
+  oxlint('localeCompare', 'services/locale', using("'a'.localeCompare('b')")),
+  oxlint('no-console', 'platform/console', using("console.log('a')")),
+  oxlint('no-process-env', 'platform/environment', using('process.env.HOME')),
   oxlint(
     'no-param-reassign',
     'timestamp/argument',
     'export function used(list: { a: number }): void {\n  list.a = 1;\n}\n',
   ),
 
-  oxlint('no-cycle', 'storage/one', "import { b } from './two.js';\n\nexport const a = () => b;\n"),
-  oxlint('no-cycle', 'storage/two', "import { a } from './one.js';\n\nexport const b = () => a;\n"),
+  oxlint(
+    'no-cycle',
+    'platform/first',
+    "import type { B } from './second.js';\n\nexport type A = B[];\n",
+  ),
+  oxlint(
+    'no-cycle',
+    'platform/second',
+    "import type { A } from './first.js';\n\nexport type B = A[];\n",
+  ),
+  oxlint(
+    'no-cycle',
+    'platform/one',
+    "import { b } from './two.js';\n\nexport const a = () => b;\n",
+  ),
+  oxlint(
+    'no-cycle',
+    'platform/two',
+    "import { a } from './one.js';\n\nexport const b = () => a;\n",
+  ),
   oxlint(
     'no-floating-promises',
-    'storage/floating',
+    'platform/floating',
     'export function used(work: () => Promise<void>): void {\n  work();\n}\n',
   ),
   oxlint(
     'no-misused-promises',
-    'storage/misused',
+    'platform/misused',
     'export const used = (work: Promise<boolean>): number => (work ? 1 : 2);\n',
   ),
   oxlint(
     'switch-exhaustiveness-check',
-    'storage/switch',
+    'platform/switch',
     "export function used(kind: 'a' | 'b'): void {\n  switch (kind) {\n    case 'a':\n  }\n}\n",
   ),
-  oxlint('no-explicit-any', 'storage/any', 'export const used = (value: any): unknown => value;\n'),
+  oxlint(
+    'no-explicit-any',
+    'platform/any',
+    'export const used = (value: any): unknown => value;\n',
+  ),
   oxlint(
     'no-unsafe-return',
-    'storage/unsafe',
+    'platform/unsafe',
     'export const used = (text: string): number => JSON.parse(text);\n',
   ),
   oxlint(
     'no-non-null-assertion',
-    'storage/bang',
+    'platform/bang',
     'export const used = (list: number[]): number => list[0]!;\n',
   ),
-  oxlint('no-default-export', 'storage/default', 'export default 1;\n'),
-  oxlint('filename-case', 'storage/someName', using('1')),
+  oxlint('no-default-export', 'platform/default', 'export default 1;\n'),
+  oxlint('filename-case', 'platform/someName', using('1')),
   oxlint(
     'consistent-type-imports',
-    'storage/type',
+    'platform/type',
     "import { Id } from '../base/ids.js';\n\nexport const used = (id: Id): Id => id;\n",
   ),
   // In two pieces, so that this line is not a left-over note itself.
-  oxlint('no-warning-comments', 'storage/note', ['// TO', 'DO: later\n', using('1')].join('')),
+  oxlint('no-warning-comments', 'platform/note', ['// TO', 'DO: later\n', using('1')].join('')),
 
   {
-    ...{ name: 'form', tool: 'format', path: 'src/storage/form.ts' },
+    ...{ name: 'form', tool: 'format', path: 'src/platform/form.ts' },
     ...{ text: 'export const used = "a"\n', report: 'format' },
   },
   {
-    ...{ name: 'an unused file', tool: 'knip', path: 'src/storage/unused.ts' },
+    ...{ name: 'an unused file', tool: 'knip', path: 'src/platform/unused.ts' },
     ...{ text: using('1'), report: '' },
   },
   {

@@ -6,7 +6,7 @@
 import { LIMITS } from '../../base/limits.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
-import type { Offer } from '../../replica/events.js';
+import type { Offer } from '../../replica/interface/events.js';
 import { stampText } from '../../timestamp/stamp.js';
 import type { FailedUpdate, FailedUpdatesPage } from '../../wire/failed-updates.js';
 import type { Acknowledged } from '../../wire/messages.js';

@@ -2,7 +2,7 @@
 
 import type { SessionId } from '../../base/ids.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Objection } from '../events.js';
+import type { Objection } from '../interface/events.js';
 import type { GossipState } from './state.js';
 
 /**

@@ -5,7 +5,7 @@
 
 import type { UpdateId } from '../../log/record.js';
 import { numberedIn } from '../../log/update-log.js';
-import type { ReplicaEvent } from '../events.js';
+import type { ReplicaEvent } from '../interface/events.js';
 import type { GossipState } from './state.js';
 import { send, type Turn } from './turn.js';
 import { sentBefore } from './updates.js';

@@ -30,8 +30,8 @@ import type { Ballot } from '../../timestamp/ballot.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import { TimestampBuilder, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { MemberAddress, Query, Update } from '../../wire/messages.js';
-import type { LinkId, Offer } from '../events.js';
-import type { ReplicaIdentity, ReplicaTuning } from '../identity.js';
+import type { LinkId, Offer } from '../interface/events.js';
+import type { ReplicaIdentity, ReplicaTuning } from '../interface/identity.js';
 
 /** Another member, whether or not it can be reached now. */
 export interface Peer {

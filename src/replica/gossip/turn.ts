@@ -3,8 +3,8 @@
 import { nameOf, type Origin } from '../../base/ids.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import type { ReplicaToFrontend, ReplicaToReplica } from '../../wire/messages.js';
-import type { ReplicaEffect } from '../effects.js';
-import type { LinkId } from '../events.js';
+import type { ReplicaEffect } from '../interface/effects.js';
+import type { LinkId } from '../interface/events.js';
 import type { GossipState } from './state.js';
 
 /** Each layer sees its own state and the state of the layers below. */

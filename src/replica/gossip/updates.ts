@@ -22,7 +22,7 @@ import {
 } from '../../log/record.js';
 import { weightOf } from '../../log/update-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
-import type { Objection, Offer } from '../events.js';
+import type { Objection, Offer } from '../interface/events.js';
 import { acknowledgeAt } from './acknowledge.js';
 import { trustedTime } from './clocks.js';
 import { whyLogIsFull } from './compaction.js';

@@ -14,7 +14,7 @@ import { numberOf } from '../../log/record.js';
 import { isLater } from '../../timestamp/ballot.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Tip } from '../../wire/forced-messages.js';
-import type { LinkId } from '../events.js';
+import type { LinkId } from '../interface/events.js';
 import { fetchMissing } from './fetch.js';
 import type { Ticket, WaitingRequest } from './state.js';
 import { describeRanges, send, type Turn, wakeBy } from './turn.js';

@@ -7,7 +7,7 @@
 import { trace } from '../../base/followed-requests.js';
 import { memberOf as memberOfOrigin } from '../../base/ids.js';
 import type { Boot, ClaimGranted, ClaimRefused } from '../../wire/membership-messages.js';
-import type { Counterpart, LinkId } from '../events.js';
+import type { Counterpart, LinkId } from '../interface/events.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { isQuorum } from '../order/quorum.js';
 import { RECENT_MS } from '../order/timing.js';

@@ -6,7 +6,7 @@
 import { type MemberId, memberOf as memberOfOrigin } from '../../base/ids.js';
 import { clusterSupports, clusterVersionWith } from '../../compat/capabilities.js';
 import type { Configuration } from '../../log/membership.js';
-import type { Counterpart, LinkId } from '../events.js';
+import type { Counterpart, LinkId } from '../interface/events.js';
 import { isMember, isMemberIn, memberOf } from '../gossip/label.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { mayOrderChange, orderChange } from '../order/order.js';

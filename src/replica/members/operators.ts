@@ -7,7 +7,7 @@ import type { ErrorCode } from '../../base/errors.js';
 import { compareNames } from '../../base/ids.js';
 import { readQuorumIn, type Configuration } from '../../log/membership.js';
 import type { ChangeMembers } from '../../wire/membership-messages.js';
-import type { LinkId } from '../events.js';
+import type { LinkId } from '../interface/events.js';
 import { describeRanges, send, wakeBy } from '../gossip/turn.js';
 import { describeForming } from './forming.js';
 import { lostMajority } from './lost-majority.js';

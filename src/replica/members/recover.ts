@@ -19,7 +19,7 @@ import type { ForcedEntry } from '../../log/forced-log.js';
 import { type Final, majorityIn } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Recover, RecoverHalt, RecoverHalted } from '../../wire/membership-messages.js';
-import type { LinkId } from '../events.js';
+import type { LinkId } from '../interface/events.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { isMember, isMemberIn } from '../gossip/label.js';
 import { send, wakeBy } from '../gossip/turn.js';

@@ -4,7 +4,7 @@ import type { MemberId, Name } from '../../base/ids.js';
 import type { Membership } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Boot, RecoverHalted } from '../../wire/membership-messages.js';
-import type { LinkId } from '../events.js';
+import type { LinkId } from '../interface/events.js';
 import { unknownPeer } from '../gossip/state.js';
 import type { Turn } from '../gossip/turn.js';
 import { type OrderPeer, type OrderState, unheardOf } from '../order/state.js';

@@ -7,7 +7,7 @@ import { majorityIn } from '../../log/membership.js';
 import { keyOf, numberOf, type UpdateBody, type UpdateId } from '../../log/record.js';
 import type { ForcedAnswer } from '../../log/results-table.js';
 import type { ForcedAnswered } from '../../wire/forced-messages.js';
-import type { LinkId } from '../events.js';
+import type { LinkId } from '../interface/events.js';
 import { send } from '../gossip/turn.js';
 import { sentBefore } from '../gossip/updates.js';
 import type { Asker, OrderTurn, PendingForced } from './state.js';

@@ -20,7 +20,7 @@ import { type Ballot, ZERO_BALLOT } from '../../timestamp/ballot.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { ForcedStanding } from '../../wire/forced-messages.js';
 import type { ReplicaStatus, StatusValue } from '../../wire/messages.js';
-import type { LinkId, Objection } from '../events.js';
+import type { LinkId, Objection } from '../interface/events.js';
 import type { GossipState, Peer } from '../gossip/state.js';
 import type { Turn } from '../gossip/turn.js';
 

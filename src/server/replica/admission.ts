@@ -7,7 +7,7 @@ import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { clusterSupports } from '../../compat/capabilities.js';
 import type { UpdateBody } from '../../log/record.js';
-import type { Objection, Offer } from '../../replica/events.js';
+import type { Objection, Offer } from '../../replica/interface/events.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type { Forward } from '../../wire/forced-messages.js';

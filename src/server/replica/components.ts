@@ -14,8 +14,8 @@ import type { Journal } from '../../platform/ports/journal.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { HttpAnswer, KeepConnected, Transport } from '../../platform/ports/transport.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
-import type { ReplicaEffect } from '../../replica/effects.js';
-import type { ReplicaEvent } from '../../replica/events.js';
+import type { ReplicaEffect } from '../../replica/interface/effects.js';
+import type { ReplicaEvent } from '../../replica/interface/events.js';
 import type {
   ReplicaIdentity,
   ReplicaState,

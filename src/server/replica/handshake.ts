@@ -4,7 +4,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import { supports } from '../../compat/capabilities.js';
 import { DUPLICATE_NAME, OTHER_INITIAL_STATE } from '../../compat/wording.js';
-import type { Counterpart } from '../../replica/events.js';
+import type { Counterpart } from '../../replica/interface/events.js';
 import { isMember } from '../../replica/gossip/label.js';
 import { areBothForming } from '../../replica/members/fence.js';
 import { isDispensable } from '../../replica/members/ending.js';

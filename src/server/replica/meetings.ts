@@ -7,7 +7,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
-import type { Counterpart } from '../../replica/events.js';
+import type { Counterpart } from '../../replica/interface/events.js';
 import { isMember } from '../../replica/gossip/label.js';
 import type { Peer } from '../../replica/gossip/state.js';
 import { AddressBook, type AddressSource } from '../../platform/runtime/address-book.js';

@@ -1,7 +1,7 @@
 /** Checks the messages that a replica receives after the handshake. */
 
 import { HearsayError } from '../../base/errors.js';
-import { type CoreMessage, DRIVER_KINDS } from '../../replica/events.js';
+import { type CoreMessage, DRIVER_KINDS } from '../../replica/interface/events.js';
 import { type Hello, kindsSent, type Message } from '../../wire/messages.js';
 import type { UpdateBodies } from '../../engine/execution/update-bodies.js';
 

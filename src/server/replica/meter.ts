@@ -1,7 +1,7 @@
 /** Counts a replica's gossip, fetches and disk writes. The counters continue across the identities of a process. */
 
 import type { Scheduler } from '../../platform/ports/scheduler.js';
-import type { LinkId } from '../../replica/events.js';
+import type { LinkId } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Message } from '../../wire/messages.js';
 import { DISK_SECONDS, Distribution, REQUEST_SECONDS } from '../metrics/metric.js';

@@ -1,7 +1,7 @@
 /** The parts of a replica's driver. Each part follows rules that need I/O or timers, and so have no place in the core. */
 
 import { assert } from '../../base/assert.js';
-import { DRIVER_KINDS } from '../../replica/events.js';
+import { DRIVER_KINDS } from '../../replica/interface/events.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { Message, MessageKind } from '../../wire/messages.js';
 

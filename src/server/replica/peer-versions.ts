@@ -6,7 +6,7 @@
 import * as z from 'zod';
 import type { Name } from '../../base/ids.js';
 import type { Member } from '../../log/membership.js';
-import type { LinkId } from '../../replica/events.js';
+import type { LinkId } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import { knownSignatures } from '../../wire/hello-messages.js';
 import type { FrontendHello, Hello, ReplicaHello } from '../../wire/messages.js';

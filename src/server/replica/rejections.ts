@@ -5,7 +5,7 @@
 
 import type { Name } from '../../base/ids.js';
 import { majorityIn } from '../../log/membership.js';
-import type { LinkId } from '../../replica/events.js';
+import type { LinkId } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { Rejected } from '../../wire/messages.js';
 import type { DriverPart } from './parts.js';

@@ -7,7 +7,7 @@ import { cursorText, readCursor } from '../../../src/wire/history/cursor.js';
 import { decodeAs, type HistoryEntry, rangeOf } from '../../../src/wire/history/entry.js';
 import { changesIn, decodePage, encodePage } from '../../../src/wire/history/page.js';
 import { Positions } from '../../../src/wire/history/position.js';
-import { type ReadableSegment, selectEntries } from '../../../src/wire/history/reader.js';
+import { type ReadableSegment, selectEntries } from '../../../src/server/replica/history/reader.js';
 import {
   bodyOfAll,
   keyOf,

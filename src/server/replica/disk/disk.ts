@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
-import type { LinkId } from '../../../replica/events.js';
+import type { LinkId } from '../../../replica/interface/events.js';
 import { isLogNearlyFull } from '../../../replica/gossip/compaction.js';
 import { isWriteAwaited } from '../../../replica/gossip/stability.js';
 import {

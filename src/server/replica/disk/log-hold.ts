@@ -8,7 +8,7 @@ import { MemorySpool } from '../../../base/byte-source.js';
 import { thrownText } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
-import type { LinkId } from '../../../replica/events.js';
+import type { LinkId } from '../../../replica/interface/events.js';
 import { isBehindLog, isLogNearlyFull } from '../../../replica/gossip/compaction.js';
 import { isMemberIn, toldEpoch } from '../../../replica/gossip/label.js';
 import type { Reflected } from '../../../replica/snapshots.js';

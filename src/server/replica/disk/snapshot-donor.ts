@@ -8,7 +8,7 @@ import { digestOf, RunningHash } from '../../../base/digest.js';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
-import type { LinkId } from '../../../replica/events.js';
+import type { LinkId } from '../../../replica/interface/events.js';
 import type {
   BackupPart,
   GetBackup,

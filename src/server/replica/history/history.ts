@@ -6,7 +6,7 @@
 import { LIMITS } from '../../../base/limits.js';
 import { hasExecutions, type HistoryEntry, rangeOf } from '../../../wire/history/entry.js';
 import { type Position, Positions } from '../../../wire/history/position.js';
-import type { ReadableSegment } from '../../../wire/history/reader.js';
+import type { ReadableSegment } from './reader.js';
 import { encodeSegment, type Segment, type SegmentHead } from '../../../wire/history/segment.js';
 import type { HistoryStore } from '../../../platform/ports/history-store.js';
 import { TimestampBuilder } from '../../../timestamp/vector-timestamp.js';

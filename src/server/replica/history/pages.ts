@@ -4,7 +4,7 @@ import { HearsayError } from '../../../base/errors.js';
 import { type Cursor, cursorText, readCursor } from '../../../wire/history/cursor.js';
 import type { SentPage } from '../../../wire/history/page.js';
 import type { Position } from '../../../wire/history/position.js';
-import { selectEntries } from '../../../wire/history/reader.js';
+import { selectEntries } from './reader.js';
 import { TimestampBuilder, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { GetChanges } from '../../../wire/history-messages.js';
 import type { ReplicaContext } from '../components.js';

@@ -6,7 +6,7 @@ import type { WrittenKey } from '../../../wire/history/change.js';
 import type { Execution, HistoryEntry } from '../../../wire/history/entry.js';
 import { bytesOfBody, type UpdateBody, updatesIn } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
-import type { ReplicaEffect } from '../../../replica/effects.js';
+import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { ServiceState } from '../state/service-state.js';
 
 export type ExecutedRecord = Extract<ReplicaEffect, { kind: 'history' }>;

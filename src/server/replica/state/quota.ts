@@ -9,7 +9,7 @@ import { LIMITS } from '../../../base/limits.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { Growth } from '../../../platform/ports/database.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
-import type { Objection } from '../../../replica/events.js';
+import type { Objection } from '../../../replica/interface/events.js';
 import type { DiskReserve } from '../disk/disk-reserve.js';
 import type { ServiceState } from './service-state.js';
 

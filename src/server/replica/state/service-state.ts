@@ -12,7 +12,7 @@ import type { WrittenKey } from '../../../wire/history/change.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../../platform/ports/database.js';
-import type { AnswerBasis } from '../../../replica/effects.js';
+import type { AnswerBasis } from '../../../replica/interface/effects.js';
 import { mergesForcedWrites, type Service } from '../../../engine/contract/define.js';
 import { failureText } from '../../../base/failure-text.js';
 import { answerSql } from '../../../engine/sql/read-only-sql.js';

@@ -3,7 +3,7 @@
 import { memberOf } from '../../../base/ids.js';
 import type { Final } from '../../../log/membership.js';
 import { keyOf, type LogRecord, type UpdateBody } from '../../../log/record.js';
-import type { ReplicaEffect } from '../../../replica/effects.js';
+import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import { compactableUpdates } from '../../../replica/gossip/compaction.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import type { IdentityEnd } from '../components.js';

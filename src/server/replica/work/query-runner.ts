@@ -5,7 +5,7 @@ import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { SQL } from '../../../base/sql-query.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
-import type { ReplicaEffect } from '../../../replica/effects.js';
+import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import { failureText } from '../../../base/failure-text.js';
 import type { CallOutcome, QueryCall } from '../../../wire/messages.js';

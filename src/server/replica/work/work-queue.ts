@@ -9,7 +9,7 @@ import { LIMITS } from '../../../base/limits.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
-import type { ReplicaEffect } from '../../../replica/effects.js';
+import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import { RESOLUTIONS } from '../../../wire/failed-updates.js';
 import type { UpdateMark } from '../../../wire/overrun-messages.js';

@@ -3,8 +3,8 @@
  * record in this history, unless the cursor includes another of its records. The reader holds one page at a time.
  */
 
-import { idOf, isAlias, keyOf, type LogRecord, updatesIn } from '../../log/record.js';
-import { type BegunRecord, damagedCursor } from './cursor.js';
+import { idOf, isAlias, keyOf, type LogRecord, updatesIn } from '../../../log/record.js';
+import { type BegunRecord, damagedCursor } from '../../../wire/history/cursor.js';
 import {
   type Execution,
   hasExecutions,
@@ -12,9 +12,9 @@ import {
   overlaps,
   rangeOf,
   type StampRange,
-} from './entry.js';
-import type { Position, Positions } from './position.js';
-import type { SegmentHead } from './segment.js';
+} from '../../../wire/history/entry.js';
+import type { Position, Positions } from '../../../wire/history/position.js';
+import type { SegmentHead } from '../../../wire/history/segment.js';
 
 export interface ReadableSegment {
   readonly head: SegmentHead;

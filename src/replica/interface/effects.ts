@@ -3,17 +3,17 @@
  * crash the process between any two of them.
  */
 
-import type { Name } from '../base/ids.js';
-import type { ForcedTransition } from '../log/forced-log.js';
-import type { Final } from '../log/membership.js';
-import type { LogRecord, TravellingRecord, UpdateBody } from '../log/record.js';
+import type { Name } from '../../base/ids.js';
+import type { ForcedTransition } from '../../log/forced-log.js';
+import type { Final } from '../../log/membership.js';
+import type { LogRecord, TravellingRecord, UpdateBody } from '../../log/record.js';
 import type {
   Answer,
   Query,
   ReplicaToFrontend,
   ReplicaToReplica,
   Trace,
-} from '../wire/messages.js';
+} from '../../wire/messages.js';
 import type { LinkId, Offer } from './events.js';
 
 /** An answer without its value; all of it is from one instant. */

@@ -1,13 +1,18 @@
 /** Events are the input of `step`: all that can happen to a replica, each with the time at which it happens. */
 
-import type { ErrorCode } from '../base/errors.js';
-import type { MemberId, Name, Origin } from '../base/ids.js';
-import type { LogRecord, UpdateBody } from '../log/record.js';
-import type { ForcedResult } from '../log/results-table.js';
-import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { Forward } from '../wire/forced-messages.js';
-import type { Boot } from '../wire/membership-messages.js';
-import type { FrontendToReplica, ReplicaToReplica, StatusValue, Update } from '../wire/messages.js';
+import type { ErrorCode } from '../../base/errors.js';
+import type { MemberId, Name, Origin } from '../../base/ids.js';
+import type { LogRecord, UpdateBody } from '../../log/record.js';
+import type { ForcedResult } from '../../log/results-table.js';
+import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { Forward } from '../../wire/forced-messages.js';
+import type { Boot } from '../../wire/membership-messages.js';
+import type {
+  FrontendToReplica,
+  ReplicaToReplica,
+  StatusValue,
+  Update,
+} from '../../wire/messages.js';
 
 /** The kinds that the driver answers itself, or turns into other events. */
 export const DRIVER_KINDS = [
