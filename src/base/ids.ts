@@ -1,10 +1,8 @@
 /**
  * Names of things, as branded strings: a member id cannot be passed where an origin is meant.
  * Forms: name `rm-1`, member id `rm-1.x7k2m9qp` (name + nonce of its data directory),
- * origin `rm-1.x7k2m9qp~3fa8b1c0` (member id + one start), session a nanoid, update id `session:n`.
+ * origin `rm-1.x7k2m9qp~3fa8b1c0` (member id + one start), session `k3x9q0m2v7c1za-5f0e9b1c44d7a203`, update id `session:n`.
  */
-
-import type { Random } from './random.js';
 
 declare const brand: unique symbol;
 type Branded<Name extends string> = string & { readonly [brand]: Name };
@@ -15,7 +13,7 @@ export type Name = Branded<'Name'>;
 export type MemberId = Branded<'MemberId'>;
 /** One start of a member, or `!g`: an entry of vector timestamps, never used twice (rule A1). */
 export type Origin = Branded<'Origin'>;
-/** A client's session: a nanoid made by the client library. */
+/** A client's session: a random id, which may name its owner (rule A33). */
 export type SessionId = Branded<'SessionId'>;
 
 const NAME = /^[a-z][a-z0-9-]{0,31}$/;
@@ -32,9 +30,6 @@ export const isZone = (text: string): boolean => /^[A-Za-z0-9][\w.-]{0,62}$/.tes
 export const isMemberId = (text: string): text is MemberId => MEMBER_ID.test(text);
 export const isOrigin = (text: string): text is Origin => ORIGIN.test(text);
 export const isSessionId = (text: string): text is SessionId => SESSION.test(text);
-
-/** Returns an id of 108 random bits. */
-export const newSessionId = (random: Random): SessionId => random.nonce(21) as SessionId;
 
 /** Returns V8's single copy of a text. Two such texts compare by address, however long they are. */
 const interned = (text: string): string => Object.keys({ [text]: 0 })[0] ?? text;

@@ -1,8 +1,7 @@
 /** `connect` for browsers, over the browser's own WebSocket. */
 
-import { nanoid } from 'nanoid';
 import { HearsayError } from '../base/errors.js';
-import type { SessionId } from '../base/ids.js';
+import { newSessionId } from '../base/session-owner.js';
 import { RealScheduler, SystemRandom } from '../platform/runtime/system.js';
 import type { Service } from '../engine/contract/define.js';
 import { webSocketUrl } from '../platform/transport/address.js';
@@ -51,11 +50,12 @@ export async function connect<Known extends Service = Service>(
   options: ConnectInput = {},
 ): Promise<ClientOf<Known, PageClient>> {
   const { components, addresses } = networkFor(where);
+  const login = await logIn(options, components.scheduler);
   const client = new SessionClient(
     components,
     addresses,
-    nanoid<SessionId>(),
-    await logIn(options, components.scheduler),
+    newSessionId(components.random, login.user ?? ''),
+    login,
   );
   try {
     await unlessAborted(options.signal, () => client.ready());

@@ -1,8 +1,7 @@
 /** `connect`: the library's way in, with the real network and clock. */
 
-import { nanoid } from 'nanoid';
 import { HearsayError } from '../base/errors.js';
-import type { SessionId } from '../base/ids.js';
+import { newSessionId } from '../base/session-owner.js';
 import { openDiscovery } from '../platform/discovery/open.js';
 import { dnsNameIn } from '../platform/discovery/place.js';
 import type { Transport } from '../platform/ports/transport.js';
@@ -86,11 +85,12 @@ export async function connectForCommand(
   const { components, addresses } = networkFor(where, options);
   let client: SessionClient | null = null;
   try {
+    const login = await logIn(options, components.scheduler);
     const session = new SessionClient(
       components,
       addresses,
-      nanoid<SessionId>(),
-      await logIn(options, components.scheduler),
+      newSessionId(components.random, login.user ?? ''),
+      login,
     );
     client = session;
     await unlessAborted(options.signal, () => session.ready());

@@ -6,7 +6,8 @@
 
 import { unreachable } from '../base/assert.js';
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
-import { newSessionId, type Origin, type SessionId } from '../base/ids.js';
+import type { Origin, SessionId } from '../base/ids.js';
+import { newSessionId } from '../base/session-owner.js';
 import { LIMITS } from '../base/limits.js';
 import { NOW } from '../base/operation-description.js';
 import type { Random } from '../base/random.js';
@@ -102,7 +103,7 @@ export class SessionClient implements PageClient, BackupClient {
   readonly #cluster = new OwnCluster((why, isRestored) => {
     if (isRestored)
       return this.#loop.handle({ kind: 'cluster-restored', why, nowMs: this.#loop.nowMs() });
-    const session = newSessionId(this.#components.random);
+    const session = newSessionId(this.#components.random, this.user);
     this.#loop.handle({ kind: 'cluster-changed', session, why, nowMs: this.#loop.nowMs() });
   });
   #closedWhy = '';

@@ -1,7 +1,8 @@
 /** Gives updates their ids and stamps in advance, so that a program can store them and send them again (rule A28). */
 
 import { HearsayError } from '../base/errors.js';
-import { isContinued, newSessionId, type SessionId } from '../base/ids.js';
+import { isContinued, type SessionId } from '../base/ids.js';
+import { newSessionId } from '../base/session-owner.js';
 import type { Random } from '../base/random.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import { pause } from '../platform/runtime/retry.js';
@@ -109,10 +110,14 @@ export class Preparer {
   }
 
   #nextId(): { readonly session: SessionId; readonly n: number } {
-    const { scheduler, random } = this.#init;
+    const { scheduler, random, session } = this.#init;
     const nowMs = scheduler.monotonicMs();
     if (this.#keys === null || nowMs >= this.#keys.untilMs)
-      this.#keys = { session: newSessionId(random), untilMs: nowMs + SESSION_MS, n: 0 };
+      this.#keys = {
+        session: newSessionId(random, session.user),
+        untilMs: nowMs + SESSION_MS,
+        n: 0,
+      };
     return { session: this.#keys.session, n: ++this.#keys.n };
   }
 }

@@ -10,6 +10,7 @@
 import { ERROR_CODES } from '../base/errors.js';
 import type { Name, SessionId } from '../base/ids.js';
 import { insertSorted } from '../base/insert-sorted.js';
+import { nonceOf } from '../base/session-owner.js';
 import { type FrontendState, isMember, type Pending, type Replica } from './state.js';
 
 /** A replica that was silent for this long is sorted last, and not waited for alone (rules H). */
@@ -62,7 +63,8 @@ export function candidates(
   favourite: Replica | null = null,
 ): Replica[] {
   const { ownReplica } = state.self;
-  const seed = hash(ownReplica ?? session);
+  // The sessions of an HTTP lane differ only in their owners, and share a pair of replicas.
+  const seed = hash(ownReplica ?? nonceOf(session));
   const ranked: { readonly replica: Replica; readonly key: number }[] = [];
   for (const replica of state.replicas.values()) {
     if (!mayBeAsked(state, pending, replica)) continue;

@@ -139,7 +139,8 @@ export class ResultsTable {
       session.executed.add(n);
       const result = { ...answer, digest };
       session.results.set(n, result);
-      for (const [older, kept] of session.results) {
+      // A session of stored updates confirms no result, and may have very many.
+      for (const [older, kept] of entry.answered === 0 ? [] : session.results) {
         if (older > entry.answered) continue;
         session.results.delete(older);
         this.#large.delete(kept);

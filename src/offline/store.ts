@@ -5,7 +5,7 @@
 
 import { describeBytes } from '../base/bytes.js';
 import { HearsayError } from '../base/errors.js';
-import { newSessionId } from '../base/ids.js';
+import { newSessionId } from '../base/session-owner.js';
 import { LIMITS } from '../base/limits.js';
 import type { ClientOptions } from '../client/api.js';
 import type { ClientComponents } from '../client/driver.js';
@@ -135,7 +135,7 @@ export class OfflineStore implements Store {
     const { journal, link } = this.#context;
     // Reading first leaves a newer format untouched.
     await journal.read();
-    await journal.append({ kind: 'open', session: newSessionId(random) });
+    await journal.append({ kind: 'open', session: newSessionId(random, this.user) });
     this.#erasures = journal.state.erasures;
     this.#refreshLater();
     void link.start();

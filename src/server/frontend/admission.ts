@@ -6,6 +6,8 @@
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { NOW } from '../../base/operation-description.js';
+import type { SessionId } from '../../base/ids.js';
+import { expectOwnSession } from '../../base/session-owner.js';
 import { expectSqlAccess, SQL } from '../../base/sql-query.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
 import type { LinkId } from '../../platform/runtime/links.js';
@@ -107,6 +109,8 @@ export class ClientAccess {
   readonly #rate: ClientRate | null;
   /** The authenticated users. Without tokens, every client is trusted. */
   readonly #visitors = new Map<LinkId, Visitor>();
+  /** The session of each client that was checked last. Most clients use only one. */
+  readonly #ownSessions = new Map<LinkId, SessionId>();
 
   /** `rate` is the limit of requests a second for each connection. By default there is no limit. */
   constructor(rate?: number) {
@@ -125,6 +129,7 @@ export class ClientAccess {
   delete(link: LinkId): void {
     this.#clients.delete(link);
     this.#visitors.delete(link);
+    this.#ownSessions.delete(link);
     this.#rate?.forget(link);
   }
 
@@ -141,6 +146,16 @@ export class ClientAccess {
   /** Throws HearsayError OVERLOADED above the rate. */
   expectRate(link: LinkId, nowMs: number): void {
     this.#rate?.take(link, nowMs);
+  }
+
+  /** Throws HearsayError UNAUTHORIZED if a request uses or tracks the update ids of another user (rule A33). */
+  expectOwnIds(link: LinkId, request: ClientRequest): void {
+    const visitor = this.#visitors.get(link);
+    if (visitor === undefined || request.kind === 'client-lookup') return;
+    const session = request.kind === 'client-update' ? request.session : request.tracks;
+    if (session === undefined || session === this.#ownSessions.get(link)) return;
+    expectOwnSession(session, visitor.user);
+    this.#ownSessions.set(link, session);
   }
 
   /** The gossip log shows the requests of other users, so it is for administrators. */

@@ -508,6 +508,7 @@ export class FrontendDriver {
       // The rate is that of a connection, and each HTTP request is a caller of its own.
       if (this.#callers.get(client)?.kind === 'socket') this.#clients.expectRate(client, nowMs);
       operation = this.#requests.operationOf(given, visitor, this.#crossOrigin.has(client));
+      this.#clients.expectOwnIds(client, given);
       caller = this.#claims.callerOf(given, visitor);
       if (caller !== undefined) this.#components.accessWarnings?.onUser(given.user);
     } catch (error) {

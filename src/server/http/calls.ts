@@ -6,6 +6,7 @@
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { NOW, type OperationDescription } from '../../base/operation-description.js';
+import { expectOwnSession } from '../../base/session-owner.js';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
 import { ChangingAnswers } from '../../platform/runtime/changing-answers.js';
 import {
@@ -67,10 +68,11 @@ export class Calls {
     this.#numbers = new UpdateNumbers({ ...init, stamps: () => init.frontend.stamps });
   }
 
-  /** Issues an idempotency key. */
+  /** Issues an idempotency key, which belongs to the token's user. */
   key(request: HttpRequest): HttpAnswer {
-    const { lane, stamp } = this.#seenBy(request);
-    const key = keyText(this.#numbers.next(lane, stamp));
+    const owner = request.visitor?.user ?? '';
+    const { lane, stamp } = this.#seenBy(request, '', owner);
+    const key = keyText(this.#numbers.next(lane, stamp, owner));
     // Shell scripts expect a line. Other programs copy the body into a header, where a newline is an error.
     const body = String(request.headers['accept']).includes('text/plain') ? key : `${key}\n`;
     return { status: 200, contentType: 'text/plain; charset=utf-8', body };
@@ -256,11 +258,15 @@ export class Calls {
     return this.#init.frontend.ask(asked, request.signal, request.visitor);
   }
 
-  #seenBy({ headers }: HttpRequest, lastEventId = ''): Seen & { readonly lane: number } {
+  #seenBy(
+    { headers }: HttpRequest,
+    lastEventId = '',
+    keyOwner = '',
+  ): Seen & { readonly lane: number } {
     const texts = headers['hearsay-timestamp'] ?? headers['last-event-id'] ?? lastEventId;
     const seen = readSeen(this.#init.frontend.clusterId, String(texts));
     const { prev, alternative, stamp } = seen;
-    return { prev, alternative, stamp, lane: this.#numbers.laneFor(seen.lane) };
+    return { prev, alternative, stamp, lane: this.#numbers.laneFor(seen.lane, keyOwner) };
   }
 
   #headersFor(seen: Seen): Readonly<Record<string, string>> {
@@ -283,10 +289,11 @@ const asked = ({ operation, args, user, options }: Call) => ({
 });
 
 /** The id that the update came with, or null. */
-function keyOf({ headers }: HttpRequest, { stamp }: Seen): UpdateIdentity | null {
+function keyOf({ headers, visitor }: HttpRequest, { stamp }: Seen): UpdateIdentity | null {
   const text = headers['idempotency-key'];
   if (text === undefined) return null;
   const key = readKey(String(text));
+  if (visitor) expectOwnSession(key.session, visitor.user);
   if (compareStamps(key.stamp, stamp) > 0) return { answered: 0, ...key };
   // The update would lose against a value that the session has already read.
   const message =

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
 import { keyText, readKey } from '../../../src/platform/runtime/session-text.js';
 import { UpdateNumbers } from '../../../src/server/http/sessions.js';
@@ -52,6 +53,26 @@ describe('ids of updates over HTTP', () => {
     const seen = { physicalMs: CLOCK_MS + 3_600_000, logical: 0 };
     expect(() => numbers.next(3, seen)).to.throw(/3600 s ahead/);
     expect(numbers.next(3, ZERO_STAMP).stamp.physicalMs).to.equal(CLOCK_MS);
+  });
+
+  it('keep their stamps when another client forges a timestamp just within the limit', () => {
+    const forged = { physicalMs: CLOCK_MS + LIMITS.stampAheadMs, logical: 0 };
+    expect(compareStamps(numbers.next(3, forged, 'bob').stamp, forged)).to.be.greaterThan(0);
+    expect(numbers.next(3, ZERO_STAMP).stamp.physicalMs).to.equal(CLOCK_MS);
+  });
+
+  it('count without gaps for each user, whose keys stay in one session', () => {
+    const keys = ['ann', 'bob', 'ann', 'bob', 'ann'].map((user) =>
+      numbers.next(numbers.laneFor(null, user), ZERO_STAMP, user),
+    );
+    expect(keys.map(({ n }) => n)).to.deep.equal([1, 1, 2, 2, 3]);
+    expect(new Set(keys.map(({ session }) => session)).size).to.equal(2);
+  });
+
+  it('come from new sessions after too many users, and never repeat', () => {
+    const first = numbers.next(0, ZERO_STAMP, 'ann');
+    for (let n = 0; n < LIMITS.issuerSessions; n++) numbers.next(0, ZERO_STAMP, `user-${n}`);
+    expect(numbers.next(0, ZERO_STAMP, 'ann').session).not.to.equal(first.session);
   });
 
   it('let results go that are older than any retry, and never newer ones', async () => {
