@@ -1,6 +1,7 @@
 /** Schedules the next check of each open request. A tick costs time only for the requests that are due. */
 
-import { QUORUM_READ_AGAIN_MS, contentAtMs, isStuck } from './on-query.js';
+import { contentAtMs } from './on-query.js';
+import { isStuck, QUORUM_READ_AGAIN_MS } from './quorum-read.js';
 import { hasCandidate, silenceAtMs } from './routing.js';
 import type { Pending, PendingQuery, PendingUpdate } from './state.js';
 import { isOver, type Turn, wakeBy } from './turn.js';

@@ -8,7 +8,7 @@ import { ERROR_CODES } from '../base/errors.js';
 import type { ClientUpdate, Declined, Failed } from '../wire/messages.js';
 import { wasSentBack } from './stamps.js';
 import type { LinkId, PendingUpdate, Restamping, UpdateCall } from './state.js';
-import { closeCausal, failUpdate, type Turn } from './turn.js';
+import { closeCall, failUpdate, type Turn } from './turn.js';
 
 const OUT_OF_TURN = 'the update could not follow its predecessor; retry it after the predecessor';
 
@@ -79,6 +79,6 @@ export function returnDeclined(
   for (const call of pending.calls) {
     if (call.isOver || call.request.follows === undefined) continue;
     failUpdate(turn, call, { code, message, definite: false });
-    closeCausal(turn, call);
+    closeCall(turn, call);
   }
 }

@@ -85,6 +85,8 @@ export type FrontendEvent = {
   | { readonly kind: 'tick' }
 );
 
+export type ClientUpdateEvent = Extract<FrontendEvent, { kind: 'client-update' }>;
+
 /** For a watched query, the driver also gets the tables that it read. They are not sent to the client. */
 export type TrackedAnswer = Answered & { readonly tables?: readonly string[] };
 

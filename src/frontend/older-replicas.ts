@@ -9,6 +9,6 @@ export function versionRefusal({ state, nowMs }: Turn, pending: PendingQuery): s
   if (pending.declined.size === 0 || pending.answers.size > 0) return null;
   const refusal = [...pending.declined.values()].find(({ code }) => code === 'VERSION');
   if (refusal === undefined || awaited(state, pending, nowMs) > 0) return null;
-  const [next] = candidates(state, pending, pending.query.session, nowMs);
+  const [next] = candidates(state, pending, pending.calls[0].request.session, nowMs);
   return next === undefined || isSilent(next, nowMs) ? refusal.message : null;
 }

@@ -7,8 +7,9 @@
 import { trace } from '../base/followed-requests.js';
 import type { FrontendEvent } from './events.js';
 import { advanceForced } from './on-forced.js';
-import { onActivated, onNewEpoch } from './on-query.js';
+import { advanceQuery, restartQuorumRead } from './on-query.js';
 import { recount } from './on-update.js';
+import { setTarget } from './quorum-read.js';
 import { type FrontendState, isListed, isMember, type Pending, unknownReplica } from './state.js';
 import { distinctPending, type Turn } from './turn.js';
 
@@ -24,7 +25,9 @@ export function onConfiguration(turn: Turn, { configuration, cut }: Configuratio
     if (known.cut !== null || cut === null) return;
     known.cut = cut;
     for (const pending of distinctPending(state)) {
-      if (pending.kind === 'query') onActivated(turn, pending);
+      if (pending.kind !== 'query') continue;
+      setTarget(turn, pending);
+      advanceQuery(turn, pending);
     }
     return;
   }
@@ -38,7 +41,8 @@ export function onConfiguration(turn: Turn, { configuration, cut }: Configuratio
     forgetStrangers(state, pending);
     if (pending.kind === 'update') recount(turn, pending);
     else if (pending.kind === 'forced') advanceForced(turn, pending);
-    else onNewEpoch(turn, pending);
+    else if (pending.level === 'causal') advanceQuery(turn, pending);
+    else restartQuorumRead(turn, pending);
   }
 }
 

@@ -21,11 +21,12 @@ import {
   type Replica,
 } from './state.js';
 import {
-  begin,
   describeReach,
   fail,
+  newAsking,
   nextRequestId,
   noteDeclined,
+  openCall,
   refuseIfAllDid,
   conclude,
   type Turn,
@@ -40,14 +41,14 @@ export function startForced(
   request: ClientUpdate,
   startedAtMs: number,
 ): void {
+  const call = openCall(turn, 'forced', client, request, startedAtMs);
   const pending: PendingForced = {
-    kind: 'forced',
     unconfirmed: null,
     request,
     wasSent: false,
     unknown: false,
     doubtful: false,
-    ...begin(turn, 'forced', client, request, startedAtMs),
+    ...Object.assign(newAsking(turn, call.deadlineMs), call),
   };
   nextRequestId(turn, pending);
   advanceForced(turn, pending);

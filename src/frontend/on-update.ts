@@ -43,7 +43,7 @@ import {
   type Replica,
 } from './state.js';
 import {
-  closeCausal,
+  closeCall,
   newAsking,
   openCall,
   stopAsking,
@@ -81,7 +81,8 @@ export function startUpdate(
     request,
     startedAtMs,
   );
-  const call = {
+  const call: CausalCall = {
+    kind: 'update',
     client,
     clientRequestId,
     weight,
@@ -94,12 +95,6 @@ export function startUpdate(
   // Groups may leave in another order, but a session's updates must be judged in the order of their arrival.
   if (hasCandidate(turn.state, UNTRIED)) judge(turn, call);
   turn.state.gathered.push(call);
-}
-
-/** Ends the updates of a client that has gone. Returns true if no update is left. */
-export function dropUpdatesOf(turn: Turn, calls: readonly CausalCall[], client: LinkId): boolean {
-  for (const call of calls) if (call.client === client) closeCausal(turn, call);
-  return calls.every((call) => call.isOver);
 }
 
 /** Sends the updates of this turn. */
@@ -393,7 +388,7 @@ function replyUpdated(
   [timestamp, alternative]: readonly [VectorTimestamp, VectorTimestamp],
 ): void {
   const { client, clientRequestId: requestId, request } = call;
-  closeCausal(turn, call);
+  closeCall(turn, call);
   traceRequest(turn, request, () => ({
     event: `update ${request.operation} done`,
     id: numberOf(request),

@@ -1,93 +1,62 @@
 /**
- * Gathers the fresh queries and checks of one turn into groups, which share a quorum read (rule A10). A group is closed
- * before it is sent, so every report is requested after all its queries arrived. A group has no dependencies of its
- * own: the front end compares each query's dependencies with the answer.
+ * Divides the queries and checks of one turn into groups, which share a quorum read (rule A10). A group is closed before
+ * it is sent, so every report is requested after all its queries arrived. A lone query is a group of one.
  */
 
 import { LIMITS } from '../base/limits.js';
 import type { Answer, CallOutcome, QueryCall } from '../wire/messages.js';
-import type { GroupedQuery, LinkId, PendingQuery, QueryRequest } from './state.js';
-import { openCall, release, type Turn } from './turn.js';
+import type { PendingQuery, ReadCall, ReadGroup } from './state.js';
 
 /** The check of a retry often finds the update executed. Watching and tracking need fields that a group's answer lacks. */
-export const mayBeGrouped = ({ level, query, update }: QueryRequest): boolean =>
+export const mayShareGroup = ({ level, isCheck, request }: ReadCall): boolean =>
   level !== 'causal' &&
-  query.watch === undefined &&
-  query.tracks === undefined &&
-  (update === null || update.attempt === 1);
+  (isCheck ? request.attempt === 1 : request.watch === undefined && request.tracks === undefined);
 
-/** Keeps a query until the turn ends. It counts towards all limits meanwhile. */
-export function gather(turn: Turn, request: QueryRequest): void {
-  const { client, query, startedAtMs } = request;
-  const { weight, bytes } = openCall(turn, 'query', client, query, startedAtMs);
-  turn.state.newQueries.push({ request, client, weight, bytes, hasLeft: false });
-}
-
-/** Stops counting a query as part of its group. */
-export function leaveGroup({ state }: Turn, grouped: GroupedQuery): void {
-  grouped.hasLeft = true;
-  release(state, 'query', grouped);
-}
-
-/** Removes the queries of a client that has gone. Returns true if no query is left. */
-export function dropQueriesOf(turn: Turn, group: readonly GroupedQuery[], client: LinkId): boolean {
-  for (const grouped of group) {
-    if (grouped.client === client && !grouped.hasLeft) leaveGroup(turn, grouped);
-  }
-  return group.every(({ hasLeft }) => hasLeft);
-}
-
-export type Group = [GroupedQuery, ...GroupedQuery[]];
-
-/** Removes the queries of this turn, and returns them in groups. */
-export function takeGroups({ state }: Turn): Group[] {
-  const groups: Group[] = [];
-  const filling: { readonly key: number; readonly group: Group; bytes: number }[] = [];
-  for (const grouped of state.newQueries.splice(0)) {
-    if (grouped.hasLeft) continue;
-    const key = keyOf(grouped.request);
-    const bytes = grouped.bytes + grouped.request.query.user.length;
-    const last = filling.findLast((each) => each.key === key);
+export function groupsOfReads(calls: readonly ReadCall[]): ReadGroup[] {
+  const groups: { readonly key: number; readonly calls: ReadGroup; bytes: number }[] = [];
+  for (const call of calls) {
+    if (call.isOver) continue;
+    const key = keyOf(call);
+    const bytes = call.bytes + call.request.user.length;
+    const last = groups.findLast((group) => group.key === key);
     if (
       last !== undefined &&
-      last.group.length < LIMITS.groupQueries &&
+      last.calls.length < LIMITS.groupQueries &&
       last.bytes + bytes <= LIMITS.groupQueryBytes
     ) {
-      last.group.push(grouped);
+      last.calls.push(call);
       last.bytes += bytes;
-      continue;
-    }
-    const group: Group = [grouped];
-    groups.push(group);
-    filling.push({ key, group, bytes });
+    } else groups.push({ key, calls: [call], bytes });
   }
-  return groups;
+  return groups.map((group) => group.calls);
 }
 
 /** Queries with equal keys accept the same answers, and their timeouts differ by less than a factor of two. */
-const keyOf = ({ level, query, update }: QueryRequest): number =>
-  8 * Math.clz32(query.timeoutMs) +
+const keyOf = ({ level, acceptsOneCopy, isCheck, request }: ReadCall): number =>
+  8 * Math.clz32(request.timeoutMs) +
   (level === 'fresh' ? 4 : 0) +
-  (query.acceptsOneCopy === true ? 2 : 0) +
-  (update === null ? 1 : 0);
+  (acceptsOneCopy ? 2 : 0) +
+  (isCheck ? 1 : 0);
 
-export const callOf = ({ query, update }: QueryRequest): QueryCall => ({
-  precondition: update === null ? null : { session: update.session, n: update.n },
-  operation: query.operation,
-  args: query.args,
-  user: query.user,
-  ...(query.caller === undefined ? null : { caller: query.caller }),
+export const callOf = ({ isCheck, request }: ReadCall): QueryCall => ({
+  precondition: isCheck ? { session: request.session, n: request.n } : null,
+  operation: request.operation,
+  args: request.args,
+  user: request.user,
+  ...(request.caller === undefined ? null : { caller: request.caller }),
 });
 
-/** Returns the outcome of a group's query, or null if the answer does not serve that query. */
+/** Returns the outcome of one of the group's queries, or null if the answer does not serve that query. */
 export function outcomeOf(
-  { answers }: PendingQuery,
-  { valueTimestamp, outcomes }: Answer,
-  { query: { prev, alternative }, update }: QueryRequest,
+  { calls, answers }: PendingQuery,
+  { valueTimestamp, outcome, outcomes }: Answer,
+  { isCheck, request: { prev, alternative } }: ReadCall,
   index: number,
 ): CallOutcome | null {
+  if (calls.length === 1) return outcome;
+  // Several queries travel without their dependencies, so the replica has not waited for those.
   if (!prev.leq(valueTimestamp) && alternative?.leq(valueTimestamp) !== true) return null;
-  if (update !== null) {
+  if (isCheck) {
     // Only the answer to a single check has the digest of an executed update (rule A9).
     for (const other of answers.values()) {
       if (other.outcomes?.[index]?.kind === 'executed') return null;

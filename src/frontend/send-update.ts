@@ -6,7 +6,7 @@ import { numberOf } from '../log/record.js';
 import { TimestampBuilder } from '../timestamp/vector-timestamp.js';
 import { mayForward } from './bursts.js';
 import type { CausalCall, CheckedUpdate, PendingForced, PendingUpdate, Replica } from './state.js';
-import { closeCausal, conclude, isOver, type Turn } from './turn.js';
+import { closeCall, conclude, isOver, type Turn } from './turn.js';
 
 /** Share of the time left that a replica may use, so that its answer still reaches the client. */
 const REPLICA_SHARE = 0.9;
@@ -79,7 +79,7 @@ function keepsAnyUpdate(turn: Turn, pending: PendingUpdate | PendingForced): boo
 export function judge(turn: Turn, call: CausalCall): void {
   if (call.isJudged || call.isOver) return;
   call.isJudged = true;
-  if (!mayForward(turn, call)) closeCausal(turn, call);
+  if (!mayForward(turn, call)) closeCall(turn, call);
 }
 
 /** Merges each form by itself, so that each stays complete at one replica of the pair (rule A7). */

@@ -6,7 +6,7 @@
 import { NOW } from '../base/operation-description.js';
 import type { Name, Origin } from '../base/ids.js';
 import { type TimestampView, VectorTimestamp } from '../timestamp/vector-timestamp.js';
-import type { Acknowledged, Answer, Query } from '../wire/messages.js';
+import type { Acknowledged, Answer, Query, QueryCall } from '../wire/messages.js';
 import { awaited, isSilent } from './routing.js';
 import {
   type FrontendState,
@@ -114,6 +114,14 @@ function sendHoldRequest(
   askToHold(turn, asked, holdRequest.requestId, holdRequest.records);
 }
 
+/** A query that reads nothing. */
+export const EMPTY_CALL: QueryCall = {
+  precondition: null,
+  operation: NOW.name,
+  args: {},
+  user: '',
+};
+
 /** Sends an empty query that depends on the records: a replica answers once it has fetched them. */
 export function askToHold(
   { effects }: Turn,
@@ -126,10 +134,7 @@ export function askToHold(
     requestId,
     prev: records,
     collect: false,
-    precondition: null,
-    operation: NOW.name,
-    args: {},
-    user: '',
+    ...EMPTY_CALL,
     timeoutMs: SHARING_PATIENCE_MS,
   };
   for (const { link } of replicas) if (link !== null) effects.push({ kind: 'send', link, message });
@@ -168,12 +173,12 @@ export function pickAnswer(
   answers: Iterable<Given>,
 ): Given | 'wait' | null {
   const { state, nowMs } = turn;
+  const { acceptsOneCopy, startedAtMs } = query.calls[0];
   const unshared: [Given, Replica, VectorTimestamp][] = [];
   for (const given of answers) {
     const [name, { unshared: records, outcome }] = given;
     // Only a value enters the session's past; a refusal and the outcome of a check do not.
-    if (records === undefined || outcome.kind !== 'value') return given;
-    if (query.query.acceptsOneCopy === true) return given;
+    if (records === undefined || outcome.kind !== 'value' || acceptsOneCopy) return given;
     const holder = state.replicas.get(name);
     if (holder === undefined) continue;
     if (isShared(state, holder, records)) return given;
@@ -186,8 +191,7 @@ export function pickAnswer(
     unshared.map(([, holder, records]) => share(turn, query, holder, records)).includes('pending')
   )
     return 'wait';
-  const mayGetBetter =
-    awaited(state, query, nowMs) > 0 && nowMs < query.startedAtMs + state.hedgeAfterMs;
+  const mayGetBetter = awaited(state, query, nowMs) > 0 && nowMs < startedAtMs + state.hedgeAfterMs;
   if (!mayGetBetter) return first[0];
   state.heldBack.add(query);
   return 'wait';

@@ -102,6 +102,7 @@ export interface Asked {
 
 /** A client's request, as far as the limits and the reply need it. */
 export interface Call {
+  readonly kind: 'update' | 'forced' | 'query';
   readonly client: LinkId;
   readonly clientRequestId: number;
   /** How much the request counts towards its connection's limit. */
@@ -109,6 +110,8 @@ export interface Call {
   /** The size of its arguments. */
   readonly bytes: number;
   readonly deadlineMs: number;
+  /** An ended call stays in its group, because replicas refer to calls by their index. */
+  isOver: boolean;
 }
 
 /** The front end's own request to replicas, which serves one or more calls. */
@@ -129,8 +132,6 @@ export interface Asking {
   readonly declined: Map<Name, Declined>;
 }
 
-export type PendingBase = Call & Asking;
-
 /** An update that has passed its check, has none, or `repeats` an executed update (rule A9). */
 export type CheckedUpdate = ClientUpdate & { readonly repeats?: string };
 
@@ -138,9 +139,7 @@ export interface UpdateCall extends Call {
   readonly request: CheckedUpdate;
 }
 
-/** A causal update. It stays in its group after its reply, because acknowledgements refer to its index. */
 export interface CausalCall extends UpdateCall {
-  isOver: boolean;
   /** The update's stamp and turn are judged (rules A8, A27). That needs a connected replica. */
   isJudged: boolean;
 }
@@ -197,27 +196,35 @@ export interface Report extends Target {
 /** A request with the claims that the driver has added (rule A9). */
 export type WithCaller<Request> = Request & { readonly caller?: CallerClaims };
 
-/** A client's query, or the check of its update. */
-export interface QueryRequest {
-  readonly client: LinkId;
-  readonly startedAtMs: number;
+interface ReadCallBase extends Call {
   readonly level: Consistency;
-  readonly query: WithCaller<Omit<ClientQuery, 'kind' | 'consistency'>>;
-  /** The update whose precondition this is; it is sent when the precondition holds. */
-  readonly update: ClientUpdate | null;
+  /** The answer may show records that only one replica holds (rule A16). */
+  readonly acceptsOneCopy: boolean;
+  readonly startedAtMs: number;
+}
+
+interface PlainQueryCall extends ReadCallBase {
+  readonly isCheck: false;
+  readonly request: WithCaller<ClientQuery>;
+}
+
+/** The check of an update. The front end sends the update if the check holds (rule A9). */
+interface CheckCall extends ReadCallBase {
+  readonly isCheck: true;
+  readonly request: WithCaller<ClientUpdate>;
   readonly ordering: 'causal' | 'forced';
 }
 
-/** A query that waits for the end of the turn, or for its group's answer. */
-export interface GroupedQuery extends Pick<PendingBase, 'client' | 'weight' | 'bytes'> {
-  readonly request: QueryRequest;
-  hasLeft: boolean;
-}
+export type ReadCall = PlainQueryCall | CheckCall;
 
-export interface PendingQuery extends PendingBase, QueryRequest {
+/** All calls of a group accept the same answers, so the first speaks for them. */
+export type ReadGroup = [ReadCall, ...ReadCall[]];
+
+/** A group of one or more queries, or of checks (rule A10). */
+export interface PendingQuery extends Asking {
   readonly kind: 'query';
-  /** The queries that share this quorum read. The request itself is then an empty query of no client. */
-  readonly group: readonly GroupedQuery[] | null;
+  readonly calls: Readonly<ReadGroup>;
+  readonly level: Consistency;
   readonly answers: Map<Name, Answer>;
   /** The logs that members have reported so far, at most R. */
   readonly reports: Map<MemberId, Report>;
@@ -259,7 +266,7 @@ export interface FrontendState {
   readonly agenda: TimeSlots;
   readonly touched: Pending[];
   /** The queries that wait for the end of this turn. */
-  readonly newQueries: GroupedQuery[];
+  readonly newQueries: ReadCall[];
   /** Weights of the requests under way, by connection. */
   readonly pendingByClient: Map<LinkId, number>;
   /** The size of the arguments of all requests under way. */
@@ -297,7 +304,7 @@ export const HEDGE_MIN_MS = 150;
 /** The greatest such delay, however slow recent answers were. */
 export const HEDGE_MAX_MS = 1000;
 
-/** The number of requests under way. A group of queries counts as one more. */
+/** The number of requests under way. */
 export const openRequests = ({ paces }: FrontendState): number =>
   paces.update.underWay + paces.forced.underWay + paces.query.underWay;
 

@@ -12,6 +12,7 @@ import { TimestampBuilder } from '../timestamp/vector-timestamp.js';
 import type { ForcedAnswered } from '../wire/forced-messages.js';
 import { putOff, takeDue } from './agenda.js';
 import { returnFollower } from './bursts.js';
+import { cancelOutstanding, noLongerToCancel, sendCancels } from './cancels.js';
 import type { FrontendEffect, FrontendEvent } from './events.js';
 import { reviewLag } from './lag.js';
 import {
@@ -25,19 +26,17 @@ import {
 import { forgetAbsent, onConfiguration } from './on-configuration.js';
 import {
   restartQuorumRead,
-  noteCancelled,
   onAnswer,
   onReport,
   onQueryDeclined,
-  startGroups,
-  startPrecondition,
+  sendNewQueries,
+  startCheck,
   startQuery,
   tickQuery,
   advanceQuery,
 } from './on-query.js';
 import {
   advanceUpdate,
-  dropUpdatesOf,
   onAcknowledged,
   onUpdateDeclined,
   sendGathered,
@@ -45,10 +44,10 @@ import {
   tickUpdate,
 } from './on-update.js';
 import { wouldBeLate } from './pace.js';
-import { dropQueriesOf } from './query-groups.js';
 import { forgive, isSilent } from './routing.js';
 import { forgetHeld, noteHeld } from './sharing.js';
 import {
+  type Call,
   firstConfiguration,
   type FrontendState,
   isMember,
@@ -61,7 +60,15 @@ import {
 } from './state.js';
 import { hearClock, hearStamp, newRestamping, plausibleTime } from './stamps.js';
 import { assignTiers, onRoundTrip } from './tiers.js';
-import { conclude, distinctPending, hedgeAfterMs, lastLatencyMs, type Turn } from './turn.js';
+import {
+  callsOf,
+  closeCall,
+  distinctPending,
+  hedgeAfterMs,
+  lastLatencyMs,
+  stopAsking,
+  type Turn,
+} from './turn.js';
 import { whyNoTwoZones } from './zones.js';
 
 /** A tick later than this was held up by a pause of this process (rules H). */
@@ -105,13 +112,7 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
       ) {
         returnFollower(turn, event.client, event.request);
       } else if (event.hasPrecondition) {
-        startPrecondition(
-          turn,
-          event.client,
-          event.request,
-          event.ordering,
-          event.checkConsistency,
-        );
+        startCheck(turn, event);
       } else if (event.ordering === 'causal') {
         startUpdate(turn, event.client, event.request, event.nowMs);
       } else startForced(turn, event.client, event.request, event.nowMs);
@@ -125,7 +126,7 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
       onClientDown(turn, event.client);
       break;
     case 'turn-end':
-      startGroups(turn);
+      sendNewQueries(turn);
       sendGathered(turn);
       break;
     case 'flush':
@@ -319,20 +320,19 @@ function onAnswerToPending(
   }
 }
 
-/** Ends a client's share of a request. Returns true if no other client waits for the request. */
-function isAbandoned(turn: Turn, pending: Pending, client: LinkId): boolean {
-  if (pending.kind === 'update') return dropUpdatesOf(turn, pending.calls, client);
-  const group = pending.kind === 'query' ? pending.group : null;
-  return group === null ? pending.client === client : dropQueriesOf(turn, group, client);
+/** Ends the calls of a client that has gone. Returns true if no call is left. */
+function dropCallsOf(turn: Turn, calls: readonly Call[], client: LinkId): boolean {
+  for (const call of calls) if (call.client === client) closeCall(turn, call);
+  return calls.every((call) => call.isOver);
 }
 
 function onClientDown(turn: Turn, client: LinkId): void {
-  dropQueriesOf(turn, turn.state.newQueries, client);
-  dropUpdatesOf(turn, turn.state.gathered, client);
+  dropCallsOf(turn, turn.state.newQueries, client);
+  dropCallsOf(turn, turn.state.gathered, client);
   for (const pending of distinctPending(turn.state)) {
-    if (!isAbandoned(turn, pending, client)) continue;
-    if (pending.kind === 'query') noteCancelled(turn, pending);
-    conclude(turn, pending);
+    if (!dropCallsOf(turn, callsOf(pending), client)) continue;
+    if (pending.kind === 'query') cancelOutstanding(turn, pending);
+    stopAsking(turn, pending);
   }
   turn.state.pendingByClient.delete(client);
   turn.state.restamping.delete(client);
@@ -374,32 +374,6 @@ function advance(turn: Turn, pending: Pending): void {
   if (pending.kind === 'update') advanceUpdate(turn, pending);
   else if (pending.kind === 'forced') advanceForced(turn, pending);
   else advanceQuery(turn, pending);
-}
-
-function noLongerToCancel(state: FrontendState, requestId: number, link: LinkId): void {
-  const links = state.toCancel.get(requestId);
-  if (links === undefined) return;
-  links.delete(link);
-  if (links.size === 0) state.toCancel.delete(requestId);
-}
-
-function sendCancels(turn: Turn): void {
-  const { state } = turn;
-  if (state.toCancel.size === 0) return;
-  const idsByLink = new Map<LinkId, number[]>();
-  for (const [requestId, links] of state.toCancel) {
-    for (const link of links) {
-      if (!state.replicaByLink.has(link)) continue;
-      const ids = idsByLink.get(link) ?? [];
-      // A query that is not cancelled ends by its own deadline.
-      if (ids.length < LIMITS.frontendRequests) ids.push(requestId);
-      idsByLink.set(link, ids);
-    }
-  }
-  state.toCancel.clear();
-  for (const [link, requestIds] of idsByLink) {
-    turn.effects.push({ kind: 'send', link, message: { kind: 'cancel', requestIds } });
-  }
 }
 
 /** Whether the replica was asked in this round, or the second round waits for what it reported in the first. */

@@ -14,7 +14,6 @@ import { ASK_AGAIN_MS, isSilent } from './routing.js';
 import {
   type Asking,
   type Call,
-  type CausalCall,
   type FrontendState,
   HEDGE_MAX_MS,
   HEDGE_MIN_MS,
@@ -22,7 +21,6 @@ import {
   isMember,
   type LinkId,
   type Pending,
-  type PendingBase,
   type PendingForced,
   type PendingUpdate,
   type UpdateCall,
@@ -64,11 +62,16 @@ const BYTES_A_REQUEST = LIMITS.connectionBytes / LIMITS.connectionRequests;
 export const weightOf = (prev: VectorTimestamp): number =>
   1 + Math.floor(prev.size / ENTRIES_A_REQUEST);
 
+/** The id of a request's current round. */
+export const currentId = ({ requestIds }: Asking): number => requestIds.at(-1) as number;
+
+export const callsOf = (pending: Pending): readonly Call[] =>
+  pending.kind === 'forced' ? [pending] : pending.calls;
+
 /** Removes a request, answered or not. */
 export function conclude(turn: Turn, pending: Pending): void {
   stopAsking(turn, pending);
-  if (pending.kind !== 'update') closeCall(turn, pending.kind, pending);
-  else for (const call of pending.calls) closeCausal(turn, call);
+  for (const call of callsOf(pending)) closeCall(turn, call);
 }
 
 /** Ignores all further answers of replicas to a request. */
@@ -78,23 +81,12 @@ export function stopAsking({ state }: Turn, pending: Pending): void {
   state.agenda.remove(pending.requestIds[0] ?? 0);
 }
 
-/** Ends one update of a group, unless it has ended before. */
-export function closeCausal(turn: Turn, call: CausalCall): void {
-  if (!call.isOver) closeCall(turn, 'update', call);
+/** Stops counting a call towards the limits, unless it has ended before. */
+export function closeCall({ state, nowMs }: Turn, call: Call): void {
+  if (call.isOver) return;
   call.isOver = true;
-}
-
-function closeCall({ state, nowMs }: Turn, kind: Pending['kind'], call: Call): void {
+  const { kind, client, weight, bytes } = call;
   if (nowMs < call.deadlineMs) state.paces[kind].answered++;
-  release(state, kind, call);
-}
-
-/** Stops counting a request towards the limits. */
-export function release(
-  state: FrontendState,
-  kind: Pending['kind'],
-  { client, weight, bytes }: Pick<Call, 'client' | 'weight' | 'bytes'>,
-): void {
   state.paces[kind].underWay--;
   state.pendingBytes -= bytes;
   const left = (state.pendingByClient.get(client) ?? 0) - weight;
@@ -113,19 +105,20 @@ export const isOver = ({ state }: Turn, { requestIds: [id] }: Pending): boolean 
 type Requested = WithCaller<Pick<ClientUpdate, 'requestId' | 'prev' | 'args' | 'timeoutMs'>>;
 
 /** Counts a client's request towards the limits. */
-export function openCall(
+export function openCall<Kind extends Call['kind']>(
   { state }: Turn,
-  kind: Pending['kind'],
+  kind: Kind,
   client: LinkId,
   { requestId, prev, args, timeoutMs, caller }: Requested,
   startedAtMs: number,
-): Call {
+): Call & { readonly kind: Kind } {
   const bytes = bytesOf(args) + (caller?.claims.length ?? 0);
   const weight = weightOf(prev) + Math.floor(bytes / BYTES_A_REQUEST);
   state.paces[kind].underWay++;
   state.pendingBytes += bytes;
   state.pendingByClient.set(client, (state.pendingByClient.get(client) ?? 0) + weight);
-  return { client, clientRequestId: requestId, weight, bytes, deadlineMs: startedAtMs + timeoutMs };
+  const deadlineMs = startedAtMs + timeoutMs;
+  return { kind, client, clientRequestId: requestId, weight, bytes, deadlineMs, isOver: false };
 }
 
 export const newAsking = ({ state, nowMs }: Turn, deadlineMs: number): Asking => ({
@@ -137,18 +130,6 @@ export const newAsking = ({ state, nowMs }: Turn, deadlineMs: number): Asking =>
   tried: new Set(),
   declined: new Map(),
 });
-
-/** Creates the fields of a request that serves one call. */
-export function begin(
-  turn: Turn,
-  kind: 'query' | 'forced',
-  client: LinkId,
-  request: Requested,
-  startedAtMs: number,
-): PendingBase {
-  const call = openCall(turn, kind, client, request, startedAtMs);
-  return Object.assign(newAsking(turn, call.deadlineMs), call);
-}
 
 /** Notes that a replica has declined an update. */
 export function noteDeclined(
@@ -181,31 +162,17 @@ export function refuseIfAllDid(turn: Turn, pending: PendingUpdate | PendingForce
   fail(turn, pending, first.code, first.message, isCertain);
 }
 
-/** Whatever the check of a retry says, an earlier attempt may still take effect. */
-const isCheckOfRetry = (pending: Pending): boolean =>
-  pending.kind === 'query' && pending.update !== null && pending.update.attempt > 1;
-
-/** Ends a request with an error. */
+/** Ends the updates of a request with an error. */
 export function fail(
   turn: Turn,
-  pending: Pending,
+  pending: PendingUpdate | PendingForced,
   code: ErrorCode,
   message: string,
   definite: boolean = ERROR_CODES[code].definite,
   timestamp?: VectorTimestamp,
 ): void {
-  const failure = {
-    code,
-    message,
-    definite: definite && !isCheckOfRetry(pending),
-    ...(timestamp === undefined ? {} : { timestamp }),
-  };
-  if (pending.kind === 'query') {
-    const id = pending.requestIds.at(-1) ?? 0;
-    const what = pending.update === null ? 'query' : 'check';
-    traceRequest(turn, id, () => traceOf(what, String(id), failure));
-    replyFailed(turn, pending, failure);
-  } else for (const call of updatesOf(pending)) failUpdate(turn, call, failure);
+  const failure = { code, message, definite, ...(timestamp === undefined ? {} : { timestamp }) };
+  for (const call of updatesOf(pending)) failUpdate(turn, call, failure);
   conclude(turn, pending);
 }
 
@@ -215,12 +182,16 @@ type Failure = Omit<Failed, 'kind' | 'requestId'>;
 export function failUpdate(turn: Turn, call: UpdateCall, failure: Failure): void {
   const { request } = call;
   traceRequest(turn, request, () =>
-    traceOf(`update ${request.operation}`, numberOf(request), failure),
+    traceOfFailure(`update ${request.operation}`, numberOf(request), failure),
   );
   replyFailed(turn, call, failure);
 }
 
-function replyFailed({ effects }: Turn, { client, clientRequestId }: Call, failure: Failure): void {
+export function replyFailed(
+  { effects }: Turn,
+  { client, clientRequestId }: Call,
+  failure: Failure,
+): void {
   effects.push({
     kind: 'reply',
     client,
@@ -228,7 +199,7 @@ function replyFailed({ effects }: Turn, { client, clientRequestId }: Call, failu
   });
 }
 
-const traceOf = (what: string, id: string, { code, message }: Failure): Trace => ({
+export const traceOfFailure = (what: string, id: string, { code, message }: Failure): Trace => ({
   event: `${what} ${code === 'REFUSED' ? 'refused' : 'failed'}`,
   id,
   detail: `${code}: ${message}`,

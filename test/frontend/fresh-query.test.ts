@@ -149,8 +149,7 @@ describe('a fresh query at the front end', () => {
     const requestId = frontend.lastRequest(second);
     frontend.down(first);
     frontend.collected(second, { requestId });
-    frontend.answers(third);
-    expect(frontend.state.pending.size).to.equal(2);
+    expect(replies(frontend.answers(third))).to.deep.equal([]);
     expect(reply(frontend.answers(second), 'answered').guarantee).to.equal('fresh');
   });
 

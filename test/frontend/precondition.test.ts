@@ -1,8 +1,19 @@
 /** Preconditions (rule A9): asked before each attempt of the update, as a query of level auto. */
 
 import { expect } from 'chai';
+import { LIMITS } from '../../src/base/limits.js';
 import type { SessionId } from '../../src/base/ids.js';
-import { TestFrontend, asked, pairOf, replies, reply, sends, ts } from './support.js';
+import {
+  asked,
+  expectIdle,
+  pairOf,
+  replies,
+  reply,
+  roomOf,
+  sends,
+  TestFrontend,
+  ts,
+} from './support.js';
 
 const HOLDS = { outcome: { kind: 'holds' } } as const;
 const EXECUTED = { outcome: { kind: 'executed' } } as const;
@@ -42,8 +53,8 @@ describe('an update with a precondition at the front end', () => {
     expect(asked(effects, 'update')).to.deep.equal([first, second]);
     frontend.acknowledges(first);
     expect(reply(frontend.acknowledges(second), 'updated')).to.include({ requestId: 9, copies: 2 });
-    expect(frontend.state.pending.size).to.equal(0);
-    expect(frontend.state.pendingByClient.size).to.equal(0);
+    expectIdle(frontend);
+    expect(roomOf(frontend)).to.equal(LIMITS.connectionRequests);
   });
 
   it('is sent if one replica has executed it, although a lagging replica rejects its arguments', () => {

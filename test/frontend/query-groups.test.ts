@@ -3,14 +3,15 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
 import type { FrontendEffect } from '../../src/frontend/events.js';
-import { openRequests } from '../../src/frontend/state.js';
 import type { CallOutcome, ClientQuery } from '../../src/wire/messages.js';
 import {
   asked,
   clientQuery,
   clientUpdate,
+  expectIdle,
   pairOf,
   replies,
+  roomOf,
   sends,
   TestFrontend,
   ts,
@@ -68,13 +69,8 @@ describe('a group of fresh queries', () => {
       '3: c',
       '4: d',
     ]);
-    const { state } = frontend;
-    expect([
-      openRequests(state),
-      state.pendingBytes,
-      state.pendingByClient.size,
-      state.paces.query.underWay,
-    ]).to.deep.equal([0, 0, 0, 0]);
+    expectIdle(frontend);
+    expect(roomOf(frontend)).to.equal(LIMITS.connectionRequests);
   });
 
   it('uses no report that was requested before it arrived', () => {
@@ -153,7 +149,8 @@ describe('a group of fresh queries', () => {
     expect(results(answer({ outcomes: values('a', 'b') }))).to.deep.equal(['2: b']);
     frontend.turn(query(4), query(4));
     frontend.step(down(4));
-    expect(openRequests(frontend.state)).to.equal(0);
+    expectIdle(frontend);
+    expect(roomOf(frontend, 4)).to.equal(LIMITS.connectionRequests);
   });
 
   it('sends the updates whose checks hold, and checks an executed update again alone', () => {

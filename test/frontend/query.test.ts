@@ -4,16 +4,17 @@ import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Name } from '../../src/base/ids.js';
 import {
-  TestFrontend,
   asked,
   cancelled,
   clientQuery,
+  expectIdle,
   memberOf,
   others,
   pairOf,
   replies,
   reply,
   sends,
+  TestFrontend,
   ts,
 } from './support.js';
 
@@ -122,7 +123,7 @@ describe('a causal query at the front end', () => {
     const { frontend, first } = querying();
     const failed = reply(frontend.declines(first, 'INVALID', 'no such key'), 'failed');
     expect(failed).to.deep.include({ code: 'INVALID', message: 'no such key', definite: true });
-    expect(frontend.state.pending.size).to.equal(0);
+    expectIdle(frontend);
   });
 
   it('says REFUSED where the service refuses', () => {
@@ -172,6 +173,6 @@ describe('messages a front end did not ask for', () => {
     const request = clientQuery();
     frontend.step({ kind: 'client-query', client: 1, request });
     expect(frontend.acknowledges(1, { requestId: 100 })).to.deep.equal([]);
-    expect(frontend.state.pending.size).to.equal(1);
+    expect(reply(frontend.answers(1, { requestId: 100 }), 'answered').value).to.equal('of rm-1');
   });
 });

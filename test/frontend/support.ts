@@ -376,6 +376,19 @@ export class TestFrontend {
   }
 }
 
+/** Fails if the front end still works on a request. It would then ask for a tick every 100 ms. */
+export function expectIdle(frontend: TestFrontend): void {
+  expect(frontend.wait(300)).to.deep.equal([]);
+}
+
+/** Sends queries until the front end rejects one, and returns how many it has accepted. */
+export function roomOf(frontend: TestFrontend, client = CLIENT): number {
+  const event = { kind: 'client-query', client, request: clientQuery() } as const;
+  let accepted = 0;
+  while (replies(frontend.step(event)).length === 0) accepted++;
+  return accepted;
+}
+
 /** The numbers of `members` replicas other than those named. */
 export const others = (members: number, ...named: readonly number[]): number[] =>
   Array.from({ length: members }, (_, i) => i + 1).filter((number) => !named.includes(number));

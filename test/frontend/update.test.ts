@@ -3,15 +3,17 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
 import {
-  TestFrontend,
   asked,
   clientUpdate,
+  expectIdle,
   nameOf,
   others,
   pairOf,
   replies,
   reply,
+  roomOf,
   sends,
+  TestFrontend,
   ts,
 } from './support.js';
 
@@ -57,7 +59,7 @@ describe('an update at the front end', () => {
     // The one of the replica whose name comes first, whichever answered first.
     const told = [updated.timestamp, updated.alternative];
     expect(first < second ? told[1] : told[0]).to.equal(timestamp);
-    expect(frontend.state.pending.size).to.equal(0);
+    expectIdle(frontend);
   });
 
   it('counts one member once, however often it acknowledges', () => {
@@ -384,11 +386,10 @@ describe('a client that goes away', () => {
     const { frontend, first, second } = updating({ timeoutMs: 1000 });
     frontend.query({ requestId: 2, consistency: 'fresh' });
     frontend.step({ kind: 'client-down', client: 1 });
-    expect(frontend.state.pending.size).to.equal(0);
-    expect(frontend.state.pendingByClient.size).to.equal(0);
+    expectIdle(frontend);
     expect(frontend.acknowledges(first)).to.deep.equal([]);
-    frontend.acknowledges(second);
-    expect(replies(frontend.wait(2000))).to.deep.equal([]);
+    expect(frontend.acknowledges(second)).to.deep.equal([]);
+    expect(roomOf(frontend)).to.equal(LIMITS.connectionRequests);
   });
 
   it('takes nothing from other clients', () => {

@@ -73,8 +73,8 @@ export class FrontendRollout {
     if (this.#unenforced.size === 0) return null;
     const { requestId } = answer;
     const pending = this.#state.pending.get(requestId);
-    if (pending?.kind !== 'query' || (pending.group ?? pending.query.caller) === undefined)
-      return null;
+    if (pending?.kind !== 'query') return null;
+    if (pending.calls.length === 1 && pending.calls[0].request.caller === undefined) return null;
     const name = this.#state.replicaByLink.get(link)?.name;
     const what = name && this.#unenforced.get(name);
     if (what === undefined) return null;
@@ -143,9 +143,10 @@ export class FrontendRollout {
     const isFromEarlier = earlier.some((name) => name === replicaByLink.get(link)?.name);
     if (pending === undefined || !isFromEarlier) return declined;
     // Replicas of an earlier release get no groups.
-    const request = pending.kind === 'query' ? pending.query : updatesOf(pending)[0]?.request;
+    const calls = pending.kind === 'query' ? pending.calls : updatesOf(pending);
+    const request = calls.length === 1 ? calls[0]?.request : undefined;
     if (request === undefined) return declined;
-    const kind = pending.kind === 'query' && pending.update === null ? 'query' : 'update';
+    const kind = request.kind === 'client-query' ? 'query' : 'update';
     if (!isValid(this.#service, kind, request)) return declined;
     const cause = `not every member can run this ${kind} yet (${declined.message})`;
     const message = `${cause}; upgrade or retire ${earlier.join(', ')}, then retry`;

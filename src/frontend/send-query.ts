@@ -1,0 +1,139 @@
+/**
+ * Sends the rounds of a query to replicas (rule A10). A lone query travels as itself. Several queries travel as the
+ * `calls` of an empty query, which has no dependencies: one session's missing records must not delay another session.
+ */
+
+import { idOfCall, traceRequest } from '../base/followed-requests.js';
+import { LIMITS } from '../base/limits.js';
+import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import type { Query } from '../wire/messages.js';
+import { cancelOutstanding } from './cancels.js';
+import { primaryOf } from './on-forced.js';
+import { callOf } from './query-groups.js';
+import { candidates } from './routing.js';
+import { replicaTimeoutMs } from './send-update.js';
+import { EMPTY_CALL } from './sharing.js';
+import type { PendingQuery, ReadCall, ReadGroup } from './state.js';
+import { currentId, newAsking, nextRequestId, type Turn } from './turn.js';
+
+/** Ask two replicas even if one is enough, and use the faster answer. */
+export const ASKED_AT_ONCE = 2;
+
+/** A replica has answered or stopped a query after this long. */
+const RUNNING_MS = LIMITS.queryMs + 1000;
+
+/** Begins the first round. A query that has left a larger group brings its id in that group. */
+export function openQuery(turn: Turn, calls: ReadGroup, requestId?: number): PendingQuery {
+  let { deadlineMs } = calls[0];
+  for (const call of calls) deadlineMs = Math.min(deadlineMs, call.deadlineMs);
+  const pending: PendingQuery = {
+    kind: 'query',
+    calls,
+    level: calls[0].level,
+    answers: new Map(),
+    reports: new Map(),
+    target: null,
+    round: 1,
+    roundStartedAtMs: turn.nowMs,
+    ...newAsking(turn, deadlineMs),
+  };
+  numberRound(turn, pending, requestId);
+  return pending;
+}
+
+export function beginRound(turn: Turn, pending: PendingQuery, round: 1 | 2): void {
+  cancelOutstanding(turn, pending);
+  pending.round = round;
+  pending.roundStartedAtMs = turn.nowMs;
+  pending.hedgeAtMs = turn.nowMs + turn.state.hedgeAfterMs;
+  pending.outstanding.clear();
+  pending.tried.clear();
+  numberRound(turn, pending);
+}
+
+/** Gives a round its id, and reserves the ids of its queries. */
+function numberRound(turn: Turn, pending: PendingQuery, requestId?: number): void {
+  nextRequestId(turn, pending, requestId);
+  if (pending.calls.length > 1) turn.state.nextRequestId += pending.calls.length;
+}
+
+/** Returns the id under which the event log shows a query in the round with this id. */
+export const idInRound = ({ calls }: PendingQuery, requestId: number, index: number): number =>
+  calls.length === 1 ? requestId : idOfCall({ requestId }, index);
+
+/** The name of a query in the event log: `query average`, `check create`. */
+export const nameOfRead = ({ isCheck, request }: ReadCall): string =>
+  `${isCheck ? 'check' : 'query'} ${request.operation}`;
+
+/** Asks up to `count` more replicas. */
+export function askMore(turn: Turn, pending: PendingQuery, count: number): void {
+  if (mayBlockReplicas(turn, pending)) return;
+  const { state, nowMs } = turn;
+  const { calls, level } = pending;
+  // A quorum read that crosses sites includes the primary, whose report spares the wait for uncommitted entries.
+  const primary = wantsReports(pending) ? primaryOf(state, nowMs) : null;
+  const favourite = primary !== null && primary.tier > 0 ? primary : null;
+  const { session } = calls[0].request;
+  const asked = candidates(state, pending, session, nowMs, favourite).slice(0, count);
+  if (asked.length === 0) return;
+  const message = messageOf(turn, pending);
+  for (const { name, link } of asked) {
+    if (link === null) continue;
+    pending.tried.add(name);
+    pending.outstanding.set(name, { link, atMs: nowMs });
+    turn.effects.push({ kind: 'send', link, message });
+  }
+  if (!state.tuning.trace) return;
+  for (const [index, call] of calls.entries()) {
+    const id = idInRound(pending, message.requestId, index);
+    traceRequest(turn, id, () => ({
+      event: nameOfRead(call),
+      id: String(id),
+      to: asked.map(({ name }) => name).join(' '),
+      before: call.request.prev.merge(message.prev),
+      detail: level,
+    }));
+  }
+}
+
+const wantsReports = ({ level, round }: PendingQuery): boolean => level !== 'causal' && round === 1;
+
+/**
+ * Whether the query itself may be the reason why its replicas do not answer (rule A25). It would then block every
+ * further replica too, so it waits until the asked replicas must have stopped it.
+ */
+export function mayBlockReplicas(
+  { state, nowMs }: Turn,
+  { answers, outstanding }: PendingQuery,
+): boolean {
+  if (answers.size > 0 || outstanding.size < ASKED_AT_ONCE) return false;
+  let blocked = 0;
+  for (const [name, { atMs }] of outstanding) {
+    const heardAtMs = state.replicas.get(name)?.lastHeardMs ?? 0;
+    if (heardAtMs < atMs + state.hedgeAfterMs && nowMs < atMs + RUNNING_MS) blocked++;
+  }
+  return blocked >= ASKED_AT_ONCE;
+}
+
+export function messageOf(turn: Turn, pending: PendingQuery): Query {
+  const { calls } = pending;
+  const lone = calls.length === 1 ? calls[0] : null;
+  const query = lone?.isCheck === false ? lone.request : null;
+  const target = pending.round === 2 ? pending.target : null;
+  const withTarget = (past: VectorTimestamp): VectorTimestamp =>
+    target === null ? past : past.merge(target.timestamp);
+  const alternative = lone?.request.alternative;
+  return {
+    kind: 'query',
+    requestId: currentId(pending),
+    prev: withTarget(lone?.request.prev ?? VectorTimestamp.zero),
+    collect: wantsReports(pending),
+    ...(lone === null ? EMPTY_CALL : callOf(lone)),
+    timeoutMs: replicaTimeoutMs(pending.deadlineMs, turn.nowMs),
+    ...(alternative === undefined ? {} : { alternative: withTarget(alternative) }),
+    ...(target === null ? {} : { tip: target.tip }),
+    ...(query?.watch === undefined ? {} : { wantsTables: true }),
+    ...(query?.tracks === undefined ? {} : { tracks: query.tracks }),
+    ...(lone === null ? { calls: calls.map(callOf) } : {}),
+  };
+}
