@@ -17,7 +17,7 @@ export const kvCases = async (): Promise<MicroCase[]> => casesOn(await openSqlDa
 export function casesOn(database: StateDatabase): MicroCase[] {
   kv.createTables(database);
   const state = new ServiceState(kv, database, { tellFault: () => {} });
-  for (let number = 0; number < KEYS; number++) state.apply(state.bodies.bodyOf(updateOf(number)));
+  for (let number = 0; number < KEYS; number++) state.apply(state.engine.judge(updateOf(number)));
   state.commit();
   const updates = Array.from({ length: GROUP }, (_, number) => updateOf(number));
   // Enough for each write to be later than the one before it of its key, which it then replaces.
@@ -28,7 +28,7 @@ export function casesOn(database: StateDatabase): MicroCase[] {
       name: 'check arguments of set, with digest',
       unit: 'update',
       round: () => {
-        for (const update of updates) state.bodies.bodyOf(update);
+        for (const update of updates) state.engine.judge(update);
         return GROUP;
       },
     },

@@ -207,11 +207,11 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
           class extends ServiceState {
             constructor(...given: ConstructorParameters<typeof ServiceState>) {
               super(...given);
-              const bodyOf = this.bodies.bodyOf.bind(this.bodies);
-              this.bodies.bodyOf = (update) => {
+              const judge = this.engine.judge.bind(this.engine);
+              this.engine.judge = (update) => {
                 const outcome = this.read({ ...update, precondition: update });
                 if (outcome.kind === 'refused') throw new HearsayError('REFUSED', outcome.message);
-                return bodyOf(update);
+                return judge(update);
               };
             }
           },

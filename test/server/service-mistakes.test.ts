@@ -89,7 +89,7 @@ describe('a replica with a mistaken service', () => {
   afterEach(() => state.close());
 
   const bodyOf = (operation: string, given: Arguments = {}, n = 1) =>
-    state.bodies.bodyOf({
+    state.engine.judge({
       operation,
       args: given,
       user: 'ann',

@@ -39,14 +39,20 @@ describe('ServiceState', () => {
     const { session: by, n, digest } = FORCED;
     const alias = { ...record(CAUSAL), seq: 2, body: undefined, id: { session: by, n, digest } };
     const message = refusalOf(() =>
-      state.bodies.checkRecords([{ ...record(CAUSAL), seq: 1 }, alias, record(FORCED)], true),
+      state.engine.bodies.checkRecords(
+        [{ ...record(CAUSAL), seq: 1 }, alias, record(FORCED)],
+        true,
+      ),
     );
     expect(message).to.contain(`${ORIGIN}:3`).and.contain('put is not causal');
   });
 
   it('rejects only the causal update among forced entries and no-ops', () => {
     const message = refusalOf(() =>
-      state.bodies.checkEntries([aNoOp(5), { ...entry(FORCED), seq: 6 }, entry(CAUSAL)], true),
+      state.engine.bodies.checkEntries(
+        [aNoOp(5), { ...entry(FORCED), seq: 6 }, entry(CAUSAL)],
+        true,
+      ),
     );
     expect(message).to.contain('!:7').and.contain('set is not forced');
   });
@@ -54,11 +60,11 @@ describe('ServiceState', () => {
   it('refuses what cannot be executed at all, in either', () => {
     for (const change of [{ operation: 'nonsense' }, { args: { key: 7 } }]) {
       const inRecord = refusalOf(() =>
-        state.bodies.checkRecords([record({ ...CAUSAL, ...change })], true),
+        state.engine.bodies.checkRecords([record({ ...CAUSAL, ...change })], true),
       );
       expect(inRecord).to.contain('cannot be executed here');
       const inEntry = refusalOf(() =>
-        state.bodies.checkEntries([entry({ ...FORCED, ...change })], true),
+        state.engine.bodies.checkEntries([entry({ ...FORCED, ...change })], true),
       );
       expect(inEntry).to.contain('cannot be executed here');
     }
@@ -69,21 +75,21 @@ describe('ServiceState', () => {
     const who = { session: session(1), n: 1, stamp: { physicalMs: 5, logical: 0 } };
     const how = { answered: 0, prev: VectorTimestamp.zero, timeoutMs: 1000 };
     const request: Update = { kind: 'update', requestId: 1, holders: [], ...who, ...what, ...how };
-    const body = state.bodies.bodyOf(request);
+    const body = state.engine.judge(request);
     const args = { value: { b: 2, a: 1 }, key: 'k' };
     const forward: Forward = { kind: 'forward', wallMs: 7, hops: 1, ...who, ...how, ...what, args };
-    expect(state.bodies.bodyOf(forward)).to.deep.equal(body);
+    expect(state.engine.bodies.bodyOf(forward)).to.deep.equal(body);
     for (const change of [{ user: 'bob' }, { args: { key: 'k', value: 2 } }]) {
-      expect(state.bodies.bodyOf({ ...request, ...change }).digest).not.to.equal(body.digest);
+      expect(state.engine.judge({ ...request, ...change }).digest).not.to.equal(body.digest);
     }
-    refusalOf(() => state.bodies.bodyOf({ ...request, args: {} }));
+    refusalOf(() => state.engine.judge({ ...request, args: {} }));
   });
 
   it('looks at no state, also where the update has a precondition: the front end has asked (A9)', () => {
     const films = new ServiceState(movies, {} as StateDatabase, { tellFault: () => {} });
     const who = { session: session(1), n: 1, stamp: { physicalMs: 5, logical: 0 }, user: '42' };
     const what = { operation: 'create', args: { movieId: 1, rating: 4 } };
-    const body = films.bodies.bodyOf({ ...who, ...what });
+    const body = films.engine.judge({ ...who, ...what });
     expect(body).to.deep.include(what);
   });
 });

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { Origin } from '../../src/base/ids.js';
 import { StateComparison } from '../../src/server/replica/state/comparison.js';
-import type { StateCopy } from '../../src/server/replica/state/state-copy.js';
+import type { StateCopy } from '../../src/engine/state-copy.js';
 import type { ReplicaState } from '../../src/replica/state.js';
 import { TimestampBuilder } from '../../src/timestamp/vector-timestamp.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';

@@ -17,6 +17,7 @@ import { ReturnedRefusal } from '../contract/returned-values.js';
 import { atWriteTime } from '../environment/timed-service.js';
 import { stampText } from '../../timestamp/stamp.js';
 import { DISCARD, RETRY } from '../../wire/failed-updates.js';
+import type { Supervisor } from '../limits/supervisor.js';
 import { FailedUpdates } from './failed-updates.js';
 
 const NO_GROWTH: Growth = { rows: 0, bytes: 0, deletedRows: 0 };
@@ -26,8 +27,9 @@ const OVERRAN = `it exceeded the limit of ${LIMITS.applyMs} ms or of memory; loo
 
 export const WRITES_REMAIN = '(its writes before refuse() remain)';
 
-/** Runs service code within its allowance. */
-type Limit = <Result>(work: () => Result) => Result;
+/** Begins the refusal that stands for a forced `apply` that threw or overran, and so wrote nothing. */
+export const forcedFailureOf = (service: string, operation: string): string =>
+  `${operation} of the service ${service} failed and changed nothing`;
 
 export class UpdateRunner {
   readonly failed: FailedUpdates;
@@ -35,16 +37,16 @@ export class UpdateRunner {
   failures = 0;
   readonly #service: Service;
   readonly #database: StateDatabase;
-  readonly #limit: Limit;
+  readonly #supervisor: Pick<Supervisor, 'limit'>;
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
 
   constructor(
     service: Service,
     database: StateDatabase,
     troubles: Pick<TroubleLog, 'tellFault'>,
-    limit: Limit,
+    supervisor: Pick<Supervisor, 'limit'>,
   ) {
-    this.#limit = limit;
+    this.#supervisor = supervisor;
     this.#service = atWriteTime(service);
     this.#database = database;
     this.#troubles = troubles;
@@ -63,19 +65,8 @@ export class UpdateRunner {
     }
   }
 
-  /**
-   * Repeats a failure from the change feed. A fixed service must not execute an update that was later discarded. So
-   * `apply` runs only if its writes remained, and the result says whether it ran.
-   */
-  repeatCausalFailure(body: UpdateBody, error: string): boolean {
-    const hasWritten = error.endsWith(WRITES_REMAIN);
-    if (hasWritten) this.applyCausal(body);
-    else this.failed.keep(body, error);
-    return hasWritten;
-  }
-
   #apply(body: UpdateBody): void {
-    this.#limit(() =>
+    this.#supervisor.limit(() =>
       this.#service.apply(this.#database, body.operation, copyOf(body.args), contextOf(body)),
     );
   }
@@ -125,7 +116,7 @@ export class UpdateRunner {
 
   /** Throws ReturnedRefusal for a refusal whose writes must be rolled back. */
   #applyForced(body: UpdateBody): ForcedResult {
-    const decision = this.#limit(() =>
+    const decision = this.#supervisor.limit(() =>
       this.#service.applyForced(this.#database, body.operation, copyOf(body.args), contextOf(body)),
     );
     if (decision.kind === 'refused' && decision.needsRollback === true)
@@ -134,17 +125,8 @@ export class UpdateRunner {
   }
 
   #refusalOf(operation: string, error: unknown): ForcedResult {
-    const message = `${this.#describeForcedFailure(operation)}: ${this.#report(operation, error)}`;
+    const message = `${forcedFailureOf(this.#service.name, operation)}: ${this.#report(operation, error)}`;
     return { kind: 'refused', message };
-  }
-
-  /** Whether a refusal stands for an `apply` that threw or overran, and so wrote nothing. */
-  isForcedFailure({ operation }: UpdateBody, refusal: string): boolean {
-    return refusal.startsWith(this.#describeForcedFailure(operation));
-  }
-
-  #describeForcedFailure(operation: string): string {
-    return `${operation} of the service ${this.#service.name} failed and changed nothing`;
   }
 
   /** Fails an update without running it, as if its `apply` had thrown. */
@@ -176,7 +158,7 @@ export class UpdateRunner {
     this.failed.forgetDiscarded(horizon);
     try {
       this.#database.atomically(() =>
-        this.#limit(() =>
+        this.#supervisor.limit(() =>
           this.#service.forget(this.#database, oldest < horizon ? oldest : horizon),
         ),
       );

@@ -11,25 +11,32 @@ import type { SlowOperations } from './slow-operations.js';
 /** Why service code was stopped. A FatalError means that the code exhausted SQLite or an allocation. */
 export type Overrun = Excess | FatalError;
 
-export interface SupervisorInit {
+export interface Supervision {
   /** @default service code is never stopped */
   readonly watchdog?: Watchdog | undefined;
-  readonly recovery?: Recovery | undefined;
-  readonly operations: Pick<SlowOperations, 'onStopped'>;
-  /** Resets what the abandoned `finally` blocks would have reset. */
-  readonly onInterrupted: () => void;
+  readonly operations?: Pick<SlowOperations, 'onStopped'>;
+  /** Resets what the caller's abandoned `finally` blocks would have reset. */
+  readonly onInterrupted?: () => void;
   /** Called when service code may run again. */
   readonly onReady: () => void;
   readonly onFailure: (error: FatalError) => void;
 }
 
+const UNSUPERVISED: Supervision = { onReady: () => {}, onFailure: () => {} };
+
 export class Supervisor {
   /** False while the database could not survive another interruption. */
   isReady = true;
-  readonly #init: SupervisorInit;
+  /** How often service code was stopped. */
+  interruptions = 0;
+  readonly #recovery: Recovery | undefined;
+  readonly #resetEngine: () => void;
+  readonly #init: Supervision;
   readonly #allowance = { ms: 0, bytes: 0, countsStorage: false };
 
-  constructor(init: SupervisorInit) {
+  constructor(recovery: Recovery | undefined, resetEngine: () => void, init = UNSUPERVISED) {
+    this.#recovery = recovery;
+    this.#resetEngine = resetEngine;
     this.#init = init;
   }
 
@@ -58,7 +65,7 @@ export class Supervisor {
 
   /** Runs `batch`, and returns null. If service code overruns, the rest of the batch is abandoned. */
   run(batch: () => void): Overrun | null {
-    const { watchdog, recovery, onInterrupted } = this.#init;
+    const { watchdog, onInterrupted } = this.#init;
     if (watchdog === undefined) {
       batch();
       return null;
@@ -72,8 +79,10 @@ export class Supervisor {
     }
     if (overrun === null) return null;
     restoreRealTime();
-    onInterrupted();
-    if (recovery !== undefined) this.#recover(recovery);
+    this.interruptions++;
+    this.#resetEngine();
+    onInterrupted?.();
+    if (this.#recovery !== undefined) this.#recover(this.#recovery);
     return overrun;
   }
 
@@ -90,7 +99,7 @@ export class Supervisor {
     });
     if (overrun === null) return result as Result;
     const message = `${operation} of the service ${this.describe(overrun)} and was stopped`;
-    this.#init.operations.onStopped(operation, message);
+    this.#init.operations?.onStopped(operation, message);
     throw new HearsayError('TOO_LARGE', message);
   }
 

@@ -411,6 +411,8 @@ export class SqlDatabase implements StateDatabase {
     this.#forgetConnection();
     this.#connection.close();
     this.#use(connection);
+    this.#fault = null;
+    this.#hasFailedInUpdate = false;
     this.tracking.onUnknownWrites();
   }
 

@@ -64,7 +64,7 @@ export class Admission implements DriverPart {
     const { service, scheduler, loop, links } = this.#context;
     try {
       this.#init.rollout.expectKnown(request);
-      const offer = this.#offerOf(link, service.bodies.bodyOf(request));
+      const offer = this.#offerOf(link, service.engine.bodies.bodyOf(request));
       const wallMs = scheduler.wallMs();
       loop.handle({ kind: 'forward', link, request, ...offer, wallMs, nowMs: loop.nowMs() });
     } catch (error) {
@@ -101,7 +101,7 @@ export class Admission implements DriverPart {
       return null;
     };
     // Supervision costs more than parsing a few plain updates.
-    const isPlain = ({ operation }: Call): boolean => service.bodies.isPlain(operation);
+    const isPlain = ({ operation }: Call): boolean => service.engine.bodies.isPlain(operation);
     const arePlain = arrivals.every(({ calls }) => calls.every(isPlain));
     const overrun = arePlain ? validate() : supervisor.run(validate);
     if (overrun === null) return;
@@ -126,7 +126,7 @@ export class Admission implements DriverPart {
       if (RESOLUTIONS.has(call.operation)) this.#expectResolutions();
       return work.supervisor.limit(() => {
         rollout.expectKnown(call);
-        return service.bodies.bodyOf(call, state.peers.size > 0);
+        return service.engine.judge(call, state.peers.size > 0);
       });
     } catch (error) {
       if (error instanceof HearsayError) return error;
@@ -137,7 +137,7 @@ export class Admission implements DriverPart {
   #admit({ link, request, wallMs, outcomes }: Arrival): void {
     const { service, loop, links } = this.#context;
     const orderingOf = ({ operation }: UpdateBody) =>
-      service.bodies.orderingOf(operation) ?? 'causal';
+      service.engine.bodies.orderingOf(operation) ?? 'causal';
     const first = outcomes[0] as UpdateBody | HearsayError;
     const nowMs = loop.nowMs();
     if (outcomes.length > 1) {

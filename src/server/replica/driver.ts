@@ -51,6 +51,7 @@ import { type ReplicaFigures, replicaFigures, replicaReport } from './report.js'
 import { Rejections } from './rejections.js';
 import { Rollout } from './rollout.js';
 import { withFailures } from '../../engine/execution/failed-updates.js';
+import { SlowOperations } from '../../engine/limits/slow-operations.js';
 import { Quota } from './state/quota.js';
 import { ServiceState } from './state/service-state.js';
 import { StateComparison } from './state/comparison.js';
@@ -152,7 +153,13 @@ export class ReplicaDriver {
     this.#rollout = rollout;
     this.#rejections = new Rejections(state);
     this.#troubles = new TroubleLog(scheduler, sink);
-    this.#service = new ServiceState(components.service, components.database, this.#troubles);
+    const operations = new SlowOperations(components.service.operations, this.#troubles);
+    this.#service = new ServiceState(components.service, components.database, this.#troubles, {
+      watchdog: components.watchdog,
+      operations,
+      onReady: () => this.#loop.flushSoon(),
+      onFailure: (error) => this.#loop.fail(error),
+    });
     this.#loop = new CoreLoop<ReplicaEvent, ReplicaEffect>(scheduler, {
       step: (event) => step(state, event),
       perform: (effects) => this.#perform(effects),
@@ -220,10 +227,8 @@ export class ReplicaDriver {
     };
     this.#context = context;
     this.#work = serviceWork(context, {
-      database: components.database,
-      operations: components.service.operations,
+      operations,
       standings,
-      troubles: this.#troubles,
       acknowledge: (effect) => this.#acknowledge(effect),
       forget: (beforeMs) => this.#forget(beforeMs),
       onExecuted: (result, body, isGivenUp) => {
@@ -435,7 +440,7 @@ export class ReplicaDriver {
     const { service, links, loop, meter, state } = this.#context;
     const refusal =
       this.#rollout.refusalOf(link, message) ??
-      refusalOfMessage(message, from, service.bodies, this.#rollout.peers.isNewer(link));
+      refusalOfMessage(message, from, service.engine.bodies, this.#rollout.peers.isNewer(link));
     if (refusal !== null) {
       this.#rejections.note(link, refusal);
       return links.reject(link, refusal);

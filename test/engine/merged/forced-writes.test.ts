@@ -17,7 +17,7 @@ async function openTill(version: 1 | 2 = 2) {
   const state = new ServiceState(service, db, { tellFault() {} });
   states.push(state);
   const bodyOf = (operation: string, args: Arguments, physicalMs: number): UpdateBody =>
-    state.bodies.bodyOf({
+    state.engine.judge({
       ...{ operation, args, user: '', session: 'session-1', n: physicalMs },
       stamp: { physicalMs, logical: 0 },
     } as Update);

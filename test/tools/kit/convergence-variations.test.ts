@@ -118,7 +118,7 @@ describe('checkConvergence, on what differs between replicas', function () {
           }),
         }),
       'a replica rejects the arguments of #',
-      'the schema of argument n of sell generates another value',
+      'the args schema of sell generates another value for n',
     ],
     "a local date in an argument's schema": [
       () => till({ args: z.object({ day: z.int().default(() => new Date().getDate()) }) }),

@@ -95,7 +95,7 @@ export class History {
 
   /** Adds the records that have executed since the last call, unless the service is still running their updates. */
   catchUp(): void {
-    if (!this.#context.service.supervision.queue.isCurrent) return;
+    if (!this.#context.service.backlog.isCurrent) return;
     this.recorder.drain((entry, bytes) => {
       if (this.#entries.length === 0) this.#openedMs = this.#wallMs;
       this.#entries.push(entry);

@@ -12,7 +12,7 @@ import type { LinkId } from '../../../platform/runtime/links.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { StateCheck, StateCut } from '../../../wire/messages.js';
 import { CutRound } from './cut-round.js';
-import { CopyFailure } from './state-copy.js';
+import { CopyFailure } from '../../../engine/state-copy.js';
 import {
   basisOf,
   CutReading,

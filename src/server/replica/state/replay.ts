@@ -1,5 +1,5 @@
 /**
- * Executes updates of the change feed on a backup's state, outside any cluster. It uses a replica's runner, limits
+ * Executes updates of the change feed on a backup's state, outside any cluster. It uses a replica's engine, limits
  * and tables of ids, so the result is a snapshot like any other. Tombstones are never swept, because an old update of
  * a late site may still follow.
  */
@@ -19,10 +19,9 @@ import { laterStamp, type Stamp } from '../../../timestamp/stamp.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { RESOLUTIONS } from '../../../wire/failed-updates.js';
 import { NO_DATABASE } from '../disk/snapshot.js';
-import { Supervisor } from '../../../engine/limits/supervisor.js';
 import { REPLAY_MARGIN } from '../work/work-queue.js';
-import { UpdateBodies } from '../../../engine/execution/update-bodies.js';
-import { UpdateRunner } from '../../../engine/execution/update-runner.js';
+import { Engine } from '../../../engine/engine.js';
+import { forcedFailureOf, WRITES_REMAIN } from '../../../engine/execution/update-runner.js';
 
 const { resultTtlMs } = DEFAULT_TUNING;
 /** Old sessions are forgotten whenever the write times have advanced this far. */
@@ -46,9 +45,7 @@ export interface ReplayInit {
 export class Replay {
   readonly #init: ReplayInit;
   readonly #kept: KeptState;
-  readonly #supervisor: Supervisor;
-  readonly #runner: UpdateRunner;
-  readonly #bodies: UpdateBodies;
+  readonly #engine: Engine;
   readonly #executed: ExecutedTable;
   readonly #results: ResultsTable;
   #latest: Stamp;
@@ -67,19 +64,13 @@ export class Replay {
     assert(database.kept !== undefined, 'a replay has its state in pages');
     this.#init = init;
     this.#kept = database.kept;
-    this.#supervisor = new Supervisor({
+    const supervision = {
       watchdog,
-      recovery: database.recovery,
-      operations: { onStopped: () => {} },
-      onInterrupted: () => {},
       onReady: () => this.#recovering?.resolve(),
-      onFailure: (error) => this.#recovering?.reject(error),
-    });
-    this.#supervisor.allowUpdate(REPLAY_MARGIN);
-    this.#runner = new UpdateRunner(service, database, { tellFault: () => {} }, (work) =>
-      this.#supervisor.limit(work),
-    );
-    this.#bodies = new UpdateBodies(service);
+      onFailure: (error: unknown) => this.#recovering?.reject(error),
+    };
+    this.#engine = new Engine({ service, database, supervision });
+    this.#engine.supervisor.allowUpdate(REPLAY_MARGIN);
     this.#executed = new ExecutedTable(state.executed);
     this.#results = new ResultsTable(resultTtlMs, state.results);
     this.#latest = state.latest;
@@ -88,11 +79,11 @@ export class Replay {
 
   /** Rejects with HearsayError INVALID if the service cannot execute an update. */
   async execute(updates: readonly ReplayedUpdate[]): Promise<void> {
-    const { database } = this.#init;
+    const { database, supervisor } = this.#engine;
     const kept = this.#kept;
     let next = 0;
     while (next < updates.length) {
-      const overrun = this.#supervisor.run(() => {
+      const overrun = supervisor.run(() => {
         do this.#execute(updates[next] as ReplayedUpdate);
         while (++next < updates.length && !kept.isDue);
       });
@@ -101,7 +92,7 @@ export class Replay {
         const { update } = updates[next++] as ReplayedUpdate;
         // A replica undoes a retry that overruns, and continues (rule A19).
         if (!RESOLUTIONS.has(update.body.operation))
-          throw unexecutable(update.body, `it ${this.#supervisor.describe(overrun)}`);
+          throw unexecutable(update.body, `it ${supervisor.describe(overrun)}`);
         this.#noteResult(update, { kind: 'value', value: null });
       }
       database.commit();
@@ -127,7 +118,7 @@ export class Replay {
 
   #execute({ update, isForced }: ReplayedUpdate): void {
     const { body } = update;
-    const objection = this.#bodies.objectionTo(body, isForced ? 'forced' : 'causal', false);
+    const objection = this.#engine.bodies.objectionTo(body, isForced ? 'forced' : 'causal', false);
     if (objection !== null) throw unexecutable(body, objection);
     if (isForced) return this.#executeForced(update);
     this.#executeCausal(update);
@@ -135,22 +126,20 @@ export class Replay {
     this.#latest = laterStamp(this.#latest, body.stamp);
   }
 
+  /** A fixed service must not execute a failed update that was later discarded, unless its writes remained. */
   #executeCausal({ body, error }: FeedUpdate): void {
-    const { failures } = this.#runner;
-    if (error !== undefined) {
-      const hasRun = this.#runner.repeatCausalFailure(body, error);
-      if (hasRun && this.#runner.failures === failures)
-        this.#init.onDifference(
-          body,
-          'succeeded in the replay, and refused after a write in the cluster',
-        );
-      return;
-    }
-    this.#runner.applyCausal(body);
-    if (this.#runner.failures === failures) return;
+    const engine = this.#engine;
+    if (error !== undefined && !error.endsWith(WRITES_REMAIN))
+      return engine.keepFailure(body, error);
+    const { failures } = engine;
+    engine.apply(body);
+    const hasFailed = engine.failures > failures;
+    if (hasFailed === (error !== undefined)) return;
     this.#init.onDifference(
       body,
-      `failed only in the replay: ${this.#runner.failed.errorOf(body)}`,
+      hasFailed
+        ? `failed only in the replay: ${engine.failed.errorOf(body)}`
+        : 'succeeded in the replay, and refused after a write in the cluster',
     );
   }
 
@@ -159,9 +148,12 @@ export class Replay {
     const { body, error, result: value = null } = update;
     const original: ForcedResult =
       error === undefined ? { kind: 'value', value } : { kind: 'refused', message: error };
-    if (error === undefined || !this.#runner.isForcedFailure(body, error)) {
+    if (
+      error === undefined ||
+      !error.startsWith(forcedFailureOf(this.#init.service.name, body.operation))
+    ) {
       const [replayed, wanted] = [
-        outcomeText(this.#runner.applyForced(body)),
+        outcomeText(this.#engine.applyForced(body)),
         outcomeText(original),
       ];
       if (replayed !== wanted)

@@ -1,13 +1,9 @@
-/** The service's state at one replica: executes updates and runs queries on its database. */
+/** The service's state at one replica: its engine, with shared transactions, sizes, views and the hash. */
 
 import type { HeldBytes } from '../../../base/byte-source.js';
-import { bytesOf } from '../../../base/bytes.js';
-import type { Claims } from '../../../base/claims.js';
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import { freeBytes } from '../../../base/free-bytes.js';
 import { LIMITS } from '../../../base/limits.js';
-import { NOW } from '../../../base/operation-description.js';
-import { SQL } from '../../../base/sql-query.js';
 import type { WrittenKey } from '../../../wire/history/change.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
@@ -15,17 +11,13 @@ import type { Growth, StateDatabase } from '../../../platform/ports/database.js'
 import type { AnswerBasis } from '../../../replica/interface/effects.js';
 import { mergesForcedWrites, type Service } from '../../../engine/contract/define.js';
 import { failureText } from '../../../base/failure-text.js';
-import { answerSql } from '../../../engine/sql/read-only-sql.js';
 import { stampTextFrom } from '../../../timestamp/stamp.js';
 import type { Answer, Declined, Outcome, Query, QueryCall } from '../../../wire/messages.js';
 import { NO_DATABASE } from '../disk/snapshot.js';
-import type { FailedUpdates } from '../../../engine/execution/failed-updates.js';
-import { RoundedIntegers } from '../../../engine/execution/rounded-integers.js';
-import { StateCopy } from './state-copy.js';
+import { StateCopy } from '../../../engine/state-copy.js';
 import type { TroubleLog } from '../../../platform/runtime/trouble-log.js';
-import type { Supervisor } from '../../../engine/limits/supervisor.js';
-import { UpdateBodies } from '../../../engine/execution/update-bodies.js';
-import { UpdateRunner } from '../../../engine/execution/update-runner.js';
+import { Engine } from '../../../engine/engine.js';
+import type { Supervision } from '../../../engine/limits/supervisor.js';
 
 /** No other process reads the state, so many turns share a transaction and write each page once. */
 const UPDATES_A_TRANSACTION = 1000;
@@ -33,19 +25,11 @@ const UPDATES_A_TRANSACTION = 1000;
 /** A transaction keeps its pages in memory, and is repeated after an interruption. So slow updates end it sooner. */
 const WORK_A_TRANSACTION_MS = 50;
 
-/** An answer that takes this much memory cannot fit into a message, even if it has only empty objects. */
-const ANSWER_BYTES_MAX = 64 * LIMITS.messageBytes;
-
-/** The limits of service code, and the work that the state has yet to do. */
-export interface Supervision {
-  readonly supervisor: Pick<Supervisor, 'attempt' | 'limit'>;
-  readonly queue: { readonly isCurrent: boolean; run(): void };
+/** The work that the state has yet to do. */
+interface Backlog {
+  readonly isCurrent: boolean;
+  run(): void;
 }
-
-const UNSUPERVISED: Supervision = {
-  supervisor: { attempt: (_, work) => work(), limit: (work) => work() },
-  queue: { isCurrent: true, run: () => {} },
-};
 
 /** `postponed`: nothing was done, because a view is open or the changed pages must be saved first. */
 type ShrinkOutcome = 'postponed' | 'unfinished' | 'finished';
@@ -59,12 +43,11 @@ export interface FrozenState {
 }
 
 export class ServiceState {
-  supervision = UNSUPERVISED;
-  readonly bodies: UpdateBodies;
-  readonly #service: Service;
+  backlog: Backlog = { isCurrent: true, run: () => {} };
+  /** Change the state only through this class, which keeps the sizes and the hash current. */
+  readonly engine: Pick<Engine, 'judge' | 'bodies' | 'supervisor'>;
+  readonly #engine: Engine;
   readonly #database: StateDatabase;
-  readonly #rounded: RoundedIntegers;
-  readonly #runner: UpdateRunner;
   /** Hash of the state as it is, once all of it was read. */
   #hash: string | null = null;
   #hashing: Generator<undefined, string> | null = null;
@@ -80,36 +63,35 @@ export class ServiceState {
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
 
   /** `troubles` logs each error of the service's code, with its place in the source. */
-  constructor(service: Service, database: StateDatabase, troubles: Pick<TroubleLog, 'tellFault'>) {
-    this.bodies = new UpdateBodies(service);
-    this.#service = service;
+  constructor(
+    service: Service,
+    database: StateDatabase,
+    troubles: Pick<TroubleLog, 'tellFault'>,
+    limits?: Omit<Supervision, 'onInterrupted'>,
+  ) {
+    const supervision = limits && { ...limits, onInterrupted: () => this.#onInterrupted() };
+    this.engine = this.#engine = new Engine({ service, database, troubles, supervision });
     this.#database = database;
     this.#troubles = troubles;
-    this.#rounded = new RoundedIntegers(database, (message) =>
-      troubles.tellFault('reading an integer', message),
-    );
-    this.#runner = new UpdateRunner(service, database, troubles, (work) =>
-      this.supervision.supervisor.limit(work),
-    );
   }
 
   get mergesForcedWrites(): boolean {
-    return mergesForcedWrites(this.#service);
+    return mergesForcedWrites(this.#engine.service);
   }
 
   /** The causal updates whose `apply` failed here. */
-  get failed(): Pick<FailedUpdates, 'errorOf' | 'isListed' | 'page'> {
-    return this.#runner.failed;
+  get failed(): Engine['failed'] {
+    return this.#engine.failed;
   }
 
   /** Metrics and reports may still ask while the replica stops. */
   get failedCount(): number {
-    return this.#isClosed ? 0 : this.#runner.failed.count;
+    return this.#isClosed ? 0 : this.#engine.failed.count;
   }
 
   /** How often `apply` or `forget` has thrown since the start. */
   get failures(): number {
-    return this.#runner.failures;
+    return this.#engine.failures;
   }
 
   /** Starts to fill `writtenKeys`. */
@@ -130,14 +112,14 @@ export class ServiceState {
   apply(body: UpdateBody): void {
     this.#begin();
     this.#copy?.noteExecuted(body, false);
-    this.#runner.applyCausal(body);
+    this.#engine.apply(body);
   }
 
   /** Executes a forced update and returns its result. Throws FatalError if the machine fails. */
   execute(body: UpdateBody): ForcedResult {
     this.#begin();
     this.#copy?.noteExecuted(body, true);
-    return this.#runner.applyForced(body);
+    return this.#engine.applyForced(body);
   }
 
   /** Fails an update that the members have given up (rule A26). Returns its result if it is forced. */
@@ -145,7 +127,7 @@ export class ServiceState {
     this.#begin();
     // A copy cannot repeat the members' verdict.
     this.#copy?.close();
-    return this.#runner.fail(body, kind === 'execute');
+    return this.#engine.fail(body, kind === 'execute');
   }
 
   /** Called after each update, with the time that it took. */
@@ -156,16 +138,14 @@ export class ServiceState {
 
   /** Runs the queued work. Returns false if the state is still behind the core's valueTS. */
   settle(): boolean {
-    const { queue } = this.supervision;
-    if (!queue.isCurrent) queue.run();
-    return queue.isCurrent;
+    if (!this.backlog.isCurrent) this.backlog.run();
+    return this.backlog.isCurrent;
   }
 
   /** Forgets what was under way when service code was stopped. */
-  onInterrupted(): void {
-    this.#rounded.endQuery();
+  #onInterrupted(): void {
     this.#usedBytes = null;
-    // Ending the hash would call the damaged module.
+    // The interruption may have come from a step of the hash, so the generator may still be running.
     if (this.#hashing !== null) this.#hashRestarts++;
     this.#hashing = null;
   }
@@ -174,7 +154,7 @@ export class ServiceState {
   growthBy(body: UpdateBody): Growth {
     this.#forgetKeys();
     this.#stopHashing();
-    return this.supervision.supervisor.attempt(body.operation, () => this.#runner.growthBy(body));
+    return this.#engine.growthBy(body);
   }
 
   /** Tries an update, and returns its first statement that the other edition would run differently. */
@@ -221,7 +201,7 @@ export class ServiceState {
   forget(beforeMs: number): void {
     this.#usedBytes = null;
     this.#stopHashing();
-    this.#runner.forget(stampTextFrom(beforeMs));
+    this.#engine.forget(stampTextFrom(beforeMs));
   }
 
   #begin(): void {
@@ -233,59 +213,9 @@ export class ServiceState {
     this.#uncommitted++;
   }
 
-  /**
-   * Runs a query, or the precondition of an update. Throws HearsayError INVALID if the arguments are wrong or the
-   * service throws. Either fails only this request.
-   */
+  /** Runs a query, or the check of an update. Throws HearsayError, which fails only this request. */
   read(query: QueryCall): Outcome {
-    if (query.operation === NOW.name) return { kind: 'value', value: null };
-    try {
-      return this.supervision.supervisor.limit(() => this.#read(query));
-    } catch (error) {
-      if (error instanceof FatalError) throw error;
-      if (error instanceof HearsayError) {
-        if (error.code === 'REFUSED') return { kind: 'refused', message: failureText(error) };
-        // As an outcome, a denial must be as fresh as an answer, and yields to a replica that executed the update.
-        if (error.code === 'UNAUTHORIZED' && query.caller !== undefined)
-          return { kind: 'denied', message: failureText(error) };
-        throw error;
-      }
-      this.#troubles.tellFault(query.operation, error);
-      const what = `${query.operation} of the service ${this.#service.name} failed`;
-      const message = `${what}: ${failureText(error)}; this is a bug in the service`;
-      throw new HearsayError('INVALID', message, { cause: error });
-    }
-  }
-
-  #read(query: QueryCall): Outcome {
-    const { operation, args, user, precondition, caller } = query;
-    if (precondition === null && operation === SQL.name) {
-      const { visibleStatements = [] } = this.#service;
-      return { kind: 'value', value: answerSql(this.#database, visibleStatements, args) };
-    }
-    const claims = caller && (JSON.parse(caller.claims) as Claims);
-    if (claims !== undefined && caller?.isBeforeLookup === true) {
-      this.#service.authorizeLookup?.(this.#database, operation, args, user, claims);
-      return { kind: 'holds' };
-    }
-    if (precondition === null) {
-      const parsed = this.#service.parse('query', operation, args, user);
-      const value = this.#rounded.exactAnswerOf(() =>
-        this.#service.query(this.#database, operation, parsed, user, claims),
-      );
-      // An answer may repeat one value so often that encoding it would exhaust the memory.
-      if (bytesOf(value) <= ANSWER_BYTES_MAX) return { kind: 'value', value };
-      const most = `the ${LIMITS.messageBytes} bytes of a message`;
-      throw new HearsayError(
-        'TOO_LARGE',
-        `the answer of ${operation} exceeds ${most}; ask for less at a time`,
-      );
-    }
-    const parsed = this.bodies.argumentsOfCheck(query, precondition);
-    const refusal = this.#service.check(this.#database, operation, parsed, user, claims);
-    return refusal === undefined
-      ? { kind: 'holds' }
-      : { kind: 'refused', message: failureText(refusal.refused) };
+    return this.#engine.read(query);
   }
 
   /** Runs a query and returns the message that answers or declines it. */
@@ -361,7 +291,7 @@ export class ServiceState {
   copy(): StateCopy {
     this.#stopHashing();
     this.#copy?.close();
-    this.#copy = new StateCopy(this.#service, this.#database, this.supervision.supervisor);
+    this.#copy = new StateCopy(this.#engine);
     return this.#copy;
   }
 
@@ -376,7 +306,7 @@ export class ServiceState {
 
   /** The hash of the current state; null until `readForHash` has finished. */
   get hash(): string | null {
-    return this.supervision.queue.isCurrent ? this.#hash : null;
+    return this.backlog.isCurrent ? this.#hash : null;
   }
 
   /** How often an unfinished hash was lost. An update that the quota refuses does that without changing the state. */
@@ -388,7 +318,7 @@ export class ServiceState {
   readForHash(isTimeUp: () => boolean): boolean {
     if (!this.settle()) return true;
     while (this.#hash === null && !this.#isClosed) {
-      this.#hashing ??= this.#service.hashing(this.#database);
+      this.#hashing ??= this.#engine.hashing();
       const step = this.#nextOf(this.#hashing);
       if (step === null) break;
       const { done, value } = step;
@@ -403,8 +333,7 @@ export class ServiceState {
   /** Null if a statement of `visibleState` fails or overruns on the present rows: the hash stays unknown. */
   #nextOf(hashing: Generator<undefined, string>): IteratorResult<undefined, string> | null {
     try {
-      const { supervisor } = this.supervision;
-      return supervisor.attempt('visibleState', () => supervisor.limit(() => hashing.next()));
+      return hashing.next();
     } catch (error) {
       if (error instanceof FatalError) throw error;
       this.#hashing = null;

@@ -7,7 +7,7 @@ import type { ReplicaState } from '../../../replica/state.js';
 import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { pack } from '../../../wire/msgpack.js';
 import type { ServiceState } from './service-state.js';
-import type { Execution, StateCopy } from './state-copy.js';
+import type { Execution, StateCopy } from '../../../engine/state-copy.js';
 
 /** How long a member may take to answer: this time, and more for the copy of a large state. */
 const PATIENCE_MS = 5000;

@@ -1,11 +1,16 @@
-/** Executes one order of updates as a replica would, from the initial state. */
+/** Executes one order of updates on a replica's engine, from the initial state. */
 
 import { assert } from '../../../base/assert.js';
 import { NO_CLAIMS } from '../../../base/claims.js';
 import { HearsayError } from '../../../base/errors.js';
+import type { SessionId } from '../../../base/ids.js';
+import type { ForcedResult } from '../../../log/results-table.js';
+import { ZERO_STAMP } from '../../../timestamp/stamp.js';
+import { Engine } from '../../../engine/engine.js';
 import type { Database, StateDatabase } from '../../../platform/ports/database.js';
 import type { Source } from '../../../platform/ports/source.js';
-import type { Arguments } from '../../../engine/contract/contract.js';
+import type { Outcome, QueryCall } from '../../../wire/messages.js';
+import type { UpdateContext } from '../../../engine/contract/contract.js';
 import type { Service } from '../../../engine/contract/define.js';
 import { atTime, restoreRealTime, timeOfStamp } from '../../../engine/environment/update-time.js';
 import type { Recorder } from './cause.js';
@@ -48,13 +53,18 @@ export interface Done<State> {
 
 /** A run in progress. */
 interface Progress {
-  readonly service: Service;
   readonly database: StateDatabase;
   readonly recorder: Recorder | undefined;
   readonly runsQueries: boolean;
   readonly results: string[];
   readonly verdicts: string[];
   readonly candidate: number | undefined;
+  /** The errors that the engine has logged, by operation. */
+  readonly faults: Map<string, unknown>;
+  /** The update whose turn it is. */
+  current: { readonly number: number; readonly update: HistoryUpdate } | null;
+  /** Whether the last forced `apply` refused after it had written. */
+  hasWritten: boolean;
   isDenied: boolean;
   stage: Stage;
 }
@@ -95,27 +105,38 @@ export class ModelReplica {
     const service = run.migratesLast === true ? this.#earlier : this.#service;
     const database = this.#open(service, this.#initialState, variations);
     const progress: Progress = {
-      service,
       database,
       recorder,
       runsQueries: !changesTime(variations),
       results: [],
       verdicts: [],
       candidate,
+      faults: new Map(),
+      current: null,
+      hasWritten: false,
       isDenied: false,
       stage: 'args',
     };
+    const engine = new Engine({
+      service: observed(service, progress),
+      database,
+      troubles: { tellFault: (operation, error) => void progress.faults.set(operation, error) },
+    });
+    const promises = service === this.#service && progress.runsQueries ? this.#promises : {};
     const floors = forgets === true ? floorsOf(history, order) : [];
-    database.begin();
     let [place, number] = [0, 0];
     let mistake = null as Mistake | null;
     const isFinished = this.#environment.finishes(() => {
       number = order[place] ?? -1;
       const update = history[number];
       if (update === undefined) return false;
-      mistake =
-        mistakeIn(progress, number, update) ??
-        this.#afterUpdate(progress, number, update, floors[place++]);
+      progress.current = { number, update };
+      mistake = mistakeIn(engine, progress, number, update, floors[place++]);
+      if (mistake === null && candidate === undefined) {
+        progress.stage = 'promises';
+        const promise = brokenPromise(service, database, promises);
+        if (promise !== null) mistake = { kind: 'broke', number, promise };
+      }
       return mistake === null;
     });
     if (!isFinished) {
@@ -140,88 +161,102 @@ export class ModelReplica {
     service.bringForward(database);
     return database;
   }
-
-  #afterUpdate(
-    progress: Progress,
-    number: number,
-    { clockAheadMs = 0 }: HistoryUpdate,
-    floor: string | undefined,
-  ): Mistake | null {
-    const { service, database, candidate } = progress;
-    if (candidate !== undefined) return null;
-    progress.stage = 'forget';
-    if (floor !== undefined)
-      atTime(clockAheadMs + timeOfStamp(floor), floor, () => service.forget(database, floor));
-    if (service !== this.#service || !progress.runsQueries) return null;
-    progress.stage = 'promises';
-    const promise = brokenPromise(service, database, this.#promises);
-    return promise === null ? null : { kind: 'broke', number, promise };
-  }
 }
 
-/** Parses, checks and applies one update. */
-function mistakeIn(progress: Progress, number: number, update: HistoryUpdate): Mistake | null {
-  const { service, database, recorder } = progress;
-  const { operation, sent, user, claims = NO_CLAIMS, id, stamp, clockAheadMs = 0 } = update;
-  const context = { user, id, stamp };
-  const during = <Result>(stage: Stage, work: (db: Database) => Result): Result => {
+/** Returns the service with the history's ids, stamps and clock. It notes each stage, and records the statements. */
+function observed(service: Service, progress: Progress): Service {
+  const { database, recorder } = progress;
+  function during<Result>(
+    stage: Stage,
+    work: (db: Database, context: UpdateContext) => Result,
+  ): Result {
+    assert(progress.current !== null, 'service code runs only in the turn of an update');
+    const { number, update } = progress.current;
+    const { user, id, stamp, clockAheadMs = 0 } = update;
     progress.stage = stage;
     const db = recorder?.observe(database, number, stage, service) ?? database;
     const seed = stage === 'apply' ? `${id} ${stamp}` : id;
-    return atTime(clockAheadMs + timeOfStamp(stamp), seed, () => work(db));
+    return atTime(clockAheadMs + timeOfStamp(stamp), seed, () => work(db, { user, id, stamp }));
+  }
+  return {
+    ...service,
+    parse: (...call) => during('args', () => service.parse(...call)),
+    ...(service.generatedArgument && {
+      generatedArgument: (...call) => during('args', () => service.generatedArgument?.(...call)),
+    }),
+    check: (_, ...call) => during('check', (db) => service.check(db, ...call)),
+    apply: (_, operation, args) =>
+      during('apply', (db, context) => service.apply(db, operation, args, context)),
+    applyForced(_, operation, args) {
+      const changes = rowsChanged(database);
+      const decision = during('apply', (db, context) =>
+        service.applyForced(db, operation, args, context),
+      );
+      progress.hasWritten = decision.kind === 'refused' && rowsChanged(database) !== changes;
+      return decision;
+    },
+    forget(db, floor) {
+      const clockAheadMs = progress.current?.update.clockAheadMs ?? 0;
+      progress.stage = 'forget';
+      atTime(clockAheadMs + timeOfStamp(floor), floor, () => service.forget(db, floor));
+    },
   };
+}
+
+/** Judges, checks and applies one update, and then deletes the tombstones before `floor`. */
+function mistakeIn(
+  engine: Engine,
+  progress: Progress,
+  number: number,
+  { operation, ordering, args, sent, user, claims = NO_CLAIMS, id }: HistoryUpdate,
+  floor: string | undefined,
+): Mistake | null {
+  const { recorder, faults } = progress;
+  const expectNoFault = (name: string): void => {
+    if (faults.has(name)) throw faults.get(name);
+  };
+  const call = { session: id as SessionId, n: 1, stamp: ZERO_STAMP, operation, user };
   try {
-    const args =
-      sent === undefined ? update.args : during('args', () => accepted(service, update, sent));
-    recorder?.onArguments(number, args);
+    const body =
+      sent === undefined ? { ...call, args, digest: '' } : engine.judge({ ...call, args: sent });
+    recorder?.onArguments(number, body.args);
     if (sent !== undefined && progress.runsQueries) {
       // A refused update is applied too: at a replica that lacks concurrent updates, its check may pass.
-      const verdict = during('check', (db) =>
-        verdictOf(() => service.check(db, operation, args, user, claims)),
-      );
-      progress.verdicts.push(describeVerdict(number, verdict === 'passed'));
+      const caller = { claims: JSON.stringify(claims) };
+      const verdict = verdictOf(engine, {
+        operation,
+        args: sent,
+        user,
+        precondition: body,
+        caller,
+      });
+      expectNoFault(operation);
+      progress.verdicts.push(describeVerdict(number, verdict === 'holds'));
       progress.isDenied = verdict === 'denied';
     }
     if (number === progress.candidate) return null;
-    if (update.ordering === 'causal') {
-      during('apply', (db) => service.apply(db, operation, args, context));
-      return null;
-    }
-    const changes = rowsChanged(database);
-    const outcome = during('apply', (db) => service.applyForced(db, operation, args, context));
-    if (outcome.kind === 'refused' && rowsChanged(database) !== changes)
-      return { kind: 'wrote', number, refusal: outcome.message };
-    progress.results.push(describeResult(number, outcome));
+    let result: ForcedResult | undefined;
+    if (ordering === 'forced') result = engine.applyForced(body);
+    else engine.apply(body);
+    expectNoFault(operation);
+    if (result?.kind === 'refused' && progress.hasWritten)
+      return { kind: 'wrote', number, refusal: result.message };
+    if (result !== undefined) progress.results.push(describeResult(number, result));
+    if (floor !== undefined) engine.forget(floor);
+    expectNoFault('forget');
     return null;
   } catch (error) {
     return { kind: 'threw', number, stage: progress.stage, error };
   }
 }
 
-/** Parses arguments, and throws if a replica with peers would reject them. */
-function accepted(
-  service: Service,
-  { operation, user }: HistoryUpdate,
-  sent: Arguments,
-): Arguments {
-  const parsed = service.parse('update', operation, sent, user);
-  const name = service.generatedArgument?.(operation, sent);
-  assert(
-    name === undefined,
-    `the schema of argument ${name} of ${operation} generates another value at each replica: generate it in .default(() => …)`,
-  );
-  // A peer of an earlier version parses the logged arguments again.
-  service.parse('update', operation, parsed, user);
-  return parsed;
-}
-
 /** A `check` may also refuse by throwing a HearsayError, which reaches the client as it is. */
-function verdictOf(check: () => unknown): 'passed' | 'refused' | 'denied' {
+function verdictOf(engine: Engine, check: QueryCall): Outcome['kind'] {
   try {
-    return check() === undefined ? 'passed' : 'refused';
+    return engine.read(check).kind;
   } catch (error) {
-    if (!(error instanceof HearsayError)) throw error;
-    return error.code === 'UNAUTHORIZED' ? 'denied' : 'refused';
+    if (error instanceof HearsayError) return 'refused';
+    throw error;
   }
 }
 

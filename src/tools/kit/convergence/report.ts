@@ -1,7 +1,7 @@
 /** Formats a counterexample so that a reader can follow it by hand. */
 
 import { thrownText } from '../../../base/errors.js';
-import type { Decision } from '../../../engine/contract/define.js';
+import type { ForcedResult } from '../../../log/results-table.js';
 import type { History, Order, OrderPair } from './history.js';
 import { type Variation, VARIATIONS } from './variation.js';
 
@@ -89,7 +89,7 @@ const headingOf = (isSameOrder: boolean, same: boolean): string =>
     : `does not converge: the same updates in another order ${same ? 'give different results' : 'end in a different state'}`;
 
 /** `#3 gives {"taken":1}`. */
-export function describeResult(number: number, outcome: Decision): string {
+export function describeResult(number: number, outcome: ForcedResult): string {
   return outcome.kind === 'value'
     ? `${nameOf(number)} gives ${JSON.stringify(outcome.value)}`
     : `${nameOf(number)} refuses: ${outcome.message}`;

@@ -1,19 +1,14 @@
 /** A private copy of the state, which catches up with a cut and is hashed while the replica goes on (rule A17). */
 
-import { thrownText } from '../../../base/errors.js';
-import type { UpdateBody } from '../../../log/record.js';
-import type { DatabaseCopy, StateDatabase } from '../../../platform/ports/database.js';
-import type { Service } from '../../../engine/contract/define.js';
-import type { Supervisor } from '../../../engine/limits/supervisor.js';
-import { UpdateRunner } from '../../../engine/execution/update-runner.js';
+import { thrownText } from '../base/errors.js';
+import type { UpdateBody } from '../log/record.js';
+import type { DatabaseCopy } from '../platform/ports/database.js';
+import type { Engine } from './engine.js';
 
 export interface Execution {
   readonly body: UpdateBody;
   readonly isForced: boolean;
 }
-
-/** The replica has logged each failure when it executed the update itself. */
-const SILENT = { tellFault: (): void => {} };
 
 /** Ends one comparison. The replica goes on, because its own state is untouched. */
 export class CopyFailure extends Error {
@@ -31,28 +26,20 @@ function onCopy<Result>(work: () => Result): Result {
   }
 }
 
-type Limits = Pick<Supervisor, 'attempt' | 'limit'>;
-
 export class StateCopy {
-  readonly #service: Service;
-  readonly #database: DatabaseCopy;
-  readonly #limits: Limits;
-  readonly #runner: UpdateRunner;
+  readonly #engine: Engine<DatabaseCopy>;
   /** What the replica has executed since the copy was taken, in order. Null once the cut is known. */
   #later: Execution[] | null = [];
   #steps: Generator<undefined, string> | null = null;
   #isClosed = false;
 
   /** Throws CopyFailure. */
-  constructor(service: Service, original: StateDatabase, limits: Limits) {
-    this.#limits = limits;
-    this.#service = service;
-    this.#database = onCopy(() => original.copy());
-    this.#runner = new UpdateRunner(service, this.#database, SILENT, (work) => limits.limit(work));
+  constructor(original: Engine) {
+    this.#engine = onCopy(() => original.copy());
   }
 
   get isLost(): boolean {
-    return this.#isClosed || this.#database.isLost;
+    return this.#isClosed || this.#engine.database.isLost;
   }
 
   noteExecuted(body: UpdateBody, isForced: boolean): void {
@@ -83,7 +70,7 @@ export class StateCopy {
     this.#later = null;
     this.#steps?.return('');
     this.#steps = null;
-    this.#database.close();
+    this.#engine.database.close();
   }
 
   *#hashingAfter(executions: readonly Execution[]): Generator<undefined, string> {
@@ -91,22 +78,13 @@ export class StateCopy {
       this.#execute(execution);
       yield;
     }
-    const limits = this.#limits;
-    const hashing = this.#service.hashing(this.#database);
-    try {
-      for (;;) {
-        const step = limits.attempt('visibleState', () => limits.limit(() => hashing.next()));
-        if (step.done === true) return step.value;
-        yield;
-      }
-    } finally {
-      if (!this.#database.isLost) hashing.return('');
-    }
+    return yield* this.#engine.hashing();
   }
 
   #execute({ body, isForced }: Execution): void {
-    this.#limits.attempt(body.operation, () =>
-      isForced ? this.#runner.applyForced(body) : this.#runner.applyCausal(body),
+    const engine = this.#engine;
+    engine.supervisor.attempt(body.operation, () =>
+      isForced ? engine.applyForced(body) : engine.apply(body),
     );
   }
 }

@@ -1,0 +1,123 @@
+/**
+ * Runs one service on one database. Replicas, replays, copies of the state and the testing kit all run service code
+ * through this class. It knows nothing of peers, logs or timestamps. See DESIGN.md.
+ */
+
+import type { UpdateBody } from '../log/record.js';
+import type { ForcedResult } from '../log/results-table.js';
+import type { DatabaseCopy, Growth, StateDatabase } from '../platform/ports/database.js';
+import type { TroubleLog } from '../platform/runtime/trouble-log.js';
+import type { Outcome, QueryCall } from '../wire/messages.js';
+import type { Service } from './contract/define.js';
+import type { FailedUpdates } from './execution/failed-updates.js';
+import { QueryReader } from './execution/query-reader.js';
+import { UpdateBodies } from './execution/update-bodies.js';
+import { UpdateRunner } from './execution/update-runner.js';
+import { type Supervision, Supervisor } from './limits/supervisor.js';
+
+export interface EngineInit<Db extends StateDatabase> {
+  readonly service: Service;
+  readonly database: Db;
+  /** Logs each error of the service's code. @default nothing is logged */
+  readonly troubles?: Pick<TroubleLog, 'tellFault'>;
+  /** @default service code is never stopped */
+  readonly supervision?: Supervision | undefined;
+}
+
+const SILENT = { tellFault: (): void => {} };
+
+export class Engine<Db extends StateDatabase = StateDatabase> {
+  readonly service: Service;
+  readonly database: Db;
+  /** Limits apply only to calls inside `supervisor.run`, so that many calls can share its cost. */
+  readonly supervisor: Supervisor;
+  readonly bodies: UpdateBodies;
+  readonly #writer: UpdateRunner;
+  readonly #reader: QueryReader;
+
+  /** A copy shares the supervisor of its original, because both databases share one module of SQLite. */
+  constructor(
+    { service, database, troubles = SILENT, supervision }: EngineInit<Db>,
+    shared?: Supervisor,
+  ) {
+    const onInterrupted = (): void => this.#reader.onInterrupted();
+    this.service = service;
+    this.database = database;
+    this.supervisor = shared ?? new Supervisor(database.recovery, onInterrupted, supervision);
+    this.bodies = new UpdateBodies(service);
+    this.#writer = new UpdateRunner(service, database, troubles, this.supervisor);
+    this.#reader = new QueryReader(service, database, troubles, this.supervisor, this.bodies);
+  }
+
+  /** The causal updates whose `apply` failed on this database. */
+  get failed(): Pick<FailedUpdates, 'count' | 'errorOf' | 'isListed' | 'page'> {
+    return this.#writer.failed;
+  }
+
+  /** How often `apply` or `forget` has failed in this engine. */
+  get failures(): number {
+    return this.#writer.failures;
+  }
+
+  /** Validates an update and makes its body (rule A24). Throws HearsayError INVALID. */
+  judge(call: Omit<UpdateBody, 'digest'>, hasPeers = true): UpdateBody {
+    return this.bodies.bodyOf(call, hasPeers);
+  }
+
+  /** Executes a causal update, or keeps it as failed (rule A19). Throws FatalError if the machine fails. */
+  apply(body: UpdateBody): void {
+    this.#writer.applyCausal(body);
+  }
+
+  /** Executes a forced update. An error of the service becomes its result. Throws FatalError if the machine fails. */
+  applyForced(body: UpdateBody): ForcedResult {
+    return this.#writer.applyForced(body);
+  }
+
+  /** Runs a query, or the check of an update. Throws HearsayError if the arguments are wrong or the service throws. */
+  read(query: QueryCall): Outcome {
+    return this.#reader.read(query);
+  }
+
+  /** Returns an engine on a private copy of the database. It logs nothing, because it only repeats updates. */
+  copy(): Engine<DatabaseCopy> {
+    return new Engine({ service: this.service, database: this.database.copy() }, this.supervisor);
+  }
+
+  /** Fails an update that overran, without running it (rule A26). Returns its result if it is forced. */
+  fail(body: UpdateBody, isForced: boolean): ForcedResult | null {
+    return this.#writer.fail(body, isForced);
+  }
+
+  /** Keeps a causal update as failed with an error from another database, without running it. */
+  keepFailure(body: UpdateBody, error: string): void {
+    this.#writer.failed.keep(body, error);
+  }
+
+  /** Deletes the tombstones with a stamp less than `horizon`. No query sees a difference. */
+  forget(horizon: string): void {
+    this.#writer.forget(horizon);
+  }
+
+  /** Returns what an update would add to the state, and leaves the state as it is. Throws HearsayError. */
+  growthBy(body: UpdateBody): Growth {
+    return this.supervisor.attempt(body.operation, () => this.#writer.growthBy(body));
+  }
+
+  /** Hashes the visible state in steps, each within the limits. The state must not change between two steps. */
+  *hashing(): Generator<undefined, string> {
+    const { supervisor, database } = this;
+    const steps = this.service.hashing(database);
+    const { interruptions } = supervisor;
+    try {
+      for (;;) {
+        const step = supervisor.attempt('visibleState', () => supervisor.limit(() => steps.next()));
+        if (step.done === true) return step.value;
+        yield;
+      }
+    } finally {
+      // After an interruption, freeing the open statement would call the damaged module.
+      if (supervisor.interruptions === interruptions) steps.return('');
+    }
+  }
+}

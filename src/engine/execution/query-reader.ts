@@ -1,0 +1,102 @@
+/** Runs the service code that only reads: queries, checks and `authorize`. A mistake there fails one request. */
+
+import { bytesOf } from '../../base/bytes.js';
+import type { Claims } from '../../base/claims.js';
+import { FatalError, HearsayError } from '../../base/errors.js';
+import { LIMITS } from '../../base/limits.js';
+import { NOW } from '../../base/operation-description.js';
+import { SQL } from '../../base/sql-query.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
+import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { Outcome, QueryCall } from '../../wire/messages.js';
+import type { Service } from '../contract/define.js';
+import { failureText } from '../../base/failure-text.js';
+import type { Supervisor } from '../limits/supervisor.js';
+import { answerSql } from '../sql/read-only-sql.js';
+import { RoundedIntegers } from './rounded-integers.js';
+import type { UpdateBodies } from './update-bodies.js';
+
+/** An answer that takes this much memory cannot fit into a message, even if it has only empty objects. */
+const ANSWER_BYTES_MAX = 64 * LIMITS.messageBytes;
+
+export class QueryReader {
+  readonly #service: Service;
+  readonly #database: StateDatabase;
+  readonly #troubles: Pick<TroubleLog, 'tellFault'>;
+  readonly #supervisor: Pick<Supervisor, 'limit'>;
+  readonly #bodies: Pick<UpdateBodies, 'argumentsOfCheck'>;
+  readonly #rounded: RoundedIntegers;
+
+  constructor(
+    service: Service,
+    database: StateDatabase,
+    troubles: Pick<TroubleLog, 'tellFault'>,
+    supervisor: Pick<Supervisor, 'limit'>,
+    bodies: Pick<UpdateBodies, 'argumentsOfCheck'>,
+  ) {
+    this.#service = service;
+    this.#database = database;
+    this.#troubles = troubles;
+    this.#supervisor = supervisor;
+    this.#bodies = bodies;
+    this.#rounded = new RoundedIntegers(database, (message) =>
+      troubles.tellFault('reading an integer', message),
+    );
+  }
+
+  /** Ends a query that was stopped. */
+  onInterrupted(): void {
+    this.#rounded.endQuery();
+  }
+
+  read(query: QueryCall): Outcome {
+    if (query.operation === NOW.name) return { kind: 'value', value: null };
+    try {
+      return this.#supervisor.limit(() => this.#read(query));
+    } catch (error) {
+      if (error instanceof FatalError) throw error;
+      if (error instanceof HearsayError) {
+        if (error.code === 'REFUSED') return { kind: 'refused', message: failureText(error) };
+        // As an outcome, a denial must be as fresh as an answer, and yields to a replica that executed the update.
+        if (error.code === 'UNAUTHORIZED' && query.caller !== undefined)
+          return { kind: 'denied', message: failureText(error) };
+        throw error;
+      }
+      this.#troubles.tellFault(query.operation, error);
+      const what = `${query.operation} of the service ${this.#service.name} failed`;
+      const message = `${what}: ${failureText(error)}; this is a bug in the service`;
+      throw new HearsayError('INVALID', message, { cause: error });
+    }
+  }
+
+  #read(query: QueryCall): Outcome {
+    const { operation, args, user, precondition, caller } = query;
+    if (precondition === null && operation === SQL.name) {
+      const { visibleStatements = [] } = this.#service;
+      return { kind: 'value', value: answerSql(this.#database, visibleStatements, args) };
+    }
+    const claims = caller && (JSON.parse(caller.claims) as Claims);
+    if (claims !== undefined && caller?.isBeforeLookup === true) {
+      this.#service.authorizeLookup?.(this.#database, operation, args, user, claims);
+      return { kind: 'holds' };
+    }
+    if (precondition === null) {
+      const parsed = this.#service.parse('query', operation, args, user);
+      const value = this.#rounded.exactAnswerOf(() =>
+        this.#service.query(this.#database, operation, parsed, user, claims),
+      );
+      // An answer may repeat one value so often that encoding it would exhaust the memory.
+      if (bytesOf(value) <= ANSWER_BYTES_MAX) return { kind: 'value', value };
+      const most = `the ${LIMITS.messageBytes} bytes of a message`;
+      throw new HearsayError(
+        'TOO_LARGE',
+        `the answer of ${operation} exceeds ${most}; ask for less at a time`,
+      );
+    }
+    const parsed = this.#bodies.argumentsOfCheck(query, precondition);
+    const refusal = this.#service.check(this.#database, operation, parsed, user, claims);
+    return refusal === undefined
+      ? { kind: 'holds' }
+      : { kind: 'refused', message: failureText(refusal.refused) };
+  }
+}
