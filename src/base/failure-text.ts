@@ -30,7 +30,15 @@ export function failureText(thrown: unknown): string {
 
 /** Describes what was thrown, and where in the service's own files. An error's `hint` is for the log only. */
 export function faultWords(error: unknown): string {
-  if (!(error instanceof Error)) return failureText(error);
+  try {
+    return error instanceof Error ? withOwnFrames(error) : failureText(error);
+  } catch {
+    // A getter of the error has thrown.
+    return failureText(error);
+  }
+}
+
+function withOwnFrames(error: Error): string {
   const [what = error.message, ...frames] = failureText(error.stack ?? error).split(/\n +at /);
   const own = frames.filter((frame) => !OF_OTHERS.test(frame));
   const hint = 'hint' in error ? ` (${failureText(error.hint)})` : '';

@@ -34,8 +34,11 @@ function isJsonWithin(value: unknown, levels: number): boolean {
   return !Object.hasOwn(value, '__proto__') && Object.values(value).every(isJsonItem);
 }
 
-/** `inspect` is the only way to read a promise's state without waiting. */
 const UNFULFILLED = /^Promise \{\s+<(?:pending|rejected)>/;
+
+/** `inspect` is the only way to read a promise's state without waiting. */
+export const isUnfulfilled = (value: unknown): boolean =>
+  value instanceof Promise && UNFULFILLED.test(inspect(value, { colors: false, depth: 0 }));
 
 /** Throws InvariantError if `returned` is a promise. */
 export function expectSynchronous(operation: string, returned: unknown): void {
@@ -47,10 +50,5 @@ export function expectSynchronous(operation: string, returned: unknown): void {
 
 /** For functions without a result: also accepts an `async` function that ran to its end at once. */
 export function expectFinished(operation: string, returned: unknown): void {
-  if (
-    returned instanceof Promise &&
-    UNFULFILLED.test(inspect(returned, { colors: false, depth: 0 }))
-  ) {
-    expectSynchronous(operation, returned);
-  }
+  if (isUnfulfilled(returned)) expectSynchronous(operation, returned);
 }

@@ -7,6 +7,7 @@
 /* oxlint-disable no-restricted-globals, no-restricted-properties -- this file replaces the clock and chance */
 
 import { digestOf } from '../../base/digest.js';
+import { abandonCall } from './service-calls.js';
 
 interface Pin {
   readonly timeMs: number;
@@ -75,10 +76,11 @@ export const usesTimeOrChance = (work: () => unknown): boolean =>
     return pin?.wasRead === true;
   });
 
-/** Ends all pins. Call it after terminating service code, which skips `finally`. Without a pin it does nothing. */
+/** Ends all pins and the current call. Call it after terminating service code, which skips `finally`. */
 export function restoreRealTime(): void {
   if (replaced !== null) install(replaced);
   pin = replaced = null;
+  abandonCall();
 }
 
 function install(globals: Globals): void {

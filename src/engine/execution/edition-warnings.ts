@@ -2,6 +2,7 @@
 
 import { LIMITS } from '../../base/limits.js';
 import type { EditionDifference, StateDatabase } from '../../platform/ports/database.js';
+import { runAs } from '../environment/service-calls.js';
 
 export class EditionWarnings {
   readonly #given = new Set<string>();
@@ -21,6 +22,7 @@ export class EditionWarnings {
     const key = `${kind} ${statement}`;
     if (this.#given.has(key)) return;
     this.#given.add(key);
-    this.#warn(warning);
+    // Service code is on the stack, and the writing of the log is not its leftover.
+    runAs(null, () => this.#warn(warning));
   }
 }

@@ -22,6 +22,7 @@ import type {
   StatementDatabase,
 } from '../../platform/ports/database.js';
 import type { Ordering } from '../contract/contract.js';
+import { stoppedCalls } from '../environment/service-calls.js';
 import { RECENT_WRITES } from '../merged/recent-writes.js';
 import type { Fields } from '../merged/table.js';
 import { type MergedTables, TableWriter } from '../merged/tables.js';
@@ -75,6 +76,8 @@ const WAYS_OUT: Readonly<Record<Ordering, string>> = {
 
 /** An operation with more distinct statements than this must be pasting values into SQL. */
 const STATEMENTS_MAX = 1000;
+
+const USED_LATE = 'an update used the database after it had returned';
 
 export const READING_VERBS = ['SELECT', 'WITH', 'VALUES'];
 const WRITING_VERBS = [...READING_VERBS, 'INSERT', 'UPDATE', 'DELETE', 'REPLACE'];
@@ -137,6 +140,7 @@ export class StatementGuard {
         db.onMergedWrite,
       );
     }
+    guarded.stopsBeforeLoan = stoppedCalls();
     try {
       return use(guarded);
     } finally {
@@ -165,7 +169,7 @@ export class StatementGuard {
 
   /** Throws InvariantError, naming service, operation and statement, unless the statement is allowed. */
   check(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): Statement {
-    assert(guarded.isOpen, 'an update used the database after it had returned');
+    assert(guarded.isUsable, USED_LATE);
     if (this.#edition === 2) expectPlainParameters(guarded, sql, params);
     const allowed = this.#allowed[guarded.access];
     const known = allowed.get(sql);
@@ -278,6 +282,7 @@ class GuardedDatabase implements Database, Caller {
   /** Whose statements these are, for messages. */
   operation = '';
   isOpen = true;
+  stopsBeforeLoan: number | null = null;
   writer: TableWriter | null = null;
   readonly #guard: StatementGuard;
 
@@ -285,6 +290,13 @@ class GuardedDatabase implements Database, Caller {
     this.#guard = guard;
     this.db = db;
     this.access = access;
+  }
+
+  /** Terminating service code skips the end of its loan, so every stop ends all loans. */
+  get isUsable(): boolean {
+    return (
+      this.isOpen && (this.stopsBeforeLoan === null || this.stopsBeforeLoan === stoppedCalls())
+    );
   }
 
   get title(): string {
@@ -330,13 +342,15 @@ class GuardedDatabase implements Database, Caller {
   #expectWriter(): TableWriter {
     const isForced = this.access === 'apply-forced';
     if (isForced) report(this, 'a write to a merged table', FUNCTION_OF_ONE_EDITION);
-    if (this.writer !== null) return this.writer;
+    if (this.writer !== null && this.isUsable) return this.writer;
     const needs = isForced
       ? 'for a forced update, declare `edition: 2`'
       : 'only `apply` and `seed` may write';
-    throw new InvariantError(
+    const error = new InvariantError(
       `${this.operation} cannot write a merged table here: ${needs}, and the table must be in \`tables\``,
     );
+    // Replicas store the message of a failed update, so the true cause is only a hint.
+    throw this.isUsable ? error : Object.assign(error, { hint: USED_LATE });
   }
 }
 

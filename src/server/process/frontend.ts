@@ -6,6 +6,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import { settingsOf } from '../../engine/contract/settings.js';
+import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { withLimitedSchemas } from '../frontend/limited-schemas.js';
 import { Api } from '../http/api.js';
@@ -41,11 +42,10 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
   const random = new SystemRandom();
   const hasLookups = options.service.operations.some(({ hasLookup }) => hasLookup);
   const watchdog = hasLookups ? threadWatchdog() : undefined;
-  const service =
-    watchdog === undefined
-      ? options.service
-      : withLimitedSchemas(options.service, watchdog, scheduler);
   const sinks = await openSinks(options);
+  const contained = withLoggedLeftovers(options.service, sinks.sink);
+  const service =
+    watchdog === undefined ? contained : withLimitedSchemas(contained, watchdog, scheduler);
   const { listen, transport, gate, certificates } = openNetwork(options, {
     scheduler,
     sink: sinks.sink,

@@ -16,6 +16,7 @@ import type { ReplicaPlace } from '../../platform/ports/replica-place.js';
 import { DEFAULT_TUNING } from '../../replica/state.js';
 import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import type { Service } from '../../engine/contract/define.js';
+import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { hasInitialState, initialStateFile, readInitialState } from '../storage/initial-state.js';
 import { MemoryPlace } from '../storage/memory-place.js';
 import { ReplicaDirectory } from '../storage/replica-directory.js';
@@ -56,13 +57,14 @@ export interface RunInit {
  * Rejects with FatalError or HearsayError INVALID.
  */
 export async function runReplica(options: ReplicaOptions, init: RunInit): Promise<Running> {
-  const { service, data, importFrom, metrics } = options;
+  const { data, importFrom, metrics } = options;
   const name = nameOf(options.name);
   const logLimit = logLimitFrom(options.logLimit);
   const quotaBytes = quotaFrom(options.quotaBytes, (options.state ?? 'memory') === 'memory');
   const random = new SystemRandom();
   const scheduler = new RealScheduler(options.clockOffsetMs);
   const sinks = await openSinks(options);
+  const service = withLoggedLeftovers(options.service, sinks.sink);
   for (const warning of service.warnings ?? []) sinks.sink.say('warn', warning);
   const { listen, transport, certificates } = openNetwork(options, {
     scheduler,

@@ -14,6 +14,7 @@ import { runFrontend } from '../../server/process/frontend.js';
 import { runReplica } from '../../server/process/replica.js';
 import type { Running } from '../../server/shared/options.js';
 import type { Service } from '../../engine/contract/define.js';
+import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { expectNodeForServers } from '../../platform/transport/bun.js';
 import { findFreePorts, firstPortsOf } from '../cli/ports.js';
 import type { Cluster, ClusterOptions } from './api.js';
@@ -56,7 +57,8 @@ export async function startInProcess(
     await unlock?.();
   };
   try {
-    const plan = await planCluster({ service, replicas, data, importFrom }, random);
+    const seeding = withLoggedLeftovers(service);
+    const plan = await planCluster({ service: seeding, replicas, data, importFrom }, random);
     cluster = new LocalCluster(
       { ...shared, allowOrigins, ...flags, frontends, service: service.name, data },
       plan,

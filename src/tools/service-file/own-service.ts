@@ -8,6 +8,7 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { HearsayError, thrownText } from '../../base/errors.js';
 import type { Service } from '../../engine/contract/define.js';
+import { asServiceFile, withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { serviceByName, services } from '../../services/registry.js';
 import { PACKAGE } from '../cli/package.js';
 import { afterRunning } from '../cli/running-time.js';
@@ -131,7 +132,7 @@ async function load(url: string, file: string): Promise<Service> {
       `the service in ${file} is called ${service.name}, like a built-in service: rename it`,
     );
   }
-  return service;
+  return withLoggedLeftovers(service);
 }
 
 async function importModule(url: string, file: string): Promise<Readonly<Record<string, unknown>>> {
@@ -140,7 +141,7 @@ async function importModule(url: string, file: string): Promise<Readonly<Record<
     cancel = afterRunning(LOAD_LIMIT_MS, () => reject(new Error(STILL_LOADING)));
   });
   try {
-    const loading = import(url) as Promise<Readonly<Record<string, unknown>>>;
+    const loading = asServiceFile(() => import(url)) as Promise<Readonly<Record<string, unknown>>>;
     return await Promise.race([loading, late]);
   } catch (cause) {
     const why = thrownText(cause).replaceAll(url, file);

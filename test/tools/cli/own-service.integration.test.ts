@@ -89,9 +89,9 @@ describe('a service of one’s own', function () {
 
   it('is the default export, or the only service that is exported', async () => {
     const one = write('one.mjs', `export const a = 1; export { tickets as b } from '${FILE}';`);
-    expect(await loadService(one)).to.equal(tickets);
+    expect((await loadService(one)).operations).to.equal(tickets.operations);
     const main = `export { tickets as default } from '${FILE}'; export { kv } from '${LIBRARY}';`;
-    expect(await loadService(write('main.mjs', main))).to.equal(tickets);
+    expect((await loadService(write('main.mjs', main))).operations).to.equal(tickets.operations);
   });
 
   const wrong: Readonly<Record<string, readonly [text: string, message: RegExp]>> = {

@@ -1,0 +1,112 @@
+/** Contains what a service's functions leave behind: promises, timers, sockets and listeners (rule A19). */
+
+import type { Outside } from '../contract/contract.js';
+import type { Service } from '../contract/define.js';
+import { isUnfulfilled } from '../contract/returned-values.js';
+import { guardProcess, PROCESS_LISTENER } from './process-guard.js';
+import { type Resource, runAs, type ServiceCall } from './service-calls.js';
+
+export interface LeftoverListener {
+  /** A synchronous function has returned, and `what` goes on: `a timer`. To fail the call, throw. */
+  readonly onLeft: (call: ServiceCall, what: string) => void;
+  /** Work that `call` has started has thrown or rejected. */
+  readonly onUncaught: ServiceCall['onUncaught'];
+}
+
+/** Other resources are no sign of a mistake: `console.log` and `crypto.randomUUID` create some. */
+const WORDS: Readonly<Record<string, string>> = {
+  PROMISE: 'a promise',
+  Timeout: 'a timer',
+  Immediate: 'a timer',
+  Microtask: 'a microtask',
+  FSREQCALLBACK: 'a file operation',
+  TCPWRAP: 'a socket',
+  UDPWRAP: 'a socket',
+  MESSAGEPORT: 'a message port',
+  PROCESSWRAP: 'a child process',
+  WORKER: 'a thread',
+  [PROCESS_LISTENER]: 'a listener of the process',
+};
+
+const originals = new WeakMap<Service, Service>();
+
+/** Returns a service whose leftovers end no process. If `given` is such a service, `listener` replaces its listener. */
+export function containLeftovers<Known extends Service>(
+  given: Known,
+  { onLeft, onUncaught }: LeftoverListener,
+): Known {
+  guardProcess();
+  const service = originals.get(given) ?? given;
+
+  const start = <Result>(part: string, operation: string | null, work: () => Result): Result =>
+    runAs({ part, operation, onUncaught, created: null }, work);
+
+  function complete<Result>(part: string, operation: string | null, work: () => Result): Result {
+    const call: ServiceCall = { part, operation, onUncaught, created: null };
+    const result = runAs(call, work);
+    const what = call.created === null ? undefined : wordsOf(call.created);
+    if (what !== undefined) onLeft(call, what);
+    return result;
+  }
+
+  const inSchema = <Result>(operation: string, work: () => Result): Result =>
+    service.parsesPlainly?.(operation) === true ? work() : complete('a schema', operation, work);
+
+  const contained: Service = {
+    ...service,
+    parse: (kind, operation, args, user) =>
+      inSchema(operation, () => service.parse(kind, operation, args, user)),
+    lookUp: (operation, args, user, outside) =>
+      start('the lookup', operation, () => service.lookUp(operation, args, user, apart(outside))),
+    check: (db, operation, args, user, claims) =>
+      complete(withRule('check'), operation, () =>
+        service.check(db, operation, args, user, claims),
+      ),
+    query: (db, operation, args, user, claims) =>
+      complete(withRule('run'), operation, () => service.query(db, operation, args, user, claims)),
+    apply: (db, operation, args, context) =>
+      complete('apply', operation, () => service.apply(db, operation, args, context)),
+    applyForced: (db, operation, args, context) =>
+      complete('apply', operation, () => service.applyForced(db, operation, args, context)),
+    forget: (db, before) => complete('forget', null, () => service.forget(db, before)),
+    bringForward: (db) => start('a migration', null, () => service.bringForward(db)),
+    seed: (db, source, progress) =>
+      start('seed', null, () =>
+        service.seed(db, source, (done) => runAs(null, () => progress(done))),
+      ),
+  };
+  if (service.generatedArgument !== undefined) {
+    contained.generatedArgument = (operation, args) =>
+      inSchema(operation, () => service.generatedArgument?.(operation, args));
+  }
+  if (service.authorizeLookup !== undefined) {
+    contained.authorizeLookup = (db, operation, ...rest) =>
+      complete('authorize', operation, () => service.authorizeLookup?.(db, operation, ...rest));
+  }
+
+  function withRule(part: 'check' | 'run'): string {
+    if (service.permissions?.hasRule !== true) return part;
+    return part === 'run' ? 'authorize or run' : 'authorize or check';
+  }
+
+  originals.set(contained, service);
+  return contained as Known;
+}
+
+/** `apply of open`. */
+export const titleOf = ({ part, operation }: ServiceCall): string =>
+  operation === null ? part : `${part} of ${operation}`;
+
+/** Names the first resource that outlives its call. */
+function wordsOf(created: readonly Resource[]): string | undefined {
+  const left = created.find(
+    ({ type, value }) => type in WORDS && (type !== 'PROMISE' || isUnfulfilled(value)),
+  );
+  return left === undefined ? undefined : WORDS[left.type];
+}
+
+/** The request is hearsay's own work. Only the promise that `look` receives belongs to the service. */
+const apart = (outside: Outside): Outside => ({
+  settings: outside.settings,
+  get: async (url, timeoutMs) => await runAs(null, () => outside.get(url, timeoutMs)),
+});

@@ -1,0 +1,86 @@
+/**
+ * Keeps service code from ending the process (rule A19). Every other error takes its usual way: to the listeners of
+ * the program, or to the default of Node.js. A listener of our own could neither hide an error from other listeners
+ * nor leave that default in place, so this file wraps `process.emit`.
+ */
+
+/* oxlint-disable no-restricted-globals -- this file guards the real process */
+
+import {
+  callOfPromise,
+  callOfUncaught,
+  currentCall,
+  runAs,
+  type ServiceCall,
+} from './service-calls.js';
+
+type Listener = (...args: unknown[]) => unknown;
+type Emit = (event: string | symbol, ...args: unknown[]) => boolean;
+
+/** The part of a call that runs the top of a service file, or a listener of the process. These may exit on purpose. */
+export const LOADING = 'the service file';
+const LISTENING = 'a listener of the process';
+
+/** The resource type under which a call notes a listener that it has added to the process. */
+export const PROCESS_LISTENER = 'ProcessListener';
+
+const emitter: NodeJS.EventEmitter = process;
+const listenerCalls = new WeakMap<object, ServiceCall>();
+const eventsOfService = new Set<string | symbol>();
+let isGuarded = false;
+
+/** Affects the whole process. Further calls do nothing. */
+export function guardProcess(): void {
+  if (isGuarded) return;
+  isGuarded = true;
+  const emit: Emit = emitter.emit.bind(emitter);
+  emitter.emit = (event: string | symbol, ...args: unknown[]) => {
+    if (event === 'newListener') noteListener(args[0] as string, args[1] as Listener);
+    if (takesError(event, args)) return true;
+    return eventsOfService.has(event) ? emitToEach(event, args) : emit(event, ...args);
+  };
+  // Node.js emits `newListener` only if that event has a listener.
+  emitter.on('newListener', () => {});
+  const exit = process.exit.bind(process);
+  process.exit = (...status) => {
+    const part = currentCall()?.part;
+    if (part === undefined || part === LOADING || part === LISTENING) return exit(...status);
+    throw new Error('service code may not call process.exit: throw an error instead');
+  };
+}
+
+/** Whether the event concerns an error of service code, which its call has then received. */
+function takesError(event: string | symbol, [error, promise]: readonly unknown[]): boolean {
+  if (event === 'uncaughtExceptionMonitor') return callOfUncaught() !== undefined;
+  if (event === 'rejectionHandled') return callOfPromise(error) !== undefined;
+  if (event === 'uncaughtException') return report(callOfUncaught(), error);
+  return event === 'unhandledRejection' && report(callOfPromise(promise), error);
+}
+
+function report(call: ServiceCall | undefined, error: unknown): boolean {
+  if (call !== undefined) runAs(null, () => call.onUncaught(call, error));
+  return call !== undefined;
+}
+
+function noteListener(event: string | symbol, listener: Listener): void {
+  const call = currentCall();
+  if (call === undefined) return;
+  listenerCalls.set(listener, { ...call, part: LISTENING });
+  eventsOfService.add(event);
+  (call.created ??= []).push({ type: PROCESS_LISTENER, value: listener });
+}
+
+/** Like `emit`, but an error of the service's listener reaches neither the other listeners nor the emitting code. */
+function emitToEach(event: string | symbol, args: readonly unknown[]): boolean {
+  const listeners = emitter.listeners(event);
+  const calls = listeners.map((listener) => listenerCalls.get(listener));
+  for (const [at, listener] of emitter.rawListeners(event).entries()) {
+    const call = calls[at];
+    try {
+      runAs(call ?? null, (): unknown => Reflect.apply(listener, process, args));
+    } catch (error) {
+      if (!report(call, error)) throw error;
+    }
+  }
+  return listeners.length > 0;
+}
