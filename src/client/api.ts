@@ -207,6 +207,8 @@ export interface MemberStatus extends ProcessVersions {
   readonly editionDiffersFrom?: readonly string[];
   /** The member from which this replica is about to be rebuilt, or null. */
   readonly rebuildsFrom?: string | null;
+  /** Why the member cannot stop service code that exceeds its limits, or null if it can. */
+  readonly limitsOff?: string | null;
 }
 
 /** The result of a change of the members. */
@@ -229,6 +231,8 @@ export interface ClusterStatus {
     readonly address: string;
     readonly pid: number | null;
     readonly zone?: string | null;
+    /** As for a member. Present only for the front end that answered, while its limits are off. */
+    readonly limitsOff?: string;
   })[];
 }
 

@@ -5,6 +5,7 @@
 
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Json } from '../contract/contract.js';
+import { shielded } from '../limits/signals.js';
 
 export class RoundedIntegers {
   /** The column of each rounded number that the running query has read. */
@@ -15,7 +16,7 @@ export class RoundedIntegers {
     database.onRounded = (exact, column) => {
       // Some integers are inexact as numbers, yet are printed with the right digits.
       if (String(Number(exact)) === String(exact)) return;
-      if (!this.#isInQuery) warn(roundedMessage(column));
+      if (!this.#isInQuery) shielded(() => warn(roundedMessage(column)));
       else this.#columns.set(Math.abs(Number(exact)), column);
     };
   }

@@ -5,16 +5,20 @@
 
 /** Positions in the shared words. */
 export const [STATE, MS, KIBIBYTES, COUNTS_STORAGE, EXCESS, IS_PARKED] = [0, 1, 2, 3, 4, 5];
-const WORDS = 6;
+/** Set while the inspector's port is open, so that a debugger may pause the run. */
+export const IS_INSPECTED = 6;
+const WORDS = 7;
 
 /** The run has ended. */
 export const IDLE = 0;
 export const RUNNING = 1;
 /** The run is in a section that must not be cut. */
 export const SHIELDED = 2;
+/** Like SHIELDED, but the section waits for storage. */
+export const IN_STORAGE = 3;
 /** The run has exceeded its allowance in such a section, and is stopped at the section's end. */
-export const DUE = 3;
-export const STOPPING = 4;
+export const DUE = 4;
+export const STOPPING = 5;
 
 /** Runs are numbered in these steps, which leaves the low bits for the phase. */
 export const RUN_STEP = 8;
@@ -36,15 +40,22 @@ export function awaitStop(run: number): never {
   for (;;) Atomics.wait(signals, STATE, run | STOPPING, 1);
 }
 
-/** Runs `section` to its end, even if the limited work around it is overdue. */
-export function shielded<Result>(section: () => Result): Result {
+/** Runs `section` to its end, even if the limited work around it is overdue. It must call no service code. */
+export const shielded = <Result>(section: () => Result): Result => inPhase(SHIELDED, section);
+
+/** Like `shielded`, but the time counts only for an allowance with `countsStorage`. */
+export const awaitingStorage = <Result>(section: () => Result): Result =>
+  inPhase(IN_STORAGE, section);
+
+function inPhase<Result>(phase: number, section: () => Result): Result {
   const state = Atomics.load(signals, STATE);
-  if (phaseOf(state) === IDLE) return section();
+  // Either no limited work is running, or an outer section shields this one.
+  if (phaseOf(state) !== RUNNING && phaseOf(state) !== STOPPING) return section();
   const run = runOf(state);
-  if (!changePhase(signals, run, RUNNING, SHIELDED)) awaitStop(run);
+  if (!changePhase(signals, run, RUNNING, phase)) awaitStop(run);
   try {
     return section();
   } finally {
-    if (!changePhase(signals, run, SHIELDED, RUNNING)) awaitStop(run);
+    if (!changePhase(signals, run, phase, RUNNING)) awaitStop(run);
   }
 }

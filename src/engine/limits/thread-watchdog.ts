@@ -6,14 +6,19 @@
 
 import { Session, url as debuggerUrl } from 'node:inspector';
 import { getHeapStatistics } from 'node:v8';
-import { isMainThread, Worker } from 'node:worker_threads';
+import { runInThisContext } from 'node:vm';
+import { isMainThread } from 'node:worker_threads';
+import { thrownText } from '../../base/errors.js';
 import type { Allowance, Excess, Watchdog } from '../../platform/ports/watchdog.js';
+import { keepThreadRunning } from './keep-thread.js';
+import { ProcessState, shieldOutput } from './process-state.js';
 import {
   awaitStop,
   changePhase,
   COUNTS_STORAGE,
   EXCESS,
   IDLE,
+  IS_INSPECTED,
   IS_PARKED,
   KIBIBYTES,
   MEMORY,
@@ -28,17 +33,17 @@ import {
 
 const INT32_MAX = 2 ** 31 - 1;
 
-let ofProcess: Watchdog | null = null;
+let ofThread: ThreadWatchdog | null = null;
 
-/** Returns the watchdog of this process. A worker thread gets none, because only the main thread can be reached. */
-export function threadWatchdog(): Watchdog | undefined {
-  return isMainThread ? (ofProcess ??= new ThreadWatchdog()) : undefined;
-}
+/** Returns the watchdog of this thread. If it cannot stop code, it runs all work without limits. */
+export const threadWatchdog = (): ThreadWatchdog => (ofThread ??= new ThreadWatchdog());
 
 class ThreadWatchdog implements Watchdog {
   readonly spareBytes = getHeapStatistics().heap_size_limit / 2;
+  whyOff: string | null = null;
+  readonly #followers = new Set<(whyOff: string | null) => void>();
   readonly #session = new Session();
-  readonly #call: { readonly expression: string };
+  readonly #call = { expression: '' };
   #batch: (() => void) | null = null;
   /** The inspector would swallow an error. */
   #thrown: { readonly error: unknown } | null = null;
@@ -46,29 +51,60 @@ class ThreadWatchdog implements Watchdog {
   #run = 0;
 
   constructor() {
+    if (!isMainThread) {
+      this.whyOff = 'it runs in a worker thread, and only the main thread can be stopped';
+      return;
+    }
+    try {
+      this.#openEntry();
+    } catch (error) {
+      this.whyOff = `the inspector of Node.js cannot be used (${thrownText(error)})`;
+      return;
+    }
+    shieldOutput();
+    keepThreadRunning((failure) => {
+      if (failure === this.whyOff) return;
+      this.whyOff = failure;
+      for (const follower of this.#followers) follower(failure);
+    });
+  }
+
+  /** Calls `follower` now if the limits are off, and at each change. Returns a function that ends the calls. */
+  follow(follower: (whyOff: string | null) => void): () => void {
+    if (this.whyOff !== null) follower(this.whyOff);
+    this.#followers.add(follower);
+    return () => void this.#followers.delete(follower);
+  }
+
+  /** Gives the inspector a global function that runs the next batch. */
+  #openEntry(): void {
     this.#session.connect();
+    // The inspector evaluates in the main context. A test runner such as Jest loads this module in another one.
+    const mainGlobal = runInThisContext('globalThis') as object;
     // A process may hold several copies of this package.
     let entry = '__hearsayBatch';
-    while (entry in globalThis) entry += '_';
-    Object.defineProperty(globalThis, entry, { value: () => this.#runBatch() });
-    this.#call = { expression: `${entry}()` };
-    // Options of the embedding program, such as --input-type, may be invalid for a thread.
-    const options = { workerData: signals, execArgv: [] };
-    new Worker(new URL('./watchdog-main.js', import.meta.url), options).unref();
+    while (entry in mainGlobal) entry += '_';
+    Object.defineProperty(mainGlobal, entry, { value: () => this.#runBatch() });
+    this.#call.expression = `${entry}()`;
   }
 
   supervise(batch: () => void): Excess | null {
-    // A developer may pause service code at a breakpoint.
-    this.#isArmed = debuggerUrl() === undefined;
+    if (this.whyOff !== null) {
+      batch();
+      return null;
+    }
+    const before = new ProcessState();
+    signals[IS_INSPECTED] = debuggerUrl() === undefined ? 0 : 1;
     this.#batch = batch;
-    if (this.#isArmed) this.#session.post('Runtime.evaluate', this.#call);
-    else this.#runBatch();
+    this.#isArmed = true;
+    this.#session.post('Runtime.evaluate', this.#call);
     this.#isArmed = false;
     const thrown = this.#thrown;
     this.#thrown = null;
     if (thrown !== null) throw thrown.error;
     if (phaseOf(Atomics.exchange(signals, STATE, this.#run | IDLE)) !== STOPPING) return null;
     Atomics.notify(signals, STATE);
+    before.restore();
     if (signals[EXCESS] !== MEMORY) return 'time';
     // The next run would add its garbage to this garbage, and both together could exhaust the heap.
     this.#session.post('HeapProfiler.collectGarbage');

@@ -1,13 +1,17 @@
 /** The watchdog's thread. It samples the main thread's limited work, and stops work that exceeds its allowance. */
 
 import { Session } from 'node:inspector';
-import { workerData } from 'node:worker_threads';
+import { parentPort, workerData } from 'node:worker_threads';
+import { MemoryGrowth } from './memory-growth.js';
+import { PauseProbe } from './pause-probe.js';
 import {
   changePhase,
   COUNTS_STORAGE,
   DUE,
   EXCESS,
   IDLE,
+  IN_STORAGE,
+  IS_INSPECTED,
   IS_PARKED,
   KIBIBYTES,
   MEMORY,
@@ -31,31 +35,39 @@ const read = (word: number): number => Atomics.load(signals, word);
 const sleep = (): void => void Atomics.wait(signals, IS_PARKED, 0, SAMPLE_MS);
 
 /** Follows one run of limited work to its end. */
-function follow(run: number): void {
+async function follow(run: number): Promise<void> {
+  const probe = read(IS_INSPECTED) === 1 ? new PauseProbe() : null;
   let usedMs = 0;
-  // A collection of older garbage must not hide the growth, so it counts from the lowest point.
-  let leastBytes = process.memoryUsage.rss();
+  let growth = new MemoryGrowth();
   for (;;) {
     sleep();
+    const thread = probe === null ? 'running' : await probe.sample();
     const state = read(STATE);
-    if (runOf(state) !== run || phaseOf(state) === IDLE) return;
-    if (phaseOf(state) === RUNNING || read(COUNTS_STORAGE) === 1) usedMs += SAMPLE_MS;
-    const bytes = process.memoryUsage.rss();
-    leastBytes = Math.min(leastBytes, bytes);
-    if (bytes - leastBytes > read(KIBIBYTES) * 1024) stop(run, MEMORY);
+    if (runOf(state) !== run || phaseOf(state) === IDLE) return probe?.close();
+    if (thread === 'paused') {
+      // A debugger uses time and memory of its own, so the allowance begins again after each pause.
+      usedMs = 0;
+      growth = new MemoryGrowth();
+      continue;
+    }
+    if (phaseOf(state) !== IN_STORAGE || read(COUNTS_STORAGE) === 1) usedMs += SAMPLE_MS;
+    if (thread === 'unknown') continue;
+    if (growth.sampleBytes() > read(KIBIBYTES) * 1024) stop(run, MEMORY);
     else if (usedMs >= read(MS)) stop(run, TIME);
   }
 }
 
 function stop(run: number, excess: number): void {
-  Atomics.store(signals, EXCESS, excess);
-  if (changePhase(signals, run, SHIELDED, DUE)) Atomics.wait(signals, STATE, run | DUE);
-  else if (!changePhase(signals, run, RUNNING, STOPPING)) return;
-  // A session that stayed open would delay the exit of the process.
+  // Connect first: once the phase has changed, the main thread may wait for the order, so nothing may fail.
   const session = new Session();
   session.connectToMainThread();
-  session.post('Runtime.terminateExecution');
+  Atomics.store(signals, EXCESS, excess);
+  if ([SHIELDED, IN_STORAGE].some((phase) => changePhase(signals, run, phase, DUE)))
+    while (read(STATE) === (run | DUE)) Atomics.wait(signals, STATE, run | DUE);
+  else changePhase(signals, run, RUNNING, STOPPING);
+  if (read(STATE) === (run | STOPPING)) session.post('Runtime.terminateExecution');
   while (read(STATE) === (run | STOPPING)) Atomics.wait(signals, STATE, run | STOPPING);
+  // A session that stayed open would delay the exit of the process.
   session.disconnect();
 }
 
@@ -65,10 +77,11 @@ function park(state: number): void {
   Atomics.store(signals, IS_PARKED, 0);
 }
 
+parentPort?.postMessage('started', []);
 for (let [lastRun, quietSamples] = [0, 0]; ; sleep()) {
   const state = read(STATE);
   quietSamples = runOf(state) === lastRun ? quietSamples + 1 : 0;
   lastRun = runOf(state);
-  if (phaseOf(state) !== IDLE) follow(lastRun);
+  if (phaseOf(state) !== IDLE) await follow(lastRun);
   else if (quietSamples >= SAMPLES_BEFORE_PARKING) park(state);
 }

@@ -15,6 +15,8 @@ export type Excess = 'time' | 'memory';
 export interface Watchdog {
   /** The most memory that service code can take without ending the process. */
   readonly spareBytes: number;
+  /** Why code cannot be stopped at present. Null or absent while the limits hold. */
+  readonly whyOff?: string | null;
   /**
    * Runs `batch`, and returns null. If a `limit` inside it is exceeded, the rest of the batch is abandoned, and the
    * result is the excess. No `catch` or `finally` block of the abandoned code runs. A call costs some microseconds.

@@ -28,6 +28,7 @@ import type {
   WebPolicy,
 } from '../../platform/ports/transport.js';
 import type { Visitor } from '../../platform/ports/visitor.js';
+import type { Watchdog } from '../../platform/ports/watchdog.js';
 import { CoreLoop } from '../../platform/runtime/core-loop.js';
 import { type LinkId, Links } from '../../platform/runtime/links.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
@@ -84,6 +85,8 @@ export interface FrontendComponents {
   readonly accessWarnings?: AccessWarnings;
   /** Absent if metrics are off. */
   readonly meter?: OperationMeter;
+  /** Limits the service's schemas. Absent if the service has no lookup. */
+  readonly watchdog?: Pick<Watchdog, 'whyOff'> | undefined;
 }
 
 export interface FrontendInit extends Partial<FrontendFlags> {

@@ -6,6 +6,7 @@ import { primaryOf } from '../../frontend/on-forced.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { ControlProcess } from '../../platform/ports/disturbance.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
+import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import { ABOVE_CORE_IDS, Questions } from '../../platform/runtime/questions.js';
 import type { GetFailedUpdates } from '../../wire/failed-updates.js';
@@ -40,6 +41,7 @@ interface OperatorRequestsInit {
   readonly access: Pick<ClientAccess, 'objectionTo'>;
   /** The versions of this front end or of a member; null if they are unknown. */
   readonly versionsOf: (name: Name) => ProcessVersions | null;
+  readonly watchdog?: Pick<Watchdog, 'whyOff'> | undefined;
   /** The zone of this front end. */
   readonly zone?: string | null;
   /** Null: no launcher started this front end. */
@@ -211,9 +213,10 @@ export interface ClusterKnown {
 type Report = Readonly<Record<string, unknown>>;
 
 function assemble(
-  { cluster: { known }, state, zone = null, versionsOf }: OperatorRequestsInit,
+  { cluster: { known }, state, zone = null, versionsOf, watchdog }: OperatorRequestsInit,
   reports: ReadonlyMap<Name, Report>,
 ): unknown {
+  const limitsOff = watchdog?.whyOff ?? null;
   const merged = mergeAll([...reports.values()].map(({ replicaTS }) => replicaTS));
   return {
     clusterId: known.clusterId,
@@ -247,7 +250,7 @@ function assemble(
     frontends: known.frontends.map((frontend) => ({
       ...frontend,
       ...(frontend.name === state.self.name
-        ? { zone, ...versionsOf(frontend.name) }
+        ? { zone, ...versionsOf(frontend.name), ...(limitsOff === null ? null : { limitsOff }) }
         : reportedOf(frontend.name, reports)),
     })),
   };

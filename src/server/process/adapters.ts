@@ -16,6 +16,8 @@ import { TokenGate } from '../../platform/access/token-gate.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { isName, type Name, NAME_FORM } from '../../base/ids.js';
 import { printable } from '../../base/printable.js';
+import { shielded } from '../../engine/limits/signals.js';
+import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { type OpenComponents, openDiscovery, SeedList } from '../../platform/discovery/open.js';
 import { dnsNameIn } from '../../platform/discovery/place.js';
 import { formatTraceJson } from '../../platform/observe/json.js';
@@ -178,8 +180,9 @@ export async function openSinks(
       write: (line: string) => words.append(line.trimEnd()),
     },
   );
+  // A statement of the service can cause a warning, and the watchdog must not stop it in the logger.
   const keep: EventSink['say'] = (level, message) =>
-    logger[level === 'detail' ? 'info' : level](message);
+    shielded(() => logger[level === 'detail' ? 'info' : level](message));
   return {
     keep,
     alert: (message) => {
@@ -199,6 +202,16 @@ export async function openSinks(
     },
   };
 }
+
+/** Logs whenever the limits on service code go off or on again. Returns a function that ends this. */
+export const logLimitsOff = ({ alert }: Sinks): (() => void) =>
+  threadWatchdog().follow((whyOff) =>
+    alert(
+      whyOff === null
+        ? 'the limits on service code are on again'
+        : `the limits on service code are off, so an endless operation would block this process: ${whyOff}`,
+    ),
+  );
 
 export function membersOf(addresses: readonly Address[]): MemberAddress[] {
   return addresses.map(({ name, address }) => ({ name: nameOf(name), address }));

@@ -24,6 +24,7 @@ import {
   nameOf,
   openSinks,
   readiness,
+  logLimitsOff,
   openNetwork,
 } from './adapters.js';
 import { AccessWarnings } from '../frontend/access-warnings.js';
@@ -102,6 +103,7 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
       service,
       outside: httpOutside(settings),
       sink: sinks.sink,
+      watchdog,
       ...(gate === null ? {} : { visitorAt: (connection) => gate.visitorAt(connection) }),
       ...(accessWarnings === null ? {} : { accessWarnings }),
       ...(meter === null ? {} : { meter }),
@@ -134,7 +136,9 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     frontend: driver.here,
     waves: new Waves(scheduler),
   });
+  const stopLoggingLimits = hasLookups ? logLimitsOff(sinks) : null;
   const release = async (): Promise<void> => {
+    stopLoggingLimits?.();
     accessWarnings?.close();
     await discovery?.close();
     await sinks.close();

@@ -37,6 +37,7 @@ import {
   nameOf,
   openSinks,
   readiness,
+  logLimitsOff,
   openNetwork,
 } from './adapters.js';
 import { prepareInitialState } from './initial-state.js';
@@ -87,9 +88,11 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
     random,
     say: (level, words) => sinks.sink.say(level, words),
   });
+  const stopLoggingLimits = logLimitsOff(sinks);
   let released: Promise<void> | null = null;
   const release = (): Promise<void> => {
     released ??= (async () => {
+      stopLoggingLimits();
       loopDelay.close();
       await discovery?.close();
       await sinks.close();

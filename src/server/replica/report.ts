@@ -32,7 +32,7 @@ interface ReportBasis {
 
 /** This member's entry in `status --json`. The front end adds the lag. */
 export function replicaReport(
-  { state, service, loop, init, links }: ReplicaContext,
+  { state, service, loop, init, links, watchdog }: ReplicaContext,
   basis: ReportBasis,
 ): Record<string, unknown> {
   const { address, status } = basis;
@@ -62,6 +62,7 @@ export function replicaReport(
     history: basis.history,
     failedUpdates: service.failedCount,
     disk: basis.disk,
+    limitsOff: watchdog?.whyOff ?? null,
     counted: state.counted,
     clockAheadMs: clockAheadMs(state),
     floorAheadMs: floorAheadMs(state, loop.nowMs()),

@@ -38,6 +38,7 @@ export function statusTable(service: string, status: ClusterStatus): string {
     ...majorityNotes(members),
     ...failures(members),
     ...diskWarnings(members),
+    ...limitWarnings(status),
     ...absenceNotes(members),
     ...clockWarnings(members),
     ...divergenceLines(members),
@@ -106,6 +107,13 @@ function diskWarnings(members: readonly MemberStatus[]): string[] {
       : [`DISK FULL: ${name} has ${free} free, and refuses updates that add data below ${reserve}`];
   });
   return lines.length === 0 ? [] : ['', ...lines, 'delete data, free space or enlarge the disk'];
+}
+
+function limitWarnings({ members, frontends }: ClusterStatus): string[] {
+  const lines = [...members, ...frontends].flatMap(({ name, limitsOff = null }) =>
+    limitsOff === null ? [] : [`LIMITS OFF: ${name} cannot stop service code: ${limitsOff}`],
+  );
+  return lines.length === 0 ? [] : ['', ...lines];
 }
 
 function memberRow(member: MemberStatus): string[] {

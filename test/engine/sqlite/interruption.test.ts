@@ -6,7 +6,7 @@ import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import type { Allowance, Watchdog } from '../../../src/platform/ports/watchdog.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
-import { shielded } from '../../../src/engine/limits/signals.js';
+import { awaitingStorage, shielded } from '../../../src/engine/limits/signals.js';
 import { threadWatchdog } from '../../../src/engine/limits/thread-watchdog.js';
 import { MemoryStore } from '../../../lab/sim/memory-store.js';
 
@@ -24,7 +24,7 @@ function spin(ms = Number.POSITIVE_INFINITY) {
 
 describe('the watchdog', () => {
   before(() => {
-    watchdog = threadWatchdog() as Watchdog;
+    watchdog = threadWatchdog();
   });
 
   it('stops a loop, even if it catches errors, and a regular expression', () => {
@@ -60,10 +60,10 @@ describe('the watchdog', () => {
     expect(excess).to.equal(null);
   });
 
-  it('finishes a shielded section first, and counts its time only if asked to', () => {
+  it('finishes a wait for storage first, and counts its time only if asked to', () => {
     let sections = 0;
     const wait = () =>
-      shielded(() => {
+      awaitingStorage(() => {
         spin(200);
         sections++;
       });
@@ -73,6 +73,26 @@ describe('the watchdog', () => {
     };
     expect(limited(BRIEF, waitOften)).to.equal('time');
     expect(sections).to.be.at.least(2);
+  });
+
+  it('always counts the time of a shielded section, and finishes the outermost one', () => {
+    let isFinished = false;
+    const nested = () =>
+      shielded(() => {
+        shielded(() => spin(200));
+        awaitingStorage(() => {});
+        isFinished = true;
+      });
+    const spinAfter = () => {
+      nested();
+      spin();
+    };
+    expect(limited({ ...BRIEF, countsStorage: false }, spinAfter)).to.equal('time');
+    expect(isFinished).to.equal(true);
+    const shieldForEver = () => {
+      for (;;) shielded(() => spin(50));
+    };
+    expect(limited({ ...BRIEF, countsStorage: false }, shieldForEver)).to.equal('time');
   });
 
   it('passes errors on', () => {

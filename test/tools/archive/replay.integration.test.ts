@@ -106,7 +106,7 @@ describe('a replay', function () {
   });
 
   it('stops endless code, and continues after an endless retry', async () => {
-    const real = threadWatchdog() as Watchdog;
+    const real = threadWatchdog();
     const { run } = await open(ledgerOf(1), {
       spareBytes: real.spareBytes,
       supervise: (batch) => real.supervise(batch),

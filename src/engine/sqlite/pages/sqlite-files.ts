@@ -5,7 +5,7 @@
  */
 
 import type { Sqlite3Result, Sqlite3Static } from '@sqlite.org/sqlite-wasm';
-import { shielded } from '../../limits/signals.js';
+import { awaitingStorage } from '../../limits/signals.js';
 import type { PageFile } from './page-file.js';
 
 export const VFS_NAME = 'hearsay-pages';
@@ -56,7 +56,7 @@ export class SqliteFiles {
             this.#trying(capi.SQLITE_IOERR_READ, () => {
               const bytes = wasm.heap8u().subarray(target, target + length);
               // A store that was stopped halfway could answer the next read with these pages.
-              const got = shielded(() => this.#fileOf(file).read(numberOf(offset), bytes));
+              const got = awaitingStorage(() => this.#fileOf(file).read(numberOf(offset), bytes));
               if (got === length) return OK;
               bytes.fill(0, got);
               return capi.SQLITE_IOERR_SHORT_READ;

@@ -1,0 +1,32 @@
+/** Keeps the watchdog's thread running. Its failure must not end the process, which can serve without limits. */
+
+import { Worker } from 'node:worker_threads';
+import { thrownText } from '../../base/errors.js';
+import { signals } from './signals.js';
+
+/** The pause before a new thread doubles from the first value to the second. */
+const [RETRY_MIN_MS, RETRY_MAX_MS] = [250, 60_000];
+
+/** Calls `onChange` with the reason when a thread fails, and with null when a thread has started. */
+export function keepThreadRunning(
+  onChange: (failure: string | null) => void,
+  retryMs = RETRY_MIN_MS,
+): void {
+  const onFailure = (error: unknown): void => {
+    onChange(`the watchdog's thread has failed (${thrownText(error)})`);
+    const nextRetryMs = Math.min(2 * retryMs, RETRY_MAX_MS);
+    setTimeout(() => keepThreadRunning(onChange, nextRetryMs), retryMs).unref();
+  };
+  try {
+    // The program's options may be invalid for a thread, and so may the modules that NODE_OPTIONS preloads.
+    const options = { workerData: signals, execArgv: [], env: {} };
+    let cause: unknown = 'it was ended';
+    new Worker(new URL('./watchdog-main.js', import.meta.url), options)
+      .on('message', () => onChange(null))
+      .on('error', (error) => (cause = error))
+      .on('exit', () => onFailure(cause))
+      .unref();
+  } catch (error) {
+    onFailure(error);
+  }
+}

@@ -1,0 +1,169 @@
+/** The watchdog in processes of its own: with a debugger, without file descriptors, and in other realms and threads. */
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { fileURLToPath } from 'node:url';
+import { expect } from 'chai';
+import { buildSync } from 'esbuild';
+import { WebSocket } from 'ws';
+import { until } from '../../tools/cli/hearsay-process.js';
+
+const urlOf = (path: string): string => new URL(`../../../src/${path}`, import.meta.url).href;
+const WATCHDOG = urlOf('engine/limits/thread-watchdog.js');
+
+const PRELUDE = `
+  import { closeSync, openSync } from 'node:fs';
+  import { setTimeout as sleep } from 'node:timers/promises';
+  let { threadWatchdog } = await import('${WATCHDOG}');
+  const spin = (ms = Infinity) => { for (const end = performance.now() + ms; performance.now() < end; ); };
+  const limited = (work, ms = 60) => threadWatchdog().supervise(() =>
+    threadWatchdog().limit({ ms, bytes: 2 ** 25, countsStorage: false }, work));
+  function takeAllFiles() {
+    const files = [];
+    try { for (;;) files.push(openSync('/dev/null')); } catch {}
+    return () => files.forEach((file) => closeSync(file));
+  }
+  const until = async (holds) => { while (!holds()) await sleep(10); };`;
+
+describe('the watchdog of a process', () => {
+  const children: ChildProcess[] = [];
+  afterEach(() => {
+    for (const child of children.splice(0)) child.kill('SIGKILL');
+  });
+
+  function start(script: string, nodeOptions = '') {
+    const words = [process.execPath, '--input-type=module', '-e', `${PRELUDE}\n${script}`];
+    const env = { ...process.env, NODE_OPTIONS: nodeOptions };
+    const child = spawn('sh', ['-c', 'ulimit -n 200; exec "$@"', '-', ...words], { env });
+    children.push(child);
+    const output = { stdout: '', stderr: '' };
+    child.stdout.on('data', (text: Buffer) => (output.stdout += String(text)));
+    child.stderr.on('data', (text: Buffer) => (output.stderr += String(text)));
+    const ended = once(child, 'close').then(([status]) => {
+      expect(status, output.stderr).to.equal(0);
+      return output;
+    });
+    return { child, output, ended };
+  }
+
+  it('leaves stdout, stderr and Error usable after a stop in the middle of a write', async () => {
+    const { stdout, stderr } = await start(`
+      for (const [stream, print] of [[process.stdout, console.log], [process.stderr, console.error]]) {
+        limited(() => {});
+        const listeners = stream.listenerCount('error');
+        const write = stream._write;
+        stream._write = (...args) => { spin(300); write.apply(stream, args); };
+        const excess = limited(() => { Error.stackTraceLimit = 0; print('slow'); spin(); });
+        stream._write = write;
+        print(excess, stream.listenerCount('error') - listeners, Error.stackTraceLimit);
+      }`).ended;
+    expect([stdout, stderr]).to.deep.equal(['slow\ntime 0 10\n', 'slow\ntime 0 10\n']);
+  });
+
+  it('stops code that never ends while the console formats it', async () => {
+    const script = `console.log(limited(() => console.log('%s', { toString: () => spin() })));`;
+    expect((await start(script).ended).stdout).to.equal('time\n');
+  });
+
+  it('limits time and memory while no file descriptor is free', async () => {
+    const { stdout } = await start(`
+      limited(spin);
+      takeAllFiles();
+      const collect = () => { for (const all = []; ; ) all.push(Buffer.alloc(1e5, 1)); };
+      console.log(limited(spin), limited(collect, 5000));`).ended;
+    expect(stdout).to.equal('time memory\n');
+  });
+
+  it('reports a thread that cannot start, runs work meanwhile, and starts it later', async () => {
+    const { stdout } = await start(`
+      console.log('begun');
+      console.error();
+      const release = takeAllFiles();
+      const watchdog = threadWatchdog();
+      watchdog.follow((whyOff) => console.log(whyOff));
+      await until(() => watchdog.whyOff !== null);
+      console.log(limited(() => spin(200)) ?? 'finished');
+      release();
+      await until(() => watchdog.whyOff === null);
+      console.log(limited(spin));`).ended;
+    expect(stdout).to.match(
+      /^begun\n(the watchdog's thread has failed \(.*EMFILE.*\)\n)+finished\nnull\ntime\n$/,
+    );
+  });
+
+  it('does not load what NODE_OPTIONS preloads into its thread', async () => {
+    // `chdir` throws in a worker thread.
+    const preload = `--import=data:text/javascript,process.chdir('.')`;
+    expect((await start('console.log(limited(spin));', preload).ended).stdout).to.equal('time\n');
+  });
+
+  it('runs and stops code if a test runner has loaded it into another context', async () => {
+    const { outputFiles } = buildSync({
+      entryPoints: [fileURLToPath(WATCHDOG)],
+      define: { 'import.meta.url': JSON.stringify(WATCHDOG) },
+      ...{ bundle: true, write: false, platform: 'node', format: 'cjs' },
+    });
+    const { stdout } = await start(`
+      const require = process.getBuiltinModule('module').createRequire('${WATCHDOG}');
+      const context = { require, process, URL, setTimeout, module: {} };
+      require('vm').runInNewContext(${JSON.stringify(outputFiles[0]?.text)}, context);
+      ({ threadWatchdog } = context.module.exports);
+      console.log(limited(spin));`).ended;
+    expect(stdout).to.equal('time\n');
+  });
+
+  it('stops endless code under an open inspector, but not code at a breakpoint', async () => {
+    const { child, output, ended } = start(
+      `console.log('alone:', limited(() => { debugger; spin(); }));
+       await new Promise((resolve) => process.stdin.once('data', resolve));
+       console.log('paused:', limited(() => { debugger; spin(40); }, 400));
+       console.log('resumed:', limited(() => { debugger; spin(); }, 400));
+       console.log('attached:', limited(spin));`,
+      '--inspect=127.0.0.1:0',
+    );
+    await until('the first stop', () => output.stdout.includes('alone') || null);
+    const socket = new WebSocket(/ws:\S+/.exec(output.stderr)?.[0] ?? '');
+    let id = 0;
+    const send = (method: string) => socket.send(JSON.stringify({ id: ++id, method }));
+    let pauses = 0;
+    socket.on('open', () => send('Debugger.enable'));
+    socket.on('message', (text: Buffer) => {
+      const message = JSON.parse(String(text)) as { id?: number; method?: string };
+      if (message.id === 1) child.stdin.end('attached');
+      if (message.method !== 'Debugger.paused') return;
+      // The first pause must outlast the limit.
+      setTimeout(() => send('Debugger.resume'), ++pauses === 1 ? 1000 : 100);
+    });
+    await until('the last stop', () => output.stdout.includes('attached') || null);
+    socket.close();
+    expect((await ended).stdout).to.equal(
+      'alone: time\npaused: null\nresumed: time\nattached: time\n',
+    );
+    expect(pauses).to.equal(2);
+  });
+
+  it('says in the log and in the status that a worker thread has no limits', async () => {
+    const inThread = `
+      import { connect, defineService, startCluster } from '${urlOf('library/index.js')}';
+      import { statusTable } from '${urlOf('tools/lines/status-table.js')}';
+      import { z } from '${import.meta.resolve('zod')}';
+      const args = z.object({ id: z.string().default(() => crypto.randomUUID()) });
+      const service = defineService({ name: 'notes', version: 1, edition: 2, queries: {},
+        tables: { notes: { key: { id: z.string() } } },
+        updates: { add: { about: 'Adds', ordering: 'causal', args, apply: (db, row) => db.put('notes', row) } } });
+      const cluster = await startCluster({ service, replicas: 1 });
+      const client = await connect(cluster.frontends, { user: 'ann' });
+      await client.update('add', {});
+      console.log(statusTable('notes', await client.status()));
+      await client.close();
+      await cluster.close();`;
+    const { stdout, stderr } = await start(`
+      const { Worker } = await import('node:worker_threads');
+      new Worker(new URL('data:text/javascript,${encodeURIComponent(inThread).replaceAll("'", '%27')}'), { execArgv: [] });`)
+      .ended;
+    for (const name of ['rm-1', 'fe-1']) {
+      expect(stderr).to.match(new RegExp(`^${name}: the limits .* are off.* worker thread`, 'm'));
+      expect(stdout).to.match(new RegExp(`^LIMITS OFF: ${name} .* worker thread`, 'm'));
+    }
+  });
+});
