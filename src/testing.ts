@@ -5,6 +5,7 @@
  */
 
 import { HearsayError } from './base/errors.js';
+import { upgradeService } from './compat/service.js';
 import type { Service } from './engine/contract/define.js';
 import type { Workload } from './tools/kit/workload.js';
 
@@ -54,7 +55,7 @@ export async function simulate<Known extends Service>(
   const sum = { seeds: 0, updates: 0, denied: 0, queries: 0, faults: 0 };
   let refusal: string | null = null;
   for (let seed = first; seed < first + count; seed++) {
-    const played = await playService(service, workload, seed);
+    const played = await playService(upgradeService(service), workload, seed);
     sum.seeds++;
     sum.updates += played.updates;
     sum.denied += played.denied;

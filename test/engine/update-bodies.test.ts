@@ -5,6 +5,7 @@ import { expect } from 'chai';
 import { nanoid } from 'nanoid';
 import { z } from 'zod';
 import type { UpdateBody } from '../../src/log/record.js';
+import { upgradeService } from '../../src/compat/service.js';
 import { UpdateBodies } from '../../src/engine/execution/update-bodies.js';
 import type { Update as Definition } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
@@ -116,7 +117,13 @@ describe('a schema that generates values', () => {
   it('is refused if an older copy of the package defined the service', () => {
     const older = { ...withValue(ID) };
     Reflect.deleteProperty(older, 'generatedArgument');
-    expect(() => bodyOf(older, {})).to.throw('generates another value for value');
+    expect(() => bodyOf(upgradeService(older), {})).to.throw('generates another value for value');
+  });
+
+  it('may use Math.random if an older copy of the package defined the service', () => {
+    const older = { ...withValue(z.number().default(() => Math.random())) };
+    Reflect.deleteProperty(older, 'generatedArgument');
+    expect(bodyOf(upgradeService(older), {})).to.deep.equal(bodyOf(upgradeService(older), {}));
   });
 
   it('may use constants that its module declares after the service, and still makes no two bodies', () => {

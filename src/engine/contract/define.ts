@@ -71,30 +71,30 @@ export type Decision =
       readonly needsRollback?: true;
     };
 
-/** A service as the rest of the system uses it. */
+/** A service as the rest of the system uses it. A new member needs a default in `src/compat/service.ts`. */
 export interface Service {
   readonly name: string;
   readonly version: number;
-  /** Open the service's database for this edition. Absent if an older copy of the package defined the service. */
-  readonly edition?: Edition;
+  /** Open the service's database for this edition. */
+  readonly edition: Edition;
   /** The oldest version that this one can migrate from and run beside. */
   readonly oldestVersion: number;
   /** Digest of name, version, edition and tables: replicas of one version compare it in the handshake. */
   readonly schemaHash: string;
-  /** The statements that `hashing` reads. Absent if an older copy of the package defined the service. */
-  readonly visibleStatements?: readonly string[];
+  /** The statements that `hashing` reads. */
+  readonly visibleStatements: readonly string[];
   /** Queries first, then updates, each in the order of the definition. */
   readonly operations: readonly OperationDescription[];
   /** Parts of the definition that have no effect or cannot work, for its author. */
-  readonly warnings?: readonly string[];
+  readonly warnings: readonly string[];
   /** Absent if the service has neither claims nor a rule. */
   readonly permissions?: PermissionsOutline;
   /** The settings of its lookups, by name. */
   readonly settings: Readonly<Record<string, Setting>>;
-  /** Returns an operation's arguments as JSON Schema. Absent if an older copy of the package defined the service. */
-  schemaOf?(operation: string): Readonly<Record<string, unknown>> | undefined;
-  /** Like `schemaOf`, with the arguments that a lookup finds. Absent if an older copy defined the service. */
-  completeSchemaOf?(operation: string): Readonly<Record<string, unknown>> | undefined;
+  /** Returns an operation's arguments as JSON Schema. */
+  schemaOf(operation: string): Readonly<Record<string, unknown>> | undefined;
+  /** Like `schemaOf`, with the arguments that a lookup finds. */
+  completeSchemaOf(operation: string): Readonly<Record<string, unknown>> | undefined;
   /** Returns undefined if there is no update of this name. */
   orderingOf(operation: string): Ordering | undefined;
   /**
@@ -109,11 +109,15 @@ export interface Service {
   parse(kind: OperationKind, operation: string, rawArgs: unknown, user: string): Arguments;
   /**
    * Returns the name of an argument for which each `parse` of the update would generate another value. Throws
-   * HearsayError INVALID for some invalid arguments. Absent if an older copy of the package defined the service.
+   * HearsayError INVALID for some invalid arguments. `parse` parses them as one more replica would.
    */
-  generatedArgument?(operation: string, rawArgs: Arguments): string | undefined;
-  /** Whether `parse` runs no service code for this update. Absent if an older copy of the package defined the service. */
-  parsesPlainly?(operation: string): boolean;
+  generatedArgument(
+    operation: string,
+    rawArgs: Arguments,
+    parse?: () => Arguments,
+  ): string | undefined;
+  /** Whether `parse` runs no service code for this update. */
+  parsesPlainly(operation: string): boolean;
   /** Runs an update's precondition on parsed arguments. Returns undefined if it holds. See `query` for `claims`. */
   check(
     db: Database,
@@ -127,8 +131,8 @@ export interface Service {
    * `claims`, and throws HearsayError UNAUTHORIZED if it rejects them or its rule refuses.
    */
   query(db: Database, operation: string, args: Arguments, user: string, claims?: Claims): Json;
-  /** Like `check`, with only the permissions and the client's own arguments. Absent if an older copy defined the service. */
-  authorizeLookup?(
+  /** Like `check`, with only the permissions and the client's own arguments. */
+  authorizeLookup(
     db: Database,
     operation: string,
     rawArgs: unknown,

@@ -245,7 +245,7 @@ export const isSame = (one: unknown, other: unknown): boolean =>
   (isContainer(one) && isContainer(other) && differingArgument(one, other) === undefined);
 
 /** Returns the first name under which two objects differ. */
-export function differingArgument(one: Arguments, other: Arguments): string | undefined {
+function differingArgument(one: Arguments, other: Arguments): string | undefined {
   for (const name in one) if (!isSame(one[name], other[name])) return name;
   for (const name in other) if (one[name] === undefined && other[name] !== undefined) return name;
   return undefined;

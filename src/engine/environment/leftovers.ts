@@ -50,7 +50,7 @@ export function containLeftovers<Known extends Service>(
   }
 
   const inSchema = <Result>(operation: string, work: () => Result): Result =>
-    service.parsesPlainly?.(operation) === true ? work() : complete('a schema', operation, work);
+    service.parsesPlainly(operation) ? work() : complete('a schema', operation, work);
 
   const contained: Service = {
     ...service,
@@ -74,15 +74,11 @@ export function containLeftovers<Known extends Service>(
       start('seed', null, () =>
         service.seed(db, source, (done) => runAs(null, () => progress(done))),
       ),
+    generatedArgument: (operation, args, parse) =>
+      inSchema(operation, () => service.generatedArgument(operation, args, parse)),
+    authorizeLookup: (db, operation, ...rest) =>
+      complete('authorize', operation, () => service.authorizeLookup(db, operation, ...rest)),
   };
-  if (service.generatedArgument !== undefined) {
-    contained.generatedArgument = (operation, args) =>
-      inSchema(operation, () => service.generatedArgument?.(operation, args));
-  }
-  if (service.authorizeLookup !== undefined) {
-    contained.authorizeLookup = (db, operation, ...rest) =>
-      complete('authorize', operation, () => service.authorizeLookup?.(db, operation, ...rest));
-  }
 
   function withRule(part: 'check' | 'run'): string {
     if (service.permissions?.hasRule !== true) return part;

@@ -72,12 +72,12 @@ export class QueryReader {
   #read(query: QueryCall): Outcome {
     const { operation, args, user, precondition, caller } = query;
     if (precondition === null && operation === SQL.name) {
-      const { visibleStatements = [] } = this.#service;
+      const { visibleStatements } = this.#service;
       return { kind: 'value', value: answerSql(this.#database, visibleStatements, args) };
     }
     const claims = caller && (JSON.parse(caller.claims) as Claims);
     if (claims !== undefined && caller?.isBeforeLookup === true) {
-      this.#service.authorizeLookup?.(this.#database, operation, args, user, claims);
+      this.#service.authorizeLookup(this.#database, operation, args, user, claims);
       return { kind: 'holds' };
     }
     if (precondition === null) {

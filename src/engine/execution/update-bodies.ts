@@ -15,7 +15,6 @@ import {
   updatesIn,
 } from '../../log/record.js';
 import type { Service } from '../contract/define.js';
-import { differingArgument } from '../contract/generated-values.js';
 import { atPresent, atTime } from '../environment/update-time.js';
 import { checkArguments, copyArguments } from '../../wire/arguments.js';
 import { bodyDigest } from '../../wire/digest.js';
@@ -42,7 +41,7 @@ export class UpdateBodies {
 
   /** Whether `bodyOf` runs no service code for this update, and so needs neither a limit nor the write time. */
   isPlain(operation: string): boolean {
-    return this.#service.parsesPlainly?.(operation) === true;
+    return this.#service.parsesPlainly(operation);
   }
 
   /** Checks an update's arguments and makes its body. Throws HearsayError INVALID. */
@@ -65,7 +64,7 @@ export class UpdateBodies {
   #judge(call: Call, hasPeers: boolean): Arguments {
     const parsed = this.#parse(call, call.args);
     if (isUnchanged(parsed, call.args)) return parsed;
-    if (hasPeers) this.#expectRepeatable(call, parsed);
+    if (hasPeers) this.#expectRepeatable(call);
     return this.#portable(call, parsed, hasPeers);
   }
 
@@ -80,21 +79,16 @@ export class UpdateBodies {
   }
 
   /** A second replica would make another body of these arguments, and both bodies would execute (rule A6). */
-  #expectRepeatable(call: Call, parsed: Arguments): void {
+  #expectRepeatable(call: Call): void {
     const { operation, args } = call;
-    const service = this.#service;
-    const name =
-      service.generatedArgument === undefined
-        ? differingArgument(parsed, this.#parse(call, args))
-        : during(call, () => service.generatedArgument?.(operation, args));
+    const name = during(call, () =>
+      this.#service.generatedArgument(operation, args, () => this.#parse(call, args)),
+    );
     if (name === undefined) return;
-    const upgrade = service.generatedArgument
-      ? ''
-      : ' and upgrade the hearsay that the service imports';
     throw new HearsayError(
       'INVALID',
       `the args schema of ${operation} generates another value for ${name} at each replica; ` +
-        `let the caller give the value, or generate it in .default(() => …)${upgrade}`,
+        'let the caller give the value, or generate it in .default(() => …)',
     );
   }
 

@@ -5,7 +5,7 @@
 
 import { bytesOf } from '../../base/bytes.js';
 import { FatalError, isMachineFailure } from '../../base/errors.js';
-import { LIMITS } from '../../base/limits.js';
+import { forcedFailure, OVERRAN, withRemainingWrites } from '../../compat/stored-errors.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { ForcedResult } from '../../log/results-table.js';
 import type { Growth, StateDatabase } from '../../platform/ports/database.js';
@@ -21,15 +21,6 @@ import type { Supervisor } from '../limits/supervisor.js';
 import { FailedUpdates } from './failed-updates.js';
 
 const NO_GROWTH: Growth = { rows: 0, bytes: 0, deletedRows: 0 };
-
-/** Every replica stores the same text, whichever limit the update exceeded there. */
-const OVERRAN = `it exceeded the limit of ${LIMITS.applyMs} ms or of memory; look for an endless loop, or split the update`;
-
-export const WRITES_REMAIN = '(its writes before refuse() remain)';
-
-/** Begins the refusal that stands for a forced `apply` that threw or overran, and so wrote nothing. */
-export const forcedFailureOf = (service: string, operation: string): string =>
-  `${operation} of the service ${service} failed and changed nothing`;
 
 export class UpdateRunner {
   readonly failed: FailedUpdates;
@@ -60,7 +51,7 @@ export class UpdateRunner {
     } catch (error) {
       const text = this.#report(body.operation, error);
       if (error instanceof ReturnedRefusal && this.#redoUpToRefusal(body))
-        this.failed.keepErrorOnly(body, `${text} ${WRITES_REMAIN}`);
+        this.failed.keepErrorOnly(body, withRemainingWrites(text));
       else this.failed.keep(body, text);
     }
   }
@@ -125,7 +116,7 @@ export class UpdateRunner {
   }
 
   #refusalOf(operation: string, error: unknown): ForcedResult {
-    const message = `${forcedFailureOf(this.#service.name, operation)}: ${this.#report(operation, error)}`;
+    const message = forcedFailure(this.#service.name, operation, this.#report(operation, error));
     return { kind: 'refused', message };
   }
 

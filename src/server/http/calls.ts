@@ -250,7 +250,7 @@ export class Calls {
       if (!(error instanceof HearsayError) || onlyGenerates === true) throw error;
       return error.message;
     }
-    const generated = service.generatedArgument?.(name, args);
+    const generated = service.generatedArgument(name, args);
     return generated === undefined ? null : `${name} generates a value for ${generated}`;
   }
 

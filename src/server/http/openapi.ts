@@ -276,7 +276,7 @@ function argumentsOf(
 ): { readonly body: Json; readonly definitions: Json } {
   const { schema, definitions } = hoistDefinitions(
     name,
-    service.schemaOf?.(name) ?? { type: 'object' },
+    service.schemaOf(name) ?? { type: 'object' },
   );
   // What a lookup finds may be given as well.
   const own =

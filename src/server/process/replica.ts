@@ -66,7 +66,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   const scheduler = new RealScheduler(options.clockOffsetMs);
   const sinks = await openSinks(options);
   const service = withLoggedLeftovers(options.service, sinks.sink);
-  for (const warning of service.warnings ?? []) sinks.sink.say('warn', warning);
+  for (const warning of service.warnings) sinks.sink.say('warn', warning);
   const { listen, transport, certificates } = openNetwork(options, {
     scheduler,
     sink: sinks.sink,

@@ -140,7 +140,7 @@ async function openReplay(
   transfer: DiskTransfer,
 ): Promise<Replay> {
   const store = new ScratchStore(base.database, transfer.folder);
-  const options = { edition: service.edition ?? 1, isInterruptible: true };
+  const options = { edition: service.edition, isInterruptible: true };
   const database = await openPagedDatabase(store, UNSAVED_LIMITS, transfer.newSpool, options);
   transfer.onEnd(() => database.close());
   return Replay.open({

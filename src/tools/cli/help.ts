@@ -47,6 +47,6 @@ export function serviceHelp(service: Service): string {
     ...section('hearsay query NAME key=value…', rowsOf('query')),
     ...section('hearsay update NAME key=value…', rowsOf('update')),
     ...section('hearsay up, hearsay frontend', syntaxOf(settingFlagsOf(service)).map(rowOf)),
-    ...(service.warnings ?? []).flatMap((warning) => ['', `warning: ${warning}`]),
+    ...service.warnings.flatMap((warning) => ['', `warning: ${warning}`]),
   ].join('\n');
 }

@@ -13,6 +13,7 @@ import { FRONTEND_FLAGS, REPLICA_FLAGS, webOrigin } from '../../server/flags.js'
 import { runFrontend } from '../../server/process/frontend.js';
 import { runReplica } from '../../server/process/replica.js';
 import type { Running } from '../../server/shared/options.js';
+import { upgradeService } from '../../compat/service.js';
 import type { Service } from '../../engine/contract/define.js';
 import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { expectNodeForServers } from '../../platform/transport/bun.js';
@@ -32,13 +33,14 @@ export async function startInProcess(
   flags: ProcessFlags = {},
 ): Promise<Cluster> {
   const {
-    service,
+    service: given,
     replicas = 3,
     frontends = 1,
     dataDir: data = null,
     importDir: importFrom = null,
     ...shared
   } = options;
+  const service = upgradeService(given);
   expectNodeForServers();
   expectState(options);
   expectHistory(options);

@@ -192,7 +192,7 @@ async function runUp(given: UpOptions, surroundings: Surroundings): Promise<numb
   let service = await loadService(options.service);
   const interrupted = interruption(surroundings);
   const notices = new Notices(stderr);
-  for (const warning of service.warnings ?? []) notices.say(`warning: ${warning}`);
+  for (const warning of service.warnings) notices.say(`warning: ${warning}`);
   const { say } = notices;
   let activity = (): string => `reading the data of ${service.name} …`;
   const stopReporting = notices.breakSilence(scheduler, () => activity());

@@ -1,5 +1,6 @@
 /** The convergence kit for a service's own tests, with all that it needs. */
 
+import { upgradeService } from '../../compat/service.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { ConvergenceInit, ConvergenceSummary } from './convergence/kit.js';
 import type { Service } from '../../engine/contract/define.js';
@@ -19,9 +20,11 @@ export interface ConvergenceOptions<Known extends Service = Service>
  * counterexample, or resolves with what it has tried.
  */
 export async function checkConvergence<Known extends Service>(
-  service: Known,
-  { seed = 1, ...init }: ConvergenceOptions<Known>,
+  given: Known,
+  { seed = 1, earlier, ...options }: ConvergenceOptions<Known>,
 ): Promise<ConvergenceSummary> {
+  const service = upgradeService(given);
+  const init = { ...options, ...(earlier && { earlier: upgradeService(earlier) }) };
   const { convergenceProperty } = await import('./convergence/kit.js');
   const { ProcessEnvironment } = await import('./environment.js');
   const { SeededRandom } = await import('../../base/random.js');

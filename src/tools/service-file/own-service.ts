@@ -7,6 +7,7 @@ import { readFileSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { HearsayError, thrownText } from '../../base/errors.js';
+import { type ReleasedService, upgradeService } from '../../compat/service.js';
 import type { Service } from '../../engine/contract/define.js';
 import { asServiceFile, withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { serviceByName, services } from '../../services/registry.js';
@@ -29,23 +30,7 @@ const COMPILER_HELPS: readonly unknown[] = [
   'ERR_UNSUPPORTED_DIR_IMPORT',
 ];
 
-const MEMBERS: Readonly<
-  Record<
-    Exclude<
-      keyof Service,
-      | 'authorizeLookup'
-      | 'completeSchemaOf'
-      | 'edition'
-      | 'generatedArgument'
-      | 'parsesPlainly'
-      | 'permissions'
-      | 'schemaOf'
-      | 'visibleStatements'
-      | 'warnings'
-    >,
-    string
-  >
-> = {
+const MEMBERS: Readonly<Record<Exclude<keyof ReleasedService, 'permissions'>, string>> = {
   name: 'string',
   version: 'number',
   oldestVersion: 'number',
@@ -182,7 +167,7 @@ function exportedService(module: Readonly<Record<string, unknown>>, file: string
   const missing = Object.entries(MEMBERS).find(
     ([name, type]) => typeof service[name as keyof Service] !== type,
   );
-  if (missing === undefined) return service;
+  if (missing === undefined) return upgradeService(service);
   throw invalid(
     `the service in ${file} was made by another version of hearsay: run "npm install ${PACKAGE}" in ${dirname(file)}`,
   );

@@ -17,7 +17,6 @@ import { threadWatchdog } from '../../../src/engine/limits/thread-watchdog.js';
 import { DISCARD, RETRY } from '../../../src/wire/failed-updates.js';
 import { refusalOf } from '../cli/command-line.js';
 import { updateAt } from './feed.js';
-import { WRITES_REMAIN } from '../../../src/engine/execution/update-runner.js';
 import { ledgerOf } from './ledger-service.js';
 
 const HOUR_MS = 3_600_000;
@@ -86,7 +85,9 @@ describe('a replay', function () {
 
   it('reports an update that refused after a write, and succeeds with a fixed service', async () => {
     const { run } = await open(ledgerOf(1, true));
-    await run(updateAt(1, 'fragile', { id: 'a' }, { error: `no ${WRITES_REMAIN}` }));
+    await run(
+      updateAt(1, 'fragile', { id: 'a' }, { error: 'no (its writes before refuse() remain)' }),
+    );
     expect(differences).to.eql([
       'succeeded in the replay, and refused after a write in the cluster',
     ]);

@@ -7,6 +7,7 @@
 import { assert } from '../../../base/assert.js';
 import type { HeldBytes } from '../../../base/byte-source.js';
 import { HearsayError } from '../../../base/errors.js';
+import { isForcedFailure, leftWrites } from '../../../compat/stored-errors.js';
 import type { FeedUpdate } from '../../../wire/history/page.js';
 import { ExecutedTable } from '../../../log/executed-table.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
@@ -21,7 +22,6 @@ import { RESOLUTIONS } from '../../../wire/failed-updates.js';
 import { NO_DATABASE } from '../disk/snapshot.js';
 import { REPLAY_MARGIN } from '../work/work-queue.js';
 import { Engine } from '../../../engine/engine.js';
-import { forcedFailureOf, WRITES_REMAIN } from '../../../engine/execution/update-runner.js';
 
 const { resultTtlMs } = DEFAULT_TUNING;
 /** Old sessions are forgotten whenever the write times have advanced this far. */
@@ -129,8 +129,7 @@ export class Replay {
   /** A fixed service must not execute a failed update that was later discarded, unless its writes remained. */
   #executeCausal({ body, error }: FeedUpdate): void {
     const engine = this.#engine;
-    if (error !== undefined && !error.endsWith(WRITES_REMAIN))
-      return engine.keepFailure(body, error);
+    if (error !== undefined && !leftWrites(error)) return engine.keepFailure(body, error);
     const { failures } = engine;
     engine.apply(body);
     const hasFailed = engine.failures > failures;
@@ -148,10 +147,7 @@ export class Replay {
     const { body, error, result: value = null } = update;
     const original: ForcedResult =
       error === undefined ? { kind: 'value', value } : { kind: 'refused', message: error };
-    if (
-      error === undefined ||
-      !error.startsWith(forcedFailureOf(this.#init.service.name, body.operation))
-    ) {
+    if (error === undefined || !isForcedFailure(this.#init.service.name, body.operation, error)) {
       const [replayed, wanted] = [
         outcomeText(this.#engine.applyForced(body)),
         outcomeText(original),

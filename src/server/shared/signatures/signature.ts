@@ -55,13 +55,12 @@ const signatures = new WeakMap<Service, Signature>();
 
 /** Returns the signature of a service. If the schemas do not fit into a hello, it has only names. */
 export function signatureOf(service: Service): Signature {
-  const { version, operations, permissions } = service;
-  const { edition = 1 } = service;
+  const { version, edition, operations, permissions } = service;
   const made = (argsOf: (operation: OperationDescription) => unknown): Signature | null =>
     encode({ version, edition, permissions }, operations, argsOf);
   const signature =
     signatures.get(service) ??
-    made((each) => service.completeSchemaOf?.(each.name) ?? givenSchemaOf(service, each)) ??
+    made((each) => service.completeSchemaOf(each.name) ?? givenSchemaOf(service, each)) ??
     made(namesOf) ??
     made(() => ({})) ??
     fromContent({ version, edition, operations: [], permissions });
@@ -71,7 +70,7 @@ export function signatureOf(service: Service): Signature {
 
 /** A service from an older copy of the package does not describe what its lookups find. */
 function givenSchemaOf(service: Service, operation: OperationDescription): unknown {
-  const schema = service.schemaOf?.(operation.name) ?? namesOf(operation);
+  const schema = service.schemaOf(operation.name) ?? namesOf(operation);
   return operation.hasLookup ? { ...schema, additionalProperties: {} } : schema;
 }
 

@@ -176,7 +176,7 @@ function completed(
   if (!service.operations.some(({ name, hasLookup }) => name === operation && hasLookup))
     return sent;
   for (;;) {
-    const name = service.generatedArgument?.(operation, sent);
+    const name = service.generatedArgument(operation, sent);
     if (name === undefined || sent[name] === parsed[name]) return sent;
     sent[name] = parsed[name];
   }

@@ -181,9 +181,7 @@ function observed(service: Service, progress: Progress): Service {
   return {
     ...service,
     parse: (...call) => during('args', () => service.parse(...call)),
-    ...(service.generatedArgument && {
-      generatedArgument: (...call) => during('args', () => service.generatedArgument?.(...call)),
-    }),
+    generatedArgument: (...call) => during('args', () => service.generatedArgument(...call)),
     check: (_, ...call) => during('check', (db) => service.check(db, ...call)),
     apply: (_, operation, args) =>
       during('apply', (db, context) => service.apply(db, operation, args, context)),

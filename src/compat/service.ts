@@ -1,0 +1,36 @@
+/** Completes a service that an older copy of the package has defined. Call it wherever a user's service enters. */
+
+import { HearsayError } from '../base/errors.js';
+import type { Service } from '../engine/contract/define.js';
+
+/** The members that a released `defineService` may omit. */
+const ADDED = {
+  // Since 4342f3c.
+  schemaOf: () => undefined,
+  // Since 14286d9.
+  visibleStatements: [],
+  warnings: [],
+  // Since 3ff2e899.
+  edition: 1,
+  completeSchemaOf: () => undefined,
+  parsesPlainly: () => false,
+  authorizeLookup: () => {},
+  generatedArgument(operation, _, parse) {
+    const [one, other] = [parse?.() ?? {}, parse?.() ?? {}];
+    const name = Object.keys({ ...one, ...other }).find(
+      (key) => JSON.stringify(one[key]) !== JSON.stringify(other[key]),
+    );
+    if (name === undefined) return undefined;
+    const cause = `the args schema of ${operation} generates another value for ${name} at each replica`;
+    const remedy = 'let the caller give the value, or upgrade the hearsay that the service imports';
+    throw new HearsayError('INVALID', `${cause}; ${remedy}`);
+  },
+} satisfies Partial<Service>;
+
+export type ReleasedService = Omit<Service, keyof typeof ADDED>;
+
+/** Returns a service that has every member. A complete service is returned as it is. */
+export function upgradeService(service: ReleasedService): Service {
+  const isComplete = Object.keys(ADDED).every((member) => member in service);
+  return isComplete ? (service as Service) : { ...ADDED, ...service };
+}
