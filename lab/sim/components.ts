@@ -1,7 +1,7 @@
 /** What the simulator is given from outside: SQLite, and a turn of the event loop. */
 
 import type { Source } from '../../src/platform/ports/source.js';
-import type { Service } from '../../src/engine/contract/define.js';
+import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
 import { hungry } from '../../src/services/hungry/hungry.js';
 import { kv } from '../../src/services/kv/kv.js';
 import { movies } from '../../src/services/movies/movies.js';
@@ -23,8 +23,15 @@ export async function makeComponents(): Promise<PlayComponents> {
       hungry: { ...(await simulated(hungry, hungrySource)), outside: hungryOutside },
       boards: await simulated(boards, NO_SOURCE),
     },
+    variantsOfEdition2: {
+      kv: await simulated(inEdition2(kv), NO_SOURCE),
+      hungry: { ...(await simulated(inEdition2(hungry), hungrySource)), outside: hungryOutside },
+    },
   };
 }
+
+const inEdition2 = (service: Service): Service =>
+  defineService({ ...inputOfService(service), edition: 2 });
 
 /** Nothing to begin with. */
 const NO_SOURCE: Source = { label: 'nothing', rows: () => [] };

@@ -14,6 +14,7 @@ import type { ServiceName, Workload } from './workloads/workload.js';
 export interface Plan {
   readonly seed: number;
   readonly service: ServiceName;
+  readonly edition: 1 | 2;
   readonly members: 'founded' | 'listed';
   /** Keeps a listed cluster in epoch 1, so that faults also strike while it forms; null: as in production. */
   readonly formingMs: number | null;
@@ -103,6 +104,7 @@ export function drawPlan(seed: number): Plan {
     minZones: 1,
     sites: hasSites ? drawSites(geography, replicas) : null,
     service,
+    edition: drawEdition(random.child('edition'), service),
     members,
     formingMs: forming.pick([false, true]) ? 1000 + forming.below(5000) : null,
     replicas,
@@ -139,6 +141,12 @@ export function drawPlan(seed: number): Plan {
     healsInTwoSteps: replicas >= 3 && random.chance(1, 4),
   };
   return keepsTwoZones(plan) && geography.chance(1, 2) ? { ...plan, minZones: 2 } : plan;
+}
+
+/** Prefers edition 2, which new services use. The tables of movies have row ids, which only edition 1 allows. */
+function drawEdition(random: Random, service: ServiceName): Plan['edition'] {
+  if (service === 'movies') return 1;
+  return service !== 'boards' && random.chance(1, 10) ? 1 : 2;
 }
 
 /** Whether replicas of two zones run whenever the run requires an update to succeed. */
@@ -178,7 +186,7 @@ export function describePlan(plan: Plan): string {
   const devices = plan.devices === 0 ? '' : `, ${plan.devices} devices${away}`;
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}`;
   return (
-    `${replicas} replicas (${members})${sites}, ${frontends} front ends${zones}, ${clients} clients of ${service}${values}: ` +
+    `${replicas} replicas (${members})${sites}, ${frontends} front ends${zones}, ${clients} clients of ${service}${plan.edition === 1 ? ' in edition 1' : ''}${values}: ` +
     `${workloads.map(({ name }) => name).join(', ')}${plan.hasWatches ? ', watches' : ''}` +
     `${plan.hasBursts ? ', bursts' : ''}${plan.hasConsumer ? ', a consumer' : ''}${plan.hasTenants ? ', claims' : ''}${devices}; faults: ` +
     `${faults.map(({ name }) => name).join(', ')} (${plan.faultsAtOnce} at once, every ` +

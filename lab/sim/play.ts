@@ -46,6 +46,8 @@ export interface SimulatedService {
 
 export interface PlayComponents extends WorldComponents {
   readonly services: Readonly<Record<Plan['service'], SimulatedService>>;
+  /** The built-in services ship in edition 1, for their released data. */
+  readonly variantsOfEdition2: Readonly<Partial<PlayComponents['services']>>;
 }
 
 export interface PlayOptions {
@@ -105,7 +107,8 @@ class Run {
   #endMs = 0;
 
   constructor(plan: Plan, components: PlayComponents, { trace, hasKey = false }: PlayOptions) {
-    const { initialState, outside, ...variants } = components.services[plan.service];
+    const variant = plan.edition === 2 ? components.variantsOfEdition2[plan.service] : undefined;
+    const { initialState, outside, ...variants } = variant ?? components.services[plan.service];
     const plain = plan.hasTenants ? variants.serviceWithTenants : variants.service;
     this.#bursts = plan.hasBursts && plan.service === 'kv' ? new BurstAudit() : null;
     const observed = this.#bursts?.observe(plain) ?? plain;
@@ -132,6 +135,7 @@ class Run {
       },
       components,
     );
+    this.#world.features.add(`edition ${service.edition}`);
     if (sites !== null) this.#world.network.distanceMs = (from, to) => distanceMs(sites, from, to);
     if (sites !== null) this.#world.features.add('sites');
     if (minZones === 2) this.#world.features.add('--min-zones');

@@ -25,6 +25,7 @@ function traitsOf(plan: Plan): string[] {
     ] as const
   ).filter((flag) => plan[flag]);
   const names = [...faults, ...workloads].map(({ name }) => name);
+  names.push(`${plan.service} in edition ${plan.edition}`);
   if (plan.awayDays > 0) names.push('days offline');
   return [...names, ...flags, members, replicas > 3 ? 'large' : 'small', `${minZones} zones`];
 }
@@ -84,6 +85,15 @@ describe('seeds that cover the simulator', function () {
     expect(summary.text()).to.include(
       `sites ${Math.round((100 * (summary.features['sites'] ?? 0)) / SEEDS)}%`,
     );
+  });
+
+  it('draws edition 2 for most seeds, and plays both editions', () => {
+    expect(drawn.filter(({ edition }) => edition === 2).length).to.be.above(0.75 * drawn.length);
+    const ofEdition1 = plans.filter(({ edition }) => edition === 1).length;
+    expect(summary.features).to.include({
+      'edition 1': ofEdition1,
+      'edition 2': SEEDS - ofEdition1,
+    });
   });
 
   it('compared states under load', () => {
