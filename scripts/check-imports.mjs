@@ -46,7 +46,7 @@ const MAY_IMPORT = {
   'server/frontend': `${SERVER_DRIVER} frontend`,
   'server/http': `${SERVER_DRIVER} type:server/frontend`,
   server: `${FORMATS} replica platform engine services node pino prom-client csv-parse fflate yauzl`,
-  client: `${CLIENT} jose nanoid`,
+  client: `${CLIENT} jose`,
   offline: `${CLIENT} client node`,
 
   tools: `${FORMATS} platform engine services server client browser node computed blessed esbuild preact`,

@@ -1,6 +1,5 @@
-/** The built-in query behind `hearsay sql`: its description, who may run it, and its answer. */
+/** The built-in query behind `hearsay sql`: its description and its answer. */
 
-import { HearsayError } from './errors.js';
 import type { OperationDescription } from './operation-description.js';
 
 /** Every service has this query. Without a statement, the answer has the columns `table`, `key` and `columns`. */
@@ -33,19 +32,3 @@ export type SqlAnswer = {
   readonly truncated: boolean;
   readonly warnings: readonly string[];
 };
-
-/**
- * Throws HearsayError UNAUTHORIZED unless a client may run SQL. `visitor` is null without tokens. A front end then
- * trusts each program that reaches it, but not each page that a browser has open.
- */
-export function expectSqlAccess(
-  visitor: { readonly isAdministrator: boolean } | null,
-  isCrossOrigin: boolean,
-): void {
-  if (visitor?.isAdministrator ?? !isCrossOrigin) return;
-  const message =
-    visitor === null
-      ? 'a page of another origin may run SQL only with a token of the role admin: start the front end with --token-key FILE'
-      : 'SQL needs a token with the role admin: "hearsay token make --role admin" makes one';
-  throw new HearsayError('UNAUTHORIZED', message);
-}

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
-import { ClientAccess } from '../../src/server/frontend/admission.js';
+import { ClientAccess } from '../../src/server/frontend/client-access.js';
 import { FrontendWorld } from './frontend-world.js';
 
 /** What one request too many is told; null: it is taken. */

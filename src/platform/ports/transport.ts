@@ -25,8 +25,8 @@ export interface Connection {
   readonly remote: string;
   /** If the peer came through a reverse proxy, the host name that the proxy passed on. */
   readonly proxyHost?: string | null;
-  /** The peer is a web page that this listener did not serve. */
-  readonly isCrossOrigin?: boolean;
+  /** If the peer is a web page that this listener did not serve, the page's origin. */
+  readonly crossOrigin?: string | null;
   /** Bytes accepted by `send` that have not left this process. */
   readonly bufferedBytes: number;
   onFrame: (frame: Uint8Array) => void;

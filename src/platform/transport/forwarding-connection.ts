@@ -14,8 +14,8 @@ export abstract class ForwardingConnection implements Connection {
     return this.inner.remote;
   }
 
-  get isCrossOrigin(): boolean {
-    return this.inner.isCrossOrigin ?? false;
+  get crossOrigin(): string | null {
+    return this.inner.crossOrigin ?? null;
   }
 
   get proxyHost(): string | null {

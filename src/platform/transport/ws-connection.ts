@@ -25,7 +25,7 @@ export interface WebSocketConnectionComponents {
   readonly socket: Socket;
   readonly remote: string;
   readonly proxyHost?: string | null;
-  readonly isCrossOrigin?: boolean;
+  readonly crossOrigin?: string | null;
   readonly limits: TransportLimits;
   /** Admits the connection. Returns false if the listener is full. */
   readonly admit: () => boolean;
@@ -62,8 +62,8 @@ export class WebSocketConnection implements Connection, Pulse {
     return this.#parts.proxyHost ?? null;
   }
 
-  get isCrossOrigin(): boolean {
-    return this.#parts.isCrossOrigin ?? false;
+  get crossOrigin(): string | null {
+    return this.#parts.crossOrigin ?? null;
   }
 
   get bufferedBytes(): number {

@@ -321,7 +321,7 @@ export class WebSocketListener implements Listener {
         socket: guest.socket,
         remote: guest.remote,
         proxyHost: proxyHostOf(request),
-        isCrossOrigin: isCrossOrigin(request),
+        crossOrigin: isCrossOrigin(request) ? (request.headers.origin ?? null) : null,
         limits: this.#limits,
         admit: () => this.#admission.accept(guest, guest.host),
         onEnded: () => {

@@ -11,7 +11,7 @@ import type { LinkId, Links } from '../../platform/runtime/links.js';
 import { PageQuestions, type PageReply } from '../../platform/runtime/page-questions.js';
 import { type GetChanges, splitReply } from '../../wire/history-messages.js';
 import type { Declined } from '../../wire/messages.js';
-import { type ClientAccess, refusalOf } from './admission.js';
+import { refusalOf } from './admission.js';
 
 /** How long a replica may take for a page before the next replica is asked. */
 const PAGE_MS = 4000;
@@ -25,7 +25,6 @@ export interface ChangeRelayInit {
   readonly state: FrontendState;
   readonly scheduler: Scheduler;
   readonly links: Links;
-  readonly access: Pick<ClientAccess, 'objectionTo'>;
 }
 
 export class ChangeRelay {
@@ -39,11 +38,9 @@ export class ChangeRelay {
 
   /** Answers a client on a socket. */
   async onRequest(client: LinkId, request: GetChanges): Promise<void> {
-    const { links, access } = this.#init;
+    const { links } = this.#init;
     const { requestId } = request;
     try {
-      const objection = access.objectionTo(client, 'the change feed');
-      if (objection !== null) throw objection;
       const { bytes, isIdle } = await this.pageFor(request);
       for (const piece of splitReply(bytes))
         links.send(client, { kind: 'changes', requestId, ...piece, isIdle });

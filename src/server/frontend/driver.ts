@@ -49,6 +49,7 @@ import { figuresOf, type FrontendFigures, type OperationMeter } from './metrics.
 import { versionMismatch } from '../shared/handshake.js';
 import { EventLog } from '../shared/event-log.js';
 import { ChangeRelay } from './change-relay.js';
+import { ClientAccess } from './client-access.js';
 import { Callers } from './callers.js';
 import type { AccessWarnings } from './access-warnings.js';
 import { RequestClaims } from './claims.js';
@@ -60,12 +61,12 @@ import { Moves } from './live/moves.js';
 import { OperatorRequests } from './operators.js';
 import { FrontendRollout } from './rollout.js';
 import {
-  ClientAccess,
   type ClientAnswer,
   type ClientRequest,
   refusalOf,
   expectOwnName,
   RequestCheck,
+  type Sender,
 } from './admission.js';
 
 export interface FrontendComponents {
@@ -142,8 +143,6 @@ export class FrontendDriver {
   readonly #live: LiveQueries;
   /** Clients that cannot reach the advertised addresses, because a proxy hides them. */
   readonly #proxied = new Set<LinkId>();
-  /** Clients that are web pages, other than the front end's own page. */
-  readonly #crossOrigin = new Set<LinkId>();
   #listener: Listener | null = null;
   #willCancel = false;
 
@@ -204,6 +203,7 @@ export class FrontendDriver {
       signature: this.#rollout.signature,
       self: () => this.#self,
       onFrontends: (frontends) => {
+        this.#clients.ownPages.add(frontends);
         for (const link of this.#clients) this.#announce(link, frontends);
       },
     });
@@ -231,7 +231,7 @@ export class FrontendDriver {
       run: (client, request) =>
         this.#loop.handle({ kind: 'client-query', client, request, nowMs: this.#loop.nowMs() }),
     });
-    this.#changes = new ChangeRelay({ ...context, access: this.#clients });
+    this.#changes = new ChangeRelay(context);
     this.here = new LocalClients({
       ...context,
       changes: this.#changes,
@@ -244,7 +244,6 @@ export class FrontendDriver {
     this.#operators = new OperatorRequests({
       ...context,
       cluster: this.#cluster,
-      access: this.#clients,
       versionsOf: (name) => this.#rollout.versionsOf(name),
       zone: init.zone ?? null,
       control: init.control ?? null,
@@ -281,11 +280,11 @@ export class FrontendDriver {
       onConnection: (connection) => {
         const link: LinkId = this.#links.add(connection, () => {
           this.#proxied.delete(link);
-          this.#crossOrigin.delete(link);
+          this.#clients.delete(link);
         });
-        if (connection.isCrossOrigin === true) this.#crossOrigin.add(link);
         if (this.#isHiddenFrom(connection)) this.#proxied.add(link);
-        this.#clients.meet(link, visitorAt(connection));
+        const { crossOrigin = null } = connection;
+        this.#clients.meet(link, { visitor: visitorAt(connection), crossOrigin });
       },
       ...(onHttp === undefined ? {} : { onHttp }),
       ...(httpService === undefined ? {} : { httpService }),
@@ -384,11 +383,13 @@ export class FrontendDriver {
   #onMessage(link: LinkId, message: Message): void {
     const nowMs = this.#loop.nowMs();
     if (this.#cluster.isReplica(link)) return this.#onReplicaMessage(link, message, nowMs);
+    const objection = this.#clients.objectionTo(link, message);
+    if (objection !== null) return this.#refuse(link, message, objection);
     switch (message.kind) {
       case 'client-update':
       case 'client-query':
       case 'client-lookup':
-        return this.#onRequest(link, message, this.#clients.visitorAt(link));
+        return this.#onRequest(link, message, this.#clients.senderAt(link));
       case 'get-time':
         return this.#links.send(link, this.#timeFor(link, message));
       case 'status-request':
@@ -410,9 +411,7 @@ export class FrontendDriver {
       case 'follow':
         return this.#moves.set(link, message.on);
       case 'watch':
-        if (message.on && !this.#clients.isAdministrator(link))
-          this.#links.send(link, this.#noLog());
-        else this.#eventLog.onMessage(link, message);
+        this.#eventLog.onMessage(link, message);
         return this.#loop.flushSoon();
       default:
         this.#links.reject(
@@ -423,7 +422,7 @@ export class FrontendDriver {
   }
 
   async #renewToken(link: LinkId, token: string): Promise<void> {
-    const visitor = this.#clients.visitorAt(link);
+    const { visitor } = this.#clients.senderAt(link);
     if (visitor === null) return;
     const before = visitor.claims;
     await visitor.renewToken?.(token);
@@ -434,7 +433,7 @@ export class FrontendDriver {
   #timeFor(link: LinkId, request: MessageOf<'get-time'>): Message {
     const { requestId } = request;
     try {
-      expectOwnName(request, this.#clients.visitorAt(link));
+      expectOwnName(request, this.#clients.senderAt(link).visitor);
       const { conflict } = this.#cluster;
       const clockMs = conflict === null ? clusterClockMs(this.#state, this.#loop.nowMs()) : null;
       if (clockMs !== null) return { kind: 'time', requestId, latest: this.#state.latest, clockMs };
@@ -445,10 +444,13 @@ export class FrontendDriver {
     }
   }
 
-  /** The line that a client gets instead of the log if it is no administrator. */
-  #noLog(): Message {
+  /** A request for the event log has no id, so the client gets one line instead of the log. */
+  #refuse(link: LinkId, message: Message, objection: HearsayError): void {
+    if ('requestId' in message) this.#links.send(link, refusalOf(message.requestId, objection));
+    if (message.kind !== 'watch' || !message.on) return;
     const at = this.#components.scheduler.wallMs();
-    return { kind: 'events', events: [{ at, host: this.#init.name, event: LOG_REFUSED }] };
+    const events = [{ at, host: this.#init.name, event: LOG_REFUSED }];
+    this.#links.send(link, { kind: 'events', events });
   }
 
   #onReplicaMessage(link: LinkId, message: Message, nowMs: number): void {
@@ -500,7 +502,7 @@ export class FrontendDriver {
     }
   }
 
-  #onRequest(client: LinkId, given: ClientRequest, visitor: Visitor | null): void {
+  #onRequest(client: LinkId, given: ClientRequest, sender: Sender): void {
     const nowMs = this.#loop.nowMs();
     this.#components.meter?.begin(client, given, nowMs);
     let operation: OperationDescription;
@@ -510,9 +512,9 @@ export class FrontendDriver {
       if (conflict !== null) throw new HearsayError('UNAVAILABLE', conflict);
       // The rate is that of a connection, and each HTTP request is a caller of its own.
       if (this.#callers.get(client)?.kind === 'socket') this.#clients.expectRate(client, nowMs);
-      operation = this.#requests.operationOf(given, visitor, this.#crossOrigin.has(client));
+      operation = this.#requests.operationOf(given, sender);
       this.#clients.expectOwnIds(client, given);
-      caller = this.#claims.callerOf(given, visitor);
+      caller = this.#claims.callerOf(given, sender.visitor);
       if (caller !== undefined) this.#components.accessWarnings?.onUser(given.user);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
@@ -564,7 +566,6 @@ export class FrontendDriver {
       this.#changes.questions.failAll('a replica disconnected before it answered', link);
       return this.#operators.onReplicaDown(link);
     }
-    this.#clients.delete(link);
     this.#moves.set(link, false);
     this.#live.onClientDown(link);
     this.#onClientGone(link);

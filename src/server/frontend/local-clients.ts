@@ -5,12 +5,11 @@ import type { RequestSignal } from '../../base/request-signal.js';
 import { clusterClockMs } from '../../frontend/stamps.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
-import type { Visitor } from '../../platform/ports/visitor.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { PageReply } from '../../platform/runtime/page-questions.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import type { LiveQueries } from './live/live-queries.js';
-import { type ClientAnswer, type ClientRequest, refusalOf } from './admission.js';
+import { type ClientAnswer, type ClientRequest, refusalOf, type Sender } from './admission.js';
 import type { Callers } from './callers.js';
 import type { ChangeRelay, PageRequest } from './change-relay.js';
 import type { FrontendRollout } from './rollout.js';
@@ -24,8 +23,7 @@ export interface LocalClientsInit {
   /** The cluster that is served, as it is known now. */
   readonly clusterId: () => string;
   readonly explain: FrontendRollout['explain'];
-  /** `visitor` is the authenticated user; null without tokens. */
-  readonly begin: (link: LinkId, request: ClientRequest, visitor: Visitor | null) => void;
+  readonly begin: (link: LinkId, request: ClientRequest, sender: Sender) => void;
   /** Called when a request is aborted. */
   readonly giveUp: (link: LinkId) => void;
 }
@@ -63,7 +61,7 @@ export class LocalClients {
   ask(
     request: ClientRequest,
     signal: RequestSignal,
-    visitor: Visitor | null = null,
+    { visitor = null, isCrossOrigin = false }: Partial<Sender> = {},
   ): Promise<ClientAnswer> {
     return new Promise((resolve) => {
       if (this.#isClosed) return resolve(stopping(request.requestId));
@@ -75,7 +73,7 @@ export class LocalClients {
       const onStop = (): void => answer(stopping(request.requestId));
       const id = this.#init.callers.add({ kind: 'http', answer, onStop });
       signal.addEventListener('abort', giveUp);
-      this.#init.begin(id, request, visitor);
+      this.#init.begin(id, request, { visitor, isCrossOrigin });
     });
   }
 

@@ -24,7 +24,7 @@ import type {
   StatusReport,
 } from '../../wire/messages.js';
 import type { ProcessVersions } from '../shared/signatures/signature.js';
-import { type ClientAccess, refusalOf } from './admission.js';
+import { refusalOf } from './admission.js';
 
 /** How long a member may take to report. A state hash reads the whole state, and so takes longer. */
 const HASH_MS = 5000;
@@ -38,7 +38,6 @@ interface OperatorRequestsInit {
   readonly scheduler: Scheduler;
   readonly links: Links;
   readonly cluster: { readonly known: ClusterKnown };
-  readonly access: Pick<ClientAccess, 'objectionTo'>;
   /** The versions of this front end or of a member; null if they are unknown. */
   readonly versionsOf: (name: Name) => ProcessVersions | null;
   readonly watchdog?: Pick<Watchdog, 'whyOff'> | undefined;
@@ -47,16 +46,6 @@ interface OperatorRequestsInit {
   /** Null: no launcher started this front end. */
   readonly control: ControlProcess | null;
 }
-
-const ACTIONS = {
-  'set-status': 'setting a status',
-  'change-members': 'changing the members',
-  recover: 'a recovery',
-  rebuild: 'rebuilding a replica',
-  'get-backup': 'a backup',
-  'get-failed-updates': 'listing failed updates',
-  control: 'stopping and starting processes',
-} as const;
 
 export class OperatorRequests {
   readonly #init: OperatorRequestsInit;
@@ -68,9 +57,6 @@ export class OperatorRequests {
   }
 
   onRequest(link: LinkId, request: RelayedRequest | Control): void {
-    const { access, links } = this.#init;
-    const objection = access.objectionTo(link, ACTIONS[request.kind]);
-    if (objection !== null) return links.send(link, refusalOf(request.requestId, objection));
     switch (request.kind) {
       case 'set-status':
       case 'get-backup':

@@ -2,8 +2,9 @@
 
 import { HearsayError, mayRetryRequest } from '../../base/errors.js';
 import type { OperationDescription } from '../../base/operation-description.js';
-import { expectSqlAccess, SQL } from '../../base/sql-query.js';
+import { SQL } from '../../base/sql-query.js';
 import type { HttpAnswer, HttpRequest, HttpService } from '../../platform/ports/transport.js';
+import { expectOperator } from '../shared/operator-guard.js';
 import {
   argumentsIn,
   type HttpOptions,
@@ -15,23 +16,40 @@ import {
   whileAuthorized,
 } from './request.js';
 import { errorAnswer, isEventSource, jsonAnswer, reconnectAnswer } from './answers.js';
-import { type CallInit, Calls } from './calls.js';
+import { type Call, type CallInit, Calls } from './calls.js';
 import { openApiOf } from './openapi.js';
 import type { Waves } from './waves.js';
 
-type Route = 'query' | 'update' | 'lookup' | 'watch';
+interface Route {
+  readonly method: 'GET' | 'POST';
+  readonly options: readonly (keyof HttpOptions)[];
+  /** What the route asks of an operator, or null if every client may use it. */
+  readonly operatorAction: string | null;
+}
 
-const OPTIONS: Readonly<Record<Route, readonly (keyof HttpOptions)[]>> = {
-  query: ['user', 'consistency', 'timeoutMs', 'copies'],
-  update: ['user', 'minCopies', 'timeoutMs', 'minZones', 'copies'],
-  lookup: ['user', 'timeoutMs'],
-  watch: ['args', 'lastEventId', 'user', 'consistency'],
+const route = (
+  method: Route['method'],
+  options: Route['options'],
+  operatorAction: string | null = null,
+): Route => ({ method, options, operatorAction });
+
+const QUERY_OPTIONS = ['user', 'consistency', 'timeoutMs', 'copies'] as const;
+
+/** All routes under `/v1/`. The name of an operation follows a closing slash. */
+export const ROUTES = {
+  'query/': route('POST', QUERY_OPTIONS),
+  'update/': route('POST', ['user', 'minCopies', 'timeoutMs', 'minZones', 'copies']),
+  'lookup/': route('POST', ['user', 'timeoutMs']),
+  'watch/': route('GET', ['args', 'lastEventId', 'user', 'consistency']),
+  key: route('GET', ['user']),
+  'openapi.json': route('GET', ['user']),
+  sql: route('POST', QUERY_OPTIONS, 'SQL'),
+  changes: route('GET', ['after', 'follow', 'user'], 'the change feed'),
 };
 
-/** The routes that name no operation. */
-const WORDS = ['key', 'changes', 'sql', 'openapi.json'];
+const isRoute = (what: string): what is keyof typeof ROUTES => Object.hasOwn(ROUTES, what);
 
-const isRoute = (what: string): what is Route => Object.hasOwn(OPTIONS, what);
+type Asked = Pick<Call, 'request' | 'options' | 'user'>;
 
 export interface ApiInit extends CallInit {
   /** Without it, each request goes to the front end at once. */
@@ -68,47 +86,58 @@ export class Api implements HttpService {
 
   #route(request: HttpRequest): Promise<HttpAnswer> | HttpAnswer {
     const { path, method, query } = request;
-    const [, what = '', name] = /^\/v1\/([^/]*)(?:\/([^/]*))?$/.exec(path) ?? [];
-    const isWord = name === undefined;
-    const isOperation = name !== undefined && isRoute(what);
-    const allowed = (isOperation && what !== 'watch') || what === 'sql' ? 'POST' : 'GET';
-    if (!isOperation && !(isWord && WORDS.includes(what))) {
+    const [, what = '', name = ''] = /^\/v1\/([^/]*(?:\/|$))([^/]*)$/.exec(path) ?? [];
+    if (!isRoute(what)) {
       const message = `there is no ${path} here; /v1/openapi.json lists all routes`;
       return errorAnswer(new HearsayError('INVALID', message), {}, 404);
     }
+    const { method: allowed, options: names, operatorAction } = ROUTES[what];
     if (method !== allowed && !(method === 'HEAD' && allowed === 'GET')) {
       const error = new HearsayError('INVALID', `${path} takes ${allowed}, not ${method}`);
       return errorAnswer(error, { Allow: allowed }, 405);
     }
-    if (isOperation) return this.#call(request, what, name);
-    if (what === 'changes') return this.#changes(request);
-    if (what === 'sql') return this.#sql(request);
-    userOf(request, readOptions(query, ['user']).user);
-    return what === 'key' ? this.#calls.key(request) : jsonAnswer(openApiOf(this.#init.service));
+    const options = readOptions(query, names);
+    const asked = { request, options, user: userOf(request, options.user) };
+    if (operatorAction !== null) expectOperator(request, operatorAction);
+    switch (what) {
+      case 'key':
+        return this.#calls.key(request);
+      case 'openapi.json':
+        return jsonAnswer(openApiOf(this.#init.service));
+      case 'changes':
+        return this.#changes(asked);
+      case 'sql':
+        return this.#sql(asked);
+      case 'query/':
+        return this.#call(asked, 'query', name);
+      case 'update/':
+        return this.#call(asked, 'update', name);
+      case 'lookup/':
+        return this.#call(asked, 'lookup', name);
+      case 'watch/':
+        return this.#call(asked, 'watch', name);
+    }
   }
 
-  #changes(request: HttpRequest): Promise<HttpAnswer> {
-    const options = readOptions(request.query, ['after', 'follow', 'user']);
-    const user = userOf(request, options.user);
+  #changes({ request, options, user }: Asked): Promise<HttpAnswer> {
     expectRoom(request);
     return whileAuthorized(request, this.#calls.changes(request, options, user), {
       mayWrite: false,
     });
   }
 
-  async #sql(request: HttpRequest): Promise<HttpAnswer> {
-    const options = readOptions(request.query, OPTIONS.query);
-    const user = userOf(request, options.user);
-    expectSqlAccess(request.visitor ?? null, request.isCrossOrigin ?? false);
+  async #sql({ request, options, user }: Asked): Promise<HttpAnswer> {
     const args = readArguments(await request.readBody());
     expectRoom(request);
     const answer = this.#calls.query({ request, operation: SQL, args, options, user });
     return whileAuthorized(request, answer, { mayWrite: false });
   }
 
-  async #call(request: HttpRequest, what: Route, name: string): Promise<HttpAnswer> {
-    const options = readOptions(request.query, OPTIONS[what]);
-    const user = userOf(request, options.user);
+  async #call(
+    { request, options, user }: Asked,
+    what: 'query' | 'update' | 'lookup' | 'watch',
+    name: string,
+  ): Promise<HttpAnswer> {
     const kind = what === 'query' || what === 'watch' ? 'query' : 'update';
     const { service, frontend, waves } = this.#init;
     const operation = this.#operations.get(name);

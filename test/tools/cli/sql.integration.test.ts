@@ -121,7 +121,7 @@ describe('hearsay sql', function () {
     expect(await failureOf(watch)).to.match(/^INVALID SQL cannot be watched/);
   });
 
-  it('shows pages of rows as text, and refuses the page of another port', async function () {
+  it('shows pages of rows as text, also under another name of this machine', async function () {
     if (executablePath === undefined) return this.skip();
     const browser = await chromium.launch({ executablePath, args: ARGUMENTS });
     try {
@@ -150,13 +150,13 @@ describe('hearsay sql', function () {
       await (await open(url)).update('delete', { key: 'key 40' });
       await page.waitForSelector('.tables output:text-is("rows 26 to 31")');
 
-      // The same page at `localhost` connects to 127.0.0.1, which is another origin.
+      // The same page at `localhost` connects to 127.0.0.1, as it does after a move between front ends.
       await page.addInitScript(`globalThis.WebSocket = class extends WebSocket {
         constructor(url) { super(url.replace('localhost', '127.0.0.1')); }
       }`);
       await page.goto(url.replace('127.0.0.1', 'localhost'));
       await page.click('.tables summary');
-      expect(await page.textContent('.tables [role=alert]')).to.include('another origin');
+      await page.waitForSelector('.tables nav button:text-is("entries")');
     } finally {
       await browser.close();
     }

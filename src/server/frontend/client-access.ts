@@ -1,0 +1,131 @@
+/** The clients that are connected by a socket: who each is, what it may ask, and how often. */
+
+import { HearsayError } from '../../base/errors.js';
+import type { SessionId } from '../../base/ids.js';
+import { expectOwnSession } from '../../base/session-owner.js';
+import type { Visitor } from '../../platform/ports/visitor.js';
+import type { LinkId } from '../../platform/runtime/links.js';
+import type { ClientToFrontend, Message } from '../../wire/messages.js';
+import { objectionToOperator } from '../shared/operator-guard.js';
+import type { ClientRequest, Sender } from './admission.js';
+import { OwnPages } from './own-pages.js';
+
+/** What each message asks of an operator, or null if every client may send it. A new message must choose. */
+const OPERATOR_ACTIONS: Readonly<Record<ClientToFrontend['kind'], string | null>> = {
+  'client-update': null,
+  'client-query': null,
+  'client-lookup': null,
+  'get-time': null,
+  'renew-token': null,
+  follow: null,
+  unwatch: null,
+  'status-request': null,
+  'set-status': 'setting a status',
+  'change-members': 'changing the members',
+  recover: 'a recovery',
+  rebuild: 'rebuilding a replica',
+  'get-backup': 'a backup',
+  'get-failed-updates': 'listing failed updates',
+  'get-changes': 'the change feed',
+  control: 'stopping and starting processes',
+  watch: 'the event log',
+};
+
+interface Client {
+  /** Null without tokens. */
+  readonly visitor: Visitor | null;
+  /** The origin of a web page that this front end did not serve. */
+  readonly crossOrigin: string | null;
+  /** The session that was checked last. Most clients use only one. */
+  ownSession?: SessionId;
+}
+
+export class ClientAccess {
+  readonly ownPages = new OwnPages();
+  readonly #connections = new Map<LinkId, Client>();
+  readonly #greeted = new Set<LinkId>();
+  readonly #rate: ClientRate | null;
+
+  /** `rate` is the limit of requests a second for each connection. By default there is no limit. */
+  constructor(rate?: number) {
+    this.#rate = rate === undefined ? null : new ClientRate(rate);
+  }
+
+  /** Records who has opened a connection, before its hello. */
+  meet(link: LinkId, client: Client): void {
+    this.#connections.set(link, client);
+  }
+
+  add(link: LinkId): void {
+    this.#greeted.add(link);
+  }
+
+  delete(link: LinkId): void {
+    this.#connections.delete(link);
+    this.#greeted.delete(link);
+    this.#rate?.forget(link);
+  }
+
+  /** The clients that have said hello. */
+  [Symbol.iterator](): Iterator<LinkId> {
+    return this.#greeted.values();
+  }
+
+  senderAt(link: LinkId): Sender {
+    const { visitor = null, crossOrigin = null } = this.#connections.get(link) ?? {};
+    return { visitor, isCrossOrigin: crossOrigin !== null && !this.ownPages.has(crossOrigin) };
+  }
+
+  /** Returns the reason why the client may not send this message, or null. */
+  objectionTo(link: LinkId, message: Message): HearsayError | null {
+    const action = OPERATOR_ACTIONS[message.kind as ClientToFrontend['kind']];
+    return action ? objectionToOperator(this.senderAt(link), action) : null;
+  }
+
+  /** Throws HearsayError UNAUTHORIZED if a request uses or tracks the update ids of another user (rule A33). */
+  expectOwnIds(link: LinkId, request: ClientRequest): void {
+    const client = this.#connections.get(link);
+    if (!client?.visitor || request.kind === 'client-lookup') return;
+    const session = request.kind === 'client-update' ? request.session : request.tracks;
+    if (session === undefined || session === client.ownSession) return;
+    expectOwnSession(session, client.visitor.user);
+    client.ownSession = session;
+  }
+
+  /** Throws HearsayError OVERLOADED above the rate. */
+  expectRate(link: LinkId, nowMs: number): void {
+    this.#rate?.take(link, nowMs);
+  }
+}
+
+interface Allowance {
+  left: number;
+  atMs: number;
+}
+
+/** Limits the requests a second of each connection. A burst may be one second's worth. */
+class ClientRate {
+  readonly #perSecond: number;
+  readonly #allowances = new Map<LinkId, Allowance>();
+
+  constructor(perSecond: number) {
+    this.#perSecond = perSecond;
+  }
+
+  /** Throws HearsayError OVERLOADED for one request too many. */
+  take(client: LinkId, nowMs: number): void {
+    const known = this.#allowances.get(client) ?? { left: this.#perSecond, atMs: nowMs };
+    const gained = ((nowMs - known.atMs) * this.#perSecond) / 1000;
+    const left = Math.min(this.#perSecond, known.left + gained);
+    this.#allowances.set(client, { left: left < 1 ? left : left - 1, atMs: nowMs });
+    if (left >= 1) return;
+    // Subtract the rounding error of the added fractions.
+    const waitMs = Math.ceil(((1 - left) * 1000) / this.#perSecond - 1e-6);
+    const message = `more than ${this.#perSecond} requests a second on this connection; try again in ${waitMs} ms`;
+    throw new HearsayError('OVERLOADED', message, { definite: true });
+  }
+
+  forget(client: LinkId): void {
+    this.#allowances.delete(client);
+  }
+}

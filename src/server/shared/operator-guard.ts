@@ -1,0 +1,32 @@
+/** The one guard of operators' requests, on the ports of front ends and replicas (rule A34). */
+
+import { HearsayError } from '../../base/errors.js';
+import type { Visitor } from '../../platform/ports/visitor.js';
+
+export interface Requester {
+  /** The authenticated user. Null or absent without tokens. */
+  readonly visitor?: Pick<Visitor, 'isAdministrator'> | null;
+  /** The request comes from a web page that the cluster did not serve. */
+  readonly isCrossOrigin?: boolean;
+}
+
+/**
+ * Returns the reason why the requester may not perform an operator's action, or null. Without tokens, the cluster
+ * trusts each program that reaches it, but not each page that a browser has open.
+ */
+export function objectionToOperator(
+  { visitor = null, isCrossOrigin = false }: Requester,
+  action: string,
+): HearsayError | null {
+  if (visitor?.isAdministrator ?? !isCrossOrigin) return null;
+  const remedy =
+    visitor === null
+      ? ' if a page of another origin asks: connect to a front end that has --token-key FILE'
+      : ': "hearsay token make --role admin" makes one';
+  return new HearsayError('UNAUTHORIZED', `${action} needs a token with the role admin${remedy}`);
+}
+
+export function expectOperator(requester: Requester, action: string): void {
+  const objection = objectionToOperator(requester, action);
+  if (objection !== null) throw objection;
+}
