@@ -8,7 +8,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
 import { connect } from '../../src/client/connect.js';
-import { SessionClient } from '../../src/client/driver.js';
+import { SessionClient } from '../../src/client/client.js';
 import type { Entrance } from '../processes/cluster.js';
 import type { HistoryRecorder, RecordingClient } from '../sim/recorder.js';
 import { userOf } from '../sim/workloads/movies.js';

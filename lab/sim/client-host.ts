@@ -1,7 +1,8 @@
 /** A client's machine: the library as it ships, which can vanish in the middle of anything. */
 
 import type { Name } from '../../src/base/ids.js';
-import type { ClientComponents, SessionClient } from '../../src/client/driver.js';
+import type { SessionClient } from '../../src/client/client.js';
+import type { ClientComponents } from '../../src/client/frontend-connection.js';
 import { Host, type Surroundings } from './host.js';
 
 export class ClientHost extends Host {

@@ -8,7 +8,7 @@ import type { MemberId, Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import type { WrapTransport } from '../../src/server/process/both-servers.js';
 import { founded } from '../../src/log/membership.js';
-import { SessionClient } from '../../src/client/driver.js';
+import { SessionClient } from '../../src/client/client.js';
 import type { Client, ClientOptions } from '../../src/client/api.js';
 import { toTraceEvent } from '../../src/platform/observe/trace.js';
 import type { StateDatabase } from '../../src/platform/ports/database.js';

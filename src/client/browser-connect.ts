@@ -1,15 +1,13 @@
 /** `connect` for browsers, over the browser's own WebSocket. */
 
 import { HearsayError } from '../base/errors.js';
-import { newSessionId } from '../base/session-owner.js';
 import { RealScheduler, SystemRandom } from '../platform/runtime/system.js';
 import type { Service } from '../engine/contract/define.js';
 import { webSocketUrl } from '../platform/transport/address.js';
 import { BrowserTransport, type BrowserWebSocket } from '../platform/transport/browser.js';
-import { unlessAborted } from './abortable.js';
 import type { ClientOf, ConnectInput, PageClient } from './api.js';
-import { type ClientComponents, SessionClient } from './driver.js';
-import { logIn } from './login.js';
+import { openClient } from './client.js';
+import type { ClientComponents } from './frontend-connection.js';
 import { withPings } from './pinged-connection.js';
 
 /** Every browser has this, though not every Node.js. */
@@ -50,18 +48,6 @@ export async function connect<Known extends Service = Service>(
   options: ConnectInput = {},
 ): Promise<ClientOf<Known, PageClient>> {
   const { components, addresses } = networkFor(where);
-  const login = await logIn(options, components.scheduler);
-  const client = new SessionClient(
-    components,
-    addresses,
-    newSessionId(components.random, login.user ?? ''),
-    login,
-  );
-  try {
-    await unlessAborted(options.signal, () => client.ready());
-    return client as PageClient as ClientOf<Known, PageClient>;
-  } catch (error) {
-    await client.close();
-    throw error;
-  }
+  const client: PageClient = await openClient(components, addresses, options);
+  return client as ClientOf<Known, PageClient>;
 }

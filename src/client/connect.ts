@@ -1,7 +1,6 @@
 /** `connect`: the library's way in, with the real network and clock. */
 
 import { HearsayError } from '../base/errors.js';
-import { newSessionId } from '../base/session-owner.js';
 import { openDiscovery } from '../platform/discovery/open.js';
 import { dnsNameIn } from '../platform/discovery/place.js';
 import type { Transport } from '../platform/ports/transport.js';
@@ -12,10 +11,9 @@ import { bunTransport, IS_BUN } from '../platform/transport/bun.js';
 import { SharedTransport } from '../platform/transport/shared.js';
 import type { TlsAccess } from '../platform/transport/tls.js';
 import { WebSocketTransport } from '../platform/transport/ws-transport.js';
-import { unlessAborted } from './abortable.js';
 import type { BackupClient, Client, ClientOf, ConnectInput } from './api.js';
-import { type ClientComponents, SessionClient } from './driver.js';
-import { logIn } from './login.js';
+import { openClient } from './client.js';
+import type { ClientComponents } from './frontend-connection.js';
 import { withPings } from './pinged-connection.js';
 
 /** A client that starts with TLS also uses TLS for every address that it learns. */
@@ -83,20 +81,5 @@ export async function connectForCommand(
   options: ConnectInput = {},
 ): Promise<BackupClient> {
   const { components, addresses } = networkFor(where, options);
-  let client: SessionClient | null = null;
-  try {
-    const login = await logIn(options, components.scheduler);
-    const session = new SessionClient(
-      components,
-      addresses,
-      newSessionId(components.random, login.user ?? ''),
-      login,
-    );
-    client = session;
-    await unlessAborted(options.signal, () => session.ready());
-    return session;
-  } catch (error) {
-    await (client ?? components.discovery)?.close();
-    throw error;
-  }
+  return openClient(components, addresses, options);
 }

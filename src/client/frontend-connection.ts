@@ -24,6 +24,7 @@ import {
   type Rejected,
 } from '../wire/messages.js';
 import { findAnswering } from './answering-frontend.js';
+import type { Login } from './login.js';
 import { NearestFrontend } from './nearest-frontend.js';
 
 const FOR_CLIENTS = kindsSent('frontend > client');
@@ -40,36 +41,26 @@ const MOVE_PATIENCE_MS = 2000;
 
 const DONE: CloseReason = { kind: 'normal', message: 'the client was closed' };
 
-interface Components {
+export interface ClientComponents {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly transport: Transport;
-  /** Finds front ends in addition to the given addresses. */
+  /** Finds front ends in addition to the given addresses. Closed with the client. */
   readonly discovery?: Discovery;
 }
 
-interface Handlers {
+export interface ConnectionHandlers {
   /** Returns the reason to skip this front end, or null to use it. */
   readonly objectionTo: (hello: FrontendHello, address: string) => string | null;
-  /** The front end has rejected the client's token. */
-  readonly onUnauthorized: (why: string, address: string) => void;
   /** Whether the connection may end for a move. An overdue move may cause retries. */
   readonly mayMove: (isOverdue: boolean) => boolean;
-  readonly onUp: (address: string) => void;
+  readonly onUp: (hello: FrontendHello, address: string) => void;
   readonly onDown: (why: string) => void;
   /** A connection or an attempt to connect has ended. */
   readonly onTrouble?: (why: string) => void;
   /** No front end was reached for `giveUpMs`. */
-  readonly onGiveUp: (why: string) => void;
+  readonly onGiveUp?: (why: string) => void;
   readonly onMessage: (message: FrontendToClient) => void;
-}
-
-interface Login {
-  readonly token: string;
-  /** The next hello may have another token than the latest. */
-  readonly isReplacing: boolean;
-  /** Returns the token for the hello of the session's own connection. */
-  present(): string;
 }
 
 interface Waiter {
@@ -79,8 +70,8 @@ interface Waiter {
 }
 
 export class FrontendConnection {
-  readonly #handlers: Handlers;
-  readonly #components: Components;
+  readonly #handlers: ConnectionHandlers;
+  readonly #components: ClientComponents;
   readonly #book: AddressBook;
   readonly #backoff: Backoff;
   readonly #links: Links;
@@ -109,10 +100,10 @@ export class FrontendConnection {
   #onClosed: (() => void) | null = null;
 
   constructor(
-    components: Components,
+    components: ClientComponents,
     addresses: readonly string[],
     { login, reconnect }: { login: Login; reconnect: ReconnectOptions | undefined },
-    handlers: Handlers,
+    handlers: ConnectionHandlers,
   ) {
     const { firstPauseMs, longestPauseMs, giveUpMs } = reconnectOf(reconnect);
     this.#giveUpMs = giveUpMs;
@@ -173,13 +164,6 @@ export class FrontendConnection {
   /** There is another front end to go to. */
   get hasOthers(): boolean {
     return this.#book.addresses().length > 1;
-  }
-
-  /** Records the front ends that the current front end has announced. */
-  learn(addresses: readonly string[]): void {
-    if (isForwarded(this.#dialled, this.#frontend?.address ?? '')) return;
-    // Only the program may choose `ws://`: an announced address must not turn TLS off.
-    this.#book.replaceLearned(addresses.map((address) => address.replace(/^ws:\/\//, '')));
   }
 
   ready(timeoutMs: number): Promise<void> {
@@ -294,14 +278,19 @@ export class FrontendConnection {
   }
 
   #onRejected({ code, message }: Rejected): void {
-    this.#rejection = `${this.#dialled}: ${message}`;
-    if (code === 'UNAUTHORIZED') this.#handlers.onUnauthorized(this.#rejection, this.#dialled);
-    if (code === 'UNAUTHORIZED' && this.#login.isReplacing) return;
-    this.#failReady(new HearsayError(code, this.#rejection));
+    const why = `${this.#dialled}: ${message}`;
+    this.#rejection = why;
+    if (code === 'UNAUTHORIZED') {
+      this.#login.onRejected({ why, address: this.#dialled, frontends: this.addresses.length });
+      if (this.#login.isReplacing) return;
+    }
+    this.#failReady(new HearsayError(code, why));
   }
 
   #onMessage(link: LinkId, message: Message): void {
     if (isForClient(message)) {
+      if (message.kind === 'token-expiring') void this.#login.refresh();
+      if (message.kind === 'frontends') this.#learn(message.frontends);
       this.#handlers.onMessage(message);
       return this.#moveIfIdle();
     }
@@ -309,6 +298,13 @@ export class FrontendConnection {
       kind: 'protocol-error',
       message: `${message.kind} is not for a client`,
     });
+  }
+
+  /** Records the front ends that the current front end has announced. */
+  #learn(frontends: readonly { readonly address: string }[]): void {
+    if (isForwarded(this.#dialled, this.#frontend?.address ?? '')) return;
+    // Only the program may choose `ws://`: an announced address must not turn TLS off.
+    this.#book.replaceLearned(frontends.map(({ address }) => address.replace(/^ws:\/\//, '')));
   }
 
   #onHello(hello: Hello): HearsayError | null {
@@ -337,7 +333,8 @@ export class FrontendConnection {
     this.#waiter = null;
     if (this.#onClosed === null)
       this.#nearest.onUp(address, this.#components.scheduler.monotonicMs() - this.#helloAtMs);
-    this.#handlers.onUp(address);
+    this.#login.onAccepted();
+    this.#handlers.onUp(hello, address);
   }
 
   #onEnd(why: string): void {
@@ -359,7 +356,7 @@ export class FrontendConnection {
   #giveUpLater(): void {
     if (this.#giveUpMs === Infinity) return;
     const why = `the client gave up: for ${this.#giveUpMs} ms it reached no front end`;
-    const giveUp = (): void => this.#handlers.onGiveUp(why);
+    const giveUp = (): void => this.#handlers.onGiveUp?.(why);
     this.#giveUpTimer = this.#components.scheduler.after(this.#giveUpMs, giveUp);
   }
 

@@ -68,23 +68,26 @@ async function fetchToken(
   }
 }
 
-interface LoginInit {
-  readonly scheduler: Scheduler;
-  readonly token: string;
-  readonly nextToken: CachingTokenSource | undefined;
-  readonly timeoutMs: number;
+export interface LoginHandlers {
   /** How long the token function may repeat an expired token. @default LATE_TOKEN_MS */
   readonly lateTokenMs?: number;
-  /** Sends a new token over the open connection. */
-  readonly renew: (token: string) => void;
   /** Requests have to wait for this reason. */
-  readonly onDelay: (why: string) => void;
+  readonly onDelay?: (why: string) => void;
   /** No usable token can be had, so open requests and watches must fail. */
   readonly onRefused: (why: string) => void;
 }
 
+interface LoginInit extends LoginHandlers {
+  readonly scheduler: Scheduler;
+  readonly token: string;
+  readonly nextToken: CachingTokenSource | undefined;
+  readonly timeoutMs: number;
+  /** Sends a new token over the open connection. */
+  readonly renew: (token: string) => void;
+}
+
 /** A front end's rejection of a token. */
-export interface TokenRejection {
+interface TokenRejection {
   readonly why: string;
   readonly address: string;
   /** How many front ends the client knows. */
@@ -158,7 +161,7 @@ export class Login {
     this.#isConnected = false;
     if (this.isReplacing) return;
     if (this.#isLate(why)) {
-      this.#init.onDelay(why);
+      this.#init.onDelay?.(why);
       return void this.refresh();
     }
     if (this.#mayFetch) return void this.refresh();
@@ -166,7 +169,7 @@ export class Login {
     const isRoundOver =
       this.#rejectedAt.has(address) || this.#rejectedAt.add(address).size >= frontends;
     if (hasEnded || isRoundOver) this.#refuse(why);
-    else this.#init.onDelay(why);
+    else this.#init.onDelay?.(why);
   }
 
   /** Calls the token function, if there is one. After a failure, the next notice or rejection calls it again. */
@@ -180,7 +183,7 @@ export class Login {
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       if (this.#isConnected) return;
-      if (error.retriable) this.#init.onDelay(error.message);
+      if (error.retriable) this.#init.onDelay?.(error.message);
       else this.#refuse(error.message);
     } finally {
       this.#isFetching = false;

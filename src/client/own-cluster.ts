@@ -31,7 +31,7 @@ export class OwnCluster {
   #changes = 0;
 
   /** `onChanged` is called when another cluster, or a restored one, replaces the session's cluster. */
-  constructor(onChanged: (why: string, isRestored: boolean) => void) {
+  constructor(onChanged: (why: string, isRestored: boolean) => void = () => {}) {
     this.#onChanged = onChanged;
   }
 

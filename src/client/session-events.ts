@@ -45,7 +45,7 @@ export type SessionCall = {
       readonly isForced: boolean;
       /** A causal update without check or lookup need not wait for earlier updates of that sort (rule A27). */
       readonly mayFollow?: boolean;
-      readonly stored?: StoredIdentity;
+      readonly stored?: StoredIdentity | undefined;
     }
   | {
       readonly kind: 'query';

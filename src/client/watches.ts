@@ -14,15 +14,12 @@ export type WatchOfQuery = ClientQuery['watch'];
 
 export class WatchedQueries {
   readonly #scheduler: Scheduler;
-  readonly #connection: () => Pick<FrontendConnection, 'frontend' | 'send'>;
+  readonly #connection: Pick<FrontendConnection, 'frontend' | 'send'>;
   readonly #listeners = new Map<number, () => void>();
   readonly #open = new Set<ChangingAnswers<QueryResult>>();
   #nextId = 1;
 
-  constructor(
-    scheduler: Scheduler,
-    connection: () => Pick<FrontendConnection, 'frontend' | 'send'>,
-  ) {
+  constructor(scheduler: Scheduler, connection: Pick<FrontendConnection, 'frontend' | 'send'>) {
     this.#scheduler = scheduler;
     this.#connection = connection;
   }
@@ -36,7 +33,7 @@ export class WatchedQueries {
     let isAsking = false;
     // The session retries an open query, which would start the watch again. So `unwatch` waits for the answer.
     const unwatchIfOver = (): void => {
-      if (!isAsking && !this.#listeners.has(id)) this.#connection().send({ kind: 'unwatch', id });
+      if (!isAsking && !this.#listeners.has(id)) this.#connection.send({ kind: 'unwatch', id });
     };
     const answers: ChangingAnswers<QueryResult> = new ChangingAnswers({
       scheduler: this.#scheduler,
@@ -87,13 +84,12 @@ export class WatchedQueries {
   }
 
   get #isAnnounced(): boolean {
-    return supports(this.#connection().frontend?.protocol[1] ?? 0, 'announcedChanges');
+    return supports(this.#connection.frontend?.protocol[1] ?? 0, 'announcedChanges');
   }
 
   #follow(on: boolean): void {
-    const connection = this.#connection();
-    if (connection.frontend?.moves === true && !this.#isAnnounced)
-      connection.send({ kind: 'follow', on });
+    if (this.#connection.frontend?.moves === true && !this.#isAnnounced)
+      this.#connection.send({ kind: 'follow', on });
   }
 }
 

@@ -5,13 +5,13 @@ import type { Past } from '../timestamp/past.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { Answered, Updated } from '../wire/messages.js';
 import type { Journal } from './journal.js';
-import type { Link } from './link.js';
+import type { StoreLink } from './link.js';
 import { type CachedAnswer, plainPast, type Seen } from './state.js';
 
 export interface TabContext {
   readonly scheduler: Scheduler;
   readonly journal: Journal;
-  readonly link: Link;
+  readonly link: StoreLink;
   readonly options: Required<ClientOptions>;
   /** Whether this tab watches the query with this key. */
   readonly isWatched: (key: string) => boolean;

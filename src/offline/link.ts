@@ -1,20 +1,17 @@
 /**
- * A store's connection to a front end. It sends each request once, because the store records each attempt. It never
+ * A store's use of the client's link. It sends each request once, because the store records each attempt. It never
  * gives up: without a network or a token, it keeps trying.
  */
 
 import { HearsayError } from '../base/errors.js';
 import type { ConnectInput } from '../client/api.js';
-import type { ClientComponents } from '../client/driver.js';
-import { FrontendConnection } from '../client/frontend-connection.js';
-import { Login, logIn, type LoginOptions, userOf } from '../client/login.js';
-import { OwnCluster } from '../client/own-cluster.js';
+import type { ClientComponents } from '../client/frontend-connection.js';
+import { DISCONNECTED, Link } from '../client/link.js';
+import { logIn, type LoginOptions, userOf } from '../client/login.js';
 import { FRONTEND_PATIENCE_MS, GRACE_MS } from '../client/session-requests.js';
 import { supports } from '../compat/capabilities.js';
 import { noStoredUpdates } from '../compat/older-peers.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
-import { withoutScheme } from '../platform/runtime/address-book.js';
-import { Questions } from '../platform/runtime/questions.js';
 import { Backoff } from '../platform/runtime/retry.js';
 import { show } from '../base/phrases.js';
 import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
@@ -30,7 +27,7 @@ const TOKEN_FIRST_MS = 250;
 const TOKEN_OFFLINE_MS = 2000;
 const TOKEN_LONGEST_MS = 15_000;
 
-export interface LinkInit {
+interface StoreLinkInit {
   readonly components: ClientComponents;
   readonly addresses: readonly string[];
   readonly options: ConnectInput & { readonly user: string; readonly timeoutMs: number };
@@ -41,12 +38,11 @@ export interface LinkInit {
   readonly onAnswerChanged: (watchId: number) => void;
 }
 
-export class Link {
-  readonly #init: LinkInit;
-  readonly #questions = new Questions<FrontendToClient>();
-  readonly #cluster = new OwnCluster(() => {});
+export class StoreLink {
+  readonly #init: StoreLinkInit;
   readonly #tokenPauses = new Backoff(TOKEN_FIRST_MS, TOKEN_LONGEST_MS);
-  #connection: FrontendConnection | null = null;
+  /** Null while the store has no usable token. */
+  #link: Link | null = null;
   #tokenTimer: TimerHandle | null = null;
   #error: HearsayError | null = null;
   #trouble: string | null = null;
@@ -56,13 +52,14 @@ export class Link {
   #claimsDigest: string | undefined;
   #isClosed = false;
 
-  constructor(init: LinkInit) {
+  constructor(init: StoreLinkInit) {
     this.#init = init;
   }
 
   /** The hello of the front end in use, or null without a connection. */
   get frontend(): FrontendHello | null {
-    return this.#connection?.address == null ? null : this.#connection.frontend;
+    const connection = this.#link?.connection;
+    return connection?.address == null ? null : connection.frontend;
   }
 
   /** Counts the connections. A watch ends with its connection. */
@@ -88,8 +85,8 @@ export class Link {
   /** An estimate of the cluster's clock, if the front end has reported it. */
   get clockMs(): number | null {
     const clockMs = this.frontend?.clockMs;
-    if (clockMs === undefined || this.#connection === null) return null;
-    return clockMs + this.#nowMs - this.#connection.helloAtMs;
+    if (clockMs === undefined || this.#link === null) return null;
+    return clockMs + this.#nowMs - this.#link.connection.helloAtMs;
   }
 
   get #nowMs(): number {
@@ -110,51 +107,42 @@ export class Link {
   }
 
   /** Resolves with the reply. If none comes, resolves with a `failed` that is definite only if nothing was sent. */
-  ask<Reply extends FrontendToClient>(
+  async ask<Reply extends FrontendToClient>(
     make: (requestId: number) => ClientToFrontend,
   ): Promise<Reply | Failed> {
-    const { components, options } = this.#init;
-    const { scheduler } = components;
-    if (this.frontend === null) {
-      const error = new HearsayError('UNAVAILABLE', 'no front end is connected', {
-        definite: true,
-      });
-      return Promise.resolve(failedOf(error));
+    if (this.#link === null || this.frontend === null)
+      return failed('UNAVAILABLE', 'no front end is connected', true);
+    const { scheduler } = this.#init.components;
+    const { timeoutMs } = this.#init.options;
+    const sentAtMs = this.#nowMs;
+    const isSilent = (): boolean => this.#heardAtMs <= sentAtMs;
+    const timers = [
+      scheduler.after(FRONTEND_PATIENCE_MS / 2, () => isSilent() && this.#probe()),
+      scheduler.after(FRONTEND_PATIENCE_MS, () => isSilent() && this.leaveIfPossible()),
+    ];
+    try {
+      return await this.#link.ask<Reply>(make, timeoutMs + GRACE_MS);
+    } catch (error) {
+      if (!(error instanceof HearsayError)) throw error;
+      if (error.code !== 'TIMEOUT') return failed(error.code, error.message);
+      this.leaveIfPossible();
+      return failed('TIMEOUT', `no answer within ${timeoutMs} ms`);
+    } finally {
+      for (const timer of timers) timer.cancel();
     }
-    return new Promise((resolve) => {
-      const id = this.#questions.open((reply) => {
-        for (const timer of timers) timer.cancel();
-        resolve(reply instanceof HearsayError ? failedOf(reply) : (reply as Reply | Failed));
-      });
-      const request = make(id);
-      const sentAtMs = this.#nowMs;
-      const isSilent = (): boolean => this.#heardAtMs <= sentAtMs;
-      const timers = [
-        scheduler.after(FRONTEND_PATIENCE_MS / 2, () => isSilent() && this.#probe()),
-        scheduler.after(FRONTEND_PATIENCE_MS, () => isSilent() && this.leaveIfPossible()),
-        scheduler.after(options.timeoutMs + GRACE_MS, () => {
-          this.#questions.end(
-            id,
-            new HearsayError('TIMEOUT', `no answer within ${options.timeoutMs} ms`),
-          );
-          this.leaveIfPossible();
-        }),
-      ];
-      this.send(request);
-    });
   }
 
   send(message: ClientToFrontend): void {
-    this.#connection?.send(message);
+    this.#link?.connection.send(message);
   }
 
   /** Moves to another front end, if one answers. */
   leaveIfPossible(): void {
-    this.#connection?.leaveIfPossible();
+    this.#link?.connection.leaveIfPossible();
   }
 
   leave(why: string): void {
-    this.#connection?.leave(why);
+    this.#link?.connection.leave(why);
   }
 
   async close(): Promise<void> {
@@ -167,64 +155,61 @@ export class Link {
   #probe(): void {
     if (this.#nowMs < this.#probedAtMs + FRONTEND_PATIENCE_MS / 2) return;
     this.#probedAtMs = this.#nowMs;
-    const requestId = this.#questions.open((reply) => {
-      if (!(reply instanceof HearsayError) && reply.kind === 'failed') this.leaveIfPossible();
-    });
-    this.send({ kind: 'get-time', requestId, user: this.#init.options.user });
+    const { user, timeoutMs } = this.#init.options;
+    this.#link
+      ?.ask((requestId) => ({ kind: 'get-time', requestId, user }), timeoutMs + GRACE_MS)
+      .then(
+        ({ kind }) => kind === 'failed' && this.leaveIfPossible(),
+        // The request that waits reports the lack of a reply.
+        () => {},
+      );
   }
 
-  #connect({ token = '', nextToken }: LoginOptions): void {
-    const { components, addresses, options, onChange } = this.#init;
-    const login = new Login({
-      scheduler: components.scheduler,
-      token,
-      nextToken,
-      timeoutMs: options.timeoutMs,
+  #connect(login: LoginOptions): void {
+    const { components, addresses, options, ownClusterId, onHello, onChange } = this.#init;
+    const link: Link = new Link({
+      components,
+      addresses,
+      options: { ...login, timeoutMs: options.timeoutMs },
       // A refusal ends nothing in a store, so the status may show it at once.
       lateTokenMs: 0,
-      renew: (renewed) => connection.send({ kind: 'renew-token', token: renewed }),
-      onDelay: () => {},
-      onRefused: (why) => {
-        if (this.#connection !== connection) return;
-        void this.#disconnect();
-        this.#startLater(new HearsayError('UNAUTHORIZED', why));
+      hasPast: () => true,
+      objectionTo: (hello, address) => {
+        // Another tab may have recorded a later cluster.
+        link.cluster.expect(ownClusterId());
+        return whyUnfit(hello, address);
       },
-    });
-    const how = { login, reconnect: options.reconnect };
-    const connection: FrontendConnection = new FrontendConnection(components, addresses, how, {
-      objectionTo: (hello, address) => this.#objectionTo(hello, address, connection.addresses),
-      onUnauthorized: (why, address) =>
-        login.onRejected({ why, address, frontends: connection.addresses.length }),
-      mayMove: (isOverdue) => isOverdue || this.#questions.size === 0,
-      onUp: () => {
-        login.onAccepted();
+      mayMove: (isOverdue, hasQuestions) => isOverdue || !hasQuestions,
+      onUp: (hello) => {
         this.#tokenPauses.reset();
         this.#error = null;
         this.#connections++;
-        this.#init.onHello(connection.frontend as FrontendHello);
+        onHello(hello);
         onChange();
       },
-      onDown: () => {
-        this.#questions.failAll('the front end disconnected');
-        this.#cluster.lost(this.#nowMs);
-        onChange();
+      onDown: onChange,
+      onMessage: (message) => {
+        this.#heardAtMs = this.#nowMs;
+        if (message.kind === 'answered') this.#claimsDigest = message.claimsDigest;
+        if (message.kind === 'answer-changed') this.#init.onAnswerChanged(message.id);
+      },
+      onRefused: (why) => {
+        if (this.#link !== link) return;
+        void this.#disconnect();
+        this.#startLater(new HearsayError('UNAUTHORIZED', why));
       },
       onTrouble: (why) => {
         this.#trouble = why;
         onChange();
       },
-      onGiveUp: () => {},
-      onMessage: (message) => this.#onMessage(message, connection, login),
     });
-    this.#connection = connection;
-    this.#cluster.lost(this.#nowMs);
+    this.#link = link;
   }
 
   async #disconnect(): Promise<void> {
-    const connection = this.#connection;
-    this.#connection = null;
-    this.#questions.failAll('the front end disconnected');
-    await connection?.close();
+    const link = this.#link;
+    this.#link = null;
+    await link?.close(DISCONNECTED);
   }
 
   #startLater(error: HearsayError): void {
@@ -239,25 +224,11 @@ export class Link {
     this.#tokenTimer = this.#init.components.scheduler.after(pauseMs, () => void this.start());
     this.#init.onChange();
   }
+}
 
-  #objectionTo(hello: FrontendHello, address: string, known: readonly string[]): string | null {
-    const { cluster, protocol } = hello;
-    if (!supports(protocol[1], 'storedUpdates')) return noStoredUpdates(hello.name);
-    if (cluster.clusterId === UNKNOWN_CLUSTER) return `${address} has not found its replicas yet`;
-    this.#cluster.expect(this.#init.ownClusterId());
-    const greeting = { cluster, address: withoutScheme(address), known, nowMs: this.#nowMs };
-    return this.#cluster.objectionTo({ ...greeting, hasPast: true });
-  }
-
-  #onMessage(message: FrontendToClient, connection: FrontendConnection, login: Login): void {
-    this.#heardAtMs = this.#nowMs;
-    if (message.kind === 'answered') this.#claimsDigest = message.claimsDigest;
-    if ('requestId' in message) this.#questions.end(message.requestId, message);
-    else if (message.kind === 'answer-changed') this.#init.onAnswerChanged(message.id);
-    else if (message.kind === 'token-expiring') void login.refresh();
-    else if (message.kind === 'frontends')
-      connection.learn(message.frontends.map(({ address }) => address));
-  }
+function whyUnfit({ name, protocol, cluster }: FrontendHello, address: string): string | null {
+  if (!supports(protocol[1], 'storedUpdates')) return noStoredUpdates(name);
+  return cluster.clusterId === UNKNOWN_CLUSTER ? `${address} has not found its replicas yet` : null;
 }
 
 /** The updates of one user must never be sent with the token of another. */
@@ -270,13 +241,10 @@ function expectUser({ token = '', nextToken }: LoginOptions, user: string): void
   throw new HearsayError('UNAUTHORIZED', message);
 }
 
-const failedOf = ({ code, message, definite }: HearsayError): Failed => ({
+const failed = (code: Failed['code'], message: string, definite = false): Failed => ({
   kind: 'failed',
   requestId: 0,
   code,
   message,
   definite,
 });
-
-export const errorOf = ({ code, message, definite }: Failed): HearsayError =>
-  new HearsayError(code, message, { definite });

@@ -6,13 +6,13 @@
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { OperationDescription } from '../base/operation-description.js';
+import { errorOf } from '../client/link.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { Backoff } from '../platform/runtime/retry.js';
 import { laterStamp, nextStamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { durabilityOf } from '../wire/durability.js';
 import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';
 import { isConnected, seenIn, type TabContext } from './context.js';
-import { errorOf } from './link.js';
 import { sizeOf } from './outbox.js';
 import { type Attempt, type Body, type Pending, plainPast, settledOf } from './state.js';
 

@@ -8,7 +8,7 @@ import { HearsayError } from '../base/errors.js';
 import { newSessionId } from '../base/session-owner.js';
 import { LIMITS } from '../base/limits.js';
 import type { ClientOptions } from '../client/api.js';
-import type { ClientComponents } from '../client/driver.js';
+import type { ClientComponents } from '../client/frontend-connection.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import type { SharedLog } from '../platform/ports/shared-log.js';
 import type { Arguments } from '../wire/arguments.js';
@@ -25,7 +25,7 @@ import type {
 } from './api.js';
 import { isConnected, ownAnswer, type TabContext } from './context.js';
 import { Journal } from './journal.js';
-import { Link } from './link.js';
+import { StoreLink } from './link.js';
 import { misnamedIn, predictorOf, project, type Projection } from './optimistic.js';
 import { argumentsOf, expectId, settingsOf } from './input.js';
 import { sizeOf } from './outbox.js';
@@ -100,7 +100,7 @@ export class OfflineStore implements Store {
   private constructor({ components, addresses, log, options, settings, predict }: StoreInit) {
     const onChange = (): void => this.#advance();
     const journal = new Journal(log, predict, onChange);
-    const link = new Link({
+    const link = new StoreLink({
       components,
       addresses,
       options: { ...options, user: settings.user, timeoutMs: settings.timeoutMs },

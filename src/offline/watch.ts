@@ -2,11 +2,11 @@
 
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
+import { errorOf } from '../client/link.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { POLL_MS, QueryPace } from '../platform/runtime/query-pace.js';
 import type { Answered, Arguments, Failed } from '../wire/messages.js';
 import { isConnected, ownAnswer, seenIn, type TabContext } from './context.js';
-import { errorOf } from './link.js';
 import { type Asked, type CachedAnswer, type Seen, settledOf } from './state.js';
 
 /** Replicas may have forgotten whether they executed an update with an older stamp (rules A32, B6). */

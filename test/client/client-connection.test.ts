@@ -6,7 +6,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import type { ConnectOptions } from '../../src/client/api.js';
-import { SessionClient } from '../../src/client/driver.js';
+import { SessionClient } from '../../src/client/client.js';
 import type { ClientEvent } from '../../src/client/events.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { MemoryNetwork } from '../../lab/network/memory-transport.js';

@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { SessionClient } from '../../src/client/driver.js';
+import { SessionClient } from '../../src/client/client.js';
 import type { Discovery } from '../../src/platform/ports/discovery.js';
 import type { Connection, Listener } from '../../src/platform/ports/transport.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';

@@ -4,7 +4,7 @@ import { expect } from 'chai';
 import { HearsayError } from '../../src/base/errors.js';
 import type { Name, Origin, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { SessionClient } from '../../src/client/driver.js';
+import { SessionClient } from '../../src/client/client.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import { MemoryNetwork } from '../../lab/network/memory-transport.js';

@@ -8,7 +8,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type { Name, Origin, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
 import type { ClientOptions } from '../../src/client/api.js';
-import { SessionClient } from '../../src/client/driver.js';
+import { SessionClient } from '../../src/client/client.js';
 import type { Connection, Listener } from '../../src/platform/ports/transport.js';
 import { VirtualScheduler } from '../../lab/sim/virtual-scheduler.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai';
 import type { SessionId } from '../../src/base/ids.js';
-import { SessionClient } from '../../src/client/driver.js';
+import { SessionClient } from '../../src/client/client.js';
 import { configurationOf } from '../server/fake-replica.js';
 import { FrontendWorld } from '../server/frontend-world.js';
 

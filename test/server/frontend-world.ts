@@ -2,7 +2,7 @@
 
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { SeededRandom } from '../../src/base/random.js';
-import { SessionClient } from '../../src/client/driver.js';
+import { SessionClient } from '../../src/client/client.js';
 import { SeedList } from '../../src/platform/discovery/open.js';
 import { FrontendDriver, type FrontendInit } from '../../src/server/frontend/driver.js';
 import { serviceByName } from '../../src/services/registry.js';

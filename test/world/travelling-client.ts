@@ -2,7 +2,8 @@
 
 import type { SessionId } from '../../src/base/ids.js';
 import type { ClientOptions } from '../../src/client/api.js';
-import { type ClientComponents, SessionClient } from '../../src/client/driver.js';
+import { SessionClient } from '../../src/client/client.js';
+import type { ClientComponents } from '../../src/client/frontend-connection.js';
 import type { Message } from '../../src/wire/messages.js';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 

@@ -1,7 +1,7 @@
 /** The process of one tab, from its start to its crash. */
 
 import type { Name } from '../../../src/base/ids.js';
-import type { ClientComponents } from '../../../src/client/driver.js';
+import type { ClientComponents } from '../../../src/client/frontend-connection.js';
 import { Host, type Surroundings } from '../host.js';
 
 export class TabHost extends Host {

@@ -81,40 +81,40 @@ const UNKNOWN_AUTHORITY =
 /** The error code of a dial whose peer rejects the certificate of this process. */
 export const CERTIFICATE_REJECTED = 'CERTIFICATE_REJECTED';
 
-/** TLS failures by system error code. */
-const TLS_TROUBLES: Readonly<Record<string, (address: string) => string>> = {
-  EPROTO: (address) =>
-    `${address} does not support TLS, or not this version: use ws:// for a port without TLS`,
-  CERT_HAS_EXPIRED: (address) => `the certificate of ${address} has expired: renew it`,
-  CERT_NOT_YET_VALID: (address) =>
-    `the certificate of ${address} is not valid yet: check the clocks`,
-  ERR_TLS_CERT_ALTNAME_INVALID: (address) =>
-    `the certificate of ${address} is for other names: issue one for this host name or IP address, or for the dns:// name`,
-  INVALID_PURPOSE: (address) =>
-    `the certificate of ${address} does not allow server authentication: issue one with serverAuth and clientAuth`,
-  ...Object.fromEntries(
-    [
-      'DEPTH_ZERO_SELF_SIGNED_CERT',
-      'SELF_SIGNED_CERT_IN_CHAIN',
-      'UNABLE_TO_GET_ISSUER_CERT',
-      'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
-      'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
-      'CERT_SIGNATURE_FAILURE',
-    ].map((code) => [
-      code,
-      (address: string) => `the certificate of ${address} ${UNKNOWN_AUTHORITY}`,
-    ]),
-  ),
-};
+const UNTRUSTED_CODES = [
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+  'CERT_SIGNATURE_FAILURE',
+];
+
+/** Returns null for a system error code that is no TLS failure. */
+function describeTlsTrouble(address: string, errorCode: string): string | null {
+  const certificate = `the certificate of ${address}`;
+  switch (errorCode) {
+    case 'EPROTO':
+      return `${address} does not support TLS, or not this version: use ws:// for a port without TLS`;
+    case 'CERT_HAS_EXPIRED':
+      return `${certificate} has expired: renew it`;
+    case 'CERT_NOT_YET_VALID':
+      return `${certificate} is not valid yet: check the clocks`;
+    case 'ERR_TLS_CERT_ALTNAME_INVALID':
+      return `${certificate} is for other names: issue one for this host name or IP address, or for the dns:// name`;
+    case 'INVALID_PURPOSE':
+      return `${certificate} does not allow server authentication: issue one with serverAuth and clientAuth`;
+    default:
+      return UNTRUSTED_CODES.includes(errorCode) ? `${certificate} ${UNKNOWN_AUTHORITY}` : null;
+  }
+}
 
 /** TLS failures need an operator; retrying does not help. */
 export const isTlsTrouble = (errorCode: string): boolean =>
-  errorCode in TLS_TROUBLES || errorCode === CERTIFICATE_REJECTED;
+  describeTlsTrouble('', errorCode) !== null || errorCode === CERTIFICATE_REJECTED;
 
 /** Describes a failed dial. */
 export function describeDialError(address: string, errorCode: string): string {
-  const tlsTrouble = TLS_TROUBLES[errorCode];
-  if (tlsTrouble !== undefined) return tlsTrouble(address);
   switch (errorCode) {
     case 'ECONNREFUSED':
       return `nothing listens at ${address}`;
@@ -131,7 +131,7 @@ export function describeDialError(address: string, errorCode: string): string {
     case 'ETIMEDOUT':
       return describeTimeout(address);
     default:
-      return `cannot reach ${address} (${errorCode})`;
+      return describeTlsTrouble(address, errorCode) ?? `cannot reach ${address} (${errorCode})`;
   }
 }
 

@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { z } from 'zod';
 import type { SessionId } from '../../../src/base/ids.js';
 import { networkFor } from '../../../src/client/connect.js';
-import { SessionClient } from '../../../src/client/driver.js';
+import { SessionClient } from '../../../src/client/client.js';
 import {
   type Client,
   type Cluster,
