@@ -6,6 +6,7 @@ import { ERROR_CODES, type ErrorCode } from '../base/errors.js';
 import {
   isMemberId,
   isName,
+  isOrigin,
   isSessionId,
   type MemberId,
   type Name,
@@ -88,6 +89,7 @@ export function oneOf<const Value extends string>(values: readonly Value[]): Fie
 
 export const name: Field<Name> = textMatching('a name', isName);
 export const memberId: Field<MemberId> = textMatching('a member id', isMemberId);
+export const originText: Field<Origin> = textMatching('an origin', isOrigin);
 export const session: Field<SessionId> = textMatching('a session id', isSessionId);
 export const digest: Field<string> = textMatching('a digest', (raw) => /^[0-9a-f]{32}$/.test(raw));
 export const code: Field<ErrorCode> = oneOf(Object.keys(ERROR_CODES) as ErrorCode[]);

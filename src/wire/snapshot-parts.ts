@@ -1,9 +1,12 @@
-/** Encodes the protocol's state in a snapshot. Each of the two parts begins with the tables of a frame. */
+/** Encodes the protocol's state in a snapshot. Each of the last two parts begins with the tables of a frame. */
 
+import type { ExecutedEntries } from '../log/executed-table.js';
 import type { KeptOrder } from '../log/forced-log.js';
 import type { KeptMembership } from '../log/membership.js';
 import type { KeptResults } from '../log/results-table.js';
 import type { KeptLog } from '../log/update-log.js';
+import type { Stamp } from '../timestamp/stamp.js';
+import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import {
   ballot,
   digest,
@@ -14,6 +17,7 @@ import {
   memberId,
   nullable,
   origin,
+  originText,
   session,
   stamp,
   text,
@@ -129,4 +133,29 @@ export function decodeResults(from: FrameReader): KeptResults {
   from.fields(4);
   from.tables();
   return { latest: stamp.read(from), sessions: sessions.read(from) };
+}
+
+/** What the database reflects. */
+export type Executed = Readonly<{
+  valueTimestamp: VectorTimestamp;
+  executed: ExecutedEntries;
+  latest: Stamp;
+}>;
+
+const counts = list(tuple(originText, whole()));
+const executedIds = list(tuple(session, list(tuple(whole(), whole())), stamp));
+
+/** Returns the three parts before the database. They use no tables. */
+export function encodeExecuted({ valueTimestamp, executed, latest }: Executed): unknown[] {
+  const to = new FrameWriter();
+  return [
+    [...valueTimestamp.entries()],
+    executedIds.encode(executed, to),
+    stamp.encode(latest, to),
+  ];
+}
+
+export function decodeExecuted(from: FrameReader): Executed {
+  const valueTimestamp = VectorTimestamp.of(counts.read(from));
+  return { valueTimestamp, executed: executedIds.read(from), latest: stamp.read(from) };
 }

@@ -2,18 +2,18 @@
 
 import { type ByteSource, concatenated, rangeOf, wholeOf } from '../../../base/byte-source.js';
 import { HearsayError } from '../../../base/errors.js';
-import { isOrigin, isSessionId, type Origin } from '../../../base/ids.js';
-import type { ExecutedEntries, Interval } from '../../../log/executed-table.js';
 import type { SnapshotState } from '../../../replica/state.js';
-import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
-import type { Stamp } from '../../../timestamp/stamp.js';
+import { whole } from '../../../wire/fields.js';
 import { FrameReader } from '../../../wire/frame.js';
 import { pack } from '../../../wire/msgpack.js';
 import {
+  decodeExecuted,
   decodeKept,
   decodeResults,
+  encodeExecuted,
   encodeKept,
   encodeResults,
+  type Executed,
 } from '../../../wire/snapshot-parts.js';
 import { shown } from '../../../wire/unpack.js';
 
@@ -42,12 +42,7 @@ export function packSnapshot(
   transitions = 0,
 ): ByteSource {
   const isLarge = database.length >= LARGE_DATABASE_BYTES;
-  const before = [
-    isLarge ? LARGE_FORMAT : FORMAT,
-    [...state.valueTimestamp.entries()],
-    state.executed.map(([session, intervals, latest]) => [session, intervals, stampOf(latest)]),
-    stampOf(state.latest),
-  ];
+  const before = [isLarge ? LARGE_FORMAT : FORMAT, ...encodeExecuted(state)];
   const after = [encodeResults(state.results), encodeKept(state), pack(transitions)];
   const parts = [
     Uint8Array.of(FIXED_ARRAY + PARTS),
@@ -70,8 +65,6 @@ function binaryHeader(length: number): Uint8Array {
   return new Uint8Array(header.buffer);
 }
 
-const stampOf = ({ physicalMs, logical }: Stamp) => [physicalMs, logical];
-
 export interface DecodedSnapshot {
   readonly state: SnapshotState;
   readonly database: ByteSource;
@@ -86,10 +79,7 @@ export function decodeSnapshot(bytes: ByteSource): DecodedSnapshot {
   const from = readerOf(bytes.subarray(end, bytes.length));
   const results = decodeResults(from);
   const kept = decodeKept(from);
-  const transitions = from.value();
-  if (!isCount(transitions)) {
-    throw wrong('without a journal position');
-  }
+  const transitions = whole().read(from);
   from.end();
   return {
     state: { ...front, results, ...kept },
@@ -103,8 +93,7 @@ const readerOf = (bytes: Uint8Array): FrameReader =>
   new FrameReader(bytes, Number.POSITIVE_INFINITY);
 
 /** The parts before the database, and the range of the database. */
-type Front = Pick<SnapshotState, 'valueTimestamp' | 'executed' | 'latest'> &
-  Record<'start' | 'end', number>;
+type Front = Executed & Record<'start' | 'end', number>;
 
 const FRONT_BYTES = { first: 2 ** 18, most: 2 ** 30 };
 
@@ -129,49 +118,10 @@ function readFront(bytes: ByteSource): Front {
 }
 
 function decodeFront(from: FrameReader, format: number): Front {
-  const valueTimestamp = VectorTimestamp.of(listIn(from.value()).map(asEntry));
-  const executed = listIn(from.value()).map(asSession);
-  const latest = asStamp(from.value());
-  const length = format === FORMAT ? from.binaryHeader() : from.value();
-  if (!isCount(length)) throw wrong('without a database');
-  return { valueTimestamp, executed, latest, start: from.offset, end: from.offset + length };
+  const executed = decodeExecuted(from);
+  const length = format === FORMAT ? from.binaryHeader() : whole().read(from);
+  if (length === null) throw wrong('without a database');
+  return { ...executed, start: from.offset, end: from.offset + length };
 }
-
-const isCount = (value: unknown): value is number =>
-  typeof value === 'number' && Number.isSafeInteger(value) && value >= 0;
 
 const wrong = (how: string): HearsayError => new HearsayError('INVALID', `a snapshot ${how}`);
-
-function listIn(value: unknown): readonly unknown[] {
-  if (!Array.isArray(value)) throw wrong('with parts missing');
-  return value;
-}
-
-function isPairs(value: unknown): value is [unknown, unknown][] {
-  return Array.isArray(value) && value.every((pair) => Array.isArray(pair) && pair.length === 2);
-}
-
-function asEntry(value: unknown): [Origin, number] {
-  const [origin, count] = listIn(value);
-  if (typeof origin !== 'string' || !isOrigin(origin) || !isCount(count)) {
-    throw wrong('with a wrong timestamp');
-  }
-  return [origin, count];
-}
-
-function asStamp(value: unknown): Stamp {
-  const [physicalMs, logical] = Array.isArray(value) ? (value as unknown[]) : [];
-  if (typeof physicalMs !== 'number' || typeof logical !== 'number') {
-    throw wrong('with a wrong stamp');
-  }
-  return { physicalMs, logical };
-}
-
-/** `[session, intervals, last stamp]` */
-function asSession(value: unknown): ExecutedEntries[number] {
-  const [session, intervals, stamp] = Array.isArray(value) ? (value as unknown[]) : [];
-  if (typeof session !== 'string' || !isSessionId(session) || !isPairs(intervals)) {
-    throw wrong('with a wrong executed table');
-  }
-  return [session, intervals as Interval[], asStamp(stamp)];
-}
