@@ -5,7 +5,7 @@
 import { printable } from '../../base/printable.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import { RealScheduler } from '../../platform/runtime/system.js';
-import { SERVICE_FAILED, TroubleLog } from '../../platform/runtime/trouble-log.js';
+import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Service } from '../contract/define.js';
 import { faultWords } from '../../base/failure-text.js';
 import { containLeftovers, type LeftoverListener, titleOf } from './leftovers.js';
@@ -41,8 +41,8 @@ function logTo(sink: Sink): LeftoverListener {
     },
     onUncaught(call, error) {
       const [place, words] = [titleOf(call), faultWords(error)];
-      const line = `background work${SERVICE_FAILED}${words} (started by ${place})`;
-      troubles.tell({ level: 'warn', place, words, line });
+      const line = `background work of the service failed: ${words} (started by ${place})`;
+      troubles.tell({ level: 'warn', place, words, line }, 'service');
     },
   };
 }

@@ -5,6 +5,6 @@ import type { Trace } from '../../wire/messages.js';
 export interface EventSink {
   /** Keeps what a core noted, at `atMs` of the wall clock. Must be cheap: it is called for every request. */
   trace(trace: Trace, atMs: number): void;
-  /** Logs a message for the operator. Level `detail` goes only to the log file. */
-  say(level: 'detail' | 'info' | 'warn' | 'error', message: string): void;
+  /** Logs a message for the operator. Level `detail` goes only to the log file. `topic` marks a service's fault. */
+  say(level: 'detail' | 'info' | 'warn' | 'error', message: string, topic?: 'service'): void;
 }

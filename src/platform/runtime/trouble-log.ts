@@ -10,9 +10,6 @@ import { faultWords } from '../../base/failure-text.js';
 const PERIOD_MS = 1000;
 const LINES_A_PERIOD = 50;
 
-/** Marks the log lines about errors in a user's service. */
-export const SERVICE_FAILED = ' of the service failed: ';
-
 /** The same message about the same peer is logged again after this long. */
 const AGAIN_MS = 60_000;
 /** How many peers' last messages are remembered. The oldest is forgotten first. */
@@ -45,7 +42,7 @@ export class TroubleLog {
     this.#sink = sink;
   }
 
-  tell({ level, place, words, line }: LinkTrouble): void {
+  tell({ level, place, words, line }: LinkTrouble, topic?: 'service'): void {
     const atMs = this.#scheduler.monotonicMs();
     const last = this.#last.get(place);
     if (last?.words === words && atMs - last.atMs < AGAIN_MS) return;
@@ -53,14 +50,14 @@ export class TroubleLog {
     this.#lines[level]++;
     if (this.#lines[level] > LINES_A_PERIOD) return;
     this.#remember(place, { words, atMs });
-    this.#sink.say(level, line);
+    this.#sink.say(level, line, topic);
   }
 
   /** Logs an error thrown by an operation of the service, with its location for the service's author. */
   tellFault(operation: string, error: unknown): void {
     const words = faultWords(error);
-    const line = `${operation}${SERVICE_FAILED}${words}`;
-    this.tell({ level: 'warn', place: operation, words, line });
+    const line = `${operation} of the service failed: ${words}`;
+    this.tell({ level: 'warn', place: operation, words, line }, 'service');
   }
 
   /** Ends the period, and logs how many lines were omitted. */

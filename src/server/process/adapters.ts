@@ -24,7 +24,6 @@ import { formatTraceJson } from '../../platform/observe/json.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
-import { SERVICE_FAILED } from '../../platform/runtime/trouble-log.js';
 import type { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import { makeDirectory } from '../../platform/files/atomic-file.js';
 import { RotatingFile } from '../../platform/files/rotating-file.js';
@@ -191,9 +190,9 @@ export async function openSinks(
     },
     sink: {
       trace: (trace, atMs) => gossip?.append(formatTraceJson(trace, name, atMs)),
-      say: (level, message) => {
+      say: (level, message, topic) => {
         keep(level, message);
-        if (speaks || (printsFaults && message.includes(SERVICE_FAILED))) print(level, message);
+        if (speaks || (printsFaults && topic === 'service')) print(level, message);
       },
     },
     close: async () => {
