@@ -14,7 +14,7 @@ export const RELEASES = {
   '3ff2e899': { protocol: 5, cluster: 4 },
 } as const;
 
-export const CAPABILITIES = {
+const CAPABILITIES = {
   /** What the other end of one connection can do. */
   protocol: {
     pings: '14286d9',
@@ -27,7 +27,7 @@ export const CAPABILITIES = {
     bursts: '3ff2e899', // A27
     storedUpdates: '3ff2e899', // A28
     overrunVerdicts: '3ff2e899', // A26
-    comparisonAtCuts: '3ff2e899', // A17
+    stateCuts: '3ff2e899', // A17
     history: '3ff2e899',
     eventRelay: '3ff2e899',
   },
@@ -53,3 +53,6 @@ export const clusterVersionWith = (capability: ClusterCapability): number =>
 
 export const clusterSupports = (version: number, capability: ClusterCapability): boolean =>
   version >= clusterVersionWith(capability);
+
+export const canRun = ([oldest, newest]: readonly [number, number], version: number): boolean =>
+  oldest <= version && version <= newest;

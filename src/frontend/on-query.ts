@@ -14,11 +14,10 @@ import { LIMITS } from '../base/limits.js';
 import type { Answer, ClientQuery, Collected, Declined } from '../wire/messages.js';
 import { cancelOutstanding } from './cancels.js';
 import type { ClientUpdateEvent } from './events.js';
-import { versionRefusal } from './older-replicas.js';
 import { groupsOfReads, mayShareGroup, outcomeOf } from './query-groups.js';
 import { deliver, failRead, type Guarantee, whyExpired } from './query-result.js';
 import { addReport, freshAnswers, isStuck, QUORUM_READ_AGAIN_MS } from './quorum-read.js';
-import { awaited, forgiveDeclined } from './routing.js';
+import { awaited, candidates, forgiveDeclined, isSilent } from './routing.js';
 import {
   ASKED_AT_ONCE,
   askMore,
@@ -264,4 +263,13 @@ export function tickQuery(turn: Turn, pending: PendingQuery): void {
     askMore(turn, pending, 1);
   }
   advanceQuery(turn, pending);
+}
+
+/** Returns a replica's VERSION message once no replica is left that may have the query (rules I), else null. */
+function versionRefusal({ state, nowMs }: Turn, pending: PendingQuery): string | null {
+  if (pending.declined.size === 0 || pending.answers.size > 0) return null;
+  const refusal = [...pending.declined.values()].find(({ code }) => code === 'VERSION');
+  if (refusal === undefined || awaited(state, pending, nowMs) > 0) return null;
+  const [next] = candidates(state, pending, pending.calls[0].request.session, nowMs);
+  return next === undefined || isSilent(next, nowMs) ? refusal.message : null;
 }

@@ -28,7 +28,7 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
     state.frontends.set(link, { name, address });
     if (stamps === true) state.stampHearers.add(link);
     if (counterpart.staysInFirstEpoch === true) state.forming.outdatedFrontends.set(link, name);
-    state.telling.frontendsVersion++;
+    state.telling.frontendChanges++;
     // Send the clock and the greatest stamp first. The front end sends updates once it has the configuration.
     sendHeartbeat(turn, link);
     return tellConfiguration(turn, link);
@@ -102,7 +102,7 @@ export function onLinkDown(turn: ReplicaTurn, link: LinkId): void {
   state.forming.outdatedFrontends.delete(link);
   if (state.frontends.delete(link)) {
     state.stampHearers.delete(link);
-    state.telling.frontendsVersion++;
+    state.telling.frontendChanges++;
     return dropWaitingOf(turn, link);
   }
   const peer = state.peerByLink.get(link);

@@ -25,6 +25,9 @@ import {
 export const LANES_HEADER = 'hearsay-lanes';
 export const LANES_VERSION = '1';
 
+export const hasLanes = (headers: Readonly<Record<string, unknown>>): boolean =>
+  headers[LANES_HEADER] === LANES_VERSION;
+
 /** A longer frame is a message of its own, and not copied. */
 const LONG_BYTES = 16 * 1024;
 

@@ -4,7 +4,7 @@
  */
 
 import type { Connection, Listener, ListenInit, Transport } from '../ports/transport.js';
-import { Lanes, LANES_HEADER, LANES_VERSION } from './lanes.js';
+import { hasLanes, Lanes, LANES_HEADER, LANES_VERSION } from './lanes.js';
 import type { WebSocketTransport } from './ws-transport.js';
 
 export class SharedTransport implements Transport {
@@ -35,7 +35,7 @@ export class SharedTransport implements Transport {
   async #dialFirst(address: string): Promise<Connection> {
     const dialled = this.#inner.dialWith(address, { [LANES_HEADER]: LANES_VERSION });
     const shared: Promise<Lanes | null> = dialled.then(({ connection, headers }) =>
-      headers[LANES_HEADER] === LANES_VERSION
+      hasLanes(headers)
         ? new Lanes({
             cable: connection,
             frameBytes: this.#inner.limits.frameBytes,

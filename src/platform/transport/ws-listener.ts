@@ -22,7 +22,7 @@ import {
   type HttpSide,
   WebSocketOnlyRequest,
 } from './http.js';
-import { type Lane, Lanes, LANES_HEADER, LANES_VERSION } from './lanes.js';
+import { hasLanes, type Lane, Lanes, LANES_HEADER, LANES_VERSION } from './lanes.js';
 import type { TransportLimits } from './limits.js';
 import { type Nuisance, NuisanceReporter } from './nuisances.js';
 import { certificateTrouble, createTlsServer, type TlsAccess } from './tls.js';
@@ -49,9 +49,6 @@ interface Guest {
   http: HttpConnection | null;
   connection: WebSocketConnection | Lane | null;
 }
-
-const asksForLanes = ({ headers }: IncomingMessage): boolean =>
-  headers[LANES_HEADER] === LANES_VERSION;
 
 export class WebSocketListener implements Listener {
   readonly #init: ListenInit;
@@ -129,7 +126,7 @@ export class WebSocketListener implements Listener {
       answerSocket(socket, request.method === 'GET' ? 400 : 405, error.message);
     });
     this.#webSocketServer.on('headers', (headers, request) => {
-      if (asksForLanes(request)) headers.push(`${LANES_HEADER}: ${LANES_VERSION}`);
+      if (hasLanes(request.headers)) headers.push(`${LANES_HEADER}: ${LANES_VERSION}`);
     });
     this.#server = createServer({
       IncomingMessage: WebSocketOnlyRequest,
@@ -332,7 +329,7 @@ export class WebSocketListener implements Listener {
       });
       guest.connection = connection;
       this.#heartbeat.add(connection);
-      if (asksForLanes(request)) {
+      if (hasLanes(request.headers)) {
         const lanes = this.#serveLanes(guest, connection);
         this.#boundHello(guest, connection, () => lanes.size);
       } else {

@@ -4,6 +4,7 @@
  */
 
 import { type MemberId, memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
+import { canRun } from '../../compat/capabilities.js';
 import { copiesIn, type Final } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Retired } from '../../wire/membership-messages.js';
@@ -192,8 +193,7 @@ const FETCH_FOR_MS = 1000;
 export function haltWhenOutdated({ state, effects }: MembersTurn): void {
   const { self, membership } = state;
   const { version } = membership.configuration;
-  const [low, high] = self.versions;
-  if (low <= version && version <= high) return;
-  const message = `VERSION: the cluster of ${self.name} runs version ${version}, this program ${low} to ${high}; upgrade the older side`;
+  if (canRun(self.versions, version)) return;
+  const message = `VERSION: the cluster of ${self.name} runs version ${version}, this program ${self.versions.join(' to ')}; upgrade the older side`;
   effects.push({ kind: 'halt', message });
 }

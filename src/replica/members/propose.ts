@@ -10,6 +10,7 @@ import {
   type Name,
   type Origin,
 } from '../../base/ids.js';
+import { canRun } from '../../compat/capabilities.js';
 import { type Configuration, copiesIn, majorityIn, type Member } from '../../log/membership.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import { absentLaggard } from '../gossip/compaction.js';
@@ -160,8 +161,7 @@ function hasCaughtUp({ state, nowMs }: MembersTurn, peer: MemberPeer): boolean {
   // Heartbeats are not enough. Its answers are about to count, and a primary without a majority's answers steps
   // down.
   if (link === null || nowMs - answeredAtMs > RECENT_MS) return false;
-  const { version } = state.membership.configuration;
-  if (versions[0] > version || versions[1] < version) return false;
+  if (!canRun(versions, state.membership.configuration.version)) return false;
   const { log, forced, proposals } = state;
   const op = standing?.op ?? 0;
   if (op + NEAR_ENTRIES < forced.log.op) return false;

@@ -119,8 +119,8 @@ export interface Ending {
 /** What was last announced to front ends about the members (`tell.ts`). */
 export interface Telling {
   /** Counts front ends that came and went. */
-  frontendsVersion: number;
-  told: { readonly label: number; readonly isActivated: boolean; readonly version: number } | null;
+  frontendChanges: number;
+  told: { readonly label: number; readonly isActivated: boolean; readonly changes: number } | null;
   /** When the last periodic announcement was sent. */
   toldAtMs: number;
 }
@@ -210,5 +210,5 @@ export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
     progressAtMs: Number.POSITIVE_INFINITY,
     lastResort: null,
   },
-  telling: { frontendsVersion: 0, told: null, toldAtMs: 0 },
+  telling: { frontendChanges: 0, told: null, toldAtMs: 0 },
 });

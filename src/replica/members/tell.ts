@@ -42,9 +42,9 @@ export function tellWhenChanged(turn: MembersTurn): void {
   const label = state.label.epoch;
   if (membership.isForming || label !== membership.configuration.epoch) return;
   const { isActivated } = membership;
-  const { told, frontendsVersion: version } = telling;
-  if (told?.label === label && told.isActivated === isActivated && told.version === version) return;
-  telling.told = { label, isActivated, version };
+  const { told, frontendChanges: changes } = telling;
+  if (told?.label === label && told.isActivated === isActivated && told.changes === changes) return;
+  telling.told = { label, isActivated, changes };
   for (const link of state.frontends.keys()) tellConfiguration(turn, link);
 }
 

@@ -16,7 +16,7 @@ import type { OrderState, OrderTurn } from './state.js';
 import { START_SPREAD_MS, START_SUSPECT_MS } from './timing.js';
 import { findProposed } from './write-log.js';
 
-/** `kept` is the snapshot's part of the log, or null for a snapshot of an older release. */
+/** `kept` is the snapshot's part of the log, or null for the first state of a cluster. */
 export function restoreForced(
   turn: OrderTurn,
   kept: KeptOrder | null,

@@ -83,14 +83,10 @@ export class ChangeRelay {
     throw summaryOf(errors, members.length > 0 && errors.length >= members.length);
   }
 
-  async #ask(link: LinkId, request: PageRequest): Promise<PageReply> {
-    const { links } = this.#init;
-    const { after, until } = request;
-    return this.questions.askPage(
-      PAGE_MS,
-      (requestId) => links.send(link, { kind: 'get-changes', requestId, after, until }),
-      link,
-    );
+  #ask(link: LinkId, { after, until }: PageRequest): Promise<PageReply> {
+    const send = (requestId: number): void =>
+      this.#init.links.send(link, { kind: 'get-changes', requestId, after, until });
+    return this.questions.askPage(PAGE_MS, send, link);
   }
 }
 

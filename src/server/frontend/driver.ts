@@ -34,7 +34,6 @@ import { type LinkId, Links } from '../../platform/runtime/links.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import type { Service } from '../../engine/contract/define.js';
-import { PROTOCOL_VERSIONS } from '../../wire/codec.js';
 import type {
   CallerClaims,
   FrontendHello,
@@ -44,9 +43,9 @@ import type {
   MessageOf,
   OperationDescription,
 } from '../../wire/messages.js';
+import { PROTOCOL_VERSIONS, versionMismatch } from '../../wire/versions.js';
 import type { Address, FrontendFlags } from '../flags.js';
 import { figuresOf, type FrontendFigures, type OperationMeter } from './metrics.js';
-import { versionMismatch } from '../shared/handshake.js';
 import { EventLog } from '../shared/event-log.js';
 import { ChangeRelay } from './change-relay.js';
 import { ClientAccess } from './client-access.js';
@@ -350,7 +349,7 @@ export class FrontendDriver {
   }
 
   #onHello(link: LinkId, hello: Hello): HearsayError | null {
-    const mismatch = versionMismatch(hello);
+    const mismatch = versionMismatch(hello.protocol);
     if (mismatch !== null) return mismatch;
     if (hello.role === 'replica' && this.#cluster.hasDialled(link)) {
       const refusal = this.#cluster.onHello(link, hello);

@@ -34,9 +34,8 @@ export class FrontendRollout {
   readonly #state: FrontendState;
   readonly #own: Signature;
   readonly #replicas: MemberSignatures;
-  readonly #protocols = new Map<Name, number>();
-  /** What each replica lacks of the service's permissions. */
-  readonly #unenforced = new Map<Name, string>();
+  /** From each replica's hello: its newest protocol, and what it lacks of the service's permissions. */
+  readonly #greeted = new Map<Name, { protocol: number; unenforced: string | null }>();
   /** False while all known signatures are equal, which spares every check. */
   #isMixed = false;
 
@@ -53,16 +52,11 @@ export class FrontendRollout {
   }
 
   onHello(hello: ReplicaHello): void {
-    const missing = missingPermission(this.#replicas.onHello(hello), this.#own);
+    const unenforced = missingPermission(this.#replicas.onHello(hello), this.#own);
     this.#isMixed = !this.#replicas.areEqual;
-    for (const name of this.#protocols.keys()) {
-      if (this.#state.replicas.has(name)) continue;
-      this.#protocols.delete(name);
-      this.#unenforced.delete(name);
-    }
-    this.#protocols.set(hello.name, hello.protocol[1]);
-    if (missing === null) this.#unenforced.delete(hello.name);
-    else this.#unenforced.set(hello.name, missing);
+    for (const name of this.#greeted.keys())
+      if (!this.#state.replicas.has(name)) this.#greeted.delete(name);
+    this.#greeted.set(hello.name, { protocol: hello.protocol[1], unenforced });
   }
 
   /**
@@ -70,14 +64,14 @@ export class FrontendRollout {
    * (rule A9). The replica still counts for the quorum read.
    */
   insteadOf(link: LinkId, answer: Answer): [Collected, Declined] | null {
-    if (this.#unenforced.size === 0) return null;
+    if (this.#own.permissions === undefined) return null;
     const { requestId } = answer;
     const pending = this.#state.pending.get(requestId);
     if (pending?.kind !== 'query') return null;
     if (pending.calls.length === 1 && pending.calls[0].request.caller === undefined) return null;
     const name = this.#state.replicaByLink.get(link)?.name;
-    const what = name && this.#unenforced.get(name);
-    if (what === undefined) return null;
+    const what = name && this.#greeted.get(name)?.unenforced;
+    if (what == null) return null;
     const message = failureText(
       `no replica that can be reached has ${what} yet; upgrade ${name}, then retry`,
     );
@@ -88,7 +82,7 @@ export class FrontendRollout {
   }
 
   get #allSupportBursts(): boolean {
-    for (const [name, protocol] of this.#protocols) {
+    for (const [name, { protocol }] of this.#greeted) {
       if (!supports(protocol, 'bursts') && this.#state.replicas.get(name)?.link != null)
         return false;
     }
@@ -165,7 +159,7 @@ export class FrontendRollout {
     return {
       serviceVersion: sighting.version,
       serviceDigest: sighting.signature?.digest ?? null,
-      protocol: this.#protocols.get(name) ?? null,
+      protocol: this.#greeted.get(name)?.protocol ?? null,
     };
   }
 }

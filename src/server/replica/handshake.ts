@@ -10,7 +10,6 @@ import { areBothForming } from '../../replica/members/fence.js';
 import { isDispensable } from '../../replica/members/ending.js';
 import { retirement } from '../../replica/members/tell.js';
 import type { ReplicaState } from '../../replica/state.js';
-import { PROTOCOL_VERSIONS } from '../../wire/codec.js';
 import type { Retired } from '../../wire/membership-messages.js';
 import type {
   ClusterIdentity,
@@ -20,12 +19,8 @@ import type {
   MemberAddress,
   ReplicaHello,
 } from '../../wire/messages.js';
-import {
-  clusterMismatch,
-  isForming,
-  serviceMismatch,
-  versionMismatch,
-} from '../shared/handshake.js';
+import { PROTOCOL_VERSIONS, versionMismatch } from '../../wire/versions.js';
+import { clusterMismatch, isForming, serviceMismatch } from '../shared/handshake.js';
 
 /** What a replica needs to write its hello and to check the hellos of peers. */
 export interface ReplicaIntroduction {
@@ -79,7 +74,7 @@ export function refusalOf(
   hello: Hello,
   expected: Name | null,
 ): HearsayError | null {
-  const versions = versionMismatch(hello);
+  const versions = versionMismatch(hello.protocol);
   if (versions !== null) return versions;
   const { self } = own.state;
   if (hello.role === 'client') {

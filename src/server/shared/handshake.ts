@@ -3,9 +3,8 @@
 import { digestOf } from '../../base/digest.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Service } from '../../engine/contract/define.js';
-import { PROTOCOL_VERSIONS } from '../../wire/codec.js';
 import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
-import type { ClusterIdentity, Hello, ReplicaHello } from '../../wire/messages.js';
+import type { ClusterIdentity, ReplicaHello } from '../../wire/messages.js';
 import { pack } from '../../wire/msgpack.js';
 
 /** The id of a cluster from `--members`: a digest of its service and its founders' names. */
@@ -42,17 +41,6 @@ export const serviceIdentity = (service: Service) => ({
 });
 
 export { UNKNOWN_CLUSTER };
-
-/** Why these versions cannot talk, or null. */
-export function versionMismatch(hello: Hello): HearsayError | null {
-  const [low, high] = hello.protocol;
-  const [ownLow, ownHigh] = PROTOCOL_VERSIONS;
-  if (low <= ownHigh && high >= ownLow) return null;
-  return new HearsayError(
-    'VERSION',
-    `the peer supports protocol ${low} to ${high}, this process ${ownLow} to ${ownHigh}; upgrade the older side`,
-  );
-}
 
 type ServiceIdentity = Pick<ClusterIdentity, 'service' | 'serviceVersion' | 'schemaHash'>;
 

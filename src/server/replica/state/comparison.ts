@@ -44,7 +44,7 @@ export interface StateComparisonInit extends ReadingContext {
   readonly sink: Pick<EventSink, 'say'>;
   readonly links: {
     send(link: LinkId, message: StateCheck | StateCut): void;
-    supports(link: LinkId, capability: 'comparisonAtCuts'): boolean;
+    supports(link: LinkId, capability: 'stateCuts'): boolean;
   };
   readonly loop: { fail(error: unknown): void };
 }
@@ -149,7 +149,9 @@ export class StateComparison implements DriverPart {
     if (this.#reading !== null || this.#round !== null) return;
     const links = this.#memberLinks();
     const needsCut = this.#busyTicks >= BUSY_TICKS || this.#wasInterrupted;
-    const cutting = links.filter((link) => needsCut && this.#knowsCuts(link));
+    const cutting = links.filter(
+      (link) => needsCut && this.#init.links.supports(link, 'stateCuts'),
+    );
     this.#announce(
       { kind: 'state-check', position, hash: null },
       links.filter((link) => !cutting.includes(link)),
@@ -315,10 +317,6 @@ export class StateComparison implements DriverPart {
       exchange[what] = check.position;
       this.#init.links.send(link, check);
     }
-  }
-
-  #knowsCuts(link: LinkId): boolean {
-    return this.#init.links.supports(link, 'comparisonAtCuts');
   }
 
   /** Learners and replicas that are leaving answer no client, so they take no part. */

@@ -73,10 +73,8 @@ export class Verdicts implements DriverPart {
     if (question === null) return;
     const { state, links } = this.#init;
     // An earlier release has no limit, and executes the update however long that takes.
-    const hasOldPeer = [...state.peerByLink.keys()].some(
-      (link) => !links.supports(link, 'overrunVerdicts'),
-    );
-    if (hasOldPeer) return this.#decide(question.update, 'ends');
+    if ([...state.peerByLink.keys()].some((link) => !links.supports(link, 'overrunVerdicts')))
+      return this.#decide(question.update, 'ends');
     this.#sendToAll(question.update, 'stuck');
     this.#count(question);
   }
