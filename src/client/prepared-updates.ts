@@ -1,8 +1,7 @@
 /** Gives updates their ids and stamps in advance, so that a program can store them and send them again (rule A28). */
 
 import { HearsayError } from '../base/errors.js';
-import { isContinued, type SessionId } from '../base/ids.js';
-import { newSessionId } from '../base/session-owner.js';
+import { isContinued } from '../base/ids.js';
 import type { Random } from '../base/random.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import { pause } from '../platform/runtime/retry.js';
@@ -13,16 +12,14 @@ import {
   readSeen,
   seenText,
 } from '../platform/runtime/session-text.js';
+import { UpdateIssuer } from '../platform/runtime/update-issuer.js';
 import { alternatives, show } from '../base/phrases.js';
-import { laterStamp, nextStamp, ZERO_STAMP } from '../timestamp/stamp.js';
+import { laterStamp } from '../timestamp/stamp.js';
 import { UNKNOWN_CLUSTER } from '../wire/hello-messages.js';
 import type { ClientToFrontend, FrontendHello, LookedUp, MessageOf } from '../wire/messages.js';
 import type { PreparedUpdate } from './api.js';
 import type { SessionCall, StoredIdentity } from './session-events.js';
 import type { SessionState } from './session-state.js';
-
-/** Replicas keep all forced results of a session with stored updates. A new session lets the old results expire. */
-const SESSION_MS = 3_600_000;
 
 const RETRY_MS = 100;
 
@@ -42,11 +39,11 @@ interface PreparerInit {
 
 export class Preparer {
   readonly #init: PreparerInit;
-  #keys: { readonly session: SessionId; readonly untilMs: number; n: number } | null = null;
-  #given = ZERO_STAMP;
+  readonly #issuer: UpdateIssuer;
 
   constructor(init: PreparerInit) {
     this.#init = init;
+    this.#issuer = new UpdateIssuer(init);
   }
 
   /** Retries until the call's timeout. Preparing has no effect, so every error is definite. */
@@ -82,14 +79,13 @@ export class Preparer {
       leftMs(),
     );
     const latest = laterStamp(time.latest, session.stamp);
-    this.#given = nextStamp(laterStamp(this.#given, latest), time.clockMs);
     const { prev, alternative, stamp } = session;
     const clusterId = frontend()?.cluster.clusterId ?? UNKNOWN_CLUSTER;
     return {
       operation,
       args,
       user,
-      key: keyText({ ...this.#nextId(), stamp: this.#given }),
+      key: keyText(this.#issuer.issue(user, { latest, clockMs: time.clockMs })),
       timestamp: seenText(clusterId, { prev, alternative, stamp, lane: null }),
     };
   }
@@ -107,18 +103,6 @@ export class Preparer {
       'INVALID',
       `${hello.cluster.service} has no update ${show(operation)}${remedy}`,
     );
-  }
-
-  #nextId(): { readonly session: SessionId; readonly n: number } {
-    const { scheduler, random, session } = this.#init;
-    const nowMs = scheduler.monotonicMs();
-    if (this.#keys === null || nowMs >= this.#keys.untilMs)
-      this.#keys = {
-        session: newSessionId(random, session.user),
-        untilMs: nowMs + SESSION_MS,
-        n: 0,
-      };
-    return { session: this.#keys.session, n: ++this.#keys.n };
   }
 }
 

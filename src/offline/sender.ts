@@ -9,7 +9,8 @@ import type { OperationDescription } from '../base/operation-description.js';
 import { errorOf } from '../client/link.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { Backoff } from '../platform/runtime/retry.js';
-import { laterStamp, nextStamp, ZERO_STAMP } from '../timestamp/stamp.js';
+import { stampAfter } from '../platform/runtime/update-issuer.js';
+import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { durabilityOf } from '../wire/durability.js';
 import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';
 import { isConnected, seenIn, type TabContext } from './context.js';
@@ -156,13 +157,13 @@ export class Sender {
     const time = await this.#askTime();
     if (isRetry) return batch.map(() => null);
     const bodies: Body[] = [];
-    let stamp = laterStamp(journal.state.stamp, time.latest);
+    let { stamp } = journal.state;
     for (const lookup of found) {
       if (lookup?.kind === 'failed') {
         if (bodies.length === 0) await this.#onLookupFailed(batch[0] as Pending, lookup);
         break;
       }
-      stamp = nextStamp(stamp, time.clockMs);
+      stamp = stampAfter(stamp, time);
       bodies.push(lookup === null ? { stamp } : { stamp, args: lookup.args });
     }
     return bodies;

@@ -7,7 +7,7 @@ import type { FrontendState } from '../../frontend/state.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId } from '../../platform/runtime/links.js';
 import type { PageReply } from '../../platform/runtime/page-questions.js';
-import type { Stamp } from '../../timestamp/stamp.js';
+import type { ClusterTime } from '../../platform/runtime/update-issuer.js';
 import type { LiveQueries } from './live/live-queries.js';
 import { type ClientAnswer, type ClientRequest, refusalOf, type Sender } from './admission.js';
 import type { Callers } from './callers.js';
@@ -45,8 +45,7 @@ export class LocalClients {
     return this.#init.explain(...failed);
   }
 
-  /** The stamp that a new stamp must exceed, and the cluster's clock (rule A8). */
-  get stamps(): { readonly latest: Stamp; readonly clockMs: number } {
+  get stamps(): ClusterTime {
     const { scheduler, state } = this.#init;
     const clockMs = clusterClockMs(state, scheduler.monotonicMs()) ?? scheduler.wallMs();
     return { latest: state.latest, clockMs };

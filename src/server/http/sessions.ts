@@ -5,24 +5,16 @@ import { HearsayError } from '../../base/errors.js';
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Random } from '../../base/random.js';
-import { newSessionId, type Owner, sessionFor } from '../../base/session-owner.js';
+import type { Owner } from '../../base/session-owner.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { UpdateKey } from '../../platform/runtime/session-text.js';
-import {
-  compareStamps,
-  laterStamp,
-  nextStamp,
-  type Stamp,
-  ZERO_STAMP,
-} from '../../timestamp/stamp.js';
+import { type ClusterTime, leadMs, UpdateIssuer } from '../../platform/runtime/update-issuer.js';
+import { compareStamps, nextStamp, type Stamp } from '../../timestamp/stamp.js';
 
-/** Each session uses one pair of replicas (rule A7), so several sessions spread the load. */
+/** Each session uses one pair of replicas (rule A7), so several issuers spread the load. */
 const LANES = 16;
 
-/** A session ends after this time, because replicas must remember the gaps that unused numbers leave. */
-const SESSION_MS = 3_600_000;
-
-/** The result of a forced update is kept at least this long for a retry, and at most twice as long. */
+/** The result of a forced update without a key is kept at least this long, and at most twice as long. */
 const KEPT_MS = 120_000;
 
 export interface UpdateIdentity extends UpdateKey {
@@ -33,28 +25,15 @@ export interface UpdateIdentity extends UpdateKey {
 export interface UpdateNumbersInit {
   readonly scheduler: Scheduler;
   readonly random: Random;
-  /** The stamp that a new stamp must exceed, and the cluster's clock. */
-  readonly stamps: () => { readonly latest: Stamp; readonly clockMs: number };
+  readonly stamps: () => ClusterTime;
 }
 
-interface Lane {
-  readonly unowned: SessionId;
-  readonly bornMs: number;
-  readonly sessions: Map<Owner, { readonly session: SessionId; n: number }>;
-  given: Stamp;
-  answered: number;
-  /** Becomes `answered` once it is old enough. */
-  next: { readonly n: number; readonly atMs: number };
-}
-
-/**
- * Issues the ids of HTTP updates. Replicas remember each session for a day, so all updates without a key share a few
- * sessions, which no client may name. A key is an id issued in advance, from a session of its user (rule A33). It includes
- * the stamp, on which two front ends could not agree afterwards (rule A6).
- */
+/** Replicas remember each session for a day, so all updates without a key share the sessions of a few lanes. */
 export class UpdateNumbers {
   readonly #init: UpdateNumbersInit;
-  readonly #lanes = new Map<number, Lane>();
+  readonly #issuers: UpdateIssuer[] = [];
+  /** For each lane: `n` becomes `answered` once it is old enough. */
+  readonly #marks: { session: SessionId; answered: number; n: number; atMs: number }[] = [];
 
   constructor(init: UpdateNumbersInit) {
     this.#init = init;
@@ -69,58 +48,32 @@ export class UpdateNumbers {
 
   /** The session that carries the requests of a lane now. */
   sessionOf(lane: number): SessionId {
-    return sessionIn(this.#laneAt(lane), null).session;
+    return this.#issuerOf(lane).lastIdOf(null).session;
   }
 
   /** Issues an id with a stamp later than `seen`. Only a key has an owner. */
-  next(number: number, seen: Stamp, owner: Owner = null): UpdateIdentity {
-    const lane = this.#laneAt(number);
-    const { latest, clockMs } = this.#init.stamps();
-    const timeMs = Math.max(clockMs, latest.physicalMs);
-    const aheadMs = seen.physicalMs - timeMs;
-    if (aheadMs > LIMITS.stampAheadMs) {
-      const message = `Hearsay-Timestamp is ${Math.round(aheadMs / 1000)} s ahead of the cluster's clock`;
+  next(lane: number, seen: Stamp, owner: Owner = null): UpdateIdentity {
+    const time = this.#init.stamps();
+    if (leadMs(seen, time) > LIMITS.stampAheadMs) {
+      const message = `Hearsay-Timestamp is ${Math.round(leadMs(seen, time) / 1000)} s ahead of the cluster's clock`;
       throw new HearsayError('INVALID', `${message}: no front end issued it`);
     }
-    // A stamp by a clock that was ahead would make replicas reject all later updates of the lane.
-    if (lane.given.physicalMs - timeMs > LIMITS.stampAheadMs) lane.given = ZERO_STAMP;
-    lane.given = nextStamp(laterStamp(lane.given, latest), clockMs);
+    const { session, n, stamp: issued } = this.#issuerOf(lane).issue(owner, time);
     // A client can forge `seen`, so it must not move the stamps of the lane's other clients.
-    const stamp = compareStamps(lane.given, seen) > 0 ? lane.given : nextStamp(seen, clockMs);
-    const own = sessionIn(lane, owner);
-    const answered = owner === null ? lane.answered : 0;
-    return { session: own.session, n: ++own.n, stamp, answered };
+    const stamp = compareStamps(issued, seen) > 0 ? issued : nextStamp(seen, time.clockMs);
+    return { session, n, stamp, answered: owner === null ? this.#answered(lane, session, n) : 0 };
   }
 
-  #laneAt(number: number): Lane {
-    const nowMs = this.#init.scheduler.monotonicMs();
-    const known = this.#lanes.get(number);
-    if (
-      known !== undefined &&
-      nowMs - known.bornMs < SESSION_MS &&
-      known.sessions.size < LIMITS.issuerSessions
-    ) {
-      if (nowMs - known.next.atMs >= KEPT_MS) {
-        known.answered = known.next.n;
-        known.next = { n: sessionIn(known, null).n, atMs: nowMs };
-      }
-      return known;
-    }
-    const lane: Lane = {
-      unowned: newSessionId(this.#init.random, ''),
-      bornMs: nowMs,
-      sessions: new Map(),
-      given: ZERO_STAMP,
-      answered: 0,
-      next: { n: 0, atMs: nowMs },
-    };
-    this.#lanes.set(number, lane);
-    return lane;
+  #issuerOf(lane: number): UpdateIssuer {
+    return (this.#issuers[lane] ??= new UpdateIssuer(this.#init));
   }
-}
 
-function sessionIn({ sessions, unowned }: Lane, owner: Owner) {
-  const own = sessions.get(owner) ?? { session: sessionFor(unowned, owner), n: 0 };
-  sessions.set(owner, own);
-  return own;
+  #answered(lane: number, session: SessionId, n: number): number {
+    const atMs = this.#init.scheduler.monotonicMs();
+    const mark = this.#marks[lane];
+    if (mark?.session === session && atMs - mark.atMs < KEPT_MS) return mark.answered;
+    const answered = mark?.session === session ? mark.n : 0;
+    this.#marks[lane] = { session, answered, n: n - 1, atMs };
+    return answered;
+  }
 }
