@@ -10,7 +10,7 @@ import type { PageSource } from '../platform/runtime/change-pages.js';
 import { needsTrimming } from '../timestamp/past.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { copyArguments } from '../wire/arguments.js';
-import { durabilityOf } from '../wire/durability.js';
+import { durabilityOf } from '../wire/client-update.js';
 import type { FailedUpdatesPage } from '../wire/failed-updates.js';
 import type {
   BackupPart,
@@ -205,7 +205,7 @@ export class SessionClient implements PageClient, BackupClient {
       args: copyArguments(args),
       timeoutMs: chosen.timeoutMs,
       minCopies: chosen.minCopies,
-      durability: durabilityOf(chosen)?.durability,
+      durability: durabilityOf(chosen),
       hasLookup: unprepared?.hasLookup ?? false,
       onlyGenerates: unprepared?.onlyGenerates ?? false,
       isForced: known?.ordering === 'forced',

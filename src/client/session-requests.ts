@@ -6,6 +6,7 @@
 import { bytesOf } from '../base/bytes.js';
 import { LIMITS } from '../base/limits.js';
 import { laterStamp } from '../timestamp/stamp.js';
+import { updateMessage } from '../wire/client-update.js';
 import type { Arguments, ClientUpdate } from '../wire/messages.js';
 import { joinBurst, mayExtendBurst, reportInOrder } from './session-burst.js';
 import type { SessionCall, SessionEffect, SessionError, StoredIdentity } from './session-events.js';
@@ -162,8 +163,6 @@ export function send(turn: Turn, open: OpenRequest): void {
   if (state.hasOthers) wakeBy(turn, nowMs + patienceMs(open));
 }
 
-type Writable<Value> = { -readonly [Key in keyof Value]: Value[Key] };
-
 function messageOf(
   state: SessionState,
   open: OpenRequest,
@@ -197,24 +196,10 @@ function messageOf(
   if (identity === null) {
     return { kind: 'client-lookup', requestId, operation, args, user, timeoutMs };
   }
-  const update: Writable<ClientUpdate> = {
-    kind: 'client-update',
-    requestId,
-    session,
-    n: identity.n,
-    answered: state.answered,
-    attempt: open.unknownAttempts + 1,
-    stamp: identity.stamp,
-    prev,
-    operation,
-    args,
-    user,
-    minCopies: call.minCopies,
-    timeoutMs,
-  };
-  if (alternative !== prev) update.alternative = alternative;
-  if (call.durability !== undefined) update.durability = call.durability;
-  if (open.follows !== undefined) update.follows = open.follows;
+  const body = { session, n: identity.n, stamp: identity.stamp, operation, args, user };
+  const attempt = open.unknownAttempts + 1;
+  const how = { requestId, answered: state.answered, attempt, timeoutMs, follows: open.follows };
+  const update = updateMessage(body, open, call, how);
   return call.stored === undefined ? update : asStored(update, call.stored);
 }
 

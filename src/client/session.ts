@@ -5,8 +5,9 @@
 
 import { unreachable } from '../base/assert.js';
 import { ERROR_CODES } from '../base/errors.js';
-import { forgetClosed, learn } from '../timestamp/past.js';
+import { learn } from '../timestamp/past.js';
 import { laterStamp } from '../timestamp/stamp.js';
+import { learnFrom } from '../wire/client-update.js';
 import type { Failed, LookedUp } from '../wire/messages.js';
 import { recallFollowers } from './session-burst.js';
 import {
@@ -180,19 +181,11 @@ function onMessage(turn: Turn, message: SessionMessage): void {
     case 'looked-up':
       return onLookedUp(turn, open, message);
     case 'updated':
-      // The answer to a retry may come from an earlier attempt, which had fewer dependencies.
-      if (
-        message.repeated !== true &&
-        open.unknownAttempts === 0 &&
-        storedOf(open.call) === undefined
-      )
-        forgetClosed(state, open, message.timestamp);
-      learn(state, message.timestamp, message.alternative);
+      learnFrom(state, message, open.unknownAttempts > 0 || storedOf(open.call) ? null : open);
       outcome = { kind: 'updated', call, message };
       break;
     case 'answered':
-      forgetClosed(state, open, message.timestamp);
-      learn(state, message.timestamp);
+      learnFrom(state, message, open);
       outcome = { kind: 'answered', call, message };
       break;
     default:

@@ -11,7 +11,7 @@ import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { Backoff } from '../platform/runtime/retry.js';
 import { stampAfter } from '../platform/runtime/update-issuer.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
-import { durabilityOf } from '../wire/durability.js';
+import { durabilityOf, updateMessage } from '../wire/client-update.js';
 import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';
 import { isConnected, seenIn, type TabContext } from './context.js';
 import { sizeOf } from './outbox.js';
@@ -209,24 +209,18 @@ export class Sender {
     const { session, n, update, doubts } = pending;
     const { stamp, args = update.args } = pending.body as Body;
     const past = { ...journal.state.past };
-    const reply = await link.ask<Updated>((requestId) => ({
-      kind: 'client-update',
-      requestId,
-      session,
-      n,
-      answered: settledOf(journal.state),
+    const { user, minCopies, timeoutMs } = options;
+    const body = { session, n, stamp, operation: update.operation, args, user };
+    const copies = { minCopies, durability: durabilityOf(options) };
+    const how = {
       attempt: Math.max(1, doubts),
-      stamp,
-      ...past,
-      operation: update.operation,
-      args,
-      user: options.user,
-      minCopies: options.minCopies,
-      timeoutMs: options.timeoutMs,
-      ...durabilityOf(options),
-      ...(predecessor === undefined ? {} : { follows: predecessor.n }),
+      timeoutMs,
+      follows: predecessor?.n,
       isStored: true,
-    }));
+    };
+    const reply = await link.ask<Updated>((requestId) =>
+      updateMessage(body, past, copies, { requestId, answered: settledOf(journal.state), ...how }),
+    );
     if (reply.kind === 'failed') return failedAttempt(n, reply);
     const seen = seenIn(reply, doubts === 1 && reply.repeated !== true ? past : null);
     return { kind: 'done', n, result: reply.result ?? null, copies: reply.copies, seen };

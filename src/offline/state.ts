@@ -6,9 +6,10 @@
 import type { ErrorCode } from '../base/errors.js';
 import type { Origin, SessionId } from '../base/ids.js';
 import type { PlainTimestamp } from '../client/api.js';
-import { forgetClosed, learn, type Past } from '../timestamp/past.js';
+import type { Past } from '../timestamp/past.js';
 import { laterStamp, type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { learnFrom } from '../wire/client-update.js';
 import type { Answered, Arguments } from '../wire/messages.js';
 import type { FailedUpdate, QueuedUpdate } from './api.js';
 
@@ -210,9 +211,8 @@ export const pastOf = ({ prev, alternative }: PlainPast): Past => ({
 
 /** Adds a reply to the session (rule A7). */
 export function see(state: StoreState, seen: Seen): void {
-  const { prev, alternative } = pastOf(seen);
-  if (seen.asked !== undefined) forgetClosed(state.past, pastOf(seen.asked), prev);
-  learn(state.past, prev, alternative);
+  const { prev: timestamp, alternative } = pastOf(seen);
+  learnFrom(state.past, { timestamp, alternative }, seen.asked ? pastOf(seen.asked) : null);
   state.stamp = laterStamp(state.stamp, seen.latest);
 }
 

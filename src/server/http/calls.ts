@@ -18,9 +18,9 @@ import {
 } from '../../platform/runtime/session-text.js';
 import type { Service } from '../../engine/contract/define.js';
 import { atTime } from '../../engine/environment/update-time.js';
-import { forgetClosed, learn, needsTrimming } from '../../timestamp/past.js';
+import { learn, needsTrimming } from '../../timestamp/past.js';
 import { compareStamps, laterStamp } from '../../timestamp/stamp.js';
-import { durabilityOf } from '../../wire/durability.js';
+import { durabilityOf, learnFrom, updateMessage } from '../../wire/client-update.js';
 import { UNKNOWN_CLUSTER } from '../../wire/hello-messages.js';
 import type { Answered, Arguments, ClientQuery, Failed } from '../../wire/messages.js';
 import type { LocalClients } from '../frontend/local-clients.js';
@@ -162,8 +162,7 @@ export class Calls {
     });
     if (answer.kind === 'failed') return answer;
     assert(answer.kind === 'answered', `a query was answered with ${answer.kind}`);
-    forgetClosed(seen, past, answer.timestamp);
-    learn(seen, answer.timestamp);
+    learnFrom(seen, answer, past);
     seen.stamp = laterStamp(seen.stamp, answer.latest);
     const { value, guarantee } = answer;
     return { kind: 'answered', body: { value: value ?? null, guarantee } };
@@ -177,31 +176,17 @@ export class Calls {
     const past = { prev: seen.prev, alternative: seen.alternative };
     const found = call.operation.hasLookup ? await this.#complete(call, key) : null;
     if (found?.kind === 'failed') return this.#failed(found, seen);
-    const identity = key ?? this.#numbers.next(seen.lane, seen.stamp);
-    const answer = await this.#ask(call, {
-      kind: 'client-update',
-      requestId,
-      session: identity.session,
-      n: identity.n,
-      stamp: identity.stamp,
-      answered: identity.answered,
-      // The precondition is checked on every attempt. A replica that knows the update reports that (rule A9).
-      attempt: 1,
-      prev: past.prev,
-      alternative: past.alternative,
-      minCopies: options.minCopies,
-      operation: call.operation.name,
-      args: found?.args ?? call.args,
-      user: call.user,
-      timeoutMs: options.timeoutMs,
-      ...durabilityOf(options),
-    });
+    const { session, n, stamp, answered } = key ?? this.#numbers.next(seen.lane, seen.stamp);
+    const args = found?.args ?? call.args;
+    const body = { session, n, stamp, operation: call.operation.name, args, user: call.user };
+    const wanted = { minCopies: options.minCopies, durability: durabilityOf(options) };
+    // The precondition is checked on every attempt. A replica that knows the update reports that (rule A9).
+    const how = { requestId, answered, attempt: 1, timeoutMs: options.timeoutMs };
+    const answer = await this.#ask(call, updateMessage(body, past, wanted, how));
     if (answer.kind === 'failed') return this.#failed(answer, seen);
     assert(answer.kind === 'updated', `an update was answered with ${answer.kind}`);
-    // With a key, the answer may come from an earlier request that had fewer dependencies.
-    if (key === null) forgetClosed(seen, past, answer.timestamp);
-    learn(seen, answer.timestamp, answer.alternative);
-    seen.stamp = laterStamp(seen.stamp, laterStamp(answer.latest, identity.stamp));
+    learnFrom(seen, answer, key === null ? past : null);
+    seen.stamp = laterStamp(seen.stamp, laterStamp(answer.latest, stamp));
     const { result, copies, repeated } = answer;
     const done = { result: result ?? null, copies, ...(repeated === true ? { repeated } : {}) };
     return jsonAnswer(done, this.#headersFor(seen));
