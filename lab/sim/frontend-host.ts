@@ -4,7 +4,8 @@ import type { Name } from '../../src/base/ids.js';
 import { frontendName, type WrapTransport } from '../../src/server/process/both-servers.js';
 import type { Scheduler } from '../../src/platform/ports/scheduler.js';
 import type { Visitor } from '../../src/platform/ports/visitor.js';
-import { FrontendDriver, type FrontendInit } from '../../src/server/frontend/driver.js';
+import { FrontendDriver } from '../../src/server/frontend/driver.js';
+import type { FrontendInit } from '../../src/server/frontend/parts.js';
 import { Host, type Surroundings } from './host.js';
 
 export class FrontendHost extends Host {

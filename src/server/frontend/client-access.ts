@@ -36,6 +36,8 @@ interface Client {
   readonly visitor: Visitor | null;
   /** The origin of a web page that this front end did not serve. */
   readonly crossOrigin: string | null;
+  /** A proxy hides the advertised addresses of front ends from this client. */
+  readonly isProxied: boolean;
   /** The session that was checked last. Most clients use only one. */
   ownSession?: SessionId;
 }
@@ -69,6 +71,10 @@ export class ClientAccess {
   /** The clients that have said hello. */
   [Symbol.iterator](): Iterator<LinkId> {
     return this.#greeted.values();
+  }
+
+  isProxied(link: LinkId): boolean {
+    return this.#connections.get(link)?.isProxied === true;
   }
 
   senderAt(link: LinkId): Sender {

@@ -1,0 +1,183 @@
+/** Passes each message to the core or to a part of the front end, unless its sender lacks the right. */
+
+import { assert, unreachable } from '../../base/assert.js';
+import { HearsayError } from '../../base/errors.js';
+import { clusterClockMs } from '../../frontend/stamps.js';
+import { LOG_REFUSED } from '../../platform/observe/trace.js';
+import type { LinkId } from '../../platform/runtime/links.js';
+import type {
+  CallerClaims,
+  Message,
+  MessageOf,
+  OperationDescription,
+} from '../../wire/messages.js';
+import { type ClientRequest, refusalOf, expectOwnName, type Sender } from './admission.js';
+import type { FrontendParts } from './parts.js';
+
+const misdirected = ({ kind }: Message): HearsayError =>
+  new HearsayError('INVALID', `${kind} is not for a front end`);
+
+export function onMessage(parts: FrontendParts, link: LinkId, message: Message): void {
+  if (parts.cluster.isReplica(link)) return onReplicaMessage(parts, link, message);
+  const objection = parts.clients.objectionTo(link, message);
+  if (objection !== null) return refuse(parts, link, message, objection);
+  switch (message.kind) {
+    case 'client-update':
+    case 'client-query':
+    case 'client-lookup':
+      return onRequest(parts, link, message, parts.clients.senderAt(link));
+    case 'get-time':
+      return parts.links.send(link, timeFor(parts, link, message));
+    case 'status-request':
+      return parts.operators.onStatusRequest(link, message.requestId, message.hash);
+    case 'set-status':
+    case 'change-members':
+    case 'recover':
+    case 'get-backup':
+    case 'get-failed-updates':
+    case 'rebuild':
+    case 'control':
+      return parts.operators.onRequest(link, message);
+    case 'get-changes':
+      return void parts.changes.onRequest(link, message);
+    case 'renew-token':
+      return void renewToken(parts, link, message.token);
+    case 'unwatch':
+      return parts.live.unwatch(link, message.id);
+    case 'follow':
+      return parts.moves.set(link, message.on);
+    case 'watch':
+      parts.eventLog.onMessage(link, message);
+      return parts.loop.flushSoon();
+    default:
+      parts.links.reject(link, misdirected(message));
+  }
+}
+
+async function renewToken(parts: FrontendParts, link: LinkId, token: string): Promise<void> {
+  const { visitor } = parts.clients.senderAt(link);
+  if (visitor === null) return;
+  const before = visitor.claims;
+  await visitor.renewToken?.(token);
+  if (parts.claims.differ(before, visitor.claims)) parts.live.onClaimsChanged(link);
+}
+
+/** Refuses the time if an update could not be sent now, because a stamped update expires (rule A28). */
+function timeFor(parts: FrontendParts, link: LinkId, request: MessageOf<'get-time'>): Message {
+  const { requestId } = request;
+  try {
+    expectOwnName(request, parts.clients.senderAt(link).visitor);
+    const { conflict } = parts.cluster;
+    const clockMs = conflict === null ? clusterClockMs(parts.state, parts.loop.nowMs()) : null;
+    if (clockMs !== null) return { kind: 'time', requestId, latest: parts.state.latest, clockMs };
+    throw new HearsayError('UNAVAILABLE', conflict ?? `${parts.init.name} reaches no replica`);
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+    return refusalOf(requestId, error);
+  }
+}
+
+/** A request for the event log has no id, so the client gets one line instead of the log. */
+function refuse(parts: FrontendParts, link: LinkId, message: Message, error: HearsayError): void {
+  if ('requestId' in message) parts.links.send(link, refusalOf(message.requestId, error));
+  if (message.kind !== 'watch' || !message.on) return;
+  const at = parts.scheduler.wallMs();
+  const events = [{ at, host: parts.init.name, event: LOG_REFUSED }];
+  parts.links.send(link, { kind: 'events', events });
+}
+
+export function onRequest(
+  parts: FrontendParts,
+  client: LinkId,
+  given: ClientRequest,
+  sender: Sender,
+): void {
+  const nowMs = parts.loop.nowMs();
+  parts.meter?.begin(client, given, nowMs);
+  let operation: OperationDescription;
+  let caller: CallerClaims | undefined;
+  try {
+    const { conflict } = parts.cluster;
+    if (conflict !== null) throw new HearsayError('UNAVAILABLE', conflict);
+    // The rate is that of a connection, and each HTTP request is a caller of its own.
+    if (parts.callers.get(client)?.kind === 'socket') parts.clients.expectRate(client, nowMs);
+    operation = parts.requests.operationOf(given, sender);
+    parts.clients.expectOwnIds(client, given);
+    caller = parts.claims.callerOf(given, sender.visitor);
+    if (caller !== undefined) parts.accessWarnings?.onUser(given.user);
+  } catch (error) {
+    if (!(error instanceof HearsayError)) throw error;
+    return parts.answer(client, refusalOf(given.requestId, parts.rollout.explain(given, error)));
+  }
+  const request = caller === undefined ? given : { ...given, caller };
+  switch (request.kind) {
+    case 'client-lookup':
+      if (operation.onlyGenerates === true) return parts.lookups.generate(client, request);
+      return parts.lookups.ask(client, request);
+    case 'client-query':
+      if (request.watch !== undefined) return parts.live.ask(client, request, request.watch);
+      return parts.loop.handle({ kind: 'client-query', client, request, nowMs });
+    case 'client-update': {
+      const { ordering, hasCheck } = operation;
+      assert(ordering !== null, `${operation.name} is an update, so it has an ordering`);
+      return parts.loop.handle({
+        kind: 'client-update',
+        client,
+        request: parts.init.minZones === 2 ? { ...request, durability: 'two-zones' } : request,
+        ordering,
+        hasPrecondition: hasCheck || parts.rollout.doubts(request),
+        checkConsistency: hasCheck ? operation.checkConsistency : 'causal',
+        nowMs,
+      });
+    }
+    default:
+      unreachable(request);
+  }
+}
+
+function onReplicaMessage(parts: FrontendParts, link: LinkId, message: Message): void {
+  const nowMs = parts.loop.nowMs();
+  switch (message.kind) {
+    case 'acknowledged':
+    case 'forced-answered':
+    case 'collected':
+    case 'applied':
+      parts.moves.onReplicaMessage(link, message);
+      return parts.loop.handle({ kind: 'replica-message', link, message, nowMs });
+    case 'answer':
+      parts.moves.onReplicaMessage(link, message);
+      for (const each of parts.rollout.insteadOf(link, message) ?? [message])
+        parts.loop.handle({ kind: 'replica-message', link, message: each, nowMs });
+      return;
+    case 'heartbeat': {
+      parts.moves.onReplicaMessage(link, message);
+      // The flush replaces a relay of events that has fallen silent.
+      if (parts.eventLog.size > 0) parts.loop.flushSoon();
+      const wallMs = parts.scheduler.wallMs();
+      return parts.loop.handle({ kind: 'replica-message', link, message, nowMs, wallMs });
+    }
+    case 'declined': {
+      if (parts.operators.onAnswer(message) || parts.changes.onDeclined(message)) return;
+      const declined = parts.rollout.translate(link, message);
+      return parts.loop.handle({ kind: 'replica-message', link, message: declined, nowMs });
+    }
+    case 'changes':
+      return parts.changes.questions.onPiece(message);
+    case 'table-changed':
+      return parts.live.tables.onChanged(link, message, nowMs);
+    case 'configuration':
+      return parts.cluster.onConfiguration(link, message);
+    case 'status-report':
+    case 'members-changed':
+    case 'backup-part':
+      parts.operators.onAnswer(message);
+      return;
+    case 'events':
+      for (const event of message.events) parts.eventLog.pass(event);
+      return;
+    case 'watch':
+      return parts.eventLog.onRelay(link, message);
+    default:
+      parts.links.reject(link, misdirected(message));
+  }
+}

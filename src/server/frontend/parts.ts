@@ -1,0 +1,132 @@
+/** What a front end is given, and the parts that serve its requests beside the core. */
+
+import type { Claims } from '../../base/claims.js';
+import type { Name } from '../../base/ids.js';
+import type { Random } from '../../base/random.js';
+import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
+import type { FrontendState } from '../../frontend/state.js';
+import type { Discovery } from '../../platform/ports/discovery.js';
+import type { ControlProcess } from '../../platform/ports/disturbance.js';
+import type { EventSink } from '../../platform/ports/event-sink.js';
+import type { Scheduler } from '../../platform/ports/scheduler.js';
+import type {
+  Connection,
+  HttpAnswer,
+  HttpService,
+  KeepConnected,
+  Transport,
+  WebPolicy,
+} from '../../platform/ports/transport.js';
+import type { Visitor } from '../../platform/ports/visitor.js';
+import type { Watchdog } from '../../platform/ports/watchdog.js';
+import type { CoreLoop } from '../../platform/runtime/core-loop.js';
+import type { LinkId, Links } from '../../platform/runtime/links.js';
+import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import type { Outside } from '../../engine/contract/contract.js';
+import type { Service } from '../../engine/contract/define.js';
+import type { MemberAddress } from '../../wire/messages.js';
+import type { Address, FrontendFlags } from '../flags.js';
+import type { OperationMeter } from './metrics.js';
+import { EventLog } from '../shared/event-log.js';
+import { ChangeRelay } from './change-relay.js';
+import { ClientAccess } from './client-access.js';
+import { Callers } from './callers.js';
+import type { AccessWarnings } from './access-warnings.js';
+import { RequestClaims } from './claims.js';
+import type { FrontendCluster } from './cluster.js';
+import { FrontendLookups, type FrontendLookupsInit } from './lookups.js';
+import { LiveQueries } from './live/live-queries.js';
+import { Moves } from './live/moves.js';
+import { OperatorRequests } from './operators.js';
+import type { FrontendRollout } from './rollout.js';
+import { type ClientAnswer, RequestCheck } from './admission.js';
+
+export interface FrontendComponents {
+  readonly scheduler: Scheduler;
+  readonly random: Random;
+  readonly transport: Transport;
+  readonly keepConnected: KeepConnected;
+  /** Finds replicas. Absent with `--members`. */
+  readonly discovery?: Discovery;
+  readonly service: Service;
+  /** The world outside the cluster, for the service's lookups. */
+  readonly outside: Outside;
+  readonly sink: EventSink;
+  /** Returns the authenticated user of a connection; null without tokens. */
+  readonly visitorAt?: (connection: Connection) => Visitor | null;
+  /** Absent if the front end checks tokens. */
+  readonly accessWarnings?: AccessWarnings;
+  /** Absent if metrics are off. */
+  readonly meter?: OperationMeter;
+  /** Limits the service's schemas. Absent if the service has no lookup. */
+  readonly watchdog?: Pick<Watchdog, 'whyOff'> | undefined;
+}
+
+export interface FrontendInit extends Partial<FrontendFlags> {
+  readonly name: Name;
+  /** The founders in `--members`, or empty. */
+  readonly members: readonly MemberAddress[];
+  /** The replica that shares this process. */
+  readonly ownReplica?: Address;
+  readonly listen: string;
+  /** The prefix of the advertised address, such as `wss://`. @default '' */
+  readonly scheme?: string;
+  readonly pid: number;
+  readonly trace: boolean;
+  /** The user who may run the administrator's operations. */
+  readonly administrator: string;
+  /** Without tokens: the claims of each user. */
+  readonly userClaims?: ReadonlyMap<string, Claims> | undefined;
+  readonly onHttp?: (path: string) => Promise<HttpAnswer | null>;
+  readonly httpService?: HttpService;
+  readonly web?: WebPolicy;
+  /** Absent unless a launcher started this front end. */
+  readonly control?: ControlProcess;
+}
+
+interface FrontendCore {
+  readonly state: FrontendState;
+  readonly loop: CoreLoop<FrontendEvent, FrontendEffect>;
+  readonly links: Links;
+  readonly cluster: FrontendCluster;
+  readonly rollout: FrontendRollout;
+  readonly troubles: TroubleLog;
+}
+
+export type FrontendParts = ReturnType<typeof partsOf>;
+
+export function partsOf(components: FrontendComponents, init: FrontendInit, core: FrontendCore) {
+  const { service, meter } = components;
+  const { loop, links, rollout } = core;
+  const callers = new Callers(links);
+  const forget = (client: LinkId): void => {
+    callers.delete(client);
+    meter?.forget(client);
+  };
+  /** Ends a request of a client. */
+  const answer = (client: LinkId, message: ClientAnswer): void => {
+    meter?.end(client, message, loop.nowMs());
+    const caller = callers.get(client);
+    if (caller?.kind !== 'socket') forget(client);
+    caller?.answer(message);
+  };
+  const run: FrontendLookupsInit['run'] = (client, request) =>
+    loop.handle({ kind: 'client-query', client, request, nowMs: loop.nowMs() });
+  const explain = rollout.explain.bind(rollout);
+  const context = { ...components, ...core, init, callers, forget, answer, run, explain };
+  const moves = new Moves(context);
+  const { zone = null, control = null } = init;
+  const versionsOf = rollout.versionsOf.bind(rollout);
+  return {
+    ...context,
+    moves,
+    requests: new RequestCheck(service, init.administrator),
+    claims: new RequestClaims(service, init.userClaims),
+    clients: new ClientAccess(init.clientRate),
+    eventLog: new EventLog({ ...context, host: init.name }),
+    lookups: new FrontendLookups({ ...context, send: answer }),
+    live: new LiveQueries({ ...context, moves }),
+    changes: new ChangeRelay(context),
+    operators: new OperatorRequests({ ...context, versionsOf, zone, control }),
+  };
+}
