@@ -89,6 +89,10 @@ export class Lanes {
     return this.#init.cable.remote;
   }
 
+  get crossOrigin(): string | null {
+    return this.#init.cable.crossOrigin ?? null;
+  }
+
   get proxyHost(): string | null {
     return this.#init.cable.proxyHost ?? null;
   }
@@ -212,6 +216,10 @@ export class Lane implements Connection {
 
   get remote(): string {
     return this.#lanes.remote;
+  }
+
+  get crossOrigin(): string | null {
+    return this.#lanes.crossOrigin;
   }
 
   get proxyHost(): string | null {

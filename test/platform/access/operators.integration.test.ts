@@ -1,8 +1,11 @@
 /** Tries each request as each kind of caller, on the ports of front ends and replicas (rule A34). */
 
+import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { type AddressInfo, createConnection, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream';
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { WebSocket } from 'ws';
@@ -10,7 +13,7 @@ import type { Name, SessionId } from '../../../src/base/ids.js';
 import { SeededRandom } from '../../../src/base/random.js';
 import { newSessionId } from '../../../src/base/session-owner.js';
 import { SQL } from '../../../src/base/sql-query.js';
-import { type Cluster, connect, createToken, kv } from '../../../src/index.js';
+import { type Cluster, connect, createToken, type HearsayError, kv } from '../../../src/index.js';
 import { drawSecret } from '../../../src/platform/access/shared-keys.js';
 import { LOG_REFUSED } from '../../../src/platform/observe/trace.js';
 import { ROUTES } from '../../../src/server/http/api.js';
@@ -255,6 +258,24 @@ describe("the guard of operators' requests", function () {
       }
     });
   }
+
+  it('sees the origin of a connection that carries several sessions', async () => {
+    const { frontend } = reach({ cluster: 'open', rank: 'client' });
+    const { hostname, port } = new URL(frontend);
+    const relay = createServer((client) => {
+      client.once('data', (head) => {
+        const server = createConnection(Number(port), hostname);
+        server.write(String(head).replace('\r\n', `\r\nOrigin: ${LISTED}\r\n`));
+        pipeline(client, server, client, () => {});
+      });
+    });
+    await once(relay.listen(0, '127.0.0.1'), 'listening');
+    const client = await connect(`ws://127.0.0.1:${(relay.address() as AddressInfo).port}`);
+    const code = await client.setStatus(name, 'auto').catch((error: HearsayError) => error.code);
+    await client.close();
+    relay.close();
+    expect(code).to.equal('UNAUTHORIZED');
+  });
 
   it("lets no token track another user's updates", async () => {
     for (const caller of Object.values(CALLERS).filter(({ token }) => token !== undefined)) {
