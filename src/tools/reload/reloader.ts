@@ -304,4 +304,4 @@ export class Reloader {
 }
 
 const isSame = (one: CompiledService, other: CompiledService): boolean =>
-  one.code === other.code && one.map === other.map;
+  one.code === other.code && one.map === other.map && one.sources === other.sources;

@@ -8,6 +8,13 @@ import { thrownText } from '../../base/errors.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { type Compilation, compileService } from '../service-file/compile.js';
+import { uncompiled } from '../service-file/compiled.js';
+import {
+  digestOfFiles,
+  isTypeScript,
+  type OwnFiles,
+  readOwnFiles,
+} from '../service-file/own-files.js';
 
 const POLL_MS = 100;
 
@@ -26,11 +33,14 @@ export async function followSources(
   for (;;) {
     const stamps = new Map([file, ...others].map((path) => [path, stampOf(path)]));
     const onRead = (path: string): void => void stamps.set(path, stampOf(path));
+    const files = isTypeScript(file) ? null : readOwnFiles(file);
+    for (const path of files?.keys() ?? []) if (!stamps.has(path)) onRead(path);
     const compilation = await compileService(file, onRead).catch((error: unknown) => ({
       problem: `the compiler failed: ${thrownText(error)}`,
     }));
     const problem = 'problem' in compilation ? compilation.problem : null;
-    if (problem === null || problem !== retried) onCompiled(compilation);
+    if (problem === null || problem !== retried)
+      onCompiled(files === null ? compilation : ofJavaScript(file, compilation, files));
 
     const retryAtMs = MISSING_IMPORT.test(problem ?? '')
       ? scheduler.monotonicMs() + RETRY_MS
@@ -42,6 +52,13 @@ export async function followSources(
     }
     retried = hasChanged ? null : problem;
   }
+}
+
+/** Node.js loads JavaScript that the compiler rejects, so only a trial can tell whether the service is broken. */
+function ofJavaScript(file: string, compilation: Compilation, files: OwnFiles): Compilation {
+  const compiled =
+    'problem' in compilation ? uncompiled(file, compilation.problem) : compilation.compiled;
+  return { compiled: { ...compiled, sources: digestOfFiles(files) } };
 }
 
 /** Returns a text that changes with the file. */

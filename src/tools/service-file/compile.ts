@@ -4,13 +4,14 @@
  */
 
 import { readFile } from 'node:fs/promises';
-import { dirname, extname, join, resolve, sep } from 'node:path';
+import { dirname, extname, resolve } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import {
   build,
   type BuildFailure,
   type BuildOptions,
   type BuildResult,
+  type Loader,
   type Message,
   type OnResolveArgs,
   type OnResolveResult,
@@ -20,24 +21,19 @@ import {
 } from 'esbuild';
 import { PACKAGE } from '../cli/package.js';
 import { type CompiledService, positionText } from './compiled.js';
+import { isOfPackage, PROVIDED, SCRIPT } from './own-files.js';
 
 /** The result of one compilation. A problem is text for the user. */
 export type Compilation = { readonly compiled: CompiledService } | { readonly problem: string };
 
 type OnRead = (path: string) => void;
 
-/** If the service's folder lacks these packages, the service gets those of the running command. */
-const PROVIDED = /^(?:hearsay|zod)(?:\/|$)/;
-
-/** A linked or cloned hearsay is outside of `node_modules`, and still a package. */
-const LIBRARY = join(PACKAGE, 'dist', 'src', sep);
-const MODULES = `${sep}node_modules${sep}`;
-
-const SCRIPT = /\.[cm]?[jt]sx?$/;
 const OWN_LOCATION = /\bimport\.meta\b|\b__(?:dir|file)name\b/;
 
 /** Later errors often follow from the first ones. */
 const ERRORS_SHOWN = 3;
+
+const UNDECLARED = '__hearsayUndeclared';
 
 const ASKED_BY_PLUGIN = Symbol('asked by the plugin');
 
@@ -49,17 +45,37 @@ export async function compileService(
   file: string,
   onRead: OnRead = () => {},
 ): Promise<Compilation> {
-  users++;
   try {
-    return compilationOf(file, await build(optionsFor(file, onRead)));
+    return compilationOf(file, await withCompiler(() => build(optionsFor(file, onRead))));
   } catch (error) {
     if (!isBuildFailure(error)) throw error;
     return compilationOf(file, error);
+  }
+}
+
+/** Whether a script uses one of these names without declaring it. False if the compiler fails. */
+export async function usesGlobals(
+  path: string,
+  text: string,
+  names: readonly string[],
+): Promise<boolean> {
+  const define = Object.fromEntries(names.map((name) => [name, UNDECLARED]));
+  const options = { loader: loaderOf(path), define, logLevel: 'silent' } as const;
+  const result = await withCompiler(() => transform(text, options)).catch(() => null);
+  return result?.code.includes(UNDECLARED) === true;
+}
+
+async function withCompiler<Result>(work: () => Promise<Result>): Promise<Result> {
+  users++;
+  try {
+    return await work();
   } finally {
     // A server would otherwise keep esbuild's child process for life.
     if (--users === 0) await stop();
   }
 }
+
+const loaderOf = (path: string): Loader => extname(path).replace(/^\.[cm]?/, '') as Loader;
 
 const isBuildFailure = (error: unknown): error is BuildFailure =>
   error instanceof Error && 'errors' in error;
@@ -106,7 +122,9 @@ function setup(plugin: PluginBuild, onRead: OnRead): void {
   });
 }
 
-/** Leaves packages outside the module, under their absolute paths. Returns undefined to leave an import to esbuild. */
+const isAddon = (path: string): boolean => path.endsWith('.node');
+
+/** Leaves packages and native addons outside the module, under their absolute paths. Returns undefined to leave an import to esbuild. */
 async function resolveImport(
   plugin: PluginBuild,
   { path, kind, resolveDir, pluginData }: OnResolveArgs,
@@ -114,7 +132,8 @@ async function resolveImport(
   if (kind === 'entry-point' || pluginData === ASKED_BY_PLUGIN) return undefined;
   const isUrl = path.startsWith('file:');
   const wanted = isUrl ? fileURLToPath(path) : path;
-  if (wanted.startsWith('.') && !isOfPackage(resolve(resolveDir, wanted))) return undefined;
+  const isOwn = wanted.startsWith('.') && !isOfPackage(resolve(resolveDir, wanted));
+  if (isOwn && !isAddon(wanted)) return undefined;
   const findFrom = async (folder: string): Promise<string | undefined> => {
     const from = { kind, resolveDir: folder, pluginData: ASKED_BY_PLUGIN };
     const found = await plugin.resolve(wanted, from);
@@ -124,12 +143,11 @@ async function resolveImport(
   const found = (await findFrom(resolveDir)) ?? (isProvided ? await findFrom(PACKAGE) : undefined);
   if (found === undefined) return undefined;
   // Node.js imports neither TypeScript nor plain JSON.
-  const isExternal = (isProvided || isOfPackage(found)) && !/\.(?:json|[cm]?tsx?)$/.test(found);
+  const isExternal =
+    (isProvided || isOfPackage(found) || isAddon(found)) && !/\.(?:json|[cm]?tsx?)$/.test(found);
   if (!isExternal) return isUrl ? { path: found } : undefined;
   return { path: kind.startsWith('require') ? found : pathToFileURL(found).href, external: true };
 }
-
-const isOfPackage = (path: string): boolean => path.includes(MODULES) || path.startsWith(LIBRARY);
 
 /** Makes `import.meta.url` and its siblings name the source file, so that the service finds the files beside it. */
 async function withOwnLocation(path: string, text: string): Promise<string> {
@@ -142,16 +160,31 @@ async function withOwnLocation(path: string, text: string): Promise<string> {
     __dirname: folder,
   };
   const { code } = await transform(text, {
-    loader: extname(path).replace(/^\.[cm]?/, '') as 'js' | 'jsx' | 'ts' | 'tsx',
-    define: Object.fromEntries(
-      Object.entries(values).map(([name, value]) => [name, JSON.stringify(value)]),
-    ),
+    loader: loaderOf(path),
+    define: {
+      ...Object.fromEntries(
+        Object.entries(values).map(([name, value]) => [name, JSON.stringify(value)]),
+      ),
+      'import.meta.resolve': RESOLVE,
+    },
+    footer: text.includes('import.meta.resolve') ? resolverFor(url) : '',
     sourcefile: url,
     sourcemap: 'inline',
     logLevel: 'silent',
   });
   return code;
 }
+
+const RESOLVE = '__hearsayResolve';
+
+/** Returns the code of `import.meta.resolve` for a source file. Node.js resolves from another file only as `require`. */
+const resolverFor = (url: string): string => String.raw`function ${RESOLVE}(name) {
+  const { createRequire, isBuiltin } = process.getBuiltinModule('node:module');
+  if (/^(?:\.{0,2}\/|\w+:)/.test(name)) return new URL(name, ${JSON.stringify(url)}).href;
+  if (isBuiltin(name)) return 'node:' + name;
+  const path = createRequire(${JSON.stringify(url)}).resolve(name);
+  return process.getBuiltinModule('node:url').pathToFileURL(path).href;
+}`;
 
 function compilationOf(
   file: string,

@@ -12,7 +12,16 @@ export interface CompiledService {
   readonly code: string;
   /** The source map of `code`, as JSON. */
   readonly map: string;
+  /** The digest of the user's files that this version was made from. Absent for TypeScript. */
+  readonly sources?: string;
 }
+
+/** Stands for JavaScript that the compiler rejects. Node.js may still load its files, and otherwise this fails. */
+export const uncompiled = (file: string, problem: string): CompiledService => ({
+  file,
+  code: `throw new Error(${JSON.stringify(problem)});`,
+  map: JSON.stringify({ version: 3, sources: [], names: [], mappings: '' }),
+});
 
 /** The ending of a file that holds a CompiledService as JSON. */
 export const COMPILED_ENDING = '.compiled.json';

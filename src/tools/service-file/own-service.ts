@@ -13,21 +13,25 @@ import { asServiceFile, withLoggedLeftovers } from '../../engine/environment/lef
 import { serviceByName, services } from '../../services/registry.js';
 import { PACKAGE } from '../cli/package.js';
 import { afterRunning } from '../cli/running-time.js';
+import { COMMONJS_NAMES, usesCommonJsNames } from './commonjs-names.js';
 import type { Compilation } from './compile.js';
 import { COMPILED_ENDING, type CompiledService, moduleUrlOf, positionText } from './compiled.js';
 import { LoadError } from './load-error.js';
+import { digestOfFiles, isTypeScript, readOwnFiles } from './own-files.js';
 
 /** Limits a top-level await in the module. */
 export const LOAD_LIMIT_MS = 20_000;
 export const STILL_LOADING = `it is still loading after ${LOAD_LIMIT_MS / 1000} s: keep the service in a file of its own`;
 
-const TYPESCRIPT = /\.[cm]?tsx?$/i;
-
-/** Node.js fails like this for a missing `hearsay`, for imported TypeScript, and for an import without its ending. */
+/** Node.js fails like this for a missing `hearsay`, imported TypeScript, an import without its ending, and plain JSON. */
 const COMPILER_HELPS: readonly unknown[] = [
   'ERR_MODULE_NOT_FOUND',
+  'MODULE_NOT_FOUND',
   'ERR_UNKNOWN_FILE_EXTENSION',
+  'ERR_UNSUPPORTED_NODE_MODULES_TYPE_STRIPPING',
   'ERR_UNSUPPORTED_DIR_IMPORT',
+  'ERR_IMPORT_ASSERTION_TYPE_MISSING',
+  'ERR_IMPORT_ATTRIBUTE_MISSING',
 ];
 
 const MEMBERS: Readonly<Record<Exclude<keyof ReleasedService, 'permissions'>, string>> = {
@@ -70,21 +74,60 @@ export async function loadService(nameOrFile: string): Promise<Service> {
   }
   if (file.endsWith(COMPILED_ENDING))
     return loadCompiled(JSON.parse(readFileSync(file, 'utf8')) as CompiledService);
-  if (!TYPESCRIPT.test(file)) {
-    try {
-      return await load(pathToFileURL(file).href, file);
-    } catch (error) {
-      if (!needsCompiler(error)) throw error;
-    }
-  }
-  const compilation = await compileOnce(file);
-  if ('problem' in compilation) throw new LoadError(file, compilation.problem);
-  return loadCompiled(compilation.compiled);
+  return loadFile(file, async () => {
+    const compilation = await compileOnce(file);
+    if ('problem' in compilation) throw new LoadError(file, compilation.problem);
+    return compilation.compiled;
+  });
 }
 
-/** Like `loadService`, for a service that is already compiled. */
-export const loadCompiled = (compiled: CompiledService): Promise<Service> =>
+/** Like `loadService`, for one version of a service. If its files have changed since, only the compiled code remains. */
+export async function loadCompiled(compiled: CompiledService): Promise<Service> {
+  const { file, sources } = compiled;
+  if (sources === undefined || sources !== firstReadingOf(file).digest) return loadBundle(compiled);
+  const loading = loadFile(file, async () => compiled);
+  await Promise.allSettled([loading]);
+  // A save during the import may have mixed two versions.
+  return sources === digestOfFiles(readOwnFiles(file)) ? loading : loadBundle(compiled);
+}
+
+/** Every command loads a service like this: Node.js imports the file as it is, unless it needs the compiler. */
+async function loadFile(file: string, compile: () => Promise<CompiledService>): Promise<Service> {
+  const asWritten = (): Promise<Service> => load(pathToFileURL(file).href, file);
+  const asBundle = async (): Promise<Service> => loadBundle(await compile());
+  if (isTypeScript(file)) return asBundle();
+  if (await firstReadingOf(file).usesCommonJsNames) {
+    // The line with that name may never run, and other lines may work only in Node.js.
+    const bundled = asBundle();
+    return bundled.catch(asWritten).catch(() => bundled);
+  }
+  try {
+    return await asWritten();
+  } catch (error) {
+    if (!needsCompiler(error)) throw error;
+    return asBundle();
+  }
+}
+
+const loadBundle = (compiled: CompiledService): Promise<Service> =>
   load(moduleUrlOf(compiled), compiled.file);
+
+interface Reading {
+  readonly digest: string;
+  readonly usesCommonJsNames: Promise<boolean>;
+}
+
+const readings = new Map<string, Reading>();
+
+/** Node.js imports a file only once, so the files as this thread first saw them are the version that it gets. */
+function firstReadingOf(file: string): Reading {
+  const known = readings.get(file);
+  if (known !== undefined) return known;
+  const files = readOwnFiles(file);
+  const reading = { digest: digestOfFiles(files), usesCommonJsNames: usesCommonJsNames(files) };
+  readings.set(file, reading);
+  return reading;
+}
 
 /** Imports modules that a service will need. The service's own import reports any failure. */
 export const preload = (urls: readonly string[]): Promise<unknown> =>
@@ -107,6 +150,8 @@ export function compileOnce(file: string): Promise<Compilation> {
 function needsCompiler(error: unknown): boolean {
   const cause = error instanceof Error ? error.cause : undefined;
   if (cause instanceof SyntaxError) return true;
+  if (cause instanceof ReferenceError)
+    return COMMONJS_NAMES.some((name) => cause.message.startsWith(name));
   return cause instanceof Error && 'code' in cause && COMPILER_HELPS.includes(cause.code);
 }
 
