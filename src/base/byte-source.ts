@@ -1,5 +1,7 @@
 /** Handles states and snapshots that may not fit into memory, piece by piece. */
 
+import { isBytes } from './any-realm.js';
+
 /** Immutable bytes that are read on demand. A Uint8Array is the simplest source. */
 export interface ByteSource {
   readonly length: number;
@@ -32,7 +34,7 @@ export function* piecesOf(sources: Iterable<ByteSource>): Generator<Uint8Array> 
 
 /** Narrows a source without reading it. */
 export function rangeOf(source: ByteSource, from: number, to = source.length): ByteSource {
-  if (source instanceof Uint8Array) return source.subarray(from, to);
+  if (isBytes(source)) return source.subarray(from, to);
   return {
     length: to - from,
     subarray: (start, end) => source.subarray(from + start, Math.min(from + end, to)),

@@ -1,6 +1,7 @@
 /** Claims: what a token states about its user, such as roles and a tenant. */
 
 import { utf8ToBytes } from '@noble/hashes/utils.js';
+import { isPlainObject } from './any-realm.js';
 import { LIMITS } from './limits.js';
 
 export type Claims = Readonly<Record<string, unknown>>;
@@ -11,8 +12,7 @@ export const CLAIMS_FORM = `a JSON object of at most ${LIMITS.claimsBytes} bytes
 
 /** Whether a token can carry this value as its claims. */
 export function areClaims(value: unknown): value is Claims {
-  if (typeof value !== 'object' || value === null) return false;
-  if (Object.getPrototypeOf(value) !== Object.prototype) return false;
+  if (!isPlainObject(value)) return false;
   try {
     return utf8ToBytes(JSON.stringify(value)).length <= LIMITS.claimsBytes;
   } catch {

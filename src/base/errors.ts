@@ -4,6 +4,8 @@
  * id (rule A7).
  */
 
+import { isError } from './any-realm.js';
+
 interface ErrorRule {
   /** The operation certainly had no effect and will have none. */
   readonly definite: boolean;
@@ -75,7 +77,7 @@ export class HearsayError extends Error {
 
   /** Also matches errors from another copy of this package, which a user's service may import. */
   static override [Symbol.hasInstance](value: unknown): boolean {
-    const isAny = this === HearsayError && value instanceof Error && value.name === 'HearsayError';
+    const isAny = this === HearsayError && isError(value) && value.name === 'HearsayError';
     return isAny || Function.prototype[Symbol.hasInstance].call(this, value);
   }
 }
@@ -97,13 +99,13 @@ export class FatalError extends Error {
 
   /** Also matches errors from another copy of this package. */
   static override [Symbol.hasInstance](value: unknown): boolean {
-    return value instanceof Error && value.name === 'FatalError';
+    return isError(value) && value.name === 'FatalError';
   }
 }
 
 /** Returns the message of any thrown value. */
 export const thrownText = (thrown: unknown): string =>
-  thrown instanceof Error ? thrown.message : String(thrown);
+  isError(thrown) ? thrown.message : String(thrown);
 
 /** Returns an expected error, which may end the process. Rethrows any other error, since that is a bug. */
 export function fatal(error: unknown): FatalError | HearsayError {

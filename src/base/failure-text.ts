@@ -1,5 +1,6 @@
 /** Turns whatever a service throws or refuses with into text that can be stored, sent and logged. */
 
+import { isError } from './any-realm.js';
 import { thrownText } from './errors.js';
 import { LIMITS } from './limits.js';
 import { isRefusal } from './refusal.js';
@@ -31,7 +32,7 @@ export function failureText(thrown: unknown): string {
 /** Describes what was thrown, and where in the service's own files. An error's `hint` is for the log only. */
 export function faultWords(error: unknown): string {
   try {
-    return error instanceof Error ? withOwnFrames(error) : failureText(error);
+    return isError(error) ? withOwnFrames(error) : failureText(error);
   } catch {
     // A getter of the error has thrown.
     return failureText(error);

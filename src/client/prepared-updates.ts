@@ -1,5 +1,6 @@
 /** Gives updates their ids and stamps in advance, so that a program can store them and send them again (rule A28). */
 
+import { isPromise } from '../base/any-realm.js';
 import { HearsayError } from '../base/errors.js';
 import { isContinued } from '../base/ids.js';
 import type { Random } from '../base/random.js';
@@ -122,12 +123,11 @@ export function readPrepared(update: PreparedUpdate, clusterId = UNKNOWN_CLUSTER
 }
 
 function parse(update: PreparedUpdate): { cluster: string; stored: StoredIdentity } {
-  const remedy =
-    update instanceof Promise
-      ? 'await prepare first'
-      : typeof update === 'string'
-        ? 'parse its JSON first'
-        : 'keep all its fields unchanged';
+  const remedy = isPromise(update)
+    ? 'await prepare first'
+    : typeof update === 'string'
+      ? 'parse its JSON first'
+      : 'keep all its fields unchanged';
   const message = `send takes the object that prepare returned: ${remedy}`;
   const texts: unknown[] = [update?.operation, update?.user, update?.key, update?.timestamp];
   if (texts.some((text) => typeof text !== 'string')) throw new HearsayError('INVALID', message);

@@ -1,5 +1,6 @@
 /** Checks and completes what an application passes to a store. */
 
+import { isPromise } from '../base/any-realm.js';
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { ClientOptions } from '../client/api.js';
@@ -57,6 +58,6 @@ export function argumentsOf(operation: string, given: Arguments): Arguments {
 
 export function expectId(name: string, id: unknown): void {
   if (typeof id === 'string' && /^[\w-]+:\d+$/.test(id)) return;
-  const given = id instanceof Promise ? 'a promise; await the update first' : show(id);
+  const given = isPromise(id) ? 'a promise; await the update first' : show(id);
   throw new HearsayError('INVALID', `${name} takes the id that update returned, not ${given}`);
 }

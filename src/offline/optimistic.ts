@@ -1,5 +1,6 @@
 /** Applies an application's optimistic functions to answers. */
 
+import { isPromise } from '../base/any-realm.js';
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import { show } from '../base/phrases.js';
@@ -18,7 +19,7 @@ export function predictorOf(optimistic: Optimistic, user: string): Predict {
     try {
       const next = apply(value, args, { query: query.args, id, user, timeMs });
       if (next === undefined) throw new Error('it returned nothing');
-      if (next instanceof Promise) throw new Error('it returned a promise');
+      if (isPromise(next)) throw new Error('it returned a promise');
       return next;
     } catch (cause) {
       const name = `optimistic.${query.operation}.${operation}`;

@@ -5,6 +5,7 @@
 
 /// <reference lib="es2024.string" />
 
+import { isPlainObject } from '../base/any-realm.js';
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 
@@ -12,7 +13,7 @@ export type Arguments = Readonly<Record<string, unknown>>;
 
 /** Throws HearsayError INVALID if `args` is not a JSON object, and TOO_LARGE past a limit. */
 export function checkArguments(args: unknown): asserts args is Arguments {
-  if (!isPlainMap(args))
+  if (!isPlainObject(args))
     throw new HearsayError(
       'INVALID',
       'arguments must be a map of names to values, written as { "name": 1 }',
@@ -40,7 +41,7 @@ function copyOf(value: unknown, argument: string | null, depth: number): unknown
   if (typeof value !== 'object' || value === null) return value;
   if (depth >= LIMITS.nesting) throw tooDeepError(argument ?? '');
   if (Array.isArray(value)) return value.map((item) => copyOf(item, argument, depth + 1));
-  if (!isPlainMap(value)) return value;
+  if (!isPlainObject(value)) return value;
   const copy: Record<string, unknown> = {};
   for (const key of Object.keys(value)) {
     if (key === '__proto__') return value;
@@ -74,19 +75,14 @@ function sizeOf(value: unknown, argument: string, depth: number): number {
     for (const item of value) size += sizeOf(item, argument, depth + 1);
     return size;
   }
-  if (!isPlainMap(value)) throw notJsonError(`an object of the class ${classOf(value)}`, argument);
+  if (!isPlainObject(value))
+    throw notJsonError(`an object of the class ${classOf(value)}`, argument);
   for (const key of Object.keys(value)) {
     if (key === '__proto__') throw notJsonError('a key __proto__', argument);
     if (!key.isWellFormed()) throw notJsonError('a key with half a character', argument);
     size += sizeOf(value[key], argument, depth + 1) + key.length;
   }
   return size;
-}
-
-function isPlainMap(value: unknown): value is Readonly<Record<string, unknown>> {
-  return (
-    typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
-  );
 }
 
 const classOf = (value: object): string =>

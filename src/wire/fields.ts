@@ -1,6 +1,7 @@
 /** The field types that messages, journal groups and snapshots are declared with. */
 
 import type * as z from 'zod';
+import { isBytes } from '../base/any-realm.js';
 import { assert } from '../base/assert.js';
 import { ERROR_CODES, type ErrorCode } from '../base/errors.js';
 import {
@@ -111,7 +112,7 @@ export function bytes(most: number): Field<Uint8Array> {
     encode: unchanged,
     read: (from) => {
       const raw = from.value();
-      if (raw instanceof Uint8Array && raw.length <= most) return raw;
+      if (isBytes(raw) && raw.length <= most) return raw;
       throw malformed(`expected at most ${most} bytes`);
     },
   };

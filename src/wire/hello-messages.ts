@@ -1,6 +1,7 @@
 /** The handshake. A hello is a map, so later versions can add keys that older peers ignore. */
 
 import * as z from 'zod';
+import { isBytes } from '../base/any-realm.js';
 import {
   isMemberId,
   isName,
@@ -47,7 +48,7 @@ const cluster = z.object({
 
 /** The operations of a service and their arguments, as deflated JSON (rules I). */
 const signature = z.custom<Uint8Array>(
-  (raw) => raw instanceof Uint8Array && raw.length <= LIMITS.signatureBytes,
+  (raw) => isBytes(raw) && raw.length <= LIMITS.signatureBytes,
   'not a signature',
 );
 

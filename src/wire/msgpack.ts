@@ -6,6 +6,7 @@
 /// <reference lib="es2024.string" />
 
 import { Packr } from 'msgpackr';
+import { isPlainObject } from '../base/any-realm.js';
 
 const packr = new Packr({
   useRecords: false,
@@ -60,7 +61,7 @@ function wellFormed(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) return value.map(wellFormed);
   const isMap = value instanceof Map;
-  if (!isMap && Object.getPrototypeOf(value) !== Object.prototype) return value;
+  if (!isMap && !isPlainObject(value)) return value;
   const entries = isMap ? [...value] : Object.entries(value);
   return new Map(entries.map(([key, item]) => [wellFormed(key), wellFormed(item)]));
 }

@@ -17,6 +17,7 @@ import { refuse } from '../../src/base/refusal.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
+import { REALMS } from '../base/realms.js';
 
 const RUNS = 32;
 const REPLICAS = ['rm-1', 'rm-2', 'rm-3'];
@@ -93,6 +94,7 @@ const aCall = fc.record({
   note: fc.constantFrom(undefined, 'note', 'other note'),
   isLate: rarely,
   isUnwanted: rarely,
+  realm: fc.constantFrom(...keysOf(REALMS)),
 });
 
 type ValueOf<Arbitrary> = Arbitrary extends fc.Arbitrary<infer Value> ? Value : never;
@@ -207,10 +209,10 @@ async function send(world: World, plan: Plan, calls: readonly Call[]): Promise<n
   const clients = calls.map(() => world.newClient([], { user: 'ann', timeoutMs: 60_000 }).client);
   await world.until(Promise.all(clients.map((client) => client.ready())));
   const outcomes = calls.map(async (each, call) => {
-    const { ordering, isLate, ...given } = each;
+    const { ordering, isLate, realm, ...given } = each;
     const due = world.scheduler.wallMs() + (isLate ? -DEADLINE_MS : DEADLINE_MS);
     try {
-      await clients[call]?.update(ordering, { ...given, call, due });
+      await clients[call]?.update(ordering, REALMS[realm]({ ...given, call, due }));
       return [call];
     } catch (error) {
       // A refusal is not definite if an operator can retry the update, or a replica was silent. Neither adds an effect.

@@ -1,5 +1,6 @@
 /** Runs a service's schema and `seed`, and names the step that failed. */
 
+import { isPromise } from '../../base/any-realm.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
@@ -19,7 +20,7 @@ export async function fillTables(
     service.createTables(database);
     part = 'seed';
     const returned = service.seed(database, source, onProgress);
-    if (!(returned instanceof Promise)) return;
+    if (!isPromise(returned)) return;
     remedy = '; seed cannot use `db` after an await, so remove async and await from it';
     await returned;
   } catch (cause) {

@@ -5,6 +5,7 @@
  */
 
 import { z } from 'zod';
+import { isPromise } from '../../base/any-realm.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Arguments } from './contract.js';
 import {
@@ -71,7 +72,7 @@ function isUnrepeatable(code: () => unknown, calls: number): boolean {
   const call = (): unknown => {
     const value = atPresent('', code);
     // An async transform fails each request, and must not also end the process.
-    if (value instanceof Promise) value.catch(() => {});
+    if (isPromise(value)) value.catch(() => {});
     return value;
   };
   return shows(() => {

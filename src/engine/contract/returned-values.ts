@@ -1,6 +1,7 @@
 /** Checks what a service's functions return. Results must be JSON, and a replica cannot wait for a promise. */
 
 import { inspect } from 'node:util';
+import { isPlainObject, isPromise } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
@@ -29,8 +30,7 @@ function isJsonWithin(value: unknown, levels: number): boolean {
   if (levels === 0) return false;
   const isJsonItem = (item: unknown): boolean => isJsonWithin(item, levels - 1);
   if (Array.isArray(value)) return value.every(isJsonItem);
-  const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype !== Object.prototype && prototype !== null) return false;
+  if (!isPlainObject(value)) return false;
   return !Object.hasOwn(value, '__proto__') && Object.values(value).every(isJsonItem);
 }
 
@@ -42,7 +42,7 @@ export const isUnfulfilled = (value: unknown): boolean =>
 
 /** Throws InvariantError if `returned` is a promise. */
 export function expectSynchronous(operation: string, returned: unknown): void {
-  if (!(returned instanceof Promise)) return;
+  if (!isPromise(returned)) return;
   // An unhandled rejection would end the process.
   returned.catch(() => {});
   throw new InvariantError(`${operation} returned a promise: remove async and await from it`);

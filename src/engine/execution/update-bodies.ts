@@ -3,6 +3,7 @@
  * accepts it from a front end (rule A24).
  */
 
+import { isPlainObject } from '../../base/any-realm.js';
 import { HearsayError } from '../../base/errors.js';
 import type { OperationDescription } from '../../base/operation-description.js';
 import type { ForcedEntry } from '../../log/forced-log.js';
@@ -182,6 +183,3 @@ function isUnchanged(parsed: unknown, given: unknown): boolean {
   for (const key in given) if (!(key in parsed)) return false;
   return true;
 }
-
-const isPlainObject = (value: unknown): value is Arguments =>
-  typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype;

@@ -1,5 +1,6 @@
 /** A merged table's checked definition, and the SQL for its rows. The table itself holds only live rows. */
 
+import { isPlainObject } from '../../base/any-realm.js';
 import { assert, InvariantError } from '../../base/assert.js';
 import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { alternatives, show } from '../../base/phrases.js';
@@ -138,7 +139,7 @@ function checkDefinition(table: string, definition: TableDefinition): void {
   }
   const { key, columns = {}, counters = [], indexes = [] } = definition;
   assert(
-    isRecord(key) && Object.keys(key).length > 0 && isRecord(columns),
+    isPlainObject(key) && Object.keys(key).length > 0 && isPlainObject(columns),
     `${table} needs a \`key\`, and may have \`columns\`, each in the form { id: z.string() }`,
   );
   assert(
@@ -167,9 +168,6 @@ function checkDefinition(table: string, definition: TableDefinition): void {
     );
   }
 }
-
-const isRecord = (value: unknown): boolean =>
-  value instanceof Object && value.constructor === Object;
 
 const isNameList = (value: unknown): value is readonly string[] =>
   Array.isArray(value) && value.every((name) => typeof name === 'string');

@@ -3,6 +3,7 @@
  * give another result, the statement reports that to the database's `onDifference`.
  */
 
+import { isBytes } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
 import { isLargeInteger } from '../../base/large-integer.js';
 import type {
@@ -197,7 +198,7 @@ export function expectPlainParameters(
 
 /** A service in plain JavaScript can also pass a boolean or a bigint. */
 function isPlainParameter(value: unknown): boolean {
-  if (typeof value === 'object') return value === null || value instanceof Uint8Array;
+  if (typeof value === 'object') return value === null || isBytes(value);
   return value !== undefined && typeof value !== 'function' && typeof value !== 'symbol';
 }
 

@@ -4,6 +4,7 @@
  * a missing parameter also throws, although sql.js would ignore it.
  */
 
+import { isBytes } from '../../base/any-realm.js';
 import { assert } from '../../base/assert.js';
 import type { HeldBytes } from '../../base/byte-source.js';
 import { FatalError } from '../../base/errors.js';
@@ -687,5 +688,4 @@ export class RedoList {
   }
 }
 
-const copyOf = (value: SqlValue): SqlValue =>
-  value instanceof Uint8Array ? new Uint8Array(value) : value;
+const copyOf = (value: SqlValue): SqlValue => (isBytes(value) ? new Uint8Array(value) : value);

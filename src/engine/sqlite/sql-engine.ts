@@ -1,6 +1,7 @@
 /** The interface between `SqlDatabase` and a build of SQLite, and its implementation on sql.js. */
 
 import type { Statement } from 'sql.js';
+import { isError } from '../../base/any-realm.js';
 import { wholeOf } from '../../base/byte-source.js';
 import { FatalError, isMachineFailure, thrownText } from '../../base/errors.js';
 import type { Edition, SqlValue } from '../../platform/ports/database.js';
@@ -168,12 +169,11 @@ export const sqliteMessage = (thrown: unknown): string =>
 export const isEngineFailure = (thrown: unknown): boolean =>
   isMachineFailure(thrown) ||
   ENGINE_MESSAGES.has(sqliteMessage(thrown)) ||
-  (thrown instanceof Error && ENGINE_ERRORS.has(thrown.name));
+  (isError(thrown) && ENGINE_ERRORS.has(thrown.name));
 
 /** Whether a statement took all of SQLite's memory or stack. Unlike a storage error, an argument can cause this. */
 export const isExhaustion = (thrown: unknown): boolean =>
-  sqliteMessage(thrown) === 'out of memory' ||
-  (thrown instanceof Error && ENGINE_ERRORS.has(thrown.name));
+  sqliteMessage(thrown) === 'out of memory' || (isError(thrown) && ENGINE_ERRORS.has(thrown.name));
 
 /** The functions that sql.js has, and the build for pages lacks. */
 const MEMORY_ONLY_FUNCTIONS: ReadonlySet<string> = new Set([

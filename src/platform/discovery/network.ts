@@ -4,6 +4,7 @@ import { lookup } from 'node:dns/promises';
 import type { IncomingMessage } from 'node:http';
 import { request } from 'node:https';
 import type { SecureContextOptions } from 'node:tls';
+import { isError } from '../../base/any-realm.js';
 import { describeDialError, describeLoss, errorCodeOf } from '../runtime/network-errors.js';
 import type { Lookup } from './dns-name.js';
 import type { PostJson } from './etcd/gateway.js';
@@ -63,4 +64,4 @@ async function* piecesOf(response: Response): AsyncIterable<Uint8Array> {
 
 /** `fetch` puts the real error in `cause`. */
 const codeOf = (error: unknown): string =>
-  errorCodeOf(error instanceof Error ? (error.cause ?? error) : error);
+  errorCodeOf(isError(error) ? (error.cause ?? error) : error);

@@ -17,6 +17,7 @@ import {
 } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { crc32 } from 'node:zlib';
+import { isError } from '../../base/any-realm.js';
 import { type ByteSource, piecesOf, rangeOf } from '../../base/byte-source.js';
 import { LIMITS } from '../../base/limits.js';
 import { fileBytes, writeAt } from './file-bytes.js';
@@ -234,7 +235,7 @@ export async function syncDirectory(path: string): Promise<void> {
 
 /** Whether `error` is a system error with one of these codes, such as `ENOENT`. */
 export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof Error && 'code' in error && codes.includes(String(error.code));
+  return isError(error) && 'code' in error && codes.includes(String(error.code));
 }
 
 /** Reads sources to their end, and lets the event loop run between pieces. */

@@ -1,5 +1,7 @@
 /** Explains errors of the operating system and LevelDB, and suggests remedies. */
 
+import { isError } from '../../base/any-realm.js';
+
 const REMEDIES: readonly (readonly [error: RegExp, remedy: string])[] = [
   [/\b(EACCES|EPERM)\b|Permission denied/i, 'give this user access, or choose another directory'],
   [/\bEROFS\b|Read-only file system/i, 'choose a directory that can be written to'],
@@ -23,6 +25,6 @@ export function withRemedy(reason: string): string {
 export const reasonOf = (error: unknown): string => withRemedy(bareReasonOf(error));
 
 export function bareReasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
+  if (!isError(error)) return String(error);
   return error.cause === undefined ? error.message : bareReasonOf(error.cause);
 }

@@ -6,6 +6,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { ClassicLevel } from 'classic-level';
+import { isError } from '../../base/any-realm.js';
 import { FatalError } from '../../base/errors.js';
 import { bareReasonOf, reasonOf } from '../files/remedies.js';
 
@@ -105,6 +106,6 @@ export function entriesOf(level: Level, range: { gte: Buffer; lt: Buffer }) {
 }
 
 function codeOf(error: unknown): unknown {
-  const cause = error instanceof Error ? error.cause : undefined;
-  return cause instanceof Error && 'code' in cause ? cause.code : undefined;
+  const cause = isError(error) ? error.cause : undefined;
+  return isError(cause) && 'code' in cause ? cause.code : undefined;
 }

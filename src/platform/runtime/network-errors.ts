@@ -1,5 +1,6 @@
 /** Error messages that all transports share. Text from a peer is truncated and stripped of control characters. */
 
+import { isError } from '../../base/any-realm.js';
 import type { CloseReason } from '../ports/transport.js';
 
 /** Close codes (RFC 6455, section 7.4.1; from 4000 on they are ours). */
@@ -161,7 +162,7 @@ export function describeListenError(address: string, errorCode: string): string 
 
 /** Returns an error's system code, such as ECONNREFUSED, or else its message. */
 export function errorCodeOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error);
+  if (!isError(error)) return String(error);
   const { code } = error as NodeJS.ErrnoException;
   return typeof code === 'string' ? code : closeMessage(error.message);
 }

@@ -1,5 +1,6 @@
 /** The HTTP client for lookups. It returns a response of any status, and throws a readable Error otherwise. */
 
+import { isError } from '../../base/any-realm.js';
 import { thrownText } from '../../base/errors.js';
 import type { Outside } from '../../engine/contract/contract.js';
 import {
@@ -55,7 +56,7 @@ async function textOf(response: Response): Promise<string> {
 
 /** `fetch` reports only that it failed. The reason is in the error's cause. */
 function describeFailure(error: unknown, url: string): string {
-  const reason = error instanceof Error && error.cause !== undefined ? error.cause : error;
+  const reason = isError(error) && error.cause !== undefined ? error.cause : error;
   const code = errorCodeOf(reason);
   if (code === 'ECONNRESET') return describeLoss(code);
   if (SYSTEM_CODE.test(code)) return describeDialError(new URL(url).host, code);

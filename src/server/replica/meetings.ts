@@ -3,6 +3,7 @@
  * dials all members. Any replica also dials a lost peer, which may not know this replica's new address.
  */
 
+import { isError } from '../../base/any-realm.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
@@ -226,7 +227,7 @@ export async function isListening(transport: Transport, address: string): Promis
     connection.close({ kind: 'normal', message: 'liveness probe' });
     return true;
   } catch (error) {
-    const cause: unknown = error instanceof Error ? error.cause : undefined;
-    return !(cause instanceof Error && 'code' in cause && cause.code === 'ECONNREFUSED');
+    const cause: unknown = isError(error) ? error.cause : undefined;
+    return !(isError(cause) && 'code' in cause && cause.code === 'ECONNREFUSED');
   }
 }

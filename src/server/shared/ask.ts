@@ -1,5 +1,6 @@
 /** Asks one replica or many over short-lived connections. A replica's hello names its cluster and the members. */
 
+import { isError } from '../../base/any-realm.js';
 import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
@@ -114,7 +115,7 @@ export async function askAll(
           asker.scheduler.after(patienceMs, resolve);
       } catch (error) {
         if (error instanceof Refusal) refusals.push(error);
-        else if (error instanceof Error && isTlsTrouble(errorCodeOf(error.cause)))
+        else if (isError(error) && isTlsTrouble(errorCodeOf(error.cause)))
           tlsFailure = error.message;
       }
     });

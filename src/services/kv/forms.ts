@@ -4,6 +4,7 @@
  */
 
 import { z } from 'zod';
+import { isPlainObject } from '../../base/any-realm.js';
 import { UTF8_BYTES_MAX } from '../../base/bytes.js';
 import type { Json } from '../../engine/contract/contract.js';
 
@@ -59,8 +60,7 @@ function problemAt(value: unknown, depth: number): string | undefined {
 function problemInside(value: object, depth: number): string | undefined {
   if (depth > DEPTH_MAX) return `is nested deeper than ${DEPTH_MAX} levels`;
   if (!Array.isArray(value)) {
-    const prototype: unknown = Object.getPrototypeOf(value);
-    if (prototype !== Object.prototype && prototype !== null) {
+    if (!isPlainObject(value)) {
       return 'must be plain JSON: arrays and objects, and nothing else inside';
     }
     for (const key of Object.keys(value)) {

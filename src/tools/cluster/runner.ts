@@ -1,5 +1,6 @@
 /** The interface between a local cluster and the runner of its replicas and front ends. */
 
+import { isError } from '../../base/any-realm.js';
 import { FatalError } from '../../base/errors.js';
 import type { Values } from '../../platform/flags/options.js';
 import type { FRONTEND_FLAGS, REPLICA_FLAGS } from '../../server/flags.js';
@@ -62,7 +63,7 @@ const OBSTACLES: ReadonlyMap<unknown, Obstacle['kind']> = new Map([
 /** Finds the obstacle among the causes of an error. Returns null if a retry cannot help. */
 export function obstacleOf(error: unknown): Obstacle | null {
   if (!(error instanceof FatalError)) return null;
-  for (let { cause } = error as Error; cause instanceof Error; { cause } = cause) {
+  for (let { cause } = error as Error; isError(cause); { cause } = cause) {
     const kind = 'code' in cause ? OBSTACLES.get(cause.code) : undefined;
     if (kind !== undefined) return { kind, message: error.message };
   }

@@ -5,6 +5,7 @@
  */
 
 import type { Sqlite3Static } from '@sqlite.org/sqlite-wasm';
+import { isBytes, isError } from '../../../base/any-realm.js';
 import { wholeOf } from '../../../base/byte-source.js';
 import { UTF8_BYTES_MAX } from '../../../base/bytes.js';
 import type { SqlValue } from '../../../platform/ports/database.js';
@@ -129,7 +130,7 @@ export class PagedConnection implements SqlConnection {
   #failure(): Error {
     const { fault } = this.#files;
     this.#files.fault = null;
-    if (fault instanceof Error) return fault;
+    if (isError(fault)) return fault;
     return new Error(this.#sqlite.capi.sqlite3_errmsg(this.#pointer));
   }
 }
@@ -200,7 +201,7 @@ class PagedStatement implements SqlStatement {
     if (typeof value === 'boolean') return this.#bindOne(place, Number(value));
     if (typeof value === 'bigint') return this.#bindOne(place, String(value));
     if (Array.isArray(value)) return this.#bindOne(place, Uint8Array.from(value));
-    if (!(value instanceof Uint8Array)) {
+    if (!isBytes(value)) {
       throw new Error(`a value of an unknown type (${typeof value})`);
     }
     this.#heap.write(value);

@@ -3,6 +3,7 @@
  * must be fetched from peers before the directory is trusted again.
  */
 
+import { isError } from '../../../base/any-realm.js';
 import { InvariantError } from '../../../base/assert.js';
 import { type OnProgress, wholeOf, withProgress } from '../../../base/byte-source.js';
 import { describeBytes } from '../../../base/bytes.js';
@@ -79,8 +80,7 @@ export async function recoverReplica(
   } catch (cause) {
     if (cause instanceof InvariantError) throw contradiction(cause);
     // The system's errors have codes, ours do not.
-    if (!(cause instanceof Error) || !('code' in cause) || cause instanceof HearsayError)
-      throw cause;
+    if (!isError(cause) || !('code' in cause) || cause instanceof HearsayError) throw cause;
     const why = cause.message;
     const advice = 'nothing was changed: repair the disk, then restart';
     throw new FatalError(`the data directory cannot be read: ${why}; ${advice}`, { cause });

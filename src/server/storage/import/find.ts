@@ -6,6 +6,7 @@
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { type Entry, openPromise } from 'yauzl';
+import { isError } from '../../../base/any-realm.js';
 import { HearsayError, thrownText } from '../../../base/errors.js';
 import { FoundFiles, gunzipped, inflated, listed, piecesOf, type StoredFile } from './files.js';
 
@@ -107,7 +108,7 @@ function* readable(
   try {
     yield* pieces;
   } catch (cause) {
-    if (!(cause instanceof Error) || !('syscall' in cause)) throw cause;
+    if (!isError(cause) || !('syscall' in cause)) throw cause;
     throw new HearsayError('INVALID', `cannot read ${name} in ${label}: ${cause.message}`, {
       cause,
     });
@@ -150,7 +151,7 @@ function attempt<Result>(label: string, action: () => Result): Result {
 }
 
 function reasonOf(cause: unknown): string {
-  const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;
+  const code = isError(cause) && 'code' in cause ? cause.code : undefined;
   if (code === 'ENOENT') return 'there is none';
   return thrownText(cause);
 }
