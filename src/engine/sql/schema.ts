@@ -7,13 +7,10 @@ import { assert } from '../../base/assert.js';
 import { digestOf } from '../../base/digest.js';
 import type { Database } from '../../platform/ports/database.js';
 import type { Ordering, Schema } from '../contract/contract.js';
+import { COMMENT, TOKENS } from './syntax.js';
 
 /** The tables of a service, each with the kind of updates that it belongs to. */
 export type ServiceTables = ReadonlyMap<string, Ordering>;
-
-/** Quoted text and names, and comments: whatever may hide a semicolon. */
-const QUOTED_OR_COMMENT =
-  /'(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*\]|--[^\n]*|\/\*[\s\S]*?\*\//g;
 
 const CREATE_TABLE = /^CREATE TABLE (?:IF NOT EXISTS )?([A-Za-z]\w*) ?\((.*)$/i;
 const CREATE_INDEX = /^CREATE (?:UNIQUE )?INDEX (?:IF NOT EXISTS )?[A-Za-z]\w* ON [A-Za-z]\w* ?\(/i;
@@ -54,7 +51,7 @@ export function tablesOf(
 
 function tableNamesIn(service: string, sql: string): string[] {
   const tables: string[] = [];
-  for (const statement of statementsOf(sql)) {
+  for (const statement of statementsIn(sql).map(outlineOf).filter(Boolean)) {
     const table = CREATE_TABLE.exec(statement)?.[1];
     assert(
       table !== undefined || CREATE_INDEX.test(statement),
@@ -65,21 +62,16 @@ function tableNamesIn(service: string, sql: string): string[] {
   return tables;
 }
 
-/** The statements in `sql`, on one line each, with comments and quoted parts taken out. */
-function statementsOf(sql: string): string[] {
-  return sql
-    .replace(QUOTED_OR_COMMENT, ' ')
-    .split(';')
-    .map((statement) => statement.replace(/\s+/g, ' ').trim())
-    .filter((statement) => statement !== '');
-}
+/** Returns a statement on one line, without its comments and quoted parts. */
+const outlineOf = (statement: string): string =>
+  statement
+    .replace(TOKENS, (token) => (/^(?:--|\/\*|['"`[][^])/.test(token) ? ' ' : token))
+    .replace(/\s+/g, ' ')
+    .trim();
 
 // Schemas are compared in a canonical form that ignores spacing, comments, case and quoted names. SQLite stores
 // each table's SQL, so a database can be compared with a service in the same way.
 
-const TOKENS =
-  /--[^\n]*|\/\*[\s\S]*?\*\/|'(?:[^']|'')*'|"(?:[^"]|"")*"|`[^`]*`|\[[^\]]*\]|[\w$\u0080-\uffff]+|\S/g;
-const COMMENT = /^(?:--|\/\*)/;
 const QUOTED_NAME = /^["`[]/;
 const PLAIN_NAME = /^[a-z_]\w*$/;
 

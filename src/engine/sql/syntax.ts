@@ -9,16 +9,20 @@ export interface Piece {
   readonly inside: readonly Piece[];
 }
 
-const TOKENS =
-  /--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|(?:'[^']*')+|(?:"[^"]*")+|`[^`]*`|\[[^\]]*\]|(?!\s)[:@?]?[\w$\u0080-\uffff]+|\S/g;
-const COMMENT = /^(?:--|\/\*)/;
+/** Schema hashes depend on these tokens, so they must never change. Only a closed comment is one token. */
+export const TOKENS =
+  /--[^\n]*|\/\*[\s\S]*?\*\/|(?:'[^']*')+|(?:"[^"]*")+|`[^`]*`|\[[^\]]*\]|[:@?#]?[\w$\u0080-\uffff]+|\S/g;
+export const COMMENT = /^(?:--|\/\*)/;
 
 export function piecesOf(sql: string): Piece[] {
   const outer: { readonly pieces: Piece[]; readonly start: number }[] = [];
   let pieces: Piece[] = [];
-  for (const { 0: token, index: start } of sql.matchAll(TOKENS)) {
-    if (COMMENT.test(token)) continue;
-    const end = start + token.length;
+  for (const { 0: spaced, index } of sql.matchAll(TOKENS)) {
+    const [token, end] = [spaced.trimStart(), index + spaced.length];
+    const start = end - token.length;
+    if (token === '' || COMMENT.test(token)) continue;
+    // A comment that is not closed takes the rest.
+    if (sql.startsWith('/*', start)) break;
     const closed = token === ')' ? outer.pop() : undefined;
     if (closed !== undefined) {
       closed.pieces.push({ word: '(', start: closed.start, end, inside: pieces });

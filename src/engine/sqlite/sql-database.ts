@@ -19,6 +19,7 @@ import type {
   SqlValue,
   StateDatabase,
 } from '../../platform/ports/database.js';
+import { piecesOf } from '../sql/syntax.js';
 import { GrowthMeter } from './growth-meter.js';
 import { SqliteFile } from './space/file-format.js';
 import { sparseShare } from './space/page-merging.js';
@@ -50,16 +51,13 @@ const COPY_CACHE_KIBIBYTES = 2048;
 /** `run` returns the changed rows, which SQLite counts only for these statements. */
 const CHANGES_ROWS = /^\s*(?:INSERT|UPDATE|DELETE|REPLACE|WITH)\b/i;
 
-/** Comments, texts, quoted names, parameters and words. Only a whole token can be a keyword. */
-const TOKENS =
-  /--[^\n]*|\/\*.*?(?:\*\/|$)|'[^']*'|"[^"]*"|`[^`]*`|\[[^\]]*\]|(?!\s)[:@#]?[\w$\u0080-\uffff]+/gs;
 /** INTO stands for INSERT and REPLACE, because `replace` is also a function. */
 const WRITE_KEYWORD = /^(?:INTO|UPDATE|DELETE)$/i;
 
 /** Also true of `INSERT … RETURNING` behind a comment or a `WITH`. A read that matched would end the transaction. */
 const isWrite = (sql: string): boolean =>
   !/^\s*(?:SELECT|EXPLAIN)\b/i.test(sql) &&
-  (sql.match(TOKENS) ?? []).some((token) => WRITE_KEYWORD.test(token));
+  piecesOf(sql).some(({ word }) => WRITE_KEYWORD.test(word));
 
 const STATEMENTS_BETWEEN_STACK_CHECKS = 64;
 
