@@ -1,5 +1,8 @@
 /** Protects what service code shares with the rest of the process. A stop skips the `finally` blocks of Node.js too. */
 
+import { syncBuiltinESMExports } from 'node:module';
+import timers from 'node:timers';
+import timerPromises from 'node:timers/promises';
 import { shielded } from './signals.js';
 
 /**
@@ -12,6 +15,28 @@ export function shieldOutput(): void {
     stream.write = (...args: unknown[]) => shielded(() => write(...args));
   }
 }
+
+const TIMER_FUNCTIONS = ['Timeout', 'Interval', 'Immediate'].flatMap((kind) => [
+  `set${kind}`,
+  `clear${kind}`,
+]);
+
+/** Makes setting and clearing a timer indivisible. A stop in the lists of Node.js would lose the server's timers too. */
+export function shieldTimers(): void {
+  for (const owner of [globalThis, timers, timerPromises]) {
+    for (const name of TIMER_FUNCTIONS) {
+      const original: unknown = Reflect.get(owner, name);
+      if (typeof original === 'function') Reflect.set(owner, name, new Proxy(original, SHIELDING));
+    }
+  }
+  syncBuiltinESMExports();
+}
+
+/** A proxy keeps the properties of the function, which `util.promisify` needs. */
+const SHIELDING: ProxyHandler<object> = {
+  apply: (original: () => unknown, self, args) =>
+    shielded((): unknown => Reflect.apply(original, self, args)),
+};
 
 /** What Node.js and libraries change for a moment, and set back in a `finally` block. */
 export class ProcessState {

@@ -11,7 +11,7 @@ import { isMainThread } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
 import type { Allowance, Excess, Watchdog } from '../../platform/ports/watchdog.js';
 import { keepThreadRunning } from './keep-thread.js';
-import { ProcessState, shieldOutput } from './process-state.js';
+import { ProcessState, shieldOutput, shieldTimers } from './process-state.js';
 import {
   awaitStop,
   changePhase,
@@ -62,6 +62,7 @@ class ThreadWatchdog implements Watchdog {
       return;
     }
     shieldOutput();
+    shieldTimers();
     keepThreadRunning((failure) => {
       if (failure === this.whyOff) return;
       this.whyOff = failure;

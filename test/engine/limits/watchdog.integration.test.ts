@@ -60,6 +60,23 @@ describe('the watchdog of a process', () => {
     expect([stdout, stderr]).to.deep.equal(['slow\ntime 0 10\n', 'slow\ntime 0 10\n']);
   });
 
+  it('finishes setting a timer before a stop', async () => {
+    const { stdout } = await start(`
+      const { createHook } = await import('node:async_hooks');
+      const { promisify } = await import('node:util');
+      limited(() => {});
+      for (const set of [() => setTimeout(() => {}), () => setImmediate(() => {}), () => sleep(1)]) {
+        // Node.js calls a hook in the middle of its own work.
+        let isFinished = false;
+        const init = (_, type) => { if (type !== 'PROMISE') { spin(150); isFinished = true; } };
+        const hook = createHook({ init }).enable();
+        const excess = limited(() => { set(); spin(); }, 20);
+        hook.disable();
+        console.log(excess, isFinished, await promisify(setTimeout)(1, 'fired'));
+      }`).ended;
+    expect(stdout).to.equal('time true fired\n'.repeat(3));
+  });
+
   it('stops code that never ends while the console formats it', async () => {
     const script = `console.log(limited(() => console.log('%s', { toString: () => spin() })));`;
     expect((await start(script).ended).stdout).to.equal('time\n');
