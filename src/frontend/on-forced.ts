@@ -44,7 +44,6 @@ export function startForced(
   const call = openCall(turn, 'forced', client, request, startedAtMs);
   const pending: PendingForced = {
     unconfirmed: null,
-    request,
     wasSent: false,
     unknown: false,
     doubtful: false,
@@ -155,7 +154,8 @@ export function onForcedHeld(
 }
 
 function succeed(turn: Turn, pending: PendingForced, from: Name, message: ForcedAnswered): void {
-  const { request, client, clientRequestId: requestId } = pending;
+  const { request, client } = pending;
+  const { requestId } = request;
   const { outcome, timestamp, latest, copies } = message;
   conclude(turn, pending);
   traceRequest(turn, request, () => ({

@@ -42,7 +42,6 @@ const AUTO_PATIENCE_MS = 1000;
 export function startQuery(turn: Turn, client: LinkId, request: ClientQuery): void {
   start(turn, {
     isCheck: false,
-    request,
     level: request.consistency,
     acceptsOneCopy: request.acceptsOneCopy === true,
     startedAtMs: turn.nowMs,
@@ -54,7 +53,6 @@ export function startCheck(turn: Turn, event: ClientUpdateEvent): void {
   const { client, request, ordering, checkConsistency = 'auto' } = event;
   start(turn, {
     isCheck: true,
-    request,
     ordering,
     level: checkConsistency,
     // The outcome of a check does not enter the session's dependencies (rule A16).

@@ -74,24 +74,7 @@ export function startUpdate(
   request: CheckedUpdate,
   startedAtMs: number,
 ): void {
-  const { clientRequestId, weight, bytes, deadlineMs } = openCall(
-    turn,
-    'update',
-    client,
-    request,
-    startedAtMs,
-  );
-  const call: CausalCall = {
-    kind: 'update',
-    client,
-    clientRequestId,
-    weight,
-    bytes,
-    deadlineMs,
-    request,
-    isOver: false,
-    isJudged: false,
-  };
+  const call = { isJudged: false, ...openCall(turn, 'update', client, request, startedAtMs) };
   // Groups may leave in another order, but a session's updates must be judged in the order of their arrival.
   if (hasCandidate(turn.state, UNTRIED)) judge(turn, call);
   turn.state.gathered.push(call);
@@ -387,7 +370,7 @@ function replyUpdated(
   copies: readonly Copy[],
   [timestamp, alternative]: readonly [VectorTimestamp, VectorTimestamp],
 ): void {
-  const { client, clientRequestId: requestId, request } = call;
+  const { client, request } = call;
   closeCall(turn, call);
   traceRequest(turn, request, () => ({
     event: `update ${request.operation} done`,
@@ -400,7 +383,7 @@ function replyUpdated(
   for (const [, copy] of copies) latest = laterStamp(latest, copy.latest);
   const reply = {
     kind: 'updated',
-    requestId,
+    requestId: request.requestId,
     copies: copies.length,
     timestamp,
     latest,

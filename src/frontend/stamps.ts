@@ -135,9 +135,9 @@ function isRefused({ state, nowMs }: Turn, { request }: UpdateCall): boolean {
 
 function sendBack(turn: Turn, call: UpdateCall): void {
   const { state, nowMs } = turn;
-  const { client, clientRequestId: requestId, request } = call;
+  const { client, request } = call;
   const { latest } = state;
-  const { stamp } = request;
+  const { requestId, stamp } = request;
   traceRequest(turn, request, () => ({
     event: `update ${request.operation} sent back`,
     id: `${request.session}:${request.n}`,

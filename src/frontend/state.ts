@@ -104,7 +104,7 @@ export interface Asked {
 export interface Call {
   readonly kind: 'update' | 'forced' | 'query';
   readonly client: LinkId;
-  readonly clientRequestId: number;
+  readonly request: { readonly requestId: number };
   /** How much the request counts towards its connection's limit. */
   readonly weight: number;
   /** The size of its arguments. */

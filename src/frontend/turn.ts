@@ -105,20 +105,21 @@ export const isOver = ({ state }: Turn, { requestIds: [id] }: Pending): boolean 
 type Requested = WithCaller<Pick<ClientUpdate, 'requestId' | 'prev' | 'args' | 'timeoutMs'>>;
 
 /** Counts a client's request towards the limits. */
-export function openCall<Kind extends Call['kind']>(
+export function openCall<Kind extends Call['kind'], Request extends Requested>(
   { state }: Turn,
   kind: Kind,
   client: LinkId,
-  { requestId, prev, args, timeoutMs, caller }: Requested,
+  request: Request,
   startedAtMs: number,
-): Call & { readonly kind: Kind } {
+): Call & { readonly kind: Kind; readonly request: Request } {
+  const { prev, args, timeoutMs, caller } = request;
   const bytes = bytesOf(args) + (caller?.claims.length ?? 0);
   const weight = weightOf(prev) + Math.floor(bytes / BYTES_A_REQUEST);
   state.paces[kind].underWay++;
   state.pendingBytes += bytes;
   state.pendingByClient.set(client, (state.pendingByClient.get(client) ?? 0) + weight);
   const deadlineMs = startedAtMs + timeoutMs;
-  return { kind, client, clientRequestId: requestId, weight, bytes, deadlineMs, isOver: false };
+  return { kind, client, request, weight, bytes, deadlineMs, isOver: false };
 }
 
 export const newAsking = ({ state, nowMs }: Turn, deadlineMs: number): Asking => ({
@@ -187,15 +188,11 @@ export function failUpdate(turn: Turn, call: UpdateCall, failure: Failure): void
   replyFailed(turn, call, failure);
 }
 
-export function replyFailed(
-  { effects }: Turn,
-  { client, clientRequestId }: Call,
-  failure: Failure,
-): void {
+export function replyFailed({ effects }: Turn, { client, request }: Call, failure: Failure): void {
   effects.push({
     kind: 'reply',
     client,
-    message: { kind: 'failed', requestId: clientRequestId, ...failure },
+    message: { kind: 'failed', requestId: request.requestId, ...failure },
   });
 }
 
