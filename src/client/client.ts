@@ -107,7 +107,7 @@ export class SessionClient implements PageClient, BackupClient {
    * VERSION or INVALID when the front end refuses this client.
    */
   ready(): Promise<void> {
-    return this.#connection.ready(this.#defaults.timeoutMs);
+    return this.#driver.ready(this.#defaults.timeoutMs);
   }
 
   get timestamp(): PlainTimestamp {

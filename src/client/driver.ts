@@ -6,8 +6,10 @@
 import { unreachable } from '../base/assert.js';
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
+import { withoutSecrets } from '../base/secrets.js';
 import { newSessionId } from '../base/session-owner.js';
 import { burstLimitOf } from '../compat/older-peers.js';
+import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { CoreLoop } from '../platform/runtime/core-loop.js';
 import { PageQuestions } from '../platform/runtime/page-questions.js';
 import { ABOVE_CORE_IDS, Questions } from '../platform/runtime/questions.js';
@@ -46,6 +48,9 @@ export class SessionDriver {
   /** The call whose promise the program has not received yet, or 0. */
   #beginning = 0;
   #closedWhy = '';
+  #trouble = 'no attempt was made';
+  /** The wait for the first front end. */
+  #readiness: { readonly timer: TimerHandle; end(error?: HearsayError): void } | null = null;
 
   constructor(
     components: ClientComponents,
@@ -86,6 +91,8 @@ export class SessionDriver {
         this.watched.moved();
       },
       onDelay: (why) => loop.handle({ kind: 'passed-by', why, nowMs: loop.nowMs() }),
+      onTrouble: (why) => (this.#trouble = why),
+      onRejected: (error) => this.#readiness?.end(error),
       onGiveUp: (why) => void this.close(why),
       onClusterChanged: (why, isRestored) => {
         const nowMs = loop.nowMs();
@@ -97,6 +104,24 @@ export class SessionDriver {
   }
 
   readonly isOpen = (): boolean => !this.#loop.isStopped;
+
+  ready(timeoutMs: number): Promise<void> {
+    const { connection } = this.link;
+    if (connection.address !== null) return Promise.resolve();
+    return new Promise((resolve, reject) => {
+      const end = (error?: HearsayError): void => {
+        timer.cancel();
+        if (error === undefined) resolve();
+        else reject(error);
+      };
+      const timer = this.#components.scheduler.after(timeoutMs, () => {
+        const given = connection.configured.map(withoutSecrets);
+        const where = given.length === 0 ? '' : ` at ${given.join(', ')}`;
+        end(new HearsayError('UNAVAILABLE', `no front end${where}: ${this.#trouble}`));
+      });
+      this.#readiness = { timer, end };
+    });
+  }
 
   /** Passes a query or update to the session core. Rejects with the error that ends it, or that `make` throws. */
   call<Result extends QueryResult | UpdateResult>(
@@ -127,6 +152,7 @@ export class SessionDriver {
     this.#loop.handle({ kind: 'closed', nowMs: this.#loop.nowMs() });
     this.#loop.stop();
     this.#closedWhy = why;
+    this.#readiness?.timer.cancel();
     this.watched.close();
     this.pages.failAll(why);
     this.events.closed(why);
@@ -144,6 +170,7 @@ export class SessionDriver {
   }
 
   #onUp(hello: FrontendHello, address: string): void {
+    this.#readiness?.end();
     this.events.up(address);
     this.log.connected();
     this.watched.connected();

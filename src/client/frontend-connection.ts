@@ -5,7 +5,6 @@
 
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { Random } from '../base/random.js';
-import { withoutSecrets } from '../base/secrets.js';
 import type { Discovery } from '../platform/ports/discovery.js';
 import type { Scheduler, TimerHandle } from '../platform/ports/scheduler.js';
 import type { CloseReason, Connection, Transport } from '../platform/ports/transport.js';
@@ -58,15 +57,11 @@ export interface ConnectionHandlers {
   readonly onDown: (why: string) => void;
   /** A connection or an attempt to connect has ended. */
   readonly onTrouble?: (why: string) => void;
+  /** The peer has rejected this client, or is no front end. The next address is tried all the same. */
+  readonly onRejected?: (error: HearsayError) => void;
   /** No front end was reached for `giveUpMs`. */
   readonly onGiveUp?: (why: string) => void;
   readonly onMessage: (message: FrontendToClient) => void;
-}
-
-interface Waiter {
-  readonly resolve: () => void;
-  readonly reject: (error: HearsayError) => void;
-  readonly timer: TimerHandle;
 }
 
 export class FrontendConnection {
@@ -92,8 +87,6 @@ export class FrontendConnection {
   #address: string | null = null;
   #frontend: FrontendHello | null = null;
   #timer: TimerHandle | null = null;
-  #waiter: Waiter | null = null;
-  #lastTrouble = 'no attempt was made';
   /** Why the front end rejected the current link, if it did. */
   #rejection: string | null = null;
   /** Set once the client closes; runs when the link has ended. */
@@ -161,23 +154,14 @@ export class FrontendConnection {
     return this.#book.addresses().map(withoutScheme);
   }
 
+  /** The addresses that the program or its discovery has given. */
+  get configured(): readonly string[] {
+    return this.#book.configured;
+  }
+
   /** There is another front end to go to. */
   get hasOthers(): boolean {
     return this.#book.addresses().length > 1;
-  }
-
-  ready(timeoutMs: number): Promise<void> {
-    if (this.#address !== null) return Promise.resolve();
-    return new Promise((resolve, reject) => {
-      const timer = this.#components.scheduler.after(timeoutMs, () => {
-        const given = this.#book.configured;
-        const where = given.length === 0 ? '' : ` at ${given.map(withoutSecrets).join(', ')}`;
-        this.#failReady(
-          new HearsayError('UNAVAILABLE', `no front end${where}: ${this.#lastTrouble}`),
-        );
-      });
-      this.#waiter = { resolve, reject, timer };
-    });
   }
 
   send(message: ClientToFrontend): void {
@@ -210,7 +194,6 @@ export class FrontendConnection {
     this.#move = null;
     this.#timer?.cancel();
     this.#giveUpTimer?.cancel();
-    this.#waiter?.timer.cancel();
     return new Promise((resolve) => {
       this.#onClosed = resolve;
       this.#links.flush();
@@ -284,7 +267,7 @@ export class FrontendConnection {
       this.#login.onRejected({ why, address: this.#dialled, frontends: this.addresses.length });
       if (this.#login.isReplacing) return;
     }
-    this.#failReady(new HearsayError(code, why));
+    this.#handlers.onRejected?.(new HearsayError(code, why));
   }
 
   #onMessage(link: LinkId, message: Message): void {
@@ -310,7 +293,7 @@ export class FrontendConnection {
   #onHello(hello: Hello): HearsayError | null {
     if (hello.role !== 'frontend') {
       const error = new HearsayError('INVALID', `${this.#dialled} is not a front end`);
-      this.#failReady(error);
+      this.#handlers.onRejected?.(error);
       return error;
     }
     this.#timer?.cancel();
@@ -328,9 +311,6 @@ export class FrontendConnection {
     this.#backoff.reset();
     this.#areDialsSlow = false;
     this.#giveUpTimer?.cancel();
-    this.#waiter?.timer.cancel();
-    this.#waiter?.resolve();
-    this.#waiter = null;
     if (this.#onClosed === null)
       this.#nearest.onUp(address, this.#components.scheduler.monotonicMs() - this.#helloAtMs);
     this.#login.onAccepted();
@@ -361,7 +341,6 @@ export class FrontendConnection {
   }
 
   #retry(why: string): void {
-    this.#lastTrouble = why;
     if (this.#onClosed !== null) return;
     this.#handlers.onTrouble?.(why);
     const { random, scheduler } = this.#components;
@@ -369,13 +348,6 @@ export class FrontendConnection {
     const halfMs = this.#backoff.nextDoubling() / 2;
     const pauseMs = halfMs + random.below(Math.ceil(halfMs));
     this.#timer = scheduler.after(pauseMs, () => this.#dial());
-  }
-
-  #failReady(error: HearsayError): void {
-    const waiter = this.#waiter;
-    this.#waiter = null;
-    waiter?.timer.cancel();
-    waiter?.reject(error);
   }
 }
 

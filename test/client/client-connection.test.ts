@@ -50,6 +50,10 @@ describe('the connection of a client', () => {
 
   function answersTo(message: Message, address: string): Message[] {
     if (message.kind === 'hello') return [helloOf(address)];
+    if (message.kind === 'set-status') {
+      const { requestId } = message;
+      return [{ kind: 'failed', requestId, code: 'REFUSED', message: address, definite: true }];
+    }
     if (message.kind !== 'client-update' && message.kind !== 'client-query') return [];
     asked.push(message.operation);
     return message.operation === 'slow' ? [] : [answerTo(message)];
@@ -87,6 +91,15 @@ describe('the connection of a client', () => {
     expect(rest).to.deep.equal([`connected ${TWO}`, `moved ${TWO} ${ONE}`]);
     await until(client.close());
     expect(heard.at(-1)).to.equal('closed the client was closed');
+  });
+
+  it('carries a request to the next front end if a listener makes it at the disconnect', async () => {
+    await until(make().ready());
+    const request = new Promise((resolve) =>
+      client.on('disconnected', () => resolve(client.setStatus('rm-1', 'OFFLINE'))),
+    );
+    network.crash('one');
+    expect(await failureOf(request)).to.include({ code: 'REFUSED', message: TWO });
   });
 
   it('goes on when a listener throws, and tells nobody who has stopped', async () => {
