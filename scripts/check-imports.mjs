@@ -33,7 +33,7 @@ const MAY_IMPORT = {
   frontend: CORE,
 
   'platform/ports': 'type:base type:timestamp type:log type:wire',
-  'platform/runtime': `${FORMATS} platform/ports jsonc-parser`,
+  'platform/runtime': `${FORMATS} platform/ports jsonc-parser nanoid`,
   'platform/observe': `${CORE} platform/ports`,
   platform: `${FORMATS} node ws jose zod classic-level`,
 

@@ -18,7 +18,7 @@ export interface Random {
   child(label: string): Random;
 }
 
-const NONCE_ALPHABET = 'abcdefghijklmnopqrstuvwxyz0123456789';
+export const NONCE_ALPHABET = 'abcdefghijklmnopqrstuvwxyz0123456789';
 
 /** A source of chance that has only to draw 32 bits; all else is derived from those. */
 export abstract class DrawingRandom implements Random {

@@ -3,7 +3,8 @@
  * other code receives a Scheduler and a Random.
  */
 
-import { DrawingRandom, type Random } from '../../base/random.js';
+import { customAlphabet } from 'nanoid';
+import { DrawingRandom, NONCE_ALPHABET, type Random } from '../../base/random.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 
 /** The longest delay that setTimeout takes; a longer one would fire at once. About 25 days. */
@@ -63,6 +64,8 @@ export class SystemRandom extends DrawingRandom {
     this.#used += 1;
     return draw;
   }
+
+  override readonly nonce = customAlphabet(NONCE_ALPHABET);
 
   child(_label: string): Random {
     return this;
