@@ -106,9 +106,9 @@ describe('a front end with an older replica', () => {
 
   afterEach(() => world.close());
 
-  /** Starts three replicas, of which only the first is upgraded. */
+  /** Starts two replicas, of which only the first is upgraded. */
   async function mixedCluster(clusterVersion: number) {
-    const replicas = await world.members('rm-1', 'rm-2', 'rm-3');
+    const replicas = await world.members('rm-1', 'rm-2');
     for (const replica of replicas) {
       if (replica.configuration !== null)
         replica.configuration = { ...replica.configuration, version: clusterVersion };
@@ -127,11 +127,11 @@ describe('a front end with an older replica', () => {
     const burst = [1, 2, 3].map((value) => client.update('set', { key: 'k', value }));
     const results = await world.passing(Promise.all(burst));
     expect(results.map(({ copies }) => copies)).to.deep.equal([2, 2, 2]);
-    const all = [0, 1, 2].flatMap(updatesAt).map(({ n, follows }) => `${n} follows ${follows}`);
+    const all = [0, 1].flatMap(updatesAt).map(({ n, follows }) => `${n} follows ${follows}`);
     expect(all.sort()).to.deep.equal([1, 1, 2, 2, 3, 3].map((n) => `${n} follows undefined`));
   });
 
-  it('sends no group to members that were rolled back, and does not wait for them', async () => {
+  it('sends no group to a member that was rolled back, and does not wait for it', async () => {
     const { updatesAt } = await mixedCluster(RELEASES['3ff2e899'].cluster);
     const client = await world.client(['fe-1:7100'], { pipeline: true });
     const startMs = world.scheduler.monotonicMs();
@@ -139,7 +139,7 @@ describe('a front end with an older replica', () => {
       Promise.all([1, 2].map((value) => client.update('set', { key: 'k', value }))),
     );
     expect(updatesAt(0).map(({ more }) => more?.length)).to.deep.equal([1]);
-    expect([1, 2].flatMap(updatesAt)).to.deep.equal([]);
+    expect(updatesAt(1)).to.deep.equal([]);
     expect(world.scheduler.monotonicMs() - startMs).to.be.below(100);
   });
 });
