@@ -54,7 +54,8 @@ describe('data of the released version', function () {
 
   /** Starts the cluster of `data`, asks all lines, and stops it. */
   async function answersOf(service: Service, user: string, lines: readonly string[]) {
-    const settings = service.name === 'hungry' ? { postcodesIo: site.url } : {};
+    const settings =
+      service.name === 'hungry' ? { postcodesIo: site.url, getthedata: site.url } : {};
     const cluster = await startCluster({ service, dataDir: data, settings });
     const client = new HearsayProcess('client', user, '--frontend', cluster.frontends[0] ?? '');
     client.input(`${lines.join('\n')}\n`);
