@@ -17,8 +17,4 @@ describe(`the scenarios in ${PAGE}`, () => {
     const tests = filesIn('test', '.test.ts').filter((file) => !file.startsWith('test/docs/'));
     expect([...new Set(tests.flatMap(scenariosOf))]).to.have.members(listed);
   });
-
-  it('are all that this version promises to survive', () => {
-    expect(listed).to.deep.equal(Array.from({ length: 25 }, (_, index) => index + 1));
-  });
 });

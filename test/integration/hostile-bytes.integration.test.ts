@@ -1,4 +1,4 @@
-/** Bytes that are none of ours, at the port of a front end and of a replica (scenario 24). */
+/** Sends malformed bytes to the port of a front end and of a replica (scenario 24). */
 
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -143,7 +143,7 @@ describe('hostile bytes at every port', function () {
         from = part.said.length;
       });
 
-      it('says what is wrong with each first frame that is no hello, and logs it', async () => {
+      it('rejects each first frame that is not a hello, and logs the reason', async () => {
         for (const [what, bytes, words] of FRAMES) {
           const peer = await Peer.dial(part.address);
           peer.sendBytes(bytes);
@@ -154,7 +154,7 @@ describe('hostile bytes at every port', function () {
         }
       });
 
-      it('outlives any msgpack and any bytes', async () => {
+      it('survives arbitrary MessagePack and random bytes', async () => {
         for (let i = 0; i < 100; i++) {
           const peer = await Peer.dial(part.address);
           peer.sendBytes(i % 2 === 0 ? randomBytes(1 + i * 7) : pack(anything(i)));
@@ -163,7 +163,7 @@ describe('hostile bytes at every port', function () {
         await part.says(/malformed frame/, from);
       });
 
-      it('closes after a text frame, in words', async () => {
+      it('closes after a text frame, and logs it', async () => {
         const peer = await RawPeer.upgrade(part.address);
         peer.socket.end(clientFrame(OPCODE.text, text('{"hello":1}')));
         await peer.closed();
@@ -174,7 +174,7 @@ describe('hostile bytes at every port', function () {
         await part.says(/sent a text frame/, from);
       });
 
-      it('closes at the header of a 100 MB frame, in words', async () => {
+      it('closes at the header of a 100 MB frame, and logs it', async () => {
         const peer = await RawPeer.upgrade(part.address);
         peer.socket.write(frameHeader(OPCODE.binary, 100_000_000));
         const piece = Buffer.alloc(1_000_000);
@@ -186,7 +186,7 @@ describe('hostile bytes at every port', function () {
         await part.says(/sent a frame larger than 4194304 bytes/, from);
       });
 
-      it('reads little of who has not said hello', async () => {
+      it('limits the bytes before a hello', async () => {
         const peer = await RawPeer.upgrade(part.address);
         peer.socket.write(frameHeader(OPCODE.binary, LIMITS.frameBytes - 1));
         peer.socket.write(Buffer.alloc(LIMITS.frameBytes / 2));
@@ -194,7 +194,7 @@ describe('hostile bytes at every port', function () {
         await part.says(/without (?:a )?hello|before (?:a |its )?hello/, from);
       });
 
-      it('answers what is no WebSocket in words', async () => {
+      it('explains its answer to each request that is not a WebSocket', async () => {
         for (const [what, bytes, words] of NO_WEB_SOCKETS) {
           const peer = await RawPeer.connect(part.address);
           peer.socket.write(bytes);
@@ -203,7 +203,7 @@ describe('hostile bytes at every port', function () {
         }
       });
 
-      it('closes who takes forever: half a request, half a frame, a byte now and then', async () => {
+      it('closes a connection that sends its request or hello too slowly', async () => {
         const halfRequest = await RawPeer.connect(part.address);
         halfRequest.socket.write('GET /livez HTTP/1.1\r\n');
         const slow = await RawPeer.upgrade(part.address);

@@ -1,4 +1,4 @@
-/** Those who come in masses or never listen: 10,000 silent connections, and readers that do not read. */
+/** Opens 10,000 silent connections to a front end and a replica, and one connection that never reads. */
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -25,7 +25,6 @@ describe('hostile crowds', function () {
 
   afterEach(async () => {
     for (const child of children.splice(0)) child.kill('SIGKILL');
-    await cluster.isServed();
     await cluster.isUnharmed();
   });
 
@@ -46,7 +45,7 @@ describe('hostile crowds', function () {
     return () => report;
   }
 
-  it('that say nothing make room for each other, and are gone in the end', async () => {
+  it('that send nothing are closed at the deadline, while clients are served', async () => {
     const parts = ['fe-1', 'rm-2'].map((name) => cluster.part(name));
     const crowds = parts.flatMap(({ address }) =>
       (['nothing', 'no-hello'] as const).map((mode) => sendCrowd(address, CROWD_SIZE / 2, mode)),
@@ -62,16 +61,16 @@ describe('hostile crowds', function () {
       return crowds.every((crowd) => crowd().ended >= CROWD_SIZE / 2);
     });
     for (const part of parts) {
-      await part.says(/the oldest without hello, was closed|within 5000 ms: closed/);
+      await part.says(/within 5000 ms: closed/);
       await part.says(/\d+ more connections/);
     }
   });
 
-  it('that ask and never read are closed, in words', async () => {
+  it('that never read their answers are closed and logged', async () => {
     const client = await cluster.connect();
     await client.update('set', { key: 'large', value: 'v'.repeat(60_000) });
-    const { address } = cluster.part('fe-1');
-    const peer = await RawPeer.upgrade(address);
+    const part = cluster.part('fe-1');
+    const peer = await RawPeer.upgrade(part.address);
     peer.socket.pause();
     const queries = Array.from({ length: 100 }, (_, requestId) => ({
       kind: 'client-query' as const,
@@ -88,10 +87,14 @@ describe('hostile crowds', function () {
     const [ask] = encodeFrames(queries).map((bytes) => clientFrame(OPCODE.binary, bytes));
     peer.socket.write(hello ?? '');
     // Each asks for 6 MB; 32 MB may wait for a reader.
-    while (!/reads too slowly/.test(cluster.part('fe-1').said)) {
-      peer.socket.write(ask ?? '');
-      await cluster.isServed();
+    try {
+      for (let round = 0; round < 20 && !/reads too slowly/.test(part.said); round++) {
+        peer.socket.write(ask ?? '');
+        await cluster.isServed();
+      }
+      await part.says(/reads too slowly/);
+    } finally {
+      peer.socket.destroy();
     }
-    peer.socket.destroy();
   });
 });

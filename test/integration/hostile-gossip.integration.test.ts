@@ -1,4 +1,4 @@
-/** A "replica" that lies to a replica: forged records and ranges. It has a member's name and cluster. */
+/** Sends forged records and ranges to a replica, under a member's name. */
 
 import { expect } from 'chai';
 import type { Origin, SessionId } from '../../src/base/ids.js';
@@ -7,7 +7,14 @@ import { bodyDigest } from '../../src/wire/digest.js';
 import type { LogRecord } from '../../src/log/record.js';
 import type { Message, ReplicaHello } from '../../src/wire/messages.js';
 import { HostileCluster } from './hostile-cluster.js';
-import { forgedTimestamp, impostorHello, Peer, replicaHelloAt } from './hostile-peer.js';
+import { replicaQuery } from './hostile-messages.js';
+import {
+  forgedTimestamp,
+  frontendHello,
+  impostorHello,
+  Peer,
+  replicaHelloAt,
+} from './hostile-peer.js';
 import { until } from '../../lab/processes/until.js';
 
 const SESSION = 'forged-session' as SessionId;
@@ -31,7 +38,7 @@ function record(
   return { origin, seq, prev, body: { ...body, digest } };
 }
 
-describe('a replica that lies', function () {
+describe('a replica with a lying peer', function () {
   this.timeout(120_000);
   let cluster: HostileCluster;
   let replica: ReplicaHello;
@@ -46,7 +53,6 @@ describe('a replica that lies', function () {
   });
 
   afterEach(async () => {
-    await cluster.isServed();
     await cluster.isUnharmed();
     await agree();
   });
@@ -78,38 +84,62 @@ describe('a replica that lies', function () {
     records,
   });
 
-  it('about what comes after a gap: kept apart, asked for, never executed', async () => {
-    const records = Array.from({ length: 500 }, (_, index) => record(liar.origin, index + 2));
-    const peer = await lie(gossip(1, ...records));
-    await peer.first('fetch').catch(() => null);
-    const { value } = await (await cluster.connect()).query('count', { key: 'forged' });
-    expect(value).to.equal(0);
+  /** Adds 1 to a counter of the test's own. */
+  const adding = (key: string) => ({
+    session: `forged-${key}` as SessionId,
+    args: { key, amount: 1 },
   });
 
-  it('about what depends on what nobody has: never executed', async () => {
-    const origin = `${liar.memberId}~start1` as Origin;
-    await lie(gossip(1, record(origin, 1, {}, forgedTimestamp(1000, 'prev'))));
+  /** Reads a counter at rm-2 itself, after rm-2 has handled the gossip. */
+  async function countAfter(peer: Peer, key: string): Promise<unknown> {
+    await peer.first('gossip-acknowledged');
+    // A record of rm-2's own origin would be executed only after a sync.
     await cluster.isServed();
-    const { value } = await (await cluster.connect()).query('count', { key: 'forged' });
-    expect(value).to.equal(0);
+    const frontend = await Peer.greet(cluster.part('rm-2').address, frontendHello(replica));
+    frontend.send({ ...replicaQuery(1), operation: 'count', args: { key } });
+    const { outcome } = await frontend.first('answer');
+    frontend.close();
+    return outcome;
+  }
+
+  const ZERO = { kind: 'value', value: 0 };
+
+  it('fetches the record before a gap, and executes none after the gap', async () => {
+    const { origin } = liar;
+    const records = Array.from({ length: 500 }, (_, at) => record(origin, at + 2, adding('gap')));
+    const peer = await lie(gossip(1, ...records));
+    // The replica asks its peers in turn.
+    await until('a fetch of the first record', async () =>
+      peer.received
+        .flatMap((message) => (message.kind === 'fetch' ? message.ranges : []))
+        .some((range) => range.origin === origin && range.from === 1 && range.to === 1),
+    );
+    expect(await countAfter(peer, 'gap')).to.deep.equal(ZERO);
   });
 
-  it('about updates of this start of the replica itself: not taken', async () => {
-    const next = 1_000_000;
-    await lie(gossip(1, record(replica.origin, next), record(replica.origin, next + 1)));
-    const { members } = await (await cluster.connect()).status();
-    expect(JSON.stringify(members)).not.to.contain(`${next}`);
+  it('executes no record whose dependencies do not exist', async () => {
+    const origin = `${liar.memberId}~start1` as Origin;
+    const forged = record(origin, 1, adding('prev'), forgedTimestamp(1000, 'prev'));
+    expect(await countAfter(await lie(gossip(1, forged)), 'prev')).to.deep.equal(ZERO);
+  });
+
+  it('ignores received records of its own origin', async () => {
+    const { origin, replicaTimestamp } = await replicaHelloAt(cluster.part('rm-2').address);
+    // The witness keeps writing. One of these records is still the next, so no gap keeps them out.
+    const next = replicaTimestamp.get(origin) + 1;
+    const records = Array.from({ length: 1000 }, (_, at) =>
+      record(origin, next + at, adding('own')),
+    );
+    expect(await countAfter(await lie(gossip(1, ...records)), 'own')).to.deep.equal(ZERO);
+    const later = await replicaHelloAt(cluster.part('rm-2').address);
+    expect(later.replicaTimestamp.get(origin)).to.be.below(next + 999);
   });
 
   for (const [what, change, words] of [
-    ['an operation that there is none of', { operation: 'explode' }, /kv has no update "explode"/],
-    [
-      'an argument that the service does not know',
-      { args: { key: 'k', amount: 1, colour: 7 } },
-      /colour/,
-    ],
+    ['an unknown operation', { operation: 'explode' }, /kv has no update "explode"/],
+    ['an unknown argument', { args: { key: 'k', amount: 1, colour: 7 } }, /colour/],
   ] as const) {
-    it(`about ${what}: refused before it is stored`, async () => {
+    it(`rejects a record with ${what} before storing it`, async () => {
       const from = cluster.part('rm-2').said.length;
       const origin = `${liar.memberId}~bad${what.length}` as Origin;
       for (const message of [
@@ -132,7 +162,7 @@ describe('a replica that lies', function () {
     });
   }
 
-  it('with ranges without end, many times over', async () => {
+  it('sends each record once for 4,096 overlapping, endless ranges', async () => {
     const { replicaTimestamp } = await replicaHelloAt(cluster.part('rm-2').address);
     const [origin] = [...replicaTimestamp.entries()].sort(([, a], [, b]) => b - a)[0] ?? [];
     if (origin === undefined) throw new Error('rm-2 holds nothing');

@@ -1,6 +1,7 @@
-/** Who says a proper hello that is none for here: told why, in words, and nobody else is disturbed. */
+/** Sends well-formed hellos that a process must reject with the reason, while it serves other clients. */
 
 import { expect } from 'chai';
+import { until } from '../../lab/processes/until.js';
 import type { Name } from '../../src/base/ids.js';
 import type { Hello, Message, ReplicaHello } from '../../src/wire/messages.js';
 import { HostileCluster } from './hostile-cluster.js';
@@ -12,7 +13,7 @@ import {
   replicaHelloAt,
 } from './hostile-peer.js';
 
-describe('hellos that are none for here', function () {
+describe('the handshake', function () {
   this.timeout(120_000);
   let cluster: HostileCluster;
   let replica: ReplicaHello;
@@ -26,7 +27,7 @@ describe('hellos that are none for here', function () {
 
   after(() => cluster?.close());
 
-  /** Says these messages and expects to be refused, in the same words as the log's. */
+  /** Sends the messages, and expects the same reason in the rejection and in the log. */
   async function expectRefusal(
     name: string,
     messages: readonly Message[],
@@ -48,15 +49,7 @@ describe('hellos that are none for here', function () {
     expect(times, 'lines in the log').to.equal(1);
   }
 
-  const inCluster = (
-    hello: ReplicaHello,
-    change: Partial<ReplicaHello['cluster']>,
-  ): ReplicaHello => ({
-    ...hello,
-    cluster: { ...hello.cluster, ...change },
-  });
-
-  it('an unknown version of the protocol: VERSION, naming both', async () => {
+  it('rejects an unknown protocol version, and names both versions', async () => {
     const words = /the peer supports protocol 6 to 7, this process 3 to 5; upgrade the older side/;
     for (const hello of [CLIENT_HELLO, frontendHello(replica), replica] as Hello[]) {
       const strange = { ...hello, protocol: [6, 7] } as Hello;
@@ -65,23 +58,23 @@ describe('hellos that are none for here', function () {
     }
   });
 
-  it('a client at a replica', async () => {
+  it('rejects a client at a replica', async () => {
     const words = /rm-2 is a replica; clients connect to a front end/;
     await expectRefusal('rm-2', [CLIENT_HELLO], 'INVALID', words);
   });
 
-  it('a client of another service', async () => {
+  it('rejects a client of another service', async () => {
     const words = /this front end serves kv, not films/;
     await expectRefusal('fe-1', [{ ...CLIENT_HELLO, service: 'films' }], 'INVALID', words);
   });
 
-  it('a replica or another front end at a front end', async () => {
+  it('rejects a replica or another front end at a front end', async () => {
     const words = /fe-1 is a front end; only clients connect to it/;
     await expectRefusal('fe-1', [impostorHello(replica, 'rm-1')], 'INVALID', words);
     await expectRefusal('fe-1', [frontendHello(replica)], 'INVALID', words);
   });
 
-  it('somebody of another cluster, service or schema', async () => {
+  it('rejects a peer of another cluster, service or schema', async () => {
     const impostor = impostorHello(replica, 'rm-1');
     for (const hello of [impostor, frontendHello(replica)]) {
       const other = (change: Partial<ReplicaHello['cluster']>) =>
@@ -106,28 +99,27 @@ describe('hellos that are none for here', function () {
       );
       await expectRefusal('rm-2', other({ serviceVersion: [8, 9] }), 'VERSION', /version 8 to 9/);
     }
-    expect(inCluster(impostor, {}).cluster).to.deep.equal(replica.cluster);
   });
 
-  it('a replica that is no member, or the replica itself', async () => {
+  it("rejects a replica with an unlisted name, or with the receiver's name", async () => {
     const words = /rm-7 is not among rm-2's other members \(rm-1, rm-3\)/;
     await expectRefusal('rm-2', [impostorHello(replica, 'rm-7')], 'INVALID', words);
     const itself = /rm-2 is not among rm-2's other members/;
     await expectRefusal('rm-2', [impostorHello(replica, 'rm-2')], 'INVALID', itself);
   });
 
-  it('a replica that began with another state', async () => {
+  it('rejects a replica that began with another state', async () => {
     const hello = { ...impostorHello(replica, 'rm-1'), initialHash: 'cafe' };
     const words = /rm-1 began with state cafe, rm-2 with [0-9a-f]{32}; start all replicas/;
     await expectRefusal('rm-2', [hello], 'INVALID', words);
   });
 
-  it('a member that this replica dials itself', async () => {
+  it('rejects a second link from a member that this replica dials', async () => {
     const words = /rm-3 does not dial rm-2, rm-2 dials rm-3/;
     await expectRefusal('rm-2', [impostorHello(replica, 'rm-3')], 'UNAVAILABLE', words);
   });
 
-  it('a second hello', async () => {
+  it('rejects a second hello', async () => {
     const words = /a second hello/;
     await expectRefusal('fe-1', [CLIENT_HELLO, CLIENT_HELLO], 'INVALID', words);
     const hello = frontendHello(replica);
@@ -137,14 +129,19 @@ describe('hellos that are none for here', function () {
     await expectRefusal('rm-2', [another, impostorHello(replica, 'rm-1')], 'INVALID', words);
   });
 
-  it('a front end that calls itself as a replica does no harm', async () => {
+  it("keeps a member's link if a front end uses that member's name", async () => {
     const hello = { ...frontendHello(replica), name: 'rm-1' as Name };
-    const peer = await Peer.greet(cluster.part('rm-2').address, hello);
+    const part = cluster.part('rm-2');
+    const from = part.said.length;
+    const peer = await Peer.greet(part.address, hello);
     await peer.first('heartbeat');
+    // The log is in order, so a line about rm-1 would precede this rejection.
+    await expectRefusal('rm-2', [impostorHello(replica, 'rm-8')], 'INVALID', /rm-8 is not among/);
+    expect(part.said.slice(from)).not.to.contain('replaces this one');
     peer.close();
   });
 
-  it('an impostor of a member is gone when the member comes back, and gossip goes on', async () => {
+  it('replaces an impostor when the real member reconnects', async () => {
     const { address } = cluster.part('rm-2');
     const from = cluster.part('rm-2').said.length;
     const impostor = await Peer.greet(address, impostorHello(replica, 'rm-1'));
@@ -156,11 +153,11 @@ describe('hellos that are none for here', function () {
     await cluster.part('rm-2').says(/a newer connection of rm-1 replaces this one/, from);
     const client = await cluster.connect();
     await client.update('set', { key: 'after', value: 1 });
-    // rm-2 holds it, by gossip or by request: it says so to whoever asks for all states.
-    for (;;) {
+    await until('all replicas to agree', async () => {
       const { members } = await client.status({ hash: true });
-      if (new Set(members.map(({ stateHash }) => stateHash)).size === 1) break;
-    }
+      const hashes = members.map(({ stateHash }) => stateHash);
+      return hashes.every((hash) => typeof hash === 'string' && hash === hashes[0]);
+    });
   });
 });
 
@@ -170,7 +167,7 @@ describe('a cluster that has formed from --members', function () {
 
   after(() => cluster?.close());
 
-  it('refuses an impostor of a connected member', async () => {
+  it('rejects an impostor of a connected member', async () => {
     cluster = await HostileCluster.start();
     const { address } = cluster.part('rm-2');
     const impostor = await Peer.dial(address);

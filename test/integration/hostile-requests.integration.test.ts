@@ -72,6 +72,25 @@ describe('hostile requests', function () {
     if (answer.kind === 'failed') expect(answer.message).to.match(words);
   }
 
+  /**
+   * Waits until a gauge of open requests falls below `count`. The requests were sent at `sentMs` with the longest
+   * timeout, and their expiry must not count as success.
+   */
+  async function untilDropped(
+    name: string,
+    gauge: string,
+    count: number,
+    sentMs: number,
+  ): Promise<void> {
+    await until(`${name} to drop the requests`, async () => {
+      const open = await cluster.part(name).metric(gauge);
+      expect(performance.now() - sentMs, `ms until ${name} drops the requests`).to.be.below(
+        LIMITS.timeoutMs * 0.75,
+      );
+      return open < count;
+    });
+  }
+
   describe('with a forged timestamp', () => {
     // A replica has a tenth of it for its answer to arrive: enough on a busy machine.
     const TIMEOUT_MS = 6000;
@@ -97,14 +116,15 @@ describe('hostile requests', function () {
       }
     });
 
-    it('as many entries as fit, for a fresh query: TOO_LARGE, with words', async () => {
+    it('end as TOO_LARGE if a fresh query would exceed 1,024 entries', async () => {
       const prev = forgedTimestamp(LIMITS.timestampEntries);
       const query = { ...QUERY, prev, consistency: 'fresh', timeoutMs: TIMEOUT_MS } as const;
       await expectFailure(query, 'TOO_LARGE', /more than 1024 entries together/);
     });
 
-    it('by the hundred, each with other origins: bounded, and others go on meanwhile', async () => {
+    it('are limited for each connection, and dropped when it closes', async () => {
       const peer = await asClient();
+      const sentMs = performance.now();
       for (let requestId = 1; requestId <= 200; requestId++) {
         const prev = forgedTimestamp(FORGED_ENTRIES, `n${requestId}`);
         peer.send({ ...QUERY, requestId, prev, timeoutMs: LIMITS.timeoutMs });
@@ -118,12 +138,10 @@ describe('hostile requests', function () {
       ).to.equal(false);
       await cluster.isUnharmed();
       peer.close();
-      await until('the front end to drop them', async () => {
-        return (await cluster.part('fe-1').metric('hearsay_pending_requests')) < 10;
-      });
+      await untilDropped('fe-1', 'hearsay_pending_requests', 10, sentMs);
     });
 
-    it('of a replica itself, ahead of what it has written', async () => {
+    it('end as TIMEOUT if they name records that a replica has not written', async () => {
       const prev = VectorTimestamp.of([[replica.origin, 1_000_000_000]]);
       await expectFailure(
         { ...QUERY, prev, timeoutMs: TIMEOUT_MS },
@@ -132,7 +150,7 @@ describe('hostile requests', function () {
       );
     });
 
-    it('with 1,025 entries: refused at the door', async () => {
+    it('end the connection if the timestamp has 1,025 entries', async () => {
       const origins = Array.from({ length: 1025 }, (_, index) => `rm-1.x7~${index}`);
       const timestamp = origins.flatMap((_origin, index) => [index, 1]);
       for (const peer of [await asClient(), await asFrontend()]) {
@@ -141,23 +159,22 @@ describe('hostile requests', function () {
       }
     });
 
-    it('waits at a replica for the connection that asked, and no longer', async () => {
+    it('wait at a replica only until their connection closes', async () => {
       const part = cluster.part('rm-2');
       const peer = await asFrontend();
       const prev = forgedTimestamp(10, 'gone');
+      const sentMs = performance.now();
       for (let requestId = 1; requestId <= 100; requestId++) {
         peer.send({ ...replicaQuery(requestId), prev, timeoutMs: LIMITS.timeoutMs });
       }
       await until('they wait', async () => (await part.metric('hearsay_waiting_requests')) >= 100);
       peer.close();
-      await until('they are gone', async () => {
-        return (await part.metric('hearsay_waiting_requests')) < 100;
-      });
+      await untilDropped('rm-2', 'hearsay_waiting_requests', 10, sentMs);
     });
   });
 
   describe('with wrong contents', () => {
-    it('a stamp of next year is INVALID, and the stamps of others stay as they are', async () => {
+    it('a stamp of next year is INVALID, and advances no later stamp', async () => {
       const physicalMs = Date.now() + 365 * 24 * 3600 * 1000;
       const update = newUpdate({ stamp: { physicalMs, logical: 0 } });
       await expectFailure(update, 'INVALID', /stamp is \d+ s ahead of rm-\d's clock/);
@@ -183,7 +200,7 @@ describe('hostile requests', function () {
       });
     }
 
-    it('the same number with other contents is INVALID, the same again is not done again', async () => {
+    it('a reused number is INVALID with other contents, and a retry takes effect once', async () => {
       const update = newUpdate({ operation: 'add', args: { key: 'sum', amount: 5 } });
       expect((await answerTo(update)).kind).to.equal('updated');
       expect((await answerTo({ ...update, attempt: 2 })).kind).to.equal('updated');
@@ -193,7 +210,7 @@ describe('hostile requests', function () {
       expect(await answerTo(count)).to.include({ kind: 'answered', value: 5 });
     });
 
-    it('frames with arguments that are no JSON, too deep or too large end the connection', async () => {
+    it('frames with arguments that are not JSON, too deep or too large end the connection', async () => {
       const update = (args: unknown) => framed(newUpdate({ args: args as ClientUpdate['args'] }));
       let deep: unknown = 1;
       for (let i = 0; i < 100; i++) deep = [deep];
@@ -226,8 +243,8 @@ describe('hostile requests', function () {
     });
   });
 
-  describe('with numbers used twice, huge or unknown', () => {
-    it('are each answered under the number they had', async () => {
+  describe('with repeated, huge or unknown ids', () => {
+    it('are each answered under their id', async () => {
       const peer = await asClient();
       const most = Number.MAX_SAFE_INTEGER;
       peer.send(...[7, 7, 7, most, most, 0].map((requestId) => ({ ...QUERY, requestId })));
@@ -241,22 +258,26 @@ describe('hostile requests', function () {
       peer.close();
     });
 
-    it('do no harm at a replica: the same number, cancels of what is not there', async () => {
+    it('can be cancelled at a replica, which ignores unknown ids', async () => {
       const peer = await asFrontend();
       const prev = forgedTimestamp(3, 'twice');
-      const waits = { ...replicaQuery(7), prev, timeoutMs: 1500 };
-      peer.send(waits, waits, { ...replicaUpdate(7, { prev, timeoutMs: 1500 }) });
+      const sentMs = performance.now();
+      const requestIds = Array.from({ length: 50 }, (_, id) => id);
+      const waiting = requestIds.map((id) => ({
+        ...replicaQuery(id),
+        prev,
+        timeoutMs: LIMITS.timeoutMs,
+      }));
+      peer.send(...waiting, ...waiting, replicaUpdate(7, { prev, timeoutMs: 1500 }));
       peer.send({ kind: 'cancel', requestIds: [7, 7, 8, Number.MAX_SAFE_INTEGER] });
       peer.send({ kind: 'cancel', requestIds: Array.from({ length: 20_000 }, (_, i) => i) });
-      peer.send({ ...replicaQuery(9) });
-      expect(await peer.first('answer')).to.include({ requestId: 9 });
-      await until('nobody waits', async () => {
-        return (await cluster.part('rm-2').metric('hearsay_waiting_requests')) < 3;
-      });
+      peer.send(replicaQuery(99));
+      expect(await peer.first('answer')).to.include({ requestId: 99 });
+      await untilDropped('rm-2', 'hearsay_waiting_requests', 10, sentMs);
       peer.close();
     });
 
-    it('too many at once are OVERLOADED, and only that client is', async () => {
+    it('are OVERLOADED above the limit, while other clients are served', async () => {
       const peer = await asClient();
       const many = 2 * LIMITS.connectionRequests;
       const prev = forgedTimestamp(1, 'many');
@@ -279,7 +300,7 @@ describe('hostile requests', function () {
     });
   });
 
-  describe('that only others may make', () => {
+  describe('from the wrong role', () => {
     for (const [what, message] of [
       ['an update for a replica', replicaUpdate(1)],
       [
@@ -359,13 +380,7 @@ describe('hostile requests', function () {
     }
   });
 
-  it('state hashes asked for in one breath are computed once', async () => {
-    const client = await cluster.connect();
-    await Promise.all(
-      Array.from({ length: 100 }, (_, index) =>
-        client.update('set', { key: `large-${index}`, value: 'v'.repeat(50_000) }),
-      ),
-    );
+  it('for the state hash are all answered, also 1,000 at once', async () => {
     const peer = await asClient();
     const asks = Array.from({ length: 1000 }, (_, requestId) => ({
       kind: 'status-request' as const,

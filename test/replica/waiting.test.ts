@@ -1,10 +1,12 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
+import type { Fetch } from '../../src/wire/messages.js';
 import {
   appended,
   applied,
   body,
   effectsOf,
+  linksOf,
   origin,
   record,
   sends,
@@ -22,9 +24,11 @@ describe('requests that wait for their dependencies (A2, A10, A15)', () => {
   });
 
   it('never takes the timestamp of a client as a report of a peer', () => {
-    replica.query({ prev: ts({ 'rm-2': 5, 'rm-3': 7 }) });
-    for (const peer of replica.state.peers.values()) expect(peer.timestamp.size).to.equal(0);
-    expect(replica.state.received.value().size).to.equal(0);
+    replica.query({ prev: ts({ 'rm-1': 5, 'rm-3': 7 }) });
+    expect(applied(replica.gossip(3, [record('rm-3', 1)]))).to.deep.equal([101]);
+    // A peer that seemed to hold the new record would not receive it.
+    replica.update(body(1));
+    expect(linksOf(replica.durable(), 'gossip')).to.deep.equal([12, 13]);
   });
 
   it('declines a request beyond the limit as OVERLOADED', () => {
@@ -86,34 +90,34 @@ describe('requests that wait for their dependencies (A2, A10, A15)', () => {
     expect(sent(replica.durable(), 'acknowledged').requestId).to.equal(3);
     const codes = sends(replica.wait(1100), 'declined').map(({ code }) => code);
     expect(codes).to.deep.equal(['TIMEOUT', 'TIMEOUT']);
-    expect(replica.state.fetches.size).to.equal(0);
+    expect(sends(replica.wait(1000), 'fetch'), 'fetches after the deadline').to.deep.equal([]);
   });
 
   it('replaces a waiting request by a request with the same id', () => {
-    replica.query({ requestId: 4, prev: ts({ 'rm-2': 9 }) });
-    replica.query({ requestId: 4, prev: ts({ 'rm-2': 1 }) });
-    expect(replica.state.waiting.size).to.equal(1);
-    const effects = replica.gossip(2, [record('rm-2', 1)]);
-    expect(effectsOf(effects, 'read')).to.have.length(1);
+    for (const seq of [1, 3, 2]) replica.query({ requestId: 4, prev: ts({ 'rm-2': seq }) });
+    const readsAt = (seq: number) =>
+      effectsOf(replica.gossip(2, [record('rm-2', seq)]), 'read').length;
+    expect([1, 2, 3].map(readsAt)).to.deep.equal([0, 1, 0]);
     expect(sends(replica.wait(2000), 'declined')).to.deep.equal([]);
-    expect(replica.state.waiting.size).to.equal(0);
   });
 
   it('drops the requests of a disconnected front end', () => {
     replica.update(body(1), { prev: ts({ 'rm-2': 1 }) });
     replica.down(1);
-    expect(replica.state.waiting.size).to.equal(0);
-    expect(applied(replica.gossip(2, [record('rm-2', 1)]))).to.deep.equal([101]);
-    expect(replica.state.log.length).to.equal(1);
+    expect(appended(replica.gossip(2, [record('rm-2', 1)]))).to.deep.equal(['rm-2:1']);
   });
 
   it('fetches a real dependency after many forged ones', () => {
+    const fetches: Fetch[] = [];
     for (let id = 1; id <= 8; id++) {
       const counts: Record<string, number> = {};
       for (let i = 0; i < LIMITS.timestampEntries; i++) counts[`rm-2.forged${id}~${i}`] = 1;
-      replica.query({ requestId: id, prev: ts(counts) });
+      fetches.push(...sends(replica.query({ requestId: id, prev: ts(counts) }), 'fetch'));
     }
-    expect(replica.state.fetches.size).to.be.at.most(4 * LIMITS.timestampEntries);
+    expect(fetches.flatMap(({ ranges }) => ranges).length).to.be.within(
+      1,
+      4 * LIMITS.timestampEntries,
+    );
     replica.hears(3, ts({ 'rm-3': 1 }));
     const asked = sent(replica.query({ requestId: 9, prev: ts({ 'rm-3': 1 }) }), 'fetch');
     expect(asked.ranges).to.deep.equal([{ origin: origin('rm-3'), from: 1, to: 1 }]);

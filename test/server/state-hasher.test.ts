@@ -37,6 +37,11 @@ describe('the hash of a state', () => {
     expect(state.hash).to.equal(kv.stateHash(database));
   });
 
+  it('is read once for any number of requests', () => {
+    state.readForHash(() => false);
+    expect(state.readForHash(() => expect.fail('the state is read again'))).to.equal(true);
+  });
+
   it('is read in more slices if rows are large', () => {
     database.run('UPDATE entries SET value = ? WHERE key LIKE ?', ['x'.repeat(60_000), '%0']);
     let slices = 1;

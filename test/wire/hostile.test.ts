@@ -12,32 +12,37 @@ import { frameOf, frameWithArgument, outcomeOf, UPDATE, updateFields } from './s
 const VOTE = 53;
 const STATE = 59;
 
-/** Each value msgpack can say that is no JSON, as bytes. */
-const NO_JSON: Record<string, readonly number[]> = {
-  NaN: [0xcb, 0x7f, 0xf8, 0, 0, 0, 0, 0, 0],
-  'NaN of 32 bits': [0xca, 0x7f, 0xc0, 0, 0],
-  Infinity: [0xcb, 0x7f, 0xf0, 0, 0, 0, 0, 0, 0],
-  '-Infinity': [0xcb, 0xff, 0xf0, 0, 0, 0, 0, 0, 0],
-  'a 64-bit number': [0xcf, 255, 255, 255, 255, 255, 255, 255, 255],
-  '2^53 as a 64-bit number': [0xcf, 0, 0x20, 0, 0, 0, 0, 0, 0],
-  bytes: [0xc4, 2, 1, 2],
-  'undefined (extension 0)': [0xd4, 0, 0],
-  'a date (extension -1)': [0xd6, 0xff, 0, 0, 0, 1],
-  'a record definition (extension 0x72)': [0xd4, 0x72, 0x40, 0x91, 0xa1, 0x61, 1],
-  'a set (extension 0x73)': [0xd4, 0x73, 0, 0x91, 1],
+/** MessagePack values that are not JSON, with the error of the guard that must reject each. */
+const NO_JSON: Record<string, readonly [bytes: readonly number[], error: string]> = {
+  NaN: [[0xcb, 0x7f, 0xf8, 0, 0, 0, 0, 0, 0], 'has NaN'],
+  'NaN of 32 bits': [[0xca, 0x7f, 0xc0, 0, 0], 'has NaN'],
+  Infinity: [[0xcb, 0x7f, 0xf0, 0, 0, 0, 0, 0, 0], 'has Infinity'],
+  '-Infinity': [[0xcb, 0xff, 0xf0, 0, 0, 0, 0, 0, 0], 'has -Infinity'],
+  'a 64-bit number': [[0xcf, 255, 255, 255, 255, 255, 255, 255, 255], 'beyond 2^53'],
+  '2^53 as a 64-bit number': [[0xcf, 0, 0x20, 0, 0, 0, 0, 0, 0], 'beyond 2^53'],
+  bytes: [[0xc4, 2, 1, 2], 'an object of the class'],
+  'undefined (extension 0)': [[0xd4, 0, 0], 'type 0xd4'],
+  'a date (extension -1)': [[0xd6, 0xff, 0, 0, 0, 1], 'type 0xd6'],
+  'a record definition (extension 0x72)': [[0xd4, 0x72, 0x40, 0x91, 0xa1, 0x61, 1], 'type 0xd4'],
+  'a set (extension 0x73)': [[0xd4, 0x73, 0, 0x91, 1], 'type 0xd4'],
   'a cycle (extensions 0x69 and 0x70)': [
-    ...[0xd6, 0x69, 0, 0, 0, 1, 0x91],
-    ...[0xd6, 0x70, 0, 0, 0, 1],
+    [0xd6, 0x69, 0, 0, 0, 1, 0x91, 0xd6, 0x70, 0, 0, 0, 1],
+    'type 0xd6',
   ],
-  'an error (extension 0x65)': [0xd4, 0x65, 0, 0x92, 0xa1, 0x45, 0xa1, 0x78],
-  'a regular expression (extension 0x78)': [0xd4, 0x78, 0, 0x92, 0xa1, 0x61, 0xa0],
-  'bundled strings (extension 0x62)': [0xd6, 0x62, 0, 0, 0, 9, 0xa1, 0x61, 0xa1, 0x62, 1],
-  'the unused type': [0xc1],
-  'a map with a number as key': [0x81, 1, 1],
-  'a map with the key __proto__': [0x81, 0xa9, ...Buffer.from('__proto__'), 0x80],
-  'a list that promises 2^32 - 1 values': [0xdd, 255, 255, 255, 255],
-  'a map that promises 2^32 - 1 entries': [0xdf, 255, 255, 255, 255],
-  'a text that promises 2^32 - 1 bytes': [0xdb, 255, 255, 255, 255],
+  'an error (extension 0x65)': [[0xd4, 0x65, 0, 0x92, 0xa1, 0x45, 0xa1, 0x78], 'type 0xd4'],
+  'a regular expression (extension 0x78)': [[0xd4, 0x78, 0, 0x92, 0xa1, 0x61, 0xa0], 'type 0xd4'],
+  'bundled strings (extension 0x62)': [
+    [0xd6, 0x62, 0, 0, 0, 9, 0xa1, 0x61, 0xa1, 0x62, 1],
+    'type 0xd6',
+  ],
+  'the unused type': [[0xc1], 'type 0xc1'],
+  'a map with a number as key': [[0x81, 1, 1], 'a key of a map is not text'],
+  'a map with the key __proto__': [
+    [0x81, 0xa9, ...Buffer.from('__proto__'), 0x80],
+    'a key of a map is __proto__',
+  ],
+  'a list that announces 2^32 - 1 values': [[0xdd, 255, 255, 255, 255], 'ends too early'],
+  'a map that announces 2^32 - 1 entries': [[0xdf, 255, 255, 255, 255], 'ends too early'],
 };
 
 const timestampOf = (entries: number): unknown[] =>
@@ -53,16 +58,16 @@ describe('hostile bytes', () => {
     expect(({} as Record<string, unknown>)['polluted']).to.equal(undefined);
   });
 
-  it('are refused when they are random', () => {
+  it('are rejected if they are random', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
-        outcomeOf(bytes);
+        expect(outcomeOf(bytes)).to.be.oneOf(['INVALID', 'TOO_LARGE']);
       }),
       { numRuns: 3000 },
     );
   });
 
-  it('are refused when a frame is cut anywhere', () => {
+  it('are rejected if a frame is truncated or has a trailing byte', () => {
     fc.assert(
       fc.property(fc.array(aMessage, { minLength: 1, maxLength: 3 }), (messages) => {
         const [frame = new Uint8Array()] = encodeFrames(messages);
@@ -75,12 +80,19 @@ describe('hostile bytes', () => {
     );
   });
 
-  it('give messages or a refusal when any bit is flipped', () => {
+  it('are rejected if a text announces more bytes than follow', () => {
+    // The text stands alone, because reading a later field would fail in the same way.
+    const text = Uint8Array.of(0xdb, 255, 255, 255, 255);
+    expect(() => decodeFrame(text)).to.throw('malformed frame: it ends too early');
+  });
+
+  it('decode or are rejected after any single bit flip', () => {
     fc.assert(
       fc.property(fc.array(aMessage, { minLength: 1, maxLength: 2 }), (messages) => {
         const [frame = new Uint8Array()] = encodeFrames(messages);
         for (let bit = 0; bit < 8 * Math.min(frame.length, 400); bit++) {
-          const flipped = frame.slice();
+          // The frame may be a Buffer, whose `slice` does not copy.
+          const flipped = Uint8Array.from(frame);
           flipped[bit >> 3] = (flipped[bit >> 3] ?? 0) ^ (1 << (bit & 7));
           outcomeOf(flipped);
         }
@@ -89,7 +101,7 @@ describe('hostile bytes', () => {
     );
   });
 
-  it('give messages or a refusal when they are msgpack of anything', () => {
+  it('decode or are rejected if they are arbitrary MessagePack', () => {
     const number = fc.oneof(fc.nat({ max: 60 }), json);
     fc.assert(
       fc.property(number, fc.array(json, { maxLength: 13 }), json, (kind, fields, any) => {
@@ -106,7 +118,7 @@ describe('hostile bytes', () => {
     );
   });
 
-  it('make no message of wrong shapes of a frame', () => {
+  it('are rejected if the frame has a wrong shape', () => {
     const frames = [null, 1, 'frame', {}, [], [[], []], [[], [], [], []], [[], [], {}], [1, 2, 3]];
     const messages = [[[]], [1], [[999, []]], [[1.5, []]], [['30', []]], [[-1, []]], [[UPDATE]]];
     const indexes = [-1, 0.5, 1, 2 ** 53, null, '0', [0], { toString: 1 }];
@@ -121,7 +133,7 @@ describe('hostile bytes', () => {
     expect(outcomeOf(frameOf({ toString: 1, valueOf: 2 }, []))).to.equal('INVALID');
   });
 
-  it('poison no timestamp (rule A15)', () => {
+  it('are rejected if a timestamp has an invalid count or origin (rule A15)', () => {
     const counts = [
       -1,
       0.5,
@@ -156,7 +168,7 @@ describe('hostile bytes', () => {
     for (const name of names) expect(outcomeOf(pack([[name], [], []]))).to.equal('INVALID');
   });
 
-  it('make timestamps of 1,024 entries, and none of more', () => {
+  it('may hold at most 1,024 entries in a timestamp', () => {
     const most = LIMITS.timestampEntries;
     const acknowledged = (entries: number): Uint8Array =>
       pack([origins(entries), [timestampOf(entries)], [[31, [1, 0, [1, 0], 1]]]]);
@@ -165,14 +177,14 @@ describe('hostile bytes', () => {
     expect(outcomeOf(acknowledged(most + 1))).to.equal('TOO_LARGE');
   });
 
-  it('make 4,096 messages a frame, and none of more', () => {
+  it('may hold at most 4,096 messages in a frame', () => {
     const watches = (count: number): Uint8Array =>
       pack([[], [], Array.from({ length: count }, () => [23, [true]])]);
     expect(decodeFrame(watches(LIMITS.frameMessages))).to.have.length(LIMITS.frameMessages);
     expect(outcomeOf(watches(LIMITS.frameMessages + 1))).to.equal('TOO_LARGE');
   });
 
-  it('make 2,000 entries of the forced log a message, and none of more', () => {
+  it('may hold at most 2,000 entries of the forced log in a message', () => {
     const noOp = [1, [0, null], 0, 0];
     const states = (count: number): Uint8Array => {
       const entries = Array.from({ length: count }, () => noOp);
@@ -182,7 +194,7 @@ describe('hostile bytes', () => {
     expect(outcomeOf(states(LIMITS.gossipRecords + 1))).to.equal('INVALID');
   });
 
-  it('make no ballot that no member can have', () => {
+  it('are rejected if a ballot is invalid', () => {
     const vote = (view: unknown): Uint8Array => frameOf(VOTE, [1, view, [0, null], 0, false]);
     expect(outcomeOf(vote([1, 'rm-1.x7']))).to.be.an('array');
     const owners = [null, '', 'rm-1', 'rm-1.x7~1', '!0', '__proto__', 1, ['rm-1.x7']];
@@ -194,15 +206,17 @@ describe('hostile bytes', () => {
   });
 
   describe('in arguments', () => {
-    for (const [what, bytes] of Object.entries(NO_JSON)) {
-      it(`are refused: ${what}`, () => {
-        expect(outcomeOf(frameWithArgument(bytes))).to.equal('INVALID');
-        expect(outcomeOf(frameWithArgument([0x91, ...bytes]))).to.equal('INVALID');
-        expect(outcomeOf(frameWithArgument([0x81, 0xa1, 0x61, ...bytes]))).to.equal('INVALID');
+    for (const [what, [bytes, error]] of Object.entries(NO_JSON)) {
+      it(`are rejected: ${what}`, () => {
+        for (const container of [[], [0x91], [0x81, 0xa1, 0x61]]) {
+          const frame = frameWithArgument([...container, ...bytes]);
+          expect(outcomeOf(frame)).to.equal('INVALID');
+          expect(() => decodeFrame(frame)).to.throw(error);
+        }
       });
     }
 
-    it('arrive as what they are: keys that JavaScript knows otherwise', () => {
+    it('keep keys that have a special meaning in JavaScript', () => {
       const args: unknown = JSON.parse(
         '{"constructor":null,"toJSON":1,"__proto_":2,"valueOf":3,"hasOwnProperty":{"length":-1}}',
       );
@@ -222,7 +236,7 @@ describe('hostile bytes', () => {
       expect((again as Update).args).to.deep.equal(args);
     });
 
-    it('are refused when nested too deep, at every depth up to 100,000', () => {
+    it('are rejected if nested too deep, at every depth up to 100,000', () => {
       const nested = (depth: number): number[] => [...new Array<number>(depth).fill(0x91), 1];
       expect(outcomeOf(frameWithArgument(nested(LIMITS.nesting - 1)))).to.be.an('array');
       for (const depth of [LIMITS.nesting, 100, 120, 130, 1000, 5000, 10_000, 100_000]) {
@@ -230,7 +244,7 @@ describe('hostile bytes', () => {
       }
     });
 
-    it('are refused when they are too large, in bytes or in values', () => {
+    it('are rejected if they are too large, in bytes or in values', () => {
       const text = (length: number): Uint8Array =>
         frameOf(UPDATE, updateFields({ a: 'x'.repeat(length) }));
       expect(outcomeOf(text(LIMITS.argumentBytes - 100))).to.be.an('array');
@@ -241,11 +255,13 @@ describe('hostile bytes', () => {
         ...new Array<number>(count).fill(0x80),
       ];
       expect(outcomeOf(frameWithArgument(maps(100_000)))).to.equal('TOO_LARGE');
-      expect(outcomeOf(frameWithArgument(maps(LIMITS.messageBytes)))).to.equal('TOO_LARGE');
+      // The reader must stop before it builds the maps.
+      const frame = frameWithArgument(maps(LIMITS.messageBytes));
+      expect(() => decodeFrame(frame)).to.throw('frame beyond limits: too many values');
     });
   });
 
-  it('are refused where a client asks with a text that is no UTF-8', () => {
+  it('are rejected if a request has text that is not UTF-8', () => {
     const query = (argument: string): Uint8Array =>
       frameOf(11, [1, 'session-1', 0, null, 'auto', 'get', { key: argument }, 'ann', 1000]);
     const typed = query('caf\uFFFD');
@@ -259,7 +275,7 @@ describe('hostile bytes', () => {
     expect(outcomeOf(failed)).to.have.nested.property('[0].message', 'no \uFFFD\uFFFD\uFFFD');
   });
 
-  it('fit into what they may cost: arguments at the limit go on as gossip', () => {
+  it('fit into a gossip message if the arguments are at their limit', () => {
     // 128 Ki units of three bytes each: whoever took the update can pass it on.
     const args = { a: '世'.repeat(LIMITS.argumentBytes - 100) };
     const [update] = decodeFrame(frameOf(UPDATE, updateFields(args))) as Update[];

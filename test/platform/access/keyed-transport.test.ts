@@ -1,5 +1,11 @@
 import { expect } from 'chai';
 import { KeyedTransport } from '../../../src/platform/access/keyed-transport.js';
+import {
+  drawNonce,
+  openingFrame,
+  proofFrame,
+  readChallenge,
+} from '../../../src/platform/access/proof.js';
 import { drawSecret, keyOf, type SharedKey } from '../../../src/platform/access/shared-keys.js';
 import type { Name } from '../../../src/base/ids.js';
 import { Links } from '../../../src/platform/runtime/links.js';
@@ -112,7 +118,7 @@ describe('a replica with a cluster key', () => {
     return last?.kind === 'rejected' ? last.message : '';
   };
 
-  it('hears whoever has the key, and adds nothing to what they say', async () => {
+  it('accepts a peer with the key, and leaves its frames unchanged', async () => {
     const heard = await come(keyed(world, 'fe-1', [OLD]));
     expect(heard).to.deep.include({ messages: [], ends: 0 });
     expect(served.map(({ frames }) => frames)).to.deep.equal([[hello('fe-1')]]);
@@ -132,14 +138,14 @@ describe('a replica with a cluster key', () => {
     });
   }
 
-  it('never says the key, nor does the other side', async () => {
+  it('never sends the key, and neither does the peer', async () => {
     const lines: string[] = [];
     await come(keyed(world, 'fe-1', [OLD], recording(world.network.transport('fe-1'), lines)));
     expect(lines).to.have.length(4);
     expect(lines.join()).to.include(OLD.id).and.not.include(OLD.secret);
   });
 
-  it('hears who has one of several keys in common, so that they can be changed', async () => {
+  it('accepts a peer that shares one of several keys, so that keys can be rotated', async () => {
     for (const keys of [[NEW, OLD], [OLD, NEW], [NEW]]) {
       await serve(keyed((world = new MemoryWorld()), 'rm-1', [NEW, OLD]));
       await come(keyed(world, 'fe-1', keys));
@@ -147,26 +153,37 @@ describe('a replica with a cluster key', () => {
     }
   });
 
-  it('refuses who shows none, as the released version does, and says what to do', async () => {
+  it('rejects a peer without a key, and names the remedy', async () => {
     const heard = await come(world.network.transport('fe-1'));
     expect(refusalIn(heard)).to.match(/^rm-1 asks for a cluster key.*--cluster-key FILE/);
     expect(served).to.deep.equal([]);
     expect(nuisances[0]).to.match(/asks for a cluster key/);
   });
 
-  it('refuses another key, and names both', async () => {
+  it('rejects another key, and names both keys', async () => {
     const words = refusalIn(await come(keyed(world, 'fe-1', [NEW])));
     expect(words).to.include(OLD.id).and.include(NEW.id).and.include('--cluster-key FILE');
     expect(served).to.deep.equal([]);
   });
 
-  it('refuses who names the key and does not have it', async () => {
-    const liar = { id: OLD.id, secret: NEW.secret };
-    expect(refusalIn(await come(keyed(world, 'fe-1', [liar])))).to.match(/does not have it/);
+  it('rejects a peer that names the key but cannot prove it', async () => {
+    // A KeyedTransport would give up at the challenge, so the replica would never check its proof.
+    const own = { name: 'fe-1' as Name, nonce: drawNonce() };
+    const wrongKey = { id: OLD.id, secret: NEW.secret };
+    const dialled = world.network.transport('fe-1').dial(ADDRESS);
+    await world.passMs(100);
+    const connection = await dialled;
+    const heard = hear(connection);
+    connection.send(openingFrame(own, [wrongKey]));
+    await world.until(() => heard.frames.length > 0, 'a challenge');
+    const challenge = readChallenge(heard.frames[0] as Uint8Array) ?? expect.fail('no challenge');
+    connection.send(proofFrame(own, challenge, wrongKey));
+    await world.passMs(100);
     expect(served).to.deep.equal([]);
+    expect(refusalIn(heard)).to.match(/^fe-1 names a cluster key and does not have it/);
   });
 
-  it('refuses a handshake that is said again', async () => {
+  it('rejects a replayed handshake', async () => {
     const said: Uint8Array[] = [];
     const inner = recording(world.network.transport('fe-1'), [], said);
     await come(keyed(world, 'fe-1', [OLD], inner));
@@ -186,7 +203,7 @@ describe('a replica with a cluster key', () => {
     expect(served).to.have.length(1);
   });
 
-  it('is refused where it says again what it said to another', async () => {
+  it('is rejected if it replays an earlier challenge', async () => {
     const heard: Uint8Array[] = [];
     const inner = recording(world.network.transport('fe-1'), [], [], heard);
     await come(keyed(world, 'fe-1', [OLD], inner));
@@ -207,7 +224,7 @@ describe('a replica with a cluster key', () => {
     expect(answers, 'the proof is not sent').to.equal(1);
   });
 
-  it('refuses a hello under another name than the one that showed the key', async () => {
+  it('rejects a hello whose name differs from the name in the proof', async () => {
     const heard = await come(keyed(world, 'fe-1', [OLD]), 'fe-2');
     expect(refusalIn(heard)).to.match(
       /fe-1 authenticated with the cluster key, but the hello names fe-2/,
@@ -215,7 +232,7 @@ describe('a replica with a cluster key', () => {
     expect(served[0]?.messages).to.deep.equal([]);
   });
 
-  it('tells a process that has no key what it was shown', async () => {
+  it('learns that a peer has no key, and that peer logs the remedy', async () => {
     const told: string[] = [];
     const links = new Links({
       ...{ onHello: () => null, onMessage: () => {}, onDown: () => {}, onDirty: () => {} },
@@ -231,7 +248,7 @@ describe('a replica with a cluster key', () => {
     expect(told.join()).to.include(words);
   });
 
-  it('talks to none that asks for no key', async () => {
+  it('does not connect to an older peer that asks for no key', async () => {
     world = new MemoryWorld();
     const open = world.network.transport('rm-1');
     await open.listen({

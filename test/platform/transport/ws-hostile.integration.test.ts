@@ -1,4 +1,4 @@
-/** The WebSocket transport among peers that mean ill: each is told off, everybody else is served. */
+/** The WebSocket transport rejects each hostile peer with a reason, and serves the other peers. */
 
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -85,7 +85,7 @@ describe('WebSocketTransport under attack', () => {
   }
 
   describe('on a WebSocket', () => {
-    it('closes after a text frame, with a code and words', async () => {
+    it('closes after a text frame, with a code and a reason', async () => {
       expect(await closeFrameAfter(clientFrame(OPCODE.text, bytes('{"hello":1}')))).to.deep.equal({
         code: 1003,
         message: 'text frames are not read here: send binary ones',
@@ -99,7 +99,7 @@ describe('WebSocketTransport under attack', () => {
       );
     });
 
-    it('refuses a 100 MB frame by its header alone', async () => {
+    it('rejects a 100 MB frame by its header alone', async () => {
       expect(await closeFrameAfter(frameHeader(OPCODE.binary, 100_000_000))).to.deep.equal({
         code: 1009,
         message: 'the message exceeds the size limit',
@@ -125,7 +125,7 @@ describe('WebSocketTransport under attack', () => {
       expect(most - before).to.be.lessThan(60_000_000);
     });
 
-    it('takes a frame of the limit in pieces and refuses a byte more', async () => {
+    it('accepts a fragmented frame at the limit, and rejects one more byte', async () => {
       const half = Buffer.alloc(LIMITS.frameBytes / 2);
       const first = clientFrame(OPCODE.binary, half);
       first[0] = OPCODE.binary; // not final
@@ -139,7 +139,7 @@ describe('WebSocketTransport under attack', () => {
       expect(await closeFrameAfter(Buffer.concat([first, longer]))).to.have.property('code', 1009);
     });
 
-    it('refuses a message in very many pieces', async () => {
+    it('rejects a message of too many fragments', async () => {
       const piece = clientFrame(0, bytes('x'));
       piece[0] = 0; // a continuation, not final
       const first = clientFrame(OPCODE.binary, bytes('x'));
@@ -159,7 +159,7 @@ describe('WebSocketTransport under attack', () => {
       ['a ping that is too long', frameHeader(OPCODE.ping, 1000)],
       ['a close code that does not exist', clientFrame(OPCODE.close, new Uint8Array([0, 7]))],
     ] as const) {
-      it(`closes after ${what}, with a code and words`, async () => {
+      it(`closes after ${what}, with a code and a reason`, async () => {
         expect(await closeFrameAfter(data)).to.deep.equal({
           code: 1002,
           message: 'broken WebSocket frame (RFC 6455)',
@@ -196,7 +196,7 @@ describe('WebSocketTransport under attack', () => {
       acceptsAll = true;
     });
 
-    it('lets an accepted connection send as much as it likes', async () => {
+    it('lifts the bound on bytes after the hello', async () => {
       const peer = await RawPeer.upgrade(listener.address);
       const frame = clientFrame(OPCODE.binary, Buffer.alloc(100_000));
       for (let i = 0; i < 10; i++) peer.socket.write(frame);
@@ -206,7 +206,7 @@ describe('WebSocketTransport under attack', () => {
   });
 
   describe('on HTTP', () => {
-    it('answers GET by path, and 404 for what is not there', async () => {
+    it('answers GET by path, and 404 for an unknown path', async () => {
       const found = await fetch(`http://${listener.address}/livez?verbose=1`);
       expect([found.status, found.headers.get('content-type'), await found.text()]).to.deep.equal([
         200,
@@ -240,7 +240,7 @@ describe('WebSocketTransport under attack', () => {
       }
     });
 
-    it('answers 405 to other methods, whatever their body, and names those it answers', async () => {
+    it('answers 405 to other methods, whatever their body, and names the allowed methods', async () => {
       for (const method of ['POST', 'PUT', 'DELETE', 'OPTIONS']) {
         const asked = await fetch(`http://${listener.address}/livez`, { method, body: 'x' });
         expect([asked.status, asked.headers.get('allow')]).to.deep.equal([405, 'GET, HEAD']);
@@ -249,7 +249,7 @@ describe('WebSocketTransport under attack', () => {
       expect(upgrade).to.match(/^HTTP\/1\.1 405 [^]*\r\nAllow: GET, HEAD\r\n/);
     });
 
-    it('answers 500 and tells of it when the answer cannot be made', async () => {
+    it('answers 500 and logs the error if the handler fails', async () => {
       answer = () => Promise.reject(new Error('no metrics today'));
       expect((await fetch(`http://${listener.address}/metrics`)).status).to.equal(500);
       expect(nuisances).to.deep.equal(['cannot answer GET /metrics: no metrics today']);
@@ -266,37 +266,42 @@ describe('WebSocketTransport under attack', () => {
       expect(answered).to.equal(1);
     });
 
-    it('says that raw bytes are no HTTP', async () => {
+    it('answers 400 to bytes that are not HTTP, and logs them', async () => {
       const text = await answerTo(Buffer.from([0x83, 0xa1, 0x61, 0x01, 0xff, 0x00]));
       expect(text).to.match(/^HTTP\/1\.1 400 [^]*\r\n\r\nthis is neither HTTP nor WebSocket\n$/);
       expect(nuisances).to.have.length(1);
       expect(nuisances[0]).to.match(/^127\.0\.0\.1:\d+: this is neither HTTP nor WebSocket \(HPE_/);
     });
 
-    it('refuses a header without end', async () => {
+    it('rejects an oversized header', async () => {
       const text = await answerTo(`GET / HTTP/1.1\r\nX: ${'x'.repeat(LIMITS.httpHeaderBytes)}`);
       expect(text).to.match(/^HTTP\/1\.1 431 [^]*longer than 65536 bytes\n$/);
     });
 
-    it('refuses a WebSocket request that is none, with words', async () => {
+    it('rejects a malformed WebSocket request with the reason', async () => {
       const text = await answerTo(upgradeRequest().replace('Version: 13', 'Version: 99'));
       expect(text).to.match(/^HTTP\/1\.1 400 [^]*Sec-WebSocket-Version header\n$/);
       expect(nuisances[0]).to.contain('Sec-WebSocket-Version');
     });
 
-    it('takes up no other protocol that is offered, and answers all the same', async () => {
+    it('ignores an upgrade to another protocol, and answers the request', async () => {
       const offer = upgradeRequest().replace('Upgrade: websocket', 'Upgrade: h2c');
       expect(await answerTo(offer)).to.match(/^HTTP\/1\.1 404 /);
       const text = await answerTo(offer.replace('GET /', 'GET /livez'));
       expect(text).to.match(/^HTTP\/1\.1 200 [^]*\r\n\r\nalive$/);
     });
 
-    it('survives any bytes', async () => {
+    it('answers 400 to random bytes', async () => {
+      // HTTP allows empty lines before a request.
+      const data = fc
+        .uint8Array({ minLength: 1, maxLength: 300 })
+        .filter(([first]) => first !== 10 && first !== 13);
       await fc.assert(
-        fc.asyncProperty(fc.uint8Array({ minLength: 1, maxLength: 300 }), async (random) => {
+        fc.asyncProperty(data, async (random) => {
           const peer = await RawPeer.connect(listener.address);
           peer.socket.end(random);
           await peer.closed();
+          expect(peer.text).to.match(/^HTTP\/1\.1 400 /);
         }),
         { numRuns: 150 },
       );
@@ -304,7 +309,7 @@ describe('WebSocketTransport under attack', () => {
   });
 
   describe('by silence', () => {
-    it('closes who says nothing, half a request, a byte now and then, or no hello', async () => {
+    it('closes a connection that sends no whole request or hello in time', async () => {
       await restart({ helloMs: 400 });
       acceptsAll = false;
       const silent = await RawPeer.connect(listener.address);
@@ -323,7 +328,7 @@ describe('WebSocketTransport under attack', () => {
       acceptsAll = true;
     });
 
-    it('but nobody who waits for an answer that takes long', async () => {
+    it('keeps a connection that waits for a slow answer', async () => {
       await restart({ helloMs: 200 });
       let send = (): void => {};
       const isSent = new Promise<void>((resolve) => {
@@ -343,7 +348,7 @@ describe('WebSocketTransport under attack', () => {
       expect(String(peer.received)).to.contain('at last');
     });
 
-    it('closes who does not read an answer', async () => {
+    it('closes a connection that does not read its answer', async () => {
       await restart({ helloMs: 400 });
       const body = 'x'.repeat(50_000_000);
       answer = async () => ({ status: 200, contentType: 'text/plain', body });
@@ -356,7 +361,7 @@ describe('WebSocketTransport under attack', () => {
       expect(peer.received.length).to.be.lessThan(body.length);
     });
 
-    it('lets the oldest silent one go first when the connection limit is reached', async () => {
+    it('evicts the oldest silent connection at the connection limit', async () => {
       await restart({ connections: 5, newcomers: 2, helloMs: 60_000 });
       acceptsAll = false;
       // With the witness, four peers fill the five places.
