@@ -26,7 +26,19 @@ const LINGER_MS = 10_000;
 const DEFAULT_JOBS = Math.min(availableParallelism(), 4);
 
 /** These jobs take longest. They start first, so that no core is idle for long at the end. */
-const LONG_JOBS = ['deploy/', 'sim/seeds.', 'world/', 'chaos/run.', 'engine/', 'integration/'];
+const LONG_JOBS = [
+  'deploy/',
+  'sim/seeds.',
+  'world/',
+  'chaos/run.',
+  'engine/',
+  'integration/',
+  'tooling/',
+  'tools/page/',
+  'bench/',
+  'docs/',
+  'tools/cli/',
+];
 /** These tests skip without the right to create namespaces, which no installed program can give. */
 const NEEDS_PRIVILEGES = /^(integration\/namespaces|platform\/journal\/journal-process)\./;
 
