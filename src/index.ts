@@ -47,6 +47,7 @@ export type {
   StateDatabase,
 } from './platform/ports/database.js';
 export type { Source, SourceRow } from './platform/ports/source.js';
+export type { QueryLimits, ServiceLimits } from './base/service-limits.js';
 export type { Claims } from './base/claims.js';
 export type { PermissionsOutline } from './engine/contract/permissions.js';
 export type { ArgumentDescription, OperationDescription } from './base/operation-description.js';

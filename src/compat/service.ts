@@ -1,6 +1,7 @@
 /** Completes a service that an older copy of the package has defined. Call it wherever a user's service enters. */
 
 import { HearsayError } from '../base/errors.js';
+import { defaultLimitsOf } from '../base/service-limits.js';
 import type { Service } from '../engine/contract/define.js';
 
 /** The members that a released `defineService` may omit. */
@@ -27,10 +28,12 @@ const ADDED = {
   },
 } satisfies Partial<Service>;
 
-export type ReleasedService = Omit<Service, keyof typeof ADDED>;
+export type ReleasedService = Omit<Service, keyof typeof ADDED | 'limitsOf'>;
 
 /** Returns a service that has every member. A complete service is returned as it is. */
 export function upgradeService(service: ReleasedService): Service {
-  const isComplete = Object.keys(ADDED).every((member) => member in service);
-  return isComplete ? (service as Service) : { ...ADDED, ...service };
+  const isComplete = [...Object.keys(ADDED), 'limitsOf'].every((member) => member in service);
+  if (isComplete) return service as Service;
+  const upgraded = { ...ADDED, ...service };
+  return { ...upgraded, limitsOf: () => defaultLimitsOf(upgraded.edition) };
 }

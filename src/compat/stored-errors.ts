@@ -7,6 +7,13 @@
 export const OVERRAN =
   'it exceeded the limit of 8000 ms or of memory; look for an endless loop, or split the update';
 
+/** Corrects the stored words for a reader, because a service may have other limits. */
+export const asShown = (error: string): string =>
+  error.replace(
+    OVERRAN,
+    OVERRAN.replace('8000 ms or of memory', 'time or memory (applyMs, applyBytes)'),
+  );
+
 const WRITES_REMAIN = '(its writes before refuse() remain)';
 
 /** The error of a causal `apply` that wrote and then refused. */

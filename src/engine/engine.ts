@@ -43,7 +43,8 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
     const onInterrupted = (): void => this.#reader.onInterrupted();
     this.service = service;
     this.database = database;
-    this.supervisor = shared ?? new Supervisor(database.recovery, onInterrupted, supervision);
+    this.supervisor =
+      shared ?? new Supervisor(service, database.recovery, onInterrupted, supervision);
     this.bodies = new UpdateBodies(service);
     this.#writer = new UpdateRunner(service, database, troubles, this.supervisor);
     this.#reader = new QueryReader(service, database, troubles, this.supervisor, this.bodies);

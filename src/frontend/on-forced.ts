@@ -6,6 +6,7 @@
 
 import { traceRequest } from '../base/followed-requests.js';
 import type { Name } from '../base/ids.js';
+import { asShown } from '../compat/stored-errors.js';
 import { isLater } from '../timestamp/ballot.js';
 import type { ForcedAnswered } from '../wire/forced-messages.js';
 import type { Answer, ClientUpdate, Declined } from '../wire/messages.js';
@@ -108,7 +109,7 @@ export function onForcedAnswered(
     );
   }
   if (outcome.kind === 'refused') {
-    return fail(turn, pending, 'REFUSED', outcome.message, true, timestamp);
+    return fail(turn, pending, 'REFUSED', asShown(outcome.message), true, timestamp);
   }
   if (pending.request.durability !== 'two-zones' || mustSpanZones(turn.state, copies)) {
     return succeed(turn, pending, replica.name, message);

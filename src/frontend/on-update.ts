@@ -17,6 +17,7 @@ import { laterStamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Acknowledged, Declined } from '../wire/messages.js';
 import type { Name } from '../base/ids.js';
+import { asShown } from '../compat/stored-errors.js';
 import { returnDeclined } from './bursts.js';
 import { groupsOf, mayDelayOthers } from './groups.js';
 import { noteWait } from './lag.js';
@@ -341,7 +342,7 @@ function succeed(turn: Turn, pending: PendingUpdate): void {
   if (first === undefined) return;
   for (const { failure } of pending.acknowledged.values()) {
     // Not definite: the update may have succeeded at another replica, and an operator may retry it (A19).
-    if (failure !== undefined) return fail(turn, pending, 'REFUSED', failure, false);
+    if (failure !== undefined) return fail(turn, pending, 'REFUSED', asShown(failure), false);
   }
   const second = copies.find(([, other]) => !other.timestamp.equals(first[1].timestamp));
   const alone = [first[1].timestamp, first[1].timestamp] as const;

@@ -13,14 +13,14 @@ import { callOf } from './query-groups.js';
 import { candidates } from './routing.js';
 import { replicaTimeoutMs } from './send-update.js';
 import { EMPTY_CALL } from './sharing.js';
-import type { PendingQuery, ReadCall, ReadGroup } from './state.js';
+import type { FrontendTuning, PendingQuery, ReadCall, ReadGroup } from './state.js';
 import { currentId, newAsking, nextRequestId, type Turn } from './turn.js';
 
 /** Ask two replicas even if one is enough, and use the faster answer. */
 export const ASKED_AT_ONCE = 2;
 
-/** A replica has answered or stopped a query after this long. */
-const RUNNING_MS = LIMITS.queryMs + 1000;
+/** The time for a replica to recover from a stopped query, and for its answer to arrive. */
+const ANSWER_MS = 1000;
 
 /** Begins the first round. A query that has left a larger group brings its id in that group. */
 export function openQuery(turn: Turn, calls: ReadGroup, requestId?: number): PendingQuery {
@@ -104,15 +104,29 @@ const wantsReports = ({ level, round }: PendingQuery): boolean => level !== 'cau
  */
 export function mayBlockReplicas(
   { state, nowMs }: Turn,
-  { answers, outstanding }: PendingQuery,
+  { answers, outstanding, calls }: PendingQuery,
 ): boolean {
   if (answers.size > 0 || outstanding.size < ASKED_AT_ONCE) return false;
+  const runningMs = runningMsOf(state.tuning, calls);
   let blocked = 0;
   for (const [name, { atMs }] of outstanding) {
     const heardAtMs = state.replicas.get(name)?.lastHeardMs ?? 0;
-    if (heardAtMs < atMs + state.hedgeAfterMs && nowMs < atMs + RUNNING_MS) blocked++;
+    if (heardAtMs < atMs + state.hedgeAfterMs && nowMs < atMs + runningMs) blocked++;
   }
   return blocked >= ASKED_AT_ONCE;
+}
+
+/**
+ * Returns the time after which a replica has answered or stopped these calls. A call that may run until its timeout
+ * counts as an ordinary one. Otherwise two frozen replicas would make it fail.
+ */
+function runningMsOf({ queryMsOf }: FrontendTuning, calls: Readonly<ReadGroup>): number {
+  let longestMs: number = LIMITS.queryMs;
+  for (const { request } of calls) {
+    const queryMs = queryMsOf?.(request.operation) ?? 0;
+    if (queryMs + ANSWER_MS < request.timeoutMs) longestMs = Math.max(longestMs, queryMs);
+  }
+  return longestMs + ANSWER_MS;
 }
 
 export function messageOf(turn: Turn, pending: PendingQuery): Query {

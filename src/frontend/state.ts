@@ -45,6 +45,8 @@ export interface FrontendIdentity {
 export interface FrontendTuning {
   /** Emit `trace` effects. */
   readonly trace: boolean;
+  /** The time limit of an operation's query or check. @default LIMITS.queryMs */
+  readonly queryMsOf?: (operation: string) => number;
 }
 
 /** The newest configuration that a replica has reported. */

@@ -14,6 +14,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Database } from '../../src/platform/ports/database.js';
 import { refuse } from '../../src/base/refusal.js';
+import { STANDARD_LIMITS } from '../../src/base/service-limits.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
@@ -143,6 +144,7 @@ function serviceOf(plan: Plan): Service {
     name: 'generated',
     version: 1,
     edition: plan.edition,
+    limits: STANDARD_LIMITS,
     schema: { causal: schemaOf('causal'), forced: schemaOf('forced') },
     tables: {
       items: {

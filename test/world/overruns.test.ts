@@ -5,6 +5,7 @@ import type { HearsayError } from '../../src/base/errors.js';
 import { z } from 'zod';
 import { spend } from '../../lab/sim/simulated-watchdog.js';
 import { LIMITS } from '../../src/base/limits.js';
+import { STANDARD_LIMITS } from '../../src/base/service-limits.js';
 import type { BackupClient } from '../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
 import type { Database } from '../../src/platform/ports/database.js';
@@ -40,6 +41,7 @@ const update = <Ordering extends 'causal' | 'forced'>(ordering: Ordering) => ({
 const JOBS = defineService({
   name: 'jobs',
   version: 1,
+  limits: STANDARD_LIMITS,
   schema: {
     causal: 'CREATE TABLE causal (job TEXT PRIMARY KEY, n INTEGER) WITHOUT ROWID',
     forced: 'CREATE TABLE forced (job TEXT PRIMARY KEY, n INTEGER) WITHOUT ROWID',
@@ -172,7 +174,7 @@ describe('service code that overruns', () => {
       for (const replicas of [1, 3]) {
         it(`fails it at ${replicas} replicas, and a replay does not run it`, async () => {
           await start(replicas);
-          expect(await send(ordering, 'endless')).to.match(/^REFUSED: .*the limit of 8000 ms/);
+          expect(await send(ordering, 'endless')).to.match(/^REFUSED: .*exceeded the limit/);
           expect(await send(ordering, 'next')).to.equal('done');
           await expectEverywhere(['next 1']);
           costOf = () => 0;

@@ -12,6 +12,7 @@
 
 import type { z } from 'zod';
 import type { Claims } from '../../base/claims.js';
+import type { QueryLimits, ServiceLimits } from '../../base/service-limits.js';
 import type { Refusal } from '../../base/refusal.js';
 import type { Database, Edition } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
@@ -92,6 +93,8 @@ export interface Query<
   Value extends Json = Json,
   Known = Claims,
 > extends OperationBase<Args> {
+  /** Replaces some of the service's limits for this query. */
+  readonly limits?: Partial<QueryLimits>;
   run(db: Database, args: z.output<Args>, context: CallerContext<Known>): Value | Refusal;
 }
 
@@ -138,6 +141,8 @@ interface UpdateBase<Args extends z.ZodObject, Found extends z.ZodObject, Known>
    * @default 'auto'
    */
   readonly checkConsistency?: 'auto' | 'causal';
+  /** Replaces some of the service's limits for this update. `queryMs` applies to its `check`. */
+  readonly limits?: Partial<ServiceLimits>;
   /** Only the administrator (`--admin`) may send the update. Other users get UNAUTHORIZED. @default false */
   readonly administrator?: boolean;
 }
@@ -265,6 +270,8 @@ export interface ServiceInput<
     db: Database,
     attempt: Attempt<z.output<ClaimsSchema>, NoInfer<(keyof Queries | keyof Updates) & string>>,
   ): Refusal | undefined;
+  /** The time and memory that one operation may take (docs/limits.md). A change needs no new version. */
+  readonly limits?: Partial<ServiceLimits>;
   /** Settings for the service's lookups, by name. @default none */
   readonly settings?: Readonly<Record<string, Setting>>;
   /** Fills the tables before the first update. Call `progress` with the completed fraction, 0 to 1. */

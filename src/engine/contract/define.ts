@@ -9,8 +9,10 @@ import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { OperationDescription } from '../../base/operation-description.js';
+import type { ServiceLimits } from '../../base/service-limits.js';
 import type { Database, Edition, StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
+import { DeclaredLimits } from './declared-limits.js';
 import { UserCheck } from './argument-check.js';
 import { isRefusal, type Refusal } from '../../base/refusal.js';
 import type {
@@ -95,6 +97,8 @@ export interface Service {
   schemaOf(operation: string): Readonly<Record<string, unknown>> | undefined;
   /** Like `schemaOf`, with the arguments that a lookup finds. */
   completeSchemaOf(operation: string): Readonly<Record<string, unknown>> | undefined;
+  /** Returns the limits of an operation. Any other name, such as `forget`, gets those of the service. */
+  limitsOf(operation: string): ServiceLimits;
   /** Returns undefined if there is no update of this name. */
   orderingOf(operation: string): Ordering | undefined;
   /**
@@ -239,6 +243,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     assert(!queries.has(operation), `${operation} of ${name} is both a query and an update`);
   }
   const edition = new ServiceEdition(definition);
+  const limits = new DeclaredLimits(definition);
   const foreignKeys = new ForeignKeys({ ...definition, schema }, tables);
   const migrations = new Migrations({ ...definition, schema }, tables, foreignKeys, merged);
   const users = new UserCheck(definition.user);
@@ -282,6 +287,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     warnings: [
       ...foreignKeys.warnings,
       ...edition.warnings,
+      ...limits.warnings,
       ...incompleteWarnings(queries, updates),
       ...ignoredRuleWarnings(definition),
       ...defaultWarnings(updates),
@@ -296,6 +302,8 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
 
     completeSchemaOf: (operation) =>
       (queries.get(operation) ?? updates.get(operation))?.complete.jsonSchema,
+
+    limitsOf: (operation) => limits.of(operation),
 
     orderingOf: (operation) => updates.get(operation)?.definition.ordering,
 

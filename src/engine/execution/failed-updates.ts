@@ -4,6 +4,7 @@
  */
 
 import { LIMITS } from '../../base/limits.js';
+import { asShown } from '../../compat/stored-errors.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Offer } from '../../replica/interface/events.js';
@@ -96,7 +97,7 @@ export class FailedUpdates {
         args,
         user,
         timeMs: stamp.physicalMs,
-        error: row.error,
+        error: asShown(row.error),
       });
       length += row.body.length + row.error.length;
       next = `${row.stamp} ${row.id}`;

@@ -7,7 +7,10 @@
 export const [STATE, MS, KIBIBYTES, COUNTS_STORAGE, EXCESS, IS_PARKED] = [0, 1, 2, 3, 4, 5];
 /** Set while the inspector's port is open, so that a debugger may pause the run. */
 export const IS_INSPECTED = 6;
-const WORDS = 7;
+/** The operation of a run that may be long, one character in each word. */
+export const [NAME_LENGTH, NAME] = [7, 8];
+export const NAME_LENGTH_MAX = 32;
+const WORDS = NAME + NAME_LENGTH_MAX;
 
 /** The run has ended. */
 export const IDLE = 0;

@@ -2,9 +2,9 @@
 
 import { describeBytes } from '../../base/bytes.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
-import { LIMITS } from '../../base/limits.js';
 import type { Recovery } from '../../platform/ports/database.js';
 import type { Excess, Watchdog } from '../../platform/ports/watchdog.js';
+import type { Service } from '../contract/define.js';
 import { restoreRealTime } from '../environment/update-time.js';
 import type { SlowOperations } from './slow-operations.js';
 
@@ -29,29 +29,44 @@ export class Supervisor {
   isReady = true;
   /** How often service code was stopped. */
   interruptions = 0;
+  readonly #service: Pick<Service, 'limitsOf'>;
   readonly #recovery: Recovery | undefined;
   readonly #resetEngine: () => void;
   readonly #init: Supervision;
-  readonly #allowance = { ms: 0, bytes: 0, countsStorage: false };
+  readonly #allowance = { operation: '', ms: 0, bytes: 0, countsStorage: false };
 
-  constructor(recovery: Recovery | undefined, resetEngine: () => void, init = UNSUPERVISED) {
+  constructor(
+    service: Pick<Service, 'limitsOf'>,
+    recovery: Recovery | undefined,
+    resetEngine: () => void,
+    init = UNSUPERVISED,
+  ) {
+    this.#service = service;
     this.#recovery = recovery;
     this.#resetEngine = resetEngine;
     this.#init = init;
   }
 
   /** Sets the allowance of the following work to that of a query, with this much time. */
-  allowQuery(ms: number): void {
-    this.#allow(ms, LIMITS.queryBytes, 1, true);
+  allowQuery(operation: string, ms: number): void {
+    this.#allow(operation, ms, this.#service.limitsOf(operation).queryBytes, 1, true);
   }
 
-  /** Sets the allowance of the following work to a multiple of an update's. */
-  allowUpdate(factor: number): void {
-    this.#allow(LIMITS.applyMs, LIMITS.applyBytes, factor, false);
+  /** Sets the allowance of the following work to a multiple of an update's. `ms` replaces the update's own time. */
+  allowUpdate(operation: string, factor: number, ms?: number): void {
+    const { applyMs, applyBytes } = this.#service.limitsOf(operation);
+    this.#allow(operation, ms ?? applyMs, applyBytes, factor, false);
   }
 
-  #allow(ms: number, bytes: number, factor: number, countsStorage: boolean): void {
+  #allow(
+    operation: string,
+    ms: number,
+    bytes: number,
+    factor: number,
+    countsStorage: boolean,
+  ): void {
     const allowance = this.#allowance;
+    allowance.operation = operation;
     allowance.ms = ms * factor;
     allowance.bytes = Math.min(bytes, this.#init.watchdog?.spareBytes ?? bytes) * factor;
     allowance.countsStorage = countsStorage;
@@ -93,7 +108,7 @@ export class Supervisor {
   attempt<Result>(operation: string, work: () => Result): Result {
     if (!this.isReady) throw new HearsayError('OVERLOADED', 'SQLite is restarting; try again');
     let result: Result | undefined;
-    this.allowUpdate(1);
+    this.allowUpdate(operation, 1);
     const overrun = this.run(() => {
       result = work();
     });

@@ -11,6 +11,7 @@ import { isMainThread } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
 import type { Allowance, Excess, Watchdog } from '../../platform/ports/watchdog.js';
 import { keepThreadRunning } from './keep-thread.js';
+import { NOTICE_AFTER_MS, shareName } from './long-run-notice.js';
 import { ProcessState, shieldOutput, shieldTimers } from './process-state.js';
 import {
   awaitStop,
@@ -112,8 +113,9 @@ class ThreadWatchdog implements Watchdog {
     return 'memory';
   }
 
-  limit<Result>({ ms, bytes, countsStorage }: Allowance, work: () => Result): Result {
+  limit<Result>({ operation, ms, bytes, countsStorage }: Allowance, work: () => Result): Result {
     if (!this.#isArmed) return work();
+    if (ms > NOTICE_AFTER_MS) shareName(signals, operation);
     signals[MS] = Math.min(ms, INT32_MAX);
     signals[KIBIBYTES] = Math.min(bytes / 1024, INT32_MAX);
     signals[COUNTS_STORAGE] = countsStorage ? 1 : 0;

@@ -2,6 +2,7 @@
 
 import { Session } from 'node:inspector';
 import { parentPort, workerData } from 'node:worker_threads';
+import { NOTICE_AFTER_MS, writeNotice } from './long-run-notice.js';
 import { MemoryGrowth } from './memory-growth.js';
 import { PauseProbe } from './pause-probe.js';
 import {
@@ -38,6 +39,7 @@ const sleep = (): void => void Atomics.wait(signals, IS_PARKED, 0, SAMPLE_MS);
 async function follow(run: number): Promise<void> {
   const probe = read(IS_INSPECTED) === 1 ? new PauseProbe() : null;
   let usedMs = 0;
+  let isNoticed = false;
   let growth = new MemoryGrowth();
   for (;;) {
     sleep();
@@ -54,6 +56,10 @@ async function follow(run: number): Promise<void> {
     if (thread === 'unknown') continue;
     if (growth.sampleBytes() > read(KIBIBYTES) * 1024) stop(run, MEMORY);
     else if (usedMs >= read(MS)) stop(run, TIME);
+    else if (usedMs >= NOTICE_AFTER_MS && !isNoticed) {
+      isNoticed = true;
+      writeNotice(signals);
+    }
   }
 }
 

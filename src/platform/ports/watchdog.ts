@@ -1,6 +1,8 @@
 /** Stops synchronous code that runs too long or takes too much memory (rule A25). */
 
 export interface Allowance {
+  /** Names the work in the notice about a long run. */
+  readonly operation: string;
   /** Time during which the process runs. A pause of the whole process does not count. */
   readonly ms: number;
   /** How far the memory of the process may grow. */

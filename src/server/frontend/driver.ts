@@ -56,7 +56,7 @@ export class FrontendDriver {
         firstRequestId,
         ownReplica: init.ownReplica?.name,
       },
-      { trace: init.trace },
+      { trace: init.trace, queryMsOf: (operation) => service.limitsOf(operation).queryMs },
     );
     const rollout = new FrontendRollout(service, this.#state);
     this.#loop = new CoreLoop<FrontendEvent, FrontendEffect>(scheduler, {

@@ -2,6 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
+import { queryMsWithin } from '../../base/service-limits.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { Service } from '../../engine/contract/define.js';
@@ -14,22 +15,26 @@ export function withLimitedSchemas(
   scheduler: Pick<Scheduler, 'monotonicMs'>,
 ): Service {
   const probation = new Probation();
-  const bytes = Math.min(LIMITS.queryBytes, watchdog.spareBytes);
 
   /** Throws HearsayError TOO_LARGE if `work` overruns. */
   function limited<Result>(call: Call, work: () => Result): Result {
     const nowMs = scheduler.monotonicMs();
     const refusal = probation.refusalOf(call, nowMs);
     if (refusal !== undefined) throw new HearsayError('TOO_LARGE', refusal);
-    const ms = probation.applies(call, nowMs) ? LIMITS.probationQueryMs : LIMITS.queryMs;
+    const { operation } = call;
+    const limits = service.limitsOf(operation);
+    const bytes = Math.min(limits.queryBytes, watchdog.spareBytes);
+    // No client waits longer for a blocked front end.
+    const fullMs = queryMsWithin(limits, LIMITS.deadPeerMs);
+    const ms = probation.applies(call, nowMs) ? LIMITS.probationQueryMs : fullMs;
     let result: Result | undefined;
     const excess = watchdog.supervise(() => {
-      result = watchdog.limit({ ms, bytes, countsStorage: true }, work);
+      result = watchdog.limit({ operation, ms, bytes, countsStorage: true }, work);
     });
     if (excess === null) return result as Result;
     restoreRealTime();
     const what = excess === 'time' ? `ran longer than ${ms} ms` : 'took too much memory';
-    const message = schemaOverrun(call.operation, what);
+    const message = schemaOverrun(operation, what);
     probation.onOverrun(call, message, scheduler.monotonicMs());
     throw new HearsayError('TOO_LARGE', message);
   }

@@ -5,6 +5,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
+import { queryMsWithin } from '../../base/service-limits.js';
 import { clusterSupports } from '../../compat/capabilities.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { Objection, Offer } from '../../replica/interface/events.js';
@@ -96,7 +97,7 @@ export class Admission implements DriverPart {
     const validate = (): null => {
       for (const arrival of arrivals) {
         for (let call = nextCall(arrival); call !== undefined; call = nextCall(arrival))
-          arrival.outcomes.push(this.#validate(call, nowMs));
+          arrival.outcomes.push(this.#validate(call, nowMs, arrival.request.timeoutMs));
       }
       return null;
     };
@@ -114,13 +115,14 @@ export class Admission implements DriverPart {
     stopped.outcomes.push(new HearsayError('TOO_LARGE', message));
   }
 
-  #validate(call: Call, nowMs: number): UpdateBody | HearsayError {
+  #validate(call: Call, nowMs: number, timeoutMs: number): UpdateBody | HearsayError {
     const { work, rollout } = this.#init;
     const { service, state } = this.#context;
     const refusal = this.#probation.refusalOf(call, nowMs);
     if (refusal !== undefined) return new HearsayError('TOO_LARGE', refusal);
     const isOnProbation = this.#probation.applies(call, nowMs);
-    work.supervisor.allowQuery(isOnProbation ? LIMITS.probationQueryMs : LIMITS.queryMs);
+    const fullMs = queryMsWithin(service.engine.service.limitsOf(call.operation), timeoutMs);
+    work.supervisor.allowQuery(call.operation, isOnProbation ? LIMITS.probationQueryMs : fullMs);
     try {
       this.#expectNoVerdict();
       if (RESOLUTIONS.has(call.operation)) this.#expectResolutions();

@@ -230,6 +230,7 @@ export class ReplicaDriver {
     this.#work = serviceWork(context, {
       operations,
       standings,
+      peers: rollout.peers,
       acknowledge: (effect) => this.#acknowledge(effect),
       forget: (beforeMs) => this.#forget(beforeMs),
       onExecuted: (result, body, isGivenUp) => {

@@ -5,6 +5,7 @@
 
 import * as z from 'zod';
 import type { Name } from '../../base/ids.js';
+import { LIMITS } from '../../base/limits.js';
 import type { Member } from '../../log/membership.js';
 import type { LinkId } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
@@ -202,6 +203,26 @@ export class PeerVersions {
     const sighting = this.#replicas.of(member);
     const version = sighting?.version ?? Math.min(...this.#assumed.keys());
     return sighting?.signature ?? this.#assumed.get(version);
+  }
+
+  /**
+   * Returns the least time that any member allows an update. With more time, this replica could execute an update
+   * that the other members fail meanwhile (rule A26).
+   */
+  applyMsOf(operation: string): number {
+    let { applyMs } = this.#init.service.limitsOf(operation);
+    if (!this.#areMixed) return applyMs;
+    for (const member of this.#peers) {
+      const signature = this.#signatureOf(member);
+      if (signature?.operations.has(operation) === true)
+        applyMs = Math.min(applyMs, signature.applyMsOf(operation));
+    }
+    return applyMs;
+  }
+
+  /** Returns the time that this replica allowed an update before this start. */
+  previousApplyMsOf(operation: string): number {
+    return this.previous?.applyMsOf(operation) ?? LIMITS.applyMs;
   }
 
   /** The signatures that members and connected processes have sent. */

@@ -3,6 +3,7 @@
  * customers say of themselves is causal; the menu's stock and the orders are forced.
  */
 
+import { STANDARD_LIMITS } from '../../base/service-limits.js';
 import { defineService } from '../../engine/contract/define.js';
 import { USER } from './forms.js';
 import * as queries from './queries.js';
@@ -12,6 +13,7 @@ import * as updates from './updates.js';
 export const hungry = defineService({
   name: 'hungry',
   version: 1,
+  limits: STANDARD_LIMITS,
   schema: { causal: CAUSAL_SCHEMA, forced: FORCED_SCHEMA },
   visibleState: VISIBLE_STATE,
   user: USER,

@@ -3,6 +3,7 @@
  * forced (values, stocks). It looks at no user.
  */
 
+import { STANDARD_LIMITS } from '../../base/service-limits.js';
 import { defineService } from '../../engine/contract/define.js';
 import * as causal from './causal.js';
 import * as forced from './forced.js';
@@ -10,6 +11,7 @@ import * as forced from './forced.js';
 export const kv = defineService({
   name: 'kv',
   version: 1,
+  limits: STANDARD_LIMITS,
   schema: { causal: causal.CAUSAL_SCHEMA, forced: forced.FORCED_SCHEMA },
   visibleState: [...causal.CAUSAL_STATE, ...forced.FORCED_STATE],
   forget: causal.forget,

@@ -3,6 +3,7 @@
  * The user is a number, as in MovieLens.
  */
 
+import { STANDARD_LIMITS } from '../../base/service-limits.js';
 import { defineService } from '../../engine/contract/define.js';
 import { USER } from './forms.js';
 import * as queries from './queries.js';
@@ -13,6 +14,7 @@ import * as updates from './updates.js';
 export const movies = defineService({
   name: 'movies',
   version: 1,
+  limits: STANDARD_LIMITS,
   schema: { causal: SCHEMA },
   visibleState: VISIBLE_STATE,
   user: USER,

@@ -3,6 +3,7 @@
 import { url as debuggerUrl } from 'node:inspector';
 import { createContext, Script } from 'node:vm';
 import { assert } from '../../base/assert.js';
+import { LIMITS } from '../../base/limits.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Environment } from './convergence/variation.js';
 import type { Service } from '../../engine/contract/define.js';
@@ -10,8 +11,13 @@ import type { PageStore } from '../../engine/sqlite/pages/page-file.js';
 import { openPagedDatabase } from '../../engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 
-/** One update, with its check and the promises, may take this long. */
-const STEP_LIMIT_MS = 10_000;
+/** Returns how long one update may take with its check and the promises. */
+const stepLimitMsOf = (service: Service): number =>
+  Math.max(
+    LIMITS.applyMs,
+    ...service.operations.map(({ name }) => service.limitsOf(name).applyMs),
+  ) + LIMITS.queryMs;
+
 /** Each timeout starts a thread, so one timeout covers the steps that begin within this time. */
 const SLICE_MS = 100;
 
@@ -42,7 +48,7 @@ export class ProcessEnvironment implements Environment {
   /** Each database has a WebAssembly module of its own, because an interruption damages the module. */
   static async open(
     services: readonly Service[],
-    limitMs = STEP_LIMIT_MS,
+    limitMs = Math.max(...services.map(stepLimitMsOf)),
   ): Promise<ProcessEnvironment> {
     const databases = new Map<Service, Builds>();
     for (const service of services) {

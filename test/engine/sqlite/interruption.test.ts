@@ -10,8 +10,13 @@ import { awaitingStorage, shielded } from '../../../src/engine/limits/signals.js
 import { threadWatchdog } from '../../../src/engine/limits/thread-watchdog.js';
 import { MemoryStore } from '../../../lab/sim/memory-store.js';
 
-const BRIEF: Allowance = { ms: 40, bytes: 2 ** 40, countsStorage: true };
-const SMALL: Allowance = { ms: 60_000, bytes: 32 * 2 ** 20, countsStorage: true };
+const BRIEF: Allowance = { operation: 'test', ms: 40, bytes: 2 ** 40, countsStorage: true };
+const SMALL: Allowance = {
+  operation: 'test',
+  ms: 60_000,
+  bytes: 32 * 2 ** 20,
+  countsStorage: true,
+};
 const NUMBERS = 'WITH RECURSIVE c (i) AS (SELECT 10 UNION ALL SELECT i + 1 FROM c)';
 
 let watchdog: Watchdog;

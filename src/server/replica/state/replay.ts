@@ -7,6 +7,7 @@
 import { assert } from '../../../base/assert.js';
 import type { HeldBytes } from '../../../base/byte-source.js';
 import { HearsayError } from '../../../base/errors.js';
+import { LIMITS } from '../../../base/limits.js';
 import { isForcedFailure, leftWrites } from '../../../compat/stored-errors.js';
 import type { FeedUpdate } from '../../../wire/history/page.js';
 import { ExecutedTable } from '../../../log/executed-table.js';
@@ -70,7 +71,6 @@ export class Replay {
       onFailure: (error: unknown) => this.#recovering?.reject(error),
     };
     this.#engine = new Engine({ service, database, supervision });
-    this.#engine.supervisor.allowUpdate(REPLAY_MARGIN);
     this.#executed = new ExecutedTable(state.executed);
     this.#results = new ResultsTable(resultTtlMs, state.results);
     this.#latest = state.latest;
@@ -118,6 +118,10 @@ export class Replay {
 
   #execute({ update, isForced }: ReplayedUpdate): void {
     const { body } = update;
+    const { service, supervisor } = this.#engine;
+    // The update may have run under a higher limit than the service has today.
+    const applyMs = Math.max(service.limitsOf(body.operation).applyMs, LIMITS.applyMs);
+    supervisor.allowUpdate(body.operation, REPLAY_MARGIN, applyMs);
     const objection = this.#engine.bodies.objectionTo(body, isForced ? 'forced' : 'causal', false);
     if (objection !== null) throw unexecutable(body, objection);
     if (isForced) return this.#executeForced(update);

@@ -45,7 +45,7 @@ export interface FrozenState {
 export class ServiceState {
   backlog: Backlog = { isCurrent: true, run: () => {} };
   /** Change the state only through this class, which keeps the sizes and the hash current. */
-  readonly engine: Pick<Engine, 'judge' | 'bodies' | 'supervisor'>;
+  readonly engine: Pick<Engine, 'service' | 'judge' | 'bodies' | 'supervisor'>;
   readonly #engine: Engine;
   readonly #database: StateDatabase;
   /** Hash of the state as it is, once all of it was read. */

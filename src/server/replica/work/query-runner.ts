@@ -8,7 +8,9 @@ import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import { failureText } from '../../../base/failure-text.js';
+import { queryMsWithin } from '../../../base/service-limits.js';
 import type { CallOutcome, QueryCall } from '../../../wire/messages.js';
+import type { Service } from '../../../engine/contract/define.js';
 import { declined, type ServiceState } from '../state/service-state.js';
 import { Probation, retryIn } from '../../shared/probation.js';
 import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
@@ -27,6 +29,7 @@ const declinedCall = ({ code, message }: HearsayError): CallOutcome => ({
 export interface QueryRunnerInit {
   readonly name: string;
   readonly service: Pick<ServiceState, 'answer' | 'answerWithTables' | 'read'>;
+  readonly limitsOf: Service['limitsOf'];
   readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
   readonly links: Pick<Links, 'send' | 'isCongested'>;
   readonly supervisor: Pick<Supervisor, 'allowQuery'>;
@@ -35,7 +38,10 @@ export interface QueryRunnerInit {
 
 export class QueryRunner {
   readonly #init: QueryRunnerInit;
-  readonly #probation = new Probation();
+  /** An overrun says nothing about a call that gets twice the time, so each power of two has its own probation. */
+  readonly #probations = new Map<number, Probation>();
+  /** The time of the running call, unless it is on probation. */
+  #fullMs = 0;
   #isOnProbation = false;
   /** The queries that were slow in this turn. */
   #slow: QueryCall[] = [];
@@ -47,11 +53,18 @@ export class QueryRunner {
     this.#init = init;
   }
 
+  get #probation(): Probation {
+    const magnitude = Math.clz32(this.#fullMs);
+    let probation = this.#probations.get(magnitude);
+    if (probation === undefined) this.#probations.set(magnitude, (probation = new Probation()));
+    return probation;
+  }
+
   run(read: Read): void {
     const { service, links } = this.#init;
     const { link, query, basis } = read;
     if (query.calls !== undefined) return this.#runGroup(read, query.calls);
-    const refusal = this.#begin(link, query);
+    const refusal = this.#begin(link, query, query.timeoutMs);
     if (refusal !== null) return this.decline(read, refusal);
     links.send(
       link,
@@ -69,9 +82,12 @@ export class QueryRunner {
     if (this.#group?.read !== read) this.#group = { read, outcomes: [], bytes: 0 };
     const group = this.#group;
     const { outcomes } = group;
+    // A group carries the shortest timeout of its calls, and the longest is at most twice that.
+    const timeoutMs = 2 * query.timeoutMs;
     for (const call of calls.slice(outcomes.length)) {
       if (group.bytes > LIMITS.groupQueryBytes) break;
-      const outcome = areExecuted?.[outcomes.length] === true ? EXECUTED : this.#call(link, call);
+      const outcome =
+        areExecuted?.[outcomes.length] === true ? EXECUTED : this.#call(link, call, timeoutMs);
       outcomes.push(outcome);
       group.bytes += bytesOf(outcome);
     }
@@ -80,8 +96,8 @@ export class QueryRunner {
     links.send(link, answer.kind === 'answer' ? { ...answer, outcomes } : answer);
   }
 
-  #call(link: LinkId, call: QueryCall): CallOutcome {
-    const refusal = this.#begin(link, call);
+  #call(link: LinkId, call: QueryCall, timeoutMs: number): CallOutcome {
+    const refusal = this.#begin(link, call, timeoutMs);
     if (refusal !== null) return declinedCall(refusal);
     let outcome: CallOutcome;
     try {
@@ -95,14 +111,18 @@ export class QueryRunner {
   }
 
   /** Sets the allowance of a call, or returns the reason not to run it. */
-  #begin(link: LinkId, call: QueryCall): HearsayError | null {
-    const { scheduler, supervisor } = this.#init;
+  #begin(link: LinkId, call: QueryCall, timeoutMs: number): HearsayError | null {
+    const { scheduler, supervisor, limitsOf } = this.#init;
+    this.#fullMs = queryMsWithin(limitsOf(call.operation), timeoutMs);
     const nowMs = scheduler.monotonicMs();
     const refusal = this.#refusalOf(link, call, nowMs);
     if (refusal !== null) return refusal;
     this.#beganMs = nowMs;
     this.#isOnProbation = this.#probation.applies(call, nowMs);
-    supervisor.allowQuery(this.#isOnProbation ? LIMITS.probationQueryMs : LIMITS.queryMs);
+    supervisor.allowQuery(
+      call.operation,
+      this.#isOnProbation ? LIMITS.probationQueryMs : this.#fullMs,
+    );
     return null;
   }
 
@@ -130,7 +150,7 @@ export class QueryRunner {
 
   /** Fails a query with an error that no front end retries. Returns false if the rest of its group has yet to run. */
   onOverrun(read: Read, what: string): boolean {
-    const { scheduler, operations } = this.#init;
+    const { scheduler, operations, limitsOf } = this.#init;
     const outcomes = this.#group?.read === read ? this.#group.outcomes : null;
     const call = (outcomes && read.query.calls?.[outcomes.length]) ?? read.query;
     const { operation, precondition } = call;
@@ -138,12 +158,14 @@ export class QueryRunner {
     const name = operation === SQL.name ? 'the statement' : operation;
     const subject = `${precondition === null ? '' : 'the check of '}${name}`;
     const why = this.#isOnProbation ? ', its limit after a recent overrun,' : '';
-    const line = `${subject} ${what}${why} and was stopped; look for an endless loop, add an index, or ask for less at a time`;
+    const more = this.#fullMs < limitsOf(operation).queryMs ? 'timeoutMs' : 'limits.queryMs';
+    const remedy = `look for an endless loop, add an index, ask for less at a time, or raise ${more}`;
+    const line = `${subject} ${what}${why} and was stopped; ${remedy}`;
     // The log omits the wait, so that repeated lines stay equal.
     operations.onStopped(operation, line);
     const wait = retryIn(this.#probation.leftMs(call, nowMs));
     const message = this.#isOnProbation
-      ? `${line}; for the full ${LIMITS.queryMs} ms, ${wait}`
+      ? `${line}; for the full ${this.#fullMs} ms, ${wait}`
       : line;
     this.#probation.onOverrun(call, message, nowMs);
     const error = new HearsayError('TOO_LARGE', message);

@@ -9,7 +9,7 @@ import { Verdicts } from './verdicts.js';
 import { WorkQueue, type WorkQueueInit } from './work-queue.js';
 
 export interface ServiceWorkInit
-  extends Pick<WorkQueueInit, 'acknowledge' | 'forget' | 'onExecuted'> {
+  extends Pick<WorkQueueInit, 'acknowledge' | 'forget' | 'onExecuted' | 'peers'> {
   readonly operations: SlowOperations;
   readonly standings: Standings;
 }
@@ -34,7 +34,13 @@ export function serviceWork(context: ReplicaContext, init: ServiceWorkInit): Ser
       loop.flushSoon();
     },
   });
-  const queries = new QueryRunner({ ...context, name: context.init.name, supervisor, operations });
+  const queries = new QueryRunner({
+    ...context,
+    name: context.init.name,
+    limitsOf: (operation) => service.engine.service.limitsOf(operation),
+    supervisor,
+    operations,
+  });
   const queue: WorkQueue = new WorkQueue({
     ...{ ...context, ...init },
     ...{ supervisor, queries, verdicts, operations },

@@ -13,8 +13,12 @@ import type { OverrunMessage, UpdateMark } from '../../../wire/overrun-messages.
 import { keyOf, type Standing, type Standings } from './standings.js';
 import type { DriverPart } from '../parts.js';
 
-/** The wait for absent members: enough for a member to overrun itself, lose its connections and return. */
-const PATIENCE_MS = LIMITS.applyMs + LIMITS.deadPeerMs + LIMITS.reconnectMaxMs;
+/**
+ * The wait for absent members: enough for a member to overrun itself, lose its connections and return. A member of an
+ * earlier release ignores a lower limit.
+ */
+const patienceMsFor = (applyMs: number): number =>
+  Math.max(applyMs, LIMITS.applyMs) + LIMITS.deadPeerMs + LIMITS.reconnectMaxMs;
 
 export interface VerdictsInit {
   readonly state: ReplicaState;
@@ -32,7 +36,8 @@ interface Question {
   readonly update: UpdateMark;
   /** The update has overrun here although a member had executed it. */
   readonly hasRetried: boolean;
-  readonly sinceMs: number;
+  /** When the wait for absent members ends. */
+  readonly lateAtMs: number;
   /** The members that have given the update up. */
   readonly voters: Set<Name>;
   /** The links of all peers that have given it up, learners included. */
@@ -48,15 +53,15 @@ export class Verdicts implements DriverPart {
     this.#init = init;
   }
 
-  /** Asks the members about an update. `onVerdict` follows later. */
-  ask(update: UpdateMark): void {
+  /** Asks the members about an update that has `applyMs` at each of them. `onVerdict` follows later. */
+  ask(update: UpdateMark, applyMs: number): void {
     const { standings, scheduler, state } = this.#init;
     const hasRetried = standings.of(update) === 'ends';
-    const sinceMs = scheduler.monotonicMs();
+    const lateAtMs = scheduler.monotonicMs() + patienceMsFor(applyMs);
     const question: Question = {
       update,
       hasRetried,
-      sinceMs,
+      lateAtMs,
       voters: new Set(),
       answered: new Set(),
     };
@@ -113,10 +118,10 @@ export class Verdicts implements DriverPart {
     this.#keep(update, 'gave-up', () => this.#send(link, update, 'gave-up'));
   }
 
-  #count({ update, hasRetried, sinceMs, voters, answered }: Question): void {
+  #count({ update, hasRetried, lateAtMs, voters, answered }: Question): void {
     const { state, scheduler } = this.#init;
     const { members } = state.membership.configuration;
-    const isLate = scheduler.monotonicMs() - sinceMs >= PATIENCE_MS;
+    const isLate = scheduler.monotonicMs() >= lateAtMs;
     if (hasRetried) {
       if (isLate || members.length === 1) this.#decide(update, 'ends');
       return;

@@ -13,6 +13,7 @@ import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { ReplicaState } from '../../../replica/state.js';
 import { RESOLUTIONS } from '../../../wire/failed-updates.js';
 import type { UpdateMark } from '../../../wire/overrun-messages.js';
+import type { PeerVersions } from '../peer-versions.js';
 import type { ServiceState } from '../state/service-state.js';
 import type { QueryRunner } from './query-runner.js';
 import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
@@ -36,6 +37,7 @@ export interface WorkQueueInit {
   readonly supervisor: Supervisor;
   readonly queries: QueryRunner;
   readonly standings: Standings;
+  readonly peers: Pick<PeerVersions, 'applyMsOf' | 'previousApplyMsOf'>;
   readonly verdicts: Pick<Verdicts, 'ask'>;
   readonly operations: SlowOperations;
   readonly acknowledge: (effect: EffectOf<'send'>) => void;
@@ -61,6 +63,7 @@ export class WorkQueue {
   readonly #factors = new WeakMap<Write, number>();
   #forgetFactor = 1;
   #margin = 1;
+  #isReplaying = false;
 
   constructor(init: WorkQueueInit) {
     this.#init = init;
@@ -91,8 +94,10 @@ export class WorkQueue {
   /** Runs the work of a start. The log of an earlier release may hold updates that ran without a limit. */
   replay(start: () => void): void {
     this.#margin = this.#init.standings.isNew ? REPLAY_MARGIN : 1;
+    this.#isReplaying = true;
     start();
     this.run();
+    this.#isReplaying = false;
     this.#margin = 1;
   }
 
@@ -147,7 +152,7 @@ export class WorkQueue {
       if (work.kind === 'read') queries.run(work);
       else if (work.kind === 'send') acknowledge(work);
       else {
-        supervisor.allowUpdate(this.#forgetFactor);
+        supervisor.allowUpdate('forget', this.#forgetFactor);
         forget(work.beforeMs);
       }
       this.#next++;
@@ -160,13 +165,22 @@ export class WorkQueue {
     const standing = standings.of(body);
     if (standing === 'gave-up') return this.#awaitVerdict(work);
     if (standing === 'failed') return this.#finish(work, service.fail(body, work.kind), true);
-    supervisor.allowUpdate(this.#factors.get(work) ?? this.#margin);
+    const applyMs = this.#init.peers.applyMsOf(body.operation);
+    const allowedMs = this.#isReplaying ? this.#replayMsOf(body.operation, applyMs) : applyMs;
+    supervisor.allowUpdate(body.operation, this.#factors.get(work) ?? this.#margin, allowedMs);
     const result = work.kind === 'apply' ? service.apply(body) : service.execute(body);
     const tookMs = scheduler.monotonicMs() - beganMs;
     service.onWritten(tookMs);
     operations.onRun(body.operation, tookMs);
-    if (tookMs >= LIMITS.applyMs / REPLAY_MARGIN) standings.set(body, 'ends').catch(onWriteFailure);
+    const isSlow = tookMs >= Math.min(applyMs, LIMITS.applyMs) / REPLAY_MARGIN;
+    if (isSlow) standings.set(body, 'ends').catch(onWriteFailure);
     this.#finish(work, result ?? null);
+  }
+
+  /** A replay must not fail an update that succeeded under a higher limit, and was too quick to get a standing. */
+  #replayMsOf(operation: string, applyMs: number): number {
+    const previousMs = this.#init.peers.previousApplyMsOf(operation);
+    return Math.max(applyMs, Math.min(previousMs, LIMITS.applyMs));
   }
 
   #finish(work: Write, result: ForcedResult | null, isGivenUp = false): void {
@@ -203,10 +217,11 @@ export class WorkQueue {
   }
 
   #awaitVerdict({ kind, body }: Write): void {
-    const { state, verdicts } = this.#init;
+    const { state, verdicts, peers } = this.#init;
     const { session, n, digest } = body;
     this.#awaited = body;
-    verdicts.ask({ session, n, digest, position: kind === 'execute' ? state.forced.executing : 0 });
+    const position = kind === 'execute' ? state.forced.executing : 0;
+    verdicts.ask({ session, n, digest, position }, peers.applyMsOf(body.operation));
     const waiting = this.#queue.slice(this.#next);
     this.#queue = waiting.filter((work) => work.kind !== 'read');
     this.#next = 0;

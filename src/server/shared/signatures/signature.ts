@@ -1,6 +1,6 @@
 /**
- * The signature of a service: its version, its edition, its permissions, and the kind and arguments of each operation. Hellos carry
- * it, so that a process can tell which requests another process can run (rules I).
+ * The signature of a service: its version, its edition, its permissions, and the kind, arguments and time limit of each
+ * operation. Hellos carry it, so that a process can tell which requests another process can run (rules I).
  */
 
 import { deflateSync, inflateSync } from 'fflate';
@@ -20,6 +20,8 @@ const CONTENT = z.object({
   permissions: z
     .object({ claims: z.array(z.string()).readonly(), hasRule: z.boolean() })
     .optional(),
+  /** Omits the updates with the one limit of earlier releases, which ignore this field. */
+  applyMs: z.array(z.tuple([z.string(), z.int().positive()])).optional(),
 });
 
 type Content = z.output<typeof CONTENT>;
@@ -37,6 +39,7 @@ export interface Signature {
   readonly edition: number;
   readonly operations: ReadonlyMap<string, Operation>;
   readonly permissions: PermissionsOutline | undefined;
+  readonly applyMsOf: (operation: string) => number;
   /** Equal for equal signatures. */
   readonly digest: string;
   /** The form in hellos and on disk: JSON, deflated. */
@@ -57,7 +60,12 @@ const signatures = new WeakMap<Service, Signature>();
 export function signatureOf(service: Service): Signature {
   const { version, edition, operations, permissions } = service;
   const made = (argsOf: (operation: OperationDescription) => unknown): Signature | null =>
-    encode({ version, edition, permissions }, operations, argsOf);
+    encode(
+      { version, edition, permissions },
+      operations,
+      argsOf,
+      (name) => service.limitsOf(name).applyMs,
+    );
   const signature =
     signatures.get(service) ??
     made((each) => service.completeSchemaOf(each.name) ?? givenSchemaOf(service, each)) ??
@@ -74,11 +82,12 @@ function givenSchemaOf(service: Service, operation: OperationDescription): unkno
   return operation.hasLookup ? { ...schema, additionalProperties: {} } : schema;
 }
 
-/** Returns as much of a signature as the front end of an earlier release lists: operations and names of arguments. */
+/** Returns what the front end of a release without signatures lists: operations and names of arguments. It has no limits. */
 export const outlineOf = (
   version: number,
   operations: readonly OperationDescription[],
-): Signature | null => encode({ version, edition: 1 }, operations, namesOf);
+): Signature | null =>
+  encode({ version, edition: 1 }, operations, namesOf, () => Number.MAX_SAFE_INTEGER);
 
 const namesOf = (operation: OperationDescription): Schema => ({
   properties: Object.fromEntries(operation.arguments.map(({ name }) => [name, {}])),
@@ -90,6 +99,7 @@ function encode(
   { version, edition, permissions }: Omit<Content, 'operations'>,
   described: readonly OperationDescription[],
   argsOf: (operation: OperationDescription) => unknown,
+  applyMsOf: (operation: string) => number,
 ): Signature | null {
   const operations = described
     .map((each) => ({
@@ -98,7 +108,11 @@ function encode(
       args: SCHEMA.parse(argsOf(each)),
     }))
     .sort((one, other) => (one.name < other.name ? -1 : 1));
-  const content = { version, edition, operations, permissions };
+  const limits = operations
+    .filter(({ name, kind }) => kind !== 'query' && applyMsOf(name) !== LIMITS.applyMs)
+    .map(({ name }): [string, number] => [name, applyMsOf(name)]);
+  const applyMs = limits.length === 0 ? undefined : limits;
+  const content = { version, edition, operations, permissions, applyMs };
   if (textOf(content).length > LIMITS.messageBytes) return null;
   const signature = fromContent(content);
   return signature.bytes.length <= LIMITS.signatureBytes ? signature : null;
@@ -112,11 +126,13 @@ function fromContent(content: Content, bytes?: Uint8Array): Signature {
     name,
     { ...operation, text: JSON.stringify(operation) },
   ]);
+  const applyMs = new Map(content.applyMs);
   return {
     version: content.version,
     edition: content.edition,
     operations: new Map(operations),
     permissions: content.permissions,
+    applyMsOf: (operation) => applyMs.get(operation) ?? LIMITS.applyMs,
     digest: digestOf(text).slice(0, DIGEST_LENGTH),
     bytes: bytes ?? deflateSync(text),
   };
