@@ -48,7 +48,7 @@ const serviceWith = (fields: Partial<ServiceInput<Schemas, Schemas>> = {}): Serv
     queries: { ask: query },
     updates: { write: update },
     ...fields,
-  } as ServiceInput<Schemas, Schemas>);
+  });
 
 describe('the limits of a service', () => {
   describe('in its definition', () => {
