@@ -1,6 +1,6 @@
 /**
  * Generated services: `defineService` refuses the definition, or each acknowledged update has one effect at every
- * replica, also after a replay (rules A24 and A26).
+ * replica, also after a replay (rules A19, A24 and A26).
  */
 
 import { randomUUID } from 'node:crypto';
@@ -17,6 +17,7 @@ import { refuse } from '../../src/base/refusal.js';
 import { STANDARD_LIMITS } from '../../src/base/service-limits.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { containLeftovers } from '../../src/engine/environment/leftovers.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { REALMS } from '../base/realms.js';
 
@@ -28,11 +29,16 @@ const DEADLINE_MS = 10_000;
 
 let counter = 0;
 
+/** As a package keeps them from its import. */
+const [keptRandom, keptNow] = [Math.random.bind(Math), Date.now.bind(Date)];
+const SECONDS = new Intl.DateTimeFormat('en-US', { timeStyle: 'medium', timeZone: 'UTC' });
+
 const GENERATORS = {
   uuid: () => randomUUID(),
   counter: () => `number ${counter++}`,
   clock: () => `time ${Date.now()}`,
   chance: () => `chance ${Math.random()}`,
+  keptChance: () => `kept chance ${keptRandom()}`,
 };
 
 /** Schemas of the argument `tag`. */
@@ -71,6 +77,27 @@ const STATEMENTS = {
   },
 } satisfies Record<string, (db: Database, context: ApplyContext, table: string) => unknown>;
 
+/** Further values that `apply` stores. */
+const READINGS = { keptRandom, keptNow, formatter: () => SECONDS.format() };
+
+function fail(): never {
+  throw new Error('the mail server is down');
+}
+
+const sendMail = (): Promise<never> => Promise.resolve().then(fail);
+
+/** Each leaves work behind that fails, if need be by its use of `db`. */
+const LEFTOVERS = {
+  promise: () => void sendMail(),
+  timer: () => void setImmediate(() => void sendMail()),
+  handler() {
+    const target = new EventTarget();
+    target.addEventListener('sent', fail);
+    target.dispatchEvent(new Event('sent'));
+  },
+  keptDb: (db, table) => void setImmediate(() => db?.run(`DELETE FROM ${table}`) ?? fail()),
+} satisfies Record<string, (db: Database | null, table: string) => void>;
+
 const keysOf = <Key extends string>(record: Record<Key, unknown>) => Object.keys(record) as Key[];
 const rarely = fc.constantFrom(false, false, false, false, true);
 
@@ -84,6 +111,9 @@ const aPlan = fc.record({
   writes: fc.shuffledSubarray(['put', 'ensure', 'patch', 'add']),
   causal: fc.shuffledSubarray(keysOf(STATEMENTS), { maxLength: 3 }),
   forced: fc.shuffledSubarray(keysOf(STATEMENTS), { maxLength: 3 }),
+  readings: fc.shuffledSubarray(keysOf(READINGS)),
+  leftover: fc.constantFrom(null, ...keysOf(LEFTOVERS)),
+  leftBy: fc.constantFrom('apply', 'apply', 'check', 'schema'),
   hasCheck: fc.boolean(),
   slowAt: fc.constantFrom(null, null, ...REPLICAS),
 });
@@ -103,6 +133,11 @@ type Plan = ValueOf<typeof aPlan>;
 type Call = ValueOf<typeof aCall>;
 
 function serviceOf(plan: Plan): Service {
+  const leave = (part: Plan['leftBy'], db: Database | null, ordering = 'causal'): true => {
+    if (plan.leftover !== null && plan.leftBy === part)
+      LEFTOVERS[plan.leftover](db, `${ordering}_counts`);
+    return true;
+  };
   const deadline = (place: string) =>
     plan.refined.includes(place) ? z.number().refine((ms) => ms > Date.now()) : z.number();
   const args = z.object({
@@ -111,7 +146,8 @@ function serviceOf(plan: Plan): Service {
     tag: TAGS[plan.tag](GENERATORS[plan.generator]),
     note: z.string().optional(),
     due: deadline('argument'),
-    isUnwanted: z.boolean(),
+    isUnwanted:
+      plan.leftBy === 'schema' ? z.boolean().refine(() => leave('schema', null)) : z.boolean(),
   });
   type Args = z.output<typeof args>;
 
@@ -130,13 +166,16 @@ function serviceOf(plan: Plan): Service {
       // Edition 1 returns the count of an earlier statement, which differs between replicas (docs/sql.md).
       return name === 'returningCount' && plan.edition === 1 ? null : value;
     });
-    db.run(`INSERT INTO ${table} VALUES (?, ?)`, [context.id, JSON.stringify([given, values])]);
+    const readings = plan.readings.map((name) => READINGS[name]());
+    const stored = JSON.stringify([given, values, readings]);
+    db.run(`INSERT INTO ${table} VALUES (?, ?)`, [context.id, stored]);
+    leave('apply', db, ordering);
     spend((replica) => (replica === plan.slowAt ? 5 * LIMITS.applyMs : 0));
     return null;
   }
 
-  const check = (_: Database, { isUnwanted }: Args) =>
-    isUnwanted ? refuse('unwanted') : undefined;
+  const check = (db: Database, { isUnwanted }: Args) =>
+    leave('check', db) && isUnwanted ? refuse('unwanted') : undefined;
   const common = { about: 'Writes', args, ...(plan.hasCheck ? { check } : {}) };
   const made = DEFAULTS[plan.columnDefault];
 
@@ -202,7 +241,7 @@ function mayRefuse(plan: Plan, { ordering, isLate, isUnwanted }: Call): boolean 
     plan[ordering].some((name) => forbidden.includes(name)) ||
     (isLate && plan.refined.length > 0) ||
     (isUnwanted && plan.hasCheck) ||
-    (plan.tag === 'replace' && ['uuid', 'counter'].includes(plan.generator))
+    (plan.tag === 'replace' && ['uuid', 'counter', 'keptChance'].includes(plan.generator))
   );
 }
 
@@ -268,15 +307,19 @@ async function exercise(service: Service, plan: Plan, calls: readonly Call[], se
 
 describe('a generated service', () => {
   it('is refused, or gives each acknowledged update one effect everywhere, also in a replay', async () => {
-    let runsWithEffect = 0;
+    let [runsWithEffect, lateFailures] = [0, 0];
+    const listener = { onLeft: () => {}, onUncaught: () => void lateFailures++ };
     const someCalls = fc.array(aCall, { minLength: 3, maxLength: 6 });
     await fc.assert(
       fc.asyncProperty(aPlan, someCalls, fc.noShrink(fc.nat()), async (plan, calls, seed) => {
-        const service = definedBy(plan);
-        if (service !== null && (await exercise(service, plan, calls, seed)) > 0) runsWithEffect++;
+        const defined = definedBy(plan);
+        if (defined === null) return;
+        const service = containLeftovers(defined, listener);
+        if ((await exercise(service, plan, calls, seed)) > 0) runsWithEffect++;
       }),
       { numRuns: RUNS },
     );
     expect(runsWithEffect).to.be.at.least(RUNS / 4);
+    expect(lateFailures).to.be.at.least(RUNS);
   });
 });

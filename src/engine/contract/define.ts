@@ -62,6 +62,10 @@ import { schemaHashOf, tablesOf } from '../sql/schema.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { StatementGuard } from '../sql/statement-guard.js';
 import { fractionOf, timeOfStamp } from '../environment/update-time.js';
+import { prepareGlobals } from '../environment/prepare-globals.js';
+
+// A service's file imports this module before it runs its own top level.
+prepareGlobals();
 
 /** The outcome of a forced update. A refusal changed nothing. */
 export type Decision =

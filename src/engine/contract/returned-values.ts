@@ -37,8 +37,15 @@ function isJsonWithin(value: unknown, levels: number): boolean {
 const UNFULFILLED = /^Promise \{\s+<(?:pending|rejected)>/;
 
 /** `inspect` is the only way to read a promise's state without waiting. */
-export const isUnfulfilled = (value: unknown): boolean =>
-  value instanceof Promise && UNFULFILLED.test(inspect(value, { colors: false, depth: 0 }));
+export function isUnfulfilled(value: unknown): boolean {
+  if (!(value instanceof Promise)) return false;
+  try {
+    return UNFULFILLED.test(inspect(value, { colors: false, depth: 0 }));
+  } catch {
+    // A getter of the promise's error has thrown.
+    return true;
+  }
+}
 
 /** Throws InvariantError if `returned` is a promise. */
 export function expectSynchronous(operation: string, returned: unknown): void {

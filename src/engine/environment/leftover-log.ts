@@ -8,6 +8,7 @@ import { RealScheduler } from '../../platform/runtime/system.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Service } from '../contract/define.js';
 import { faultWords } from '../../base/failure-text.js';
+import { installDateFollower } from './followers.js';
 import { containLeftovers, type LeftoverListener, titleOf } from './leftovers.js';
 import { guardProcess, LOADING } from './process-guard.js';
 import { runAs } from './service-calls.js';
@@ -23,6 +24,7 @@ export const withLoggedLeftovers = (service: Service, sink = STDERR): Service =>
 /** Runs the import of a service file, whose top level may start timers and connections too. */
 export function asServiceFile<Module>(load: () => Promise<Module>): Promise<Module> {
   guardProcess();
+  installDateFollower();
   const { onUncaught } = logTo(STDERR);
   return runAs({ part: LOADING, operation: null, onUncaught, created: null }, load);
 }

@@ -3,7 +3,7 @@
 import type { Outside } from '../contract/contract.js';
 import type { Service } from '../contract/define.js';
 import { isUnfulfilled } from '../contract/returned-values.js';
-import { guardProcess, PROCESS_LISTENER } from './process-guard.js';
+import { FINALIZER, guardProcess, PROCESS_LISTENER } from './process-guard.js';
 import { type Resource, runAs, type ServiceCall } from './service-calls.js';
 
 export interface LeftoverListener {
@@ -25,16 +25,17 @@ const WORDS: Readonly<Record<string, string>> = {
   MESSAGEPORT: 'a message port',
   PROCESSWRAP: 'a child process',
   WORKER: 'a thread',
+  [FINALIZER]: 'a finalizer',
   [PROCESS_LISTENER]: 'a listener of the process',
 };
 
 const originals = new WeakMap<Service, Service>();
 
 /** Returns a service whose leftovers end no process. If `given` is such a service, `listener` replaces its listener. */
-export function containLeftovers<Known extends Service>(
-  given: Known,
+export function containLeftovers(
+  given: Service,
   { onLeft, onUncaught }: LeftoverListener,
-): Known {
+): Service {
   guardProcess();
   const service = originals.get(given) ?? given;
 
@@ -86,7 +87,7 @@ export function containLeftovers<Known extends Service>(
   }
 
   originals.set(contained, service);
-  return contained as Known;
+  return contained;
 }
 
 /** `apply of open`. */

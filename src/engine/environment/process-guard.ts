@@ -6,23 +6,25 @@
 
 /* oxlint-disable no-restricted-globals -- this file guards the real process */
 
+import { type Method, replaceGlobal, standIn } from './replace-global.js';
 import {
   callOfPromise,
   callOfUncaught,
   currentCall,
+  noteCreated,
   runAs,
   type ServiceCall,
 } from './service-calls.js';
 
-type Listener = (...args: unknown[]) => unknown;
 type Emit = (event: string | symbol, ...args: unknown[]) => boolean;
 
 /** The part of a call that runs the top of a service file, or a listener of the process. These may exit on purpose. */
 export const LOADING = 'the service file';
 const LISTENING = 'a listener of the process';
 
-/** The resource type under which a call notes a listener that it has added to the process. */
+/** The resource types under which a call notes callbacks that async hooks do not see. */
 export const PROCESS_LISTENER = 'ProcessListener';
+export const FINALIZER = 'Finalizer';
 
 const emitter: NodeJS.EventEmitter = process;
 const listenerCalls = new WeakMap<object, ServiceCall>();
@@ -35,7 +37,7 @@ export function guardProcess(): void {
   isGuarded = true;
   const emit: Emit = emitter.emit.bind(emitter);
   emitter.emit = (event: string | symbol, ...args: unknown[]) => {
-    if (event === 'newListener') noteListener(args[0] as string, args[1] as Listener);
+    if (event === 'newListener') noteListener(args[0] as string, args[1] as Method);
     if (takesError(event, args)) return true;
     return eventsOfService.has(event) ? emitToEach(event, args) : emit(event, ...args);
   };
@@ -47,6 +49,28 @@ export function guardProcess(): void {
     if (part === undefined || part === LOADING || part === LISTENING) return exit(...status);
     throw new Error('service code may not call process.exit: throw an error instead');
   };
+  replaceGlobal('FinalizationRegistry', (real: FinalizationRegistryConstructor) =>
+    standIn(real, {
+      construct: (_, [cleanUp], kind) =>
+        Reflect.construct(real, [guardedFinalizer(cleanUp as Method)], kind) as object,
+    }),
+  );
+}
+
+function guardedFinalizer(cleanUp: Method): Method {
+  const call = currentCall();
+  if (call === undefined) return cleanUp;
+  noteCreated(FINALIZER, cleanUp);
+  return (held) => callBack(call, () => cleanUp(held));
+}
+
+/** Runs a callback of the call. Without a call, the callback's error goes to the caller. */
+function callBack(call: ServiceCall | undefined, callback: () => unknown): void {
+  try {
+    runAs(call ?? null, callback);
+  } catch (error) {
+    if (!report(call, error)) throw error;
+  }
 }
 
 /** Whether the event concerns an error of service code, which its call has then received. */
@@ -62,12 +86,12 @@ function report(call: ServiceCall | undefined, error: unknown): boolean {
   return call !== undefined;
 }
 
-function noteListener(event: string | symbol, listener: Listener): void {
+function noteListener(event: string | symbol, listener: Method): void {
   const call = currentCall();
   if (call === undefined) return;
-  listenerCalls.set(listener, { ...call, part: LISTENING });
+  listenerCalls.set(listener, call);
   eventsOfService.add(event);
-  (call.created ??= []).push({ type: PROCESS_LISTENER, value: listener });
+  noteCreated(PROCESS_LISTENER, listener);
 }
 
 /** Like `emit`, but an error of the service's listener reaches neither the other listeners nor the emitting code. */
@@ -75,12 +99,9 @@ function emitToEach(event: string | symbol, args: readonly unknown[]): boolean {
   const listeners = emitter.listeners(event);
   const calls = listeners.map((listener) => listenerCalls.get(listener));
   for (const [at, listener] of emitter.rawListeners(event).entries()) {
-    const call = calls[at];
-    try {
-      runAs(call ?? null, (): unknown => Reflect.apply(listener, process, args));
-    } catch (error) {
-      if (!report(call, error)) throw error;
-    }
+    const adding = calls[at];
+    const call = adding && { ...adding, part: LISTENING, created: null };
+    callBack(call, (): unknown => Reflect.apply(listener, process, args));
   }
   return listeners.length > 0;
 }

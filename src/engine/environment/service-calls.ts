@@ -52,7 +52,7 @@ const hook = createHook({
     unfinished.set(id, CALLS_BACK_ONCE.test(type));
     collected.register(value, id);
     if (type === 'Microtask') microtasks.add(value);
-    if (call === running) (call.created ??= []).push({ type, value });
+    noteCreated(type, value);
   },
   before() {
     ofLastMicrotask = undefined;
@@ -65,6 +65,11 @@ const hook = createHook({
   },
   promiseResolve: finish,
 });
+
+/** Adds a resource to the call on the stack, if there is one. */
+export function noteCreated(type: string, value: object): void {
+  if (running) (running.created ??= []).push({ type, value });
+}
 
 function finish(id: number): void {
   if (!unfinished.delete(id) || unfinished.size > 0 || isLingering) return;

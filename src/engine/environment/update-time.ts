@@ -12,7 +12,10 @@ import { abandonCall } from './service-calls.js';
 interface Pin {
   readonly timeMs: number;
   readonly seed: string;
+  /** Whether functions that code has kept from before the pin follow it too. */
+  readonly reachesKept: boolean;
   draws: number;
+  keptDraws: number;
   wasRead: boolean;
 }
 
@@ -40,6 +43,13 @@ function random(): number {
   return fractionOf(`Math.random ${pin.seed} ${pin.draws++}`);
 }
 
+/** Returns the time for a clock that code has kept, or undefined if that clock stays real. */
+export const keptTimeMs = (): number | undefined => (pin?.reachesKept ? pin.timeMs : undefined);
+
+/** Like `keptTimeMs`. The sequence is separate, because in the logs of earlier releases these draws did not count. */
+export const keptRandom = (): number | undefined =>
+  pin?.reachesKept ? fractionOf(`kept Math.random ${pin.seed} ${pin.keptDraws++}`) : undefined;
+
 /** A proxy shares the prototype of `Date`, so `instanceof` and subclasses work. */
 const PinnedDate = new Proxy(SYSTEM.date, {
   apply: (date) => new date(now()).toString(),
@@ -49,11 +59,19 @@ const PinnedDate = new Proxy(SYSTEM.date, {
 });
 
 /** Runs synchronous `work` with the clock stopped at `timeMs`, and random numbers from `seed`. Calls may nest. */
-export function atTime<Result>(timeMs: number, seed: string, work: () => Result): Result {
+export const atTime = <Result>(timeMs: number, seed: string, work: () => Result): Result =>
+  pinned(timeMs, seed, true, work);
+
+function pinned<Result>(
+  timeMs: number,
+  seed: string,
+  reachesKept: boolean,
+  work: () => Result,
+): Result {
   const [outerPin, outerReplaced] = [pin, replaced];
   const outer: Globals = { date: globalThis.Date, random: Math.random };
   replaced ??= outer;
-  pin = { timeMs, seed, draws: 0, wasRead: false };
+  pin = { timeMs, seed, reachesKept, draws: 0, keptDraws: 0, wasRead: false };
   globalThis.Date = PinnedDate;
   Math.random = random;
   try {
@@ -65,9 +83,12 @@ export function atTime<Result>(timeMs: number, seed: string, work: () => Result)
   }
 }
 
-/** Like `atTime`, at the present moment. Two calls with one seed draw the same numbers. */
+/**
+ * Like `atTime`, at the present moment. Two calls with one seed draw the same numbers. Kept functions stay real, so a
+ * default such as `.default(Date.now)` counts as generated, as peers of earlier releases expect.
+ */
 export const atPresent = <Result>(seed: string, work: () => Result): Result =>
-  atTime(Date.now(), seed, work);
+  pinned(Date.now(), seed, false, work);
 
 /** Returns whether `work` uses the clock or `Math.random`. */
 export const usesTimeOrChance = (work: () => unknown): boolean =>

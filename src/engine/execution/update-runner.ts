@@ -112,7 +112,8 @@ export class UpdateRunner {
     );
     if (decision.kind === 'refused' && decision.needsRollback === true)
       throw new ReturnedRefusal('REFUSED', decision.message);
-    return decision;
+    // The service may keep its result, and change it later.
+    return copyOf(decision);
   }
 
   #refusalOf(operation: string, error: unknown): ForcedResult {

@@ -10,7 +10,7 @@ import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
 /** The longest delay that setTimeout takes; a longer one would fire at once. About 25 days. */
 const MAX_DELAY_MS = 2 ** 31 - 1;
 
-/** While service code runs, the global `Date` shows the time of its update. */
+/** While service code runs, the global `Date` and `Date.now` show the time of its update. */
 const SystemDate = Date;
 
 /**
@@ -30,7 +30,7 @@ export class RealScheduler implements Scheduler {
   }
 
   wallMs(): number {
-    return SystemDate.now() + this.#clockOffsetMs;
+    return new SystemDate().getTime() + this.#clockOffsetMs;
   }
 
   after(delayMs: number, run: () => void): TimerHandle {

@@ -16,15 +16,17 @@ export interface ConvergenceOptions<Known extends Service = Service>
 
 /**
  * Tries to prove that two replicas of a service could end up different. It executes random histories of updates in
- * several orders, on both builds of SQLite, at another time and in another time zone. Rejects with a small
+ * several orders, on both builds of SQLite, with the clock, time zone and locale of other machines. Rejects with a small
  * counterexample, or resolves with what it has tried.
  */
 export async function checkConvergence<Known extends Service>(
   given: Known,
   { seed = 1, earlier, ...options }: ConvergenceOptions<Known>,
 ): Promise<ConvergenceSummary> {
-  const service = upgradeService(given);
-  const init = { ...options, ...(earlier && { earlier: upgradeService(earlier) }) };
+  const { LeftoverTrap } = await import('./leftover-trap.js');
+  const trap = new LeftoverTrap();
+  const service = trap.watch(upgradeService(given));
+  const init = { ...options, ...(earlier && { earlier: trap.watch(upgradeService(earlier)) }) };
   const { convergenceProperty } = await import('./convergence/kit.js');
   const { ProcessEnvironment } = await import('./environment.js');
   const { SeededRandom } = await import('../../base/random.js');
@@ -33,7 +35,9 @@ export async function checkConvergence<Known extends Service>(
   const environment = await ProcessEnvironment.open(versions);
   try {
     const [database, random] = [environment.databaseFor(service, false), new SeededRandom(seed)];
-    return convergenceProperty(service, { ...init, database, environment, random });
+    const summary = convergenceProperty(service, { ...init, database, environment, random });
+    await trap.close();
+    return summary;
   } finally {
     environment.close();
   }

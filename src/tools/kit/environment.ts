@@ -1,6 +1,7 @@
-/** Gives the convergence kit both builds of SQLite, another clock and time zone, and a way to stop endless code. */
+/** Gives the convergence kit both builds of SQLite, the globals of other machines, and a way to stop endless code. */
 
 import { url as debuggerUrl } from 'node:inspector';
+import { uptime } from 'node:process';
 import { createContext, Script } from 'node:vm';
 import { assert } from '../../base/assert.js';
 import { LIMITS } from '../../base/limits.js';
@@ -10,6 +11,7 @@ import type { Service } from '../../engine/contract/define.js';
 import type { PageStore } from '../../engine/sqlite/pages/page-file.js';
 import { openPagedDatabase } from '../../engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { withVariedGlobals } from './varied-globals.js';
 
 /** Returns how long one update may take with its check and the promises. */
 const stepLimitMsOf = (service: Service): number =>
@@ -20,12 +22,6 @@ const stepLimitMsOf = (service: Service): number =>
 
 /** Each timeout starts a thread, so one timeout covers the steps that begin within this time. */
 const SLICE_MS = 100;
-
-/** 400 days, 7 hours, 11 minutes and 13.017 seconds, so that every field of a date changes. */
-const LATER_MS = ((400 * 24 + 7) * 60 + 11) * 60_000 + 13_017;
-
-/** The names of these zones have the opposite sign. */
-const ZONES = { west: 'Etc/GMT+12', east: 'Etc/GMT-14' } as const;
 
 /** The pages stay in the database's memory, since the kit never saves them. */
 const NO_STORE: PageStore = {
@@ -39,6 +35,7 @@ const NO_STORE: PageStore = {
 type Builds = readonly [memory: StateDatabase, pages: StateDatabase];
 
 export class ProcessEnvironment implements Environment {
+  readonly under = withVariedGlobals;
   readonly #databases: ReadonlyMap<Service, Builds>;
   readonly #limitMs: number;
   readonly #context = createContext({ slice: () => {} });
@@ -72,42 +69,12 @@ export class ProcessEnvironment implements Environment {
     return builds[isOnPages ? 1 : 0];
   }
 
-  atLaterTime<Result>(work: () => Result): Result {
-    const restorations = [Date, performance].map((clock) => {
-      const own = Object.getOwnPropertyDescriptor(clock, 'now');
-      const now = clock.now.bind(clock);
-      clock.now = () => now() + LATER_MS;
-      return () =>
-        own === undefined
-          ? Reflect.deleteProperty(clock, 'now')
-          : Reflect.defineProperty(clock, 'now', own);
-    });
-    try {
-      return work();
-    } finally {
-      for (const restore of restorations) restore();
-    }
-  }
-
-  /** Has no effect in a worker thread, where Node ignores a change of TZ. */
-  inTimeZone<Result>(zone: keyof typeof ZONES, work: () => Result): Result {
-    const { env } = process;
-    const own = env['TZ'];
-    env['TZ'] = ZONES[zone];
-    try {
-      return work();
-    } finally {
-      if (own === undefined) delete env['TZ'];
-      else env['TZ'] = own;
-    }
-  }
-
   finishes(step: () => boolean): boolean {
     let hasMore = true;
     const slice = (): void => {
-      const endMs = process.uptime() * 1000 + SLICE_MS;
+      const endMs = uptime() * 1000 + SLICE_MS;
       do hasMore = step();
-      while (hasMore && process.uptime() * 1000 < endMs);
+      while (hasMore && uptime() * 1000 < endMs);
     };
     Object.assign(this.#context, { slice });
     // A developer may pause service code at a breakpoint.

@@ -17,7 +17,7 @@ import type { Service } from '../../../engine/contract/define.js';
 import { type MadeUpdate, type Order, randomHistory, randomOrder } from './history.js';
 import type { Promises } from './promises.js';
 import { ConvergenceError, Trial } from './trial.js';
-import type { Environment, Variation } from './variation.js';
+import { type Environment, LOCALES, type Variation } from './variation.js';
 
 export { ConvergenceError };
 
@@ -35,7 +35,7 @@ export interface RandomUpdate {
 export interface ConvergenceInit {
   /** An empty database, used as scratch space. */
   readonly database: StateDatabase;
-  /** @default only `database` is used, the clock and the time zone stay, and endless code hangs */
+  /** @default only `database` is used, the globals stay, and endless code hangs */
   readonly environment?: Environment;
   /** The same seed produces the same histories. */
   readonly random: Random;
@@ -71,12 +71,17 @@ export interface ConvergenceSummary {
 }
 
 /**
- * The variations of a group run at once, which saves time. Histories take turns at the two time zones, of which one
- * always has another date.
+ * The variations of a group run at once, which saves time. Histories take turns at the locales, and at the two time
+ * zones, of which one always has another date.
  */
 const variedIn = (count: number): readonly (readonly Variation[])[] => [
   ['pages', 'reversed'],
-  ['clock', count % 2 === 0 ? 'west' : 'east'],
+  [
+    'clock',
+    count % 2 === 0 ? 'west' : 'east',
+    'machine',
+    LOCALES[count % LOCALES.length] ?? 'tr-TR',
+  ],
 ];
 
 /** Throws ConvergenceError, with a small counterexample, when two replicas could end up different. */

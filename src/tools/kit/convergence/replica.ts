@@ -17,7 +17,7 @@ import type { Recorder } from './cause.js';
 import type { History, HistoryUpdate, Order } from './history.js';
 import { brokenPromise, type Promises } from './promises.js';
 import { describeResult, describeVerdict, type Mistake, type Stage } from './report.js';
-import { changesTime, type Environment, plainEnvironment, type Variation } from './variation.js';
+import { changesGlobals, type Environment, plainEnvironment, type Variation } from './variation.js';
 
 export interface ReplicaInit {
   readonly database: StateDatabase;
@@ -92,12 +92,7 @@ export class ModelReplica {
 
   /** Returns the first mistake, or the results and what `read` finds in the final state. */
   execute<State>(run: Run, read: (database: Database) => State): Done<State> | Mistake {
-    const { variations = [] } = run;
-    const environment = this.#environment;
-    const here = (): Done<State> | Mistake => this.#execute(run, read);
-    const zone = variations.find((variation) => variation === 'west' || variation === 'east');
-    const anywhere = zone === undefined ? here : () => environment.inTimeZone(zone, here);
-    return variations.includes('clock') ? environment.atLaterTime(anywhere) : anywhere();
+    return this.#environment.under(run.variations ?? [], () => this.#execute(run, read));
   }
 
   #execute<State>(run: Run, read: (database: Database) => State): Done<State> | Mistake {
@@ -107,7 +102,7 @@ export class ModelReplica {
     const progress: Progress = {
       database,
       recorder,
-      runsQueries: !changesTime(variations),
+      runsQueries: !changesGlobals(variations),
       results: [],
       verdicts: [],
       candidate,

@@ -5,6 +5,11 @@ import type { ForcedResult } from '../../../log/results-table.js';
 import type { History, Order, OrderPair } from './history.js';
 import { type Variation, VARIATIONS } from './variation.js';
 
+/** Service code has started work that outlives its call. */
+export class LeftoverError extends Error {
+  override readonly name = 'LeftoverError';
+}
+
 /** The part of a service that runs for an update. */
 export type Stage = 'args' | 'check' | 'apply' | 'forget' | 'promises' | 'visibleState';
 
@@ -136,6 +141,7 @@ export function mistakeWords(mistake: Mistake): string {
   const name = nameOf(mistake.number);
   switch (mistake.kind) {
     case 'threw':
+      if (mistake.error instanceof LeftoverError) return `at ${name}, ${mistake.error.message}`;
       return mistake.stage === 'args'
         ? `a replica rejects the arguments of ${name}: ${thrownText(mistake.error)}`
         : `${stageWords(mistake.stage, mistake.number)} throws, but must succeed in every state: ${String(mistake.error)}`;

@@ -9,7 +9,7 @@ import { causeOf, Recorder } from './cause.js';
 import type { History, Order, OrderPair } from './history.js';
 import { type Done, ModelReplica, type ReplicaInit, type Run } from './replica.js';
 import { describeFailure, describeMistake, type Execution, type Mistake } from './report.js';
-import { changesTime } from './variation.js';
+import { changesGlobals } from './variation.js';
 
 /** The service does not converge. The message describes a counterexample. */
 export class ConvergenceError extends Error {
@@ -128,7 +128,7 @@ const isRepetition = ({ first, second, forgets = false }: OrderPair): boolean =>
 
 /** The verdicts of `check` depend on the order, so they count only if the pair differs in its SQLite alone. */
 const countsChecks = ({ variations }: OrderPair): boolean =>
-  variations !== undefined && !changesTime(variations);
+  variations !== undefined && !changesGlobals(variations);
 
 const resultsOf = (pair: OrderPair, { results, verdicts }: Done<unknown>): readonly string[] =>
   countsChecks(pair) ? [...results, ...verdicts] : results;

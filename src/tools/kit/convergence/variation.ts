@@ -10,20 +10,27 @@ export const VARIATIONS = {
   clock: 'at a later time',
   west: 'in the time zone UTC-12',
   east: 'in the time zone UTC+14',
+  machine: 'on a machine with other values in process, process.env and navigator',
+  'tr-TR': 'in the locale tr-TR',
+  'ar-EG': 'in the locale ar-EG',
+  'da-DK': 'in the locale da-DK',
 } as const;
+
+/** Turkish has other capitals, Arabic other digits, and Danish another alphabetical order. */
+export const LOCALES = ['tr-TR', 'ar-EG', 'da-DK'] as const;
 
 export type Variation = keyof typeof VARIATIONS;
 
-/** Checks and promises are queries, which may read the clock. So they do not run under these variations. */
-export const changesTime = (variations: readonly Variation[]): boolean =>
+/** Checks and promises are queries, which may read the clock and the locale. So they do not run under these variations. */
+export const changesGlobals = (variations: readonly Variation[]): boolean =>
   variations.some((variation) => variation !== 'pages' && variation !== 'reversed');
 
 /** What the variations need from the process. */
 export interface Environment {
   /** Returns a scratch database for the service's edition, in either build of SQLite. */
   databaseFor(service: Service, isOnPages: boolean): StateDatabase;
-  atLaterTime<Result>(work: () => Result): Result;
-  inTimeZone<Result>(zone: 'west' | 'east', work: () => Result): Result;
+  /** Runs `work` with the globals that the variations change. */
+  under<Result>(variations: readonly Variation[], work: () => Result): Result;
   /**
    * Calls `step` until it returns false. If one call does not end, stops that call and returns false. The databases
    * are unusable then.
@@ -34,8 +41,7 @@ export interface Environment {
 /** An environment that varies nothing and stops nothing. */
 export const plainEnvironment = (database: StateDatabase): Environment => ({
   databaseFor: () => database,
-  atLaterTime: (work) => work(),
-  inTimeZone: (_, work) => work(),
+  under: (_, work) => work(),
   finishes(step) {
     while (step());
     return true;

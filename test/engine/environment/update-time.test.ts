@@ -2,16 +2,18 @@
 
 import { runInThisContext } from 'node:vm';
 import { expect } from 'chai';
-import { RealScheduler } from '../../src/platform/runtime/system.js';
-import { atTime, restoreRealTime } from '../../src/engine/environment/update-time.js';
+import { RealScheduler } from '../../../src/platform/runtime/system.js';
+import { atTime, restoreRealTime } from '../../../src/engine/environment/update-time.js';
 
 const TIME_MS = Date.UTC(2001, 1, 3);
 
 const globals = (): unknown[] => [Date, Math.random];
-const REAL = globals();
 
 describe('the time of an update', () => {
-  afterEach(() => expect(globals()).to.have.ordered.members(REAL));
+  let real: unknown[];
+
+  beforeEach(() => (real = globals()));
+  afterEach(() => expect(globals()).to.have.ordered.members(real));
 
   it('shows in every reading of Date, and leaves the rest of Date alone', () => {
     const earlier = new Date(5);
