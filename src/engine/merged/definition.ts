@@ -18,6 +18,8 @@ export interface TableDefinition {
   readonly counters?: readonly string[];
   /** The columns of each index. */
   readonly indexes?: readonly (readonly string[])[];
+  /** The leading key columns by which `removeAll` may select rows, as in `[['tenant'], ['tenant', 'ticket']]`. */
+  readonly removeBy?: readonly (readonly string[])[];
 }
 
 export type TableDefinitions = Readonly<Record<string, TableDefinition>>;
@@ -35,6 +37,19 @@ type Changes<Table> = Table extends { readonly columns: infer Shape }
 
 type Amounts<Table> = Table extends { readonly counters: readonly (infer Name extends string)[] }
   ? { readonly [Counter in Name]?: number | undefined }
+  : never;
+
+type Prefix<Table extends TableDefinition> = Table extends {
+  readonly removeBy: readonly (infer Names extends readonly string[])[];
+}
+  ? PrefixBy<Key<Table>, Names>
+  : 'declare removeBy in this table';
+
+/** Forbids the other key columns, so that a value that may be undefined cannot select a shorter prefix. */
+type PrefixBy<Whole, Names extends readonly string[]> = Names extends unknown
+  ? Pick<Whole, Names[number] & keyof Whole> & {
+      readonly [Name in Exclude<keyof Whole, Names[number]>]?: never;
+    }
   : never;
 
 /** The database of `apply` and of `seed`, in a service with merged tables. */
@@ -57,6 +72,8 @@ export interface MergedDatabase<Tables extends TableDefinitions> extends Databas
   ): void;
   /** Deletes a row. This wins over a concurrent `patch` or `add`. Only a later `put` or `ensure` creates the row again. */
   remove<Name extends keyof Tables>(table: Name, key: Key<Tables[Name]>): void;
+  /** Deletes all rows whose key begins with these columns, each like `remove`. The table lists the columns in `removeBy`. */
+  removeAll<Name extends keyof Tables>(table: Name, prefix: Prefix<Tables[Name]>): void;
 }
 
 export type DatabaseWith<Tables extends TableDefinitions> = [keyof Tables] extends [never]

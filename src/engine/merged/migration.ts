@@ -71,8 +71,9 @@ export class MergedMigration {
     return undefined;
   }
 
-  /** Creates the table, or gives it its new columns. Throws InvariantError for any other difference. */
-  extend({ name, layout, columns }: MergedTable): void {
+  /** Creates the table, or gives it its new columns and prefixes. Throws InvariantError for any other difference. */
+  extend(table: MergedTable): void {
+    const { name, layout, columns } = table;
     const db = this.#db;
     db.exec(RECENT_WRITES_SCHEMA);
     const [stored, wanted] = [sqlOf(db, name), `CREATE TABLE "${name}" ${layout}`];
@@ -82,6 +83,7 @@ export class MergedMigration {
       stored.includes(MERGED_MARK),
       `the hand-written table ${name} cannot become a merged table: keep it, or export it and seed a new cluster`,
     );
+    table.expectPrefixesOf(stored);
     // ADD COLUMN would append, and `SELECT *` must list columns in the same order at every replica.
     db.exec(`CREATE TABLE ${REBUILT} ${layout}`);
     const before = columnsOf(db, name);

@@ -41,7 +41,10 @@ export function upgradeRecentWrites(db: StateDatabase): void {
  * `create` marks the write that created the current row. A table without counters needs the mark only while no put
  * has followed an `ensure`. An `ensure` has one entry for the row, and one for each column that is not at its default.
  */
-type Kind = 'put' | 'ensure' | 'patch' | 'add' | 'remove' | 'create';
+type Kind = 'put' | 'ensure' | 'patch' | 'add' | 'remove' | 'create' | typeof PREFIX_TOMBSTONE;
+
+/** The kind of the entry that `removeAll` leaves. Its `row_key` has only the leading columns of a key. */
+export const PREFIX_TOMBSTONE = 'removeAll';
 
 interface Entry {
   readonly stamp: string;
@@ -139,5 +142,71 @@ export class RecentWrites {
 
   dropBefore(stamp: string): void {
     this.#db.run(DELETE_BEFORE, [...this.#row, stamp]);
+  }
+}
+
+const UNDER_PREFIX = `FROM ${RECENT_WRITES} WHERE table_name = +? AND row_key >= +? AND row_key < +?`;
+const DELETE_UNDER_PREFIX = `DELETE ${UNDER_PREFIX} AND stamp < ?`;
+const SURVIVORS = `SELECT row_key AS key, max(kind = 'put') AS isPut, max(kind = 'create') AS isCreated
+  ${UNDER_PREFIX} AND kind IN ('put', 'ensure', 'create') GROUP BY row_key`;
+
+/** A row that a put or ensure has written after a removal. */
+interface Survivor {
+  readonly key: readonly SqlValue[];
+  readonly isPut: boolean;
+  /** The row was also created after the removal. */
+  readonly isCreated: boolean;
+}
+
+/** The recent writes to all rows whose keys begin with a prefix. */
+export class PrefixWrites {
+  readonly #db: Database;
+  readonly #tombstone: RecentWrites;
+  readonly #range: readonly [table: string, from: string, before: string];
+
+  constructor(db: Database, table: string, prefix: readonly SqlValue[]) {
+    this.#db = db;
+    this.#tombstone = new RecentWrites(db, table, prefix);
+    // The JSON of a longer key continues the JSON of its prefix with a comma, and "-" is the next character.
+    const start = JSON.stringify(prefix).slice(0, -1);
+    this.#range = prefix.length === 0 ? [table, '[', ']'] : [table, `${start},`, `${start}-`];
+  }
+
+  /** Replaces all entries before `stamp`, and the tombstones of longer prefixes among them, by one tombstone. */
+  replaceEarlier(stamp: string): void {
+    this.#db.run(DELETE_UNDER_PREFIX, [...this.#range, stamp]);
+    this.#tombstone.replace(stamp, PREFIX_TOMBSTONE);
+  }
+
+  survivors(): Survivor[] {
+    return this.#db.all(SURVIVORS, this.#range).map(({ key, isPut, isCreated }) => ({
+      key: JSON.parse(key as string) as SqlValue[],
+      isPut: isPut === 1,
+      isCreated: isCreated === 1,
+    }));
+  }
+}
+
+/** Finds the tombstones of one table's prefixes. */
+export class PrefixTombstones {
+  readonly #table: string;
+  readonly #lengths: readonly number[];
+  readonly #later: string;
+
+  /** `lengths` has the number of columns of each prefix that the table can remove. */
+  constructor(table: string, lengths: readonly number[]) {
+    this.#table = table;
+    this.#lengths = lengths;
+    const laterOf = (_: number, index: number): string =>
+      `SELECT 1 FROM ${RECENT_WRITES} WHERE table_name = ?1 AND row_key = ?${index + 3}
+        AND kind = '${PREFIX_TOMBSTONE}' AND column_name = '' AND stamp_key > ?2`;
+    this.#later = lengths.map(laterOf).join(' UNION ALL ');
+  }
+
+  /** Whether a removal later than `stamp` covers a key or a prefix. */
+  coverAfter(db: Database, key: readonly SqlValue[], stamp: string): boolean {
+    const params = [this.#table, stamp];
+    for (const length of this.#lengths) params.push(JSON.stringify(key.slice(0, length)));
+    return db.get(this.#later, params) !== undefined;
   }
 }

@@ -88,6 +88,11 @@ export class MergedRow {
     if (stamp < this.#writes.last('remove')) return;
     this.#writes.dropBefore(stamp);
     this.#writes.append(stamp, 'remove');
+    this.rebuildAfter(stamp);
+  }
+
+  /** Leaves in the row only what the writes after a removal give. The earlier entries must be gone. */
+  rebuildAfter(stamp: string): void {
     const put = this.#writes.next(stamp, 'put');
     const ensure = this.#writes.next(stamp, 'ensure');
     if (put !== undefined) {

@@ -6,9 +6,15 @@ import type { Database, SqlValue } from '../../platform/ports/database.js';
 import { alternatives, show } from '../../base/phrases.js';
 import { Column } from './column.js';
 import type { TableDefinition } from './definition.js';
+import { PrefixTombstones } from './recent-writes.js';
 
 /** The name of the primary key, which marks a table as merged in stored data. */
 export const MERGED_MARK = 'hearsay_merged';
+/**
+ * Begins the name of a constraint that records a list of `removeBy` in stored data. A replica must not ignore the list's
+ * tombstones, so the list belongs to the schema and needs a new version of the service.
+ */
+const PREFIX_MARK = 'hearsay_remove_by_';
 export const COUNTER_TYPE = 'INTEGER COUNTER';
 
 export const NEEDS_ORDER =
@@ -16,7 +22,7 @@ export const NEEDS_ORDER =
   "declare the table in `schema.forced`, and write it in forced updates (`ordering: 'forced'`)";
 
 const NAME = /^[A-Za-z]\w*$/;
-const FIELDS = ['key', 'columns', 'counters', 'indexes'];
+const FIELDS = ['key', 'columns', 'counters', 'indexes', 'removeBy'];
 const CONSTRAINT = /^(?:unique|check|references|foreign|constraint)/i;
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -32,6 +38,9 @@ export class MergedTable {
   /** Creates the table and its indexes. */
   readonly schema: string;
   readonly visibleState: string;
+  /** Null if the table has no `removeBy`. */
+  readonly prefixTombstones: PrefixTombstones | null;
+  readonly #prefixLengths: readonly number[];
   readonly #key: readonly Column[];
   readonly #names: Readonly<Record<Use, readonly string[]>>;
   readonly #where: string;
@@ -40,7 +49,7 @@ export class MergedTable {
   /** Throws InvariantError for a malformed definition, or a constraint that needs ordering. */
   constructor(name: string, definition: TableDefinition) {
     checkDefinition(name, definition);
-    const { key, columns = {}, counters = [], indexes = [] } = definition;
+    const { key, columns = {}, counters = [], indexes = [], removeBy = [] } = definition;
     const columnsOf = (schemas: typeof key): Column[] =>
       Object.entries(schemas).map(([column, schema]) => new Column(name, column, schema));
     this.name = name;
@@ -55,10 +64,14 @@ export class MergedTable {
     const [keys, others] = [Object.keys(key), Object.keys(columns)];
     const written = [...keys, ...others];
     this.#names = { key: keys, put: written, ensure: written, patch: others, add: counters };
+    const lengths = [...new Set(removeBy.map(({ length }) => length))].sort((a, b) => a - b);
+    this.#prefixLengths = lengths;
+    this.prefixTombstones = lengths.length === 0 ? null : new PrefixTombstones(name, lengths);
     const declarations = [
       ...[...this.#key, ...this.columns].map(({ declaration }) => declaration),
       ...counters.map((counter) => `"${counter}" ${COUNTER_TYPE} NOT NULL DEFAULT 0`),
       `CONSTRAINT ${MERGED_MARK} PRIMARY KEY (${listOf(keys)})`,
+      ...lengths.map((length) => `CONSTRAINT ${PREFIX_MARK}${length} CHECK (1)`),
     ];
     this.layout = `(${declarations.join(', ')}) WITHOUT ROWID`;
     this.schema = [
@@ -80,19 +93,54 @@ export class MergedTable {
     const isObject = typeof fields === 'object' && fields !== null;
     if (isObject && Object.keys(fields).every((name) => allowed.includes(name))) return;
     const what = use === 'key' ? `the key of ${this.name}` : `db.${use} on ${this.name}`;
-    const given = isObject ? `{ ${Object.keys(fields).join(', ')} }` : show(fields);
-    throw new InvariantError(`${what} takes { ${allowed.join(', ')} }, not ${given}`);
+    const given = isObject ? braced(Object.keys(fields)) : show(fields);
+    throw new InvariantError(`${what} takes ${braced(allowed)}, not ${given}`);
   }
 
   keyOf(fields: Fields): RowKey {
     return this.#key.map((column) => column.parse(fields[column.name]));
   }
 
-  /** The inverse of `keyOf`, with the values as SQLite stores them. */
+  /** Throws InvariantError unless `fields` has a value for exactly the columns of one list of `removeBy`. */
+  prefixOf(fields: Fields): RowKey {
+    const keys = this.#names.key;
+    // A list or a Map has no names either, and must not pass for the prefix of all rows.
+    const isObject = Object.prototype.toString.call(fields) === '[object Object]';
+    const names = isObject ? Object.keys(fields) : [];
+    const leading = keys.slice(0, names.length);
+    const isLeading = isObject && names.every((name) => leading.includes(name));
+    if (isLeading && this.#prefixLengths.includes(names.length))
+      return this.#key.slice(0, names.length).map((column) => column.parse(fields[column.name]));
+
+    const declared = this.#prefixLengths.map((length) => braced(keys.slice(0, length)));
+    const given = isObject ? braced(names) : show(fields);
+    const takes =
+      declared.length === 0 ? 'needs `removeBy`' : `takes ${declared.join(' or ')}, not ${given}`;
+    let remedy = `give only leading columns of the key ${braced(keys)}`;
+    if (isLeading && names.length === keys.length) remedy = 'for one row, use db.remove';
+    else if (isLeading)
+      remedy = `add ${listed(leading)} to the table's \`removeBy\`, in a new version`;
+    throw new InvariantError(`db.removeAll on ${this.name} ${takes}: ${remedy}`);
+  }
+
+  /** Throws InvariantError if the table that `storedSql` created has a list of `removeBy` that this table lacks. */
+  expectPrefixesOf(storedSql: string): void {
+    for (const [, length] of storedSql.matchAll(
+      new RegExp(`CONSTRAINT ${PREFIX_MARK}(\\d+) CHECK`, 'g'),
+    )) {
+      assert(
+        this.#prefixLengths.includes(Number(length)),
+        `\`removeBy\` of ${this.name} must keep ${listed(this.#names.key.slice(0, Number(length)))}, ` +
+          'because late writes must still meet its removals',
+      );
+    }
+  }
+
+  /** The inverse of `keyOf` and `prefixOf`, with the values as SQLite stores them. */
   fieldsOf(key: RowKey): Record<string, string | number> {
     const fields: Record<string, string | number> = {};
     for (const [index, { name }] of this.#key.entries())
-      fields[name] = key[index] as string | number;
+      if (index < key.length) fields[name] = key[index] as string | number;
     return fields;
   }
 
@@ -112,6 +160,28 @@ export class MergedTable {
     db.run(`DELETE FROM "${this.name}" ${this.#where}`, key);
   }
 
+  /** Deletes the rows under `prefix` that lie between two of its keys. An undefined key leaves that end open. */
+  deleteBetween(
+    db: Database,
+    prefix: RowKey,
+    after: RowKey | undefined,
+    before: RowKey | undefined,
+  ): void {
+    const keys = this.#names.key;
+    const rest = keys.slice(prefix.length);
+    const terms = keys.slice(0, prefix.length).map((column) => `"${column}" = ?`);
+    const params = [...prefix];
+    for (const [operator, key] of [
+      ['>', after],
+      ['<', before],
+    ] as const) {
+      if (key === undefined) continue;
+      terms.push(`(${listOf(rest)}) ${operator} (${rest.map(() => '?').join(', ')})`);
+      params.push(...key.slice(prefix.length));
+    }
+    db.run(`DELETE FROM "${this.name}" WHERE ${terms.join(' AND ') || '1'}`, params);
+  }
+
   count(db: Database, key: RowKey, counter: string): bigint {
     const sql = `SELECT CAST("${counter}" AS TEXT) AS count FROM "${this.name}" ${this.#where}`;
     return BigInt(db.get<{ count: string }>(sql, key)?.count ?? 0);
@@ -125,6 +195,11 @@ export class MergedTable {
 
 export const listOf = (names: readonly string[]): string =>
   names.map((name) => `"${name}"`).join(', ');
+
+const braced = (names: readonly string[]): string => `{ ${names.join(', ')} }`;
+
+const listed = (names: readonly string[]): string =>
+  `[${names.map((name) => `'${name}'`).join(', ')}]`;
 
 function checkDefinition(table: string, definition: TableDefinition): void {
   for (const field of Object.keys(definition)) {
@@ -167,6 +242,18 @@ function checkDefinition(table: string, definition: TableDefinition): void {
       `an index of ${table} has the unknown column ${show(name)}; ${alternatives(name, names)}`,
     );
   }
+  checkPrefixes(table, definition);
+}
+
+function checkPrefixes(table: string, { key, removeBy = [] }: TableDefinition): void {
+  const keys = Object.keys(key);
+  const possible = keys.map((_, length) => listed(keys.slice(0, length)));
+  assert(
+    Array.isArray(removeBy) &&
+      removeBy.every((names) => isNameList(names) && possible.includes(listed(names))),
+    `\`removeBy\` of ${table} must list leading columns of the key, as in [${possible.at(-1)}]; ` +
+      `each list is one of ${possible.join(', ')}, and [] removes all rows`,
+  );
 }
 
 const isNameList = (value: unknown): value is readonly string[] =>

@@ -6,9 +6,10 @@ import type { Schema } from '../contract/contract.js';
 import { alternatives, show } from '../../base/phrases.js';
 import { tablesMadeBy } from '../sql/schema.js';
 import type { TableDefinitions } from './definition.js';
+import { removePrefix } from './prefix.js';
 import { MergedRow } from './row.js';
-import { type Fields, MergedTable, NEEDS_ORDER } from './table.js';
-import type { WriteSchedule } from './write-schedule.js';
+import { type Fields, MergedTable, NEEDS_ORDER, type RowKey } from './table.js';
+import type { Write, WriteSchedule } from './write-schedule.js';
 
 export type MergedTables = ReadonlyMap<string, MergedTable>;
 
@@ -27,7 +28,7 @@ export function mergedTablesOf(definitions: TableDefinitions, schema: Schema): M
   return tables;
 }
 
-/** Implements `put`, `ensure`, `patch`, `add` and `remove` for one update. Each validates all its input before it writes. */
+/** Implements the methods of MergedDatabase for one update. Each validates all its input before it writes. */
 export class TableWriter {
   readonly #tables: MergedTables;
   readonly #db: Database;
@@ -60,8 +61,7 @@ export class TableWriter {
     const values = table.columns
       .filter((column) => changes[column.name] !== undefined)
       .map((column) => [column.name, column.parse(changes[column.name])] as const);
-    const row = this.#row(table, key);
-    this.#schedule.add((stamp) => row.patch(stamp, values));
+    this.#writeKey(table, key, (row, stamp) => row.patch(stamp, values));
   }
 
   add(name: string, key: Fields, amounts: Fields): void {
@@ -74,21 +74,25 @@ export class TableWriter {
         `${name}.${counter} can add only whole numbers, not ${show(amount)}`,
       );
     });
-    const row = this.#row(table, key);
-    this.#schedule.add((stamp) => row.add(stamp, values));
+    this.#writeKey(table, key, (row, stamp) => row.add(stamp, values));
   }
 
   remove(name: string, key: Fields): void {
-    const row = this.#row(this.#table(name), key);
-    this.#schedule.add((stamp) => row.remove(stamp));
+    this.#writeKey(this.#table(name), key, (row, stamp) => row.remove(stamp));
+  }
+
+  removeAll(name: string, fields: Fields): void {
+    const table = this.#table(name);
+    const prefix = table.prefixOf(fields);
+    this.#submit(table, prefix, (stamp) => removePrefix(this.#db, table, prefix, stamp));
   }
 
   #writeRow(method: 'put' | 'ensure', name: string, fields: Fields): void {
     const table = this.#table(name);
     table.expectFields(method, fields);
     const values = table.columns.map((column) => column.parse(fields[column.name]));
-    const row = this.#rowToWrite(table, fields);
-    this.#schedule.add((stamp) => row[method](stamp, values));
+    const key = table.keyOf(fields);
+    this.#submit(table, key, (stamp) => new MergedRow(this.#db, table, key)[method](stamp, values));
   }
 
   #table(name: string): MergedTable {
@@ -98,14 +102,21 @@ export class TableWriter {
     throw new InvariantError(`there is no merged table ${show(name)}; ${choice}`);
   }
 
-  #row(table: MergedTable, key: Fields): MergedRow {
-    table.expectFields('key', key);
-    return this.#rowToWrite(table, key);
+  #writeKey(
+    table: MergedTable,
+    fields: Fields,
+    write: (row: MergedRow, stamp: string) => void,
+  ): void {
+    table.expectFields('key', fields);
+    const key = table.keyOf(fields);
+    this.#submit(table, key, (stamp) => write(new MergedRow(this.#db, table, key), stamp));
   }
 
-  #rowToWrite(table: MergedTable, fields: Fields): MergedRow {
-    const key = table.keyOf(fields);
+  /** Schedules a write to a key or prefix. If a later `removeAll` covers the key, the write could never show. */
+  #submit(table: MergedTable, key: RowKey, write: Write): void {
     this.#onWrite?.(table.name, table.fieldsOf(key));
-    return new MergedRow(this.#db, table, key);
+    this.#schedule.add((stamp) => {
+      if (table.prefixTombstones?.coverAfter(this.#db, key, stamp) !== true) write(stamp);
+    });
   }
 }

@@ -339,6 +339,10 @@ class GuardedDatabase implements Database, Caller {
     this.#expectWriter().remove(table, key);
   }
 
+  removeAll(table: string, prefix: Fields): void {
+    this.#expectWriter().removeAll(table, prefix);
+  }
+
   #expectWriter(): TableWriter {
     const isForced = this.access === 'apply-forced';
     if (isForced) report(this, 'a write to a merged table', FUNCTION_OF_ONE_EDITION);

@@ -4,9 +4,11 @@
  */
 
 import type { Database, Growth } from '../../platform/ports/database.js';
+import { PREFIX_TOMBSTONE, RECENT_WRITES } from '../merged/recent-writes.js';
 import type { SqlConnection } from './sql-engine.js';
 
 const COUNT = 'hearsay_count_growth';
+const COUNT_PREFIX = 'hearsay_count_prefix';
 
 const COLUMNS = `
   SELECT tables.name AS tableName, json_group_array(columns.name) AS columnNames
@@ -20,6 +22,7 @@ export class GrowthMeter {
   #rows = 0;
   #bytes = 0;
   #deletedRows = 0;
+  #prefixBytes = 0;
 
   /** Installs the triggers. No transaction may be open, since a rollback would remove them. */
   constructor(connection: SqlConnection, database: Database) {
@@ -29,13 +32,16 @@ export class GrowthMeter {
       this.#bytes += bytes;
       if (rows < 0) this.#deletedRows++;
     });
+    connection.create_function(COUNT_PREFIX, (_rows, bytes) => void (this.#prefixBytes += bytes));
     const tables = database.all<{ tableName: string; columnNames: string }>(COLUMNS);
     for (const { tableName, columnNames } of tables) {
       const columns = JSON.parse(columnNames) as string[];
       const [added, removed] = [sizeOf('new', columns), sizeOf('old', columns)];
-      this.#count('INSERT', tableName, 1, added);
-      this.#count('UPDATE', tableName, 0, `${added} - ${removed}`);
-      this.#count('DELETE', tableName, -1, `-${removed}`);
+      const newRow = `${COUNT}(1, ${added})`;
+      const newEntry = `iif(new.kind = '${PREFIX_TOMBSTONE}', ${COUNT_PREFIX}(1, ${added}), ${newRow})`;
+      this.#call('INSERT', tableName, tableName === RECENT_WRITES ? newEntry : newRow);
+      this.#call('UPDATE', tableName, `${COUNT}(0, ${added} - ${removed})`);
+      this.#call('DELETE', tableName, `${COUNT}(-1, -${removed})`);
     }
     // Otherwise REPLACE deletes rows without firing triggers.
     connection.exec('PRAGMA recursive_triggers = ON');
@@ -45,8 +51,10 @@ export class GrowthMeter {
     this.#rows = 0;
     this.#bytes = 0;
     this.#deletedRows = 0;
+    this.#prefixBytes = 0;
     work();
-    return { rows: this.#rows, bytes: this.#bytes, deletedRows: this.#deletedRows };
+    const growth = { rows: this.#rows, bytes: this.#bytes, deletedRows: this.#deletedRows };
+    return this.#prefixBytes === 0 ? growth : { ...growth, prefixBytes: this.#prefixBytes };
   }
 
   /** Removes the triggers. No transaction may be open. */
@@ -55,11 +63,11 @@ export class GrowthMeter {
     this.#connection.exec(`${drops.join('')} PRAGMA recursive_triggers = OFF`);
   }
 
-  #count(event: string, table: string, rows: number, bytes: string): void {
+  #call(event: string, table: string, counter: string): void {
     const name = `hearsay_growth_${this.#triggers.length}`;
     this.#connection.exec(
       `CREATE TEMP TRIGGER ${name} AFTER ${event} ON main.${quoted(table)}
-       BEGIN SELECT ${COUNT}(${rows}, ${bytes}); END`,
+       BEGIN SELECT ${counter}; END`,
     );
     this.#triggers.push(name);
   }

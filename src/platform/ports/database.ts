@@ -42,7 +42,7 @@ export interface StatementDatabase extends Database {
   readonly edition?: Edition;
   /** Called in both editions, each time that a service runs such a statement. */
   onDifference?: (difference: EditionDifference) => void;
-  /** Called for each write to a merged table, with the row's key columns. */
+  /** Called for each write to a merged table, with the row's key columns, or the leading ones for `removeAll`. */
   onMergedWrite?: (table: string, key: Readonly<Record<string, string | number>>) => void;
   /** `integers` lists the large whole parameters that a reading statement binds as INTEGER in edition 1 too. */
   all<Row = SqlRow>(sql: string, params?: readonly SqlValue[], integers?: readonly number[]): Row[];
@@ -88,6 +88,8 @@ export interface Growth {
   readonly bytes: number;
   /** The rows that were deleted or replaced, which `rows` has already subtracted. */
   readonly deletedRows: number;
+  /** The size of the tombstones that `removeAll` leaves, which `rows` and `bytes` omit. @default 0 */
+  readonly prefixBytes?: number;
 }
 
 /** Finds the tables that statements read and change, also through views, triggers and foreign keys. */

@@ -3,7 +3,10 @@
 /** A row of a merged table that an update wrote. The write may have lost against a later write. */
 export interface WrittenKey {
   readonly table: string;
-  /** The key columns, as SQLite stores them. Null if there were too many keys to list: read the whole table. */
+  /**
+   * The key columns, as SQLite stores them. After `removeAll`, only the leading columns: read all rows that match.
+   * Null if there were too many keys to list: read the whole table.
+   */
   readonly key: Readonly<Record<string, string | number>> | null;
 }
 

@@ -9,7 +9,7 @@ import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
 import { checkConvergence, type RandomUpdate, simulate } from '../../../src/testing.js';
 import { MemoryStore } from '../../../lab/sim/memory-store.js';
 import { OpenService } from '../support.js';
-import { NOTES, randomWrites, type Row, tasksService, type Write } from './tasks.js';
+import { NOTES, randomOrder, randomWrites, type Row, tasksService, type Write } from './tasks.js';
 
 const FIRST = tasksService();
 
@@ -64,12 +64,6 @@ function execute(open: OpenService, updates: Write[][], order: number[], positio
   const [number = 0, ...later] = order.slice(position);
   open.update('write', { writes: updates[number] }, '', stampOf(number));
   open.service.forget(open.db, stampOf(Math.min(999, ...later)));
-}
-
-function randomOrder(random: Random, length: number): number[] {
-  const order: number[] = [];
-  for (let number = 0; number < length; number++) order.splice(random.below(number + 1), 0, number);
-  return order;
 }
 
 /** Executes the update at `position` of an order, and checks the state. */

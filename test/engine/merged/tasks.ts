@@ -14,7 +14,7 @@ export const NOTES = defineTable({
 export const TASKS = defineTable({ ...NOTES, counters: ['likes'] });
 
 export type Write = [
-  method: 'put' | 'ensure' | 'patch' | 'add' | 'remove',
+  method: 'put' | 'ensure' | 'patch' | 'add' | 'remove' | 'removeAll',
   table: string,
   key: Row,
   values?: Row,
@@ -76,4 +76,10 @@ export function randomWrites(random: Random): Write[] {
       ['remove', table, key],
     ]);
   });
+}
+
+export function randomOrder(random: Random, length: number): number[] {
+  const order: number[] = [];
+  for (let number = 0; number < length; number++) order.splice(random.below(number + 1), 0, number);
+  return order;
 }

@@ -94,11 +94,12 @@ export class Quota {
     return share < 1 ? null : usage();
   }
 
-  #grant({ rows, bytes, deletedRows }: Growth, usedBytes: number): boolean {
-    if (bytes <= 0) return true;
-    if (rows > 0 || bytes > TOMBSTONE_BYTES * Math.max(1, deletedRows)) return false;
+  /** A `removeAll` leaves a tombstone even if it finds no row, as for a ticket without comments. */
+  #grant({ rows, bytes, deletedRows, prefixBytes = 0 }: Growth, usedBytes: number): boolean {
+    if (bytes + prefixBytes <= 0) return true;
+    if (bytes > 0 && (rows > 0 || bytes > TOMBSTONE_BYTES * Math.max(1, deletedRows))) return false;
     if (this.#tombstoneBytes >= usedBytes * TOMBSTONE_SHARE) return false;
-    this.#tombstoneBytes += bytes;
+    this.#tombstoneBytes += bytes + prefixBytes;
     return true;
   }
 }

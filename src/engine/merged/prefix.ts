@@ -1,0 +1,46 @@
+/**
+ * Removes the rows whose keys begin with a prefix. The result equals a `remove` of every such key, also of keys that
+ * no write has reached yet. One tombstone for the prefix stands for all of them, and makes earlier writes void.
+ */
+
+import type { Database } from '../../platform/ports/database.js';
+import { PrefixWrites } from './recent-writes.js';
+import { MergedRow } from './row.js';
+import type { MergedTable, RowKey } from './table.js';
+
+/** No later removal may cover the prefix. A removal that arrives late keeps the rows of later puts and ensures. */
+export function removePrefix(
+  db: Database,
+  table: MergedTable,
+  prefix: RowKey,
+  stamp: string,
+): void {
+  const writes = new PrefixWrites(db, table.name, prefix);
+  writes.replaceEarlier(stamp);
+  const survivors = writes.survivors().sort((one, other) => compareKeys(one.key, other.key));
+  let previous: RowKey | undefined;
+  for (const { key, isPut, isCreated } of survivors) {
+    table.deleteBetween(db, prefix, previous, key);
+    previous = key;
+    // A put has replaced all columns, but counters depend on when the row was created.
+    const hasEarlierValues = !isCreated && (!isPut || table.counters.length > 0);
+    if (hasEarlierValues) new MergedRow(db, table, key).rebuildAfter(stamp);
+  }
+  table.deleteBetween(db, prefix, previous, undefined);
+}
+
+/** Orders keys as SQLite does. Keys are decoded here, because SQLite reads some fractions in JSON inexactly. */
+function compareKeys(one: RowKey, other: RowKey): number {
+  const index = one.findIndex((value, at) => value !== other[at]);
+  const [left, right] = [one[index], other[index]];
+  return typeof left === 'string'
+    ? compareCodePoints(left, right as string)
+    : Number(left) - Number(right);
+}
+
+/** SQLite compares UTF-8 bytes. The operator `<` compares UTF-16 units, which sorts emoji differently. */
+function compareCodePoints(one: string, other: string): number {
+  let at = 0;
+  while (at < one.length && one[at] === other[at]) at++;
+  return (one.codePointAt(at) ?? -1) - (other.codePointAt(at) ?? -1);
+}
