@@ -26,6 +26,8 @@ const ADDED = {
     const remedy = 'let the caller give the value, or upgrade the hearsay that the service imports';
     throw new HearsayError('INVALID', `${cause}; ${remedy}`);
   },
+  // Since the release after 3ff2e899.
+  foundingFaults: () => [],
 } satisfies Partial<Service>;
 
 export type ReleasedService = Omit<Service, keyof typeof ADDED | 'limitsOf'>;

@@ -35,6 +35,7 @@ import type {
 import { failureText } from '../../base/failure-text.js';
 import type { TableDefinitions } from '../merged/definition.js';
 import { RECENT_WRITES_SCHEMA } from '../merged/recent-writes.js';
+import { RepeatedTransforms } from '../merged/repeated-transforms.js';
 import { forgetWrites } from '../merged/sweep.js';
 import { type MergedTables, mergedTablesOf } from '../merged/tables.js';
 import { ForcedWrites, ImmediateWrites } from '../merged/write-schedule.js';
@@ -93,6 +94,8 @@ export interface Service {
   readonly operations: readonly OperationDescription[];
   /** Parts of the definition that have no effect or cannot work, for its author. */
   readonly warnings: readonly string[];
+  /** Finds the mistakes that only an existing cluster tolerates. This may run `apply` on samples. */
+  foundingFaults(): readonly string[];
   /** Absent if the service has neither claims nor a rule. */
   readonly permissions?: PermissionsOutline;
   /** The settings of its lookups, by name. */
@@ -246,6 +249,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
   for (const operation of updates.keys()) {
     assert(!queries.has(operation), `${operation} of ${name} is both a query and an update`);
   }
+  const repeated = new RepeatedTransforms(definition.tables ?? {}, definition.updates);
   const edition = new ServiceEdition(definition);
   const limits = new DeclaredLimits(definition);
   const foreignKeys = new ForeignKeys({ ...definition, schema }, tables);
@@ -295,7 +299,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       ...incompleteWarnings(queries, updates),
       ...ignoredRuleWarnings(definition),
       ...defaultWarnings(updates),
+      ...repeated.warnings,
     ],
+    foundingFaults: () => repeated.proven(),
     operations: Object.freeze(
       [...queries.values(), ...updates.values()].map(({ description }) => description),
     ),

@@ -77,6 +77,14 @@ function placeAfter(place: string, step: Part[0]): string {
   return place === '' ? step : `${place}.${step}`;
 }
 
+/** Returns the schemas in `root` that replace a valid value, with their places: pipes, codecs, `overwrite` and the like. */
+export const transformsIn = (root: AnySchema): [AnySchema, string][] =>
+  [...schemasIn(root)].filter(([schema]) => {
+    const { type, checks = [] } = definitionOf(schema);
+    // oxlint-disable-next-line no-underscore-dangle -- zod documents this field for libraries
+    return type === 'pipe' || checks.some((check) => check._zod.def.check === 'overwrite');
+  });
+
 const PLAIN_TYPES: ReadonlySet<string> = new Set([
   ...['object', 'array', 'tuple', 'optional', 'nullable', 'readonly', 'never'],
   ...['string', 'number', 'boolean', 'null', 'literal', 'enum', 'any', 'unknown'],

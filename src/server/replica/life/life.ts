@@ -12,6 +12,7 @@ import { assert } from '../../../base/assert.js';
 import { type OnProgress, withProgress } from '../../../base/byte-source.js';
 import { fatal, FatalError, HearsayError } from '../../../base/errors.js';
 import { memberIdOf, type Name, originOf } from '../../../base/ids.js';
+import { expectFoundable } from '../../../engine/contract/founding.js';
 import type { LogRecord } from '../../../log/record.js';
 import type { FormerState } from '../../../platform/ports/database.js';
 import type { Identity, Residence } from '../../../platform/ports/replica-place.js';
@@ -220,6 +221,7 @@ export class ReplicaLife {
     } else if (clusterExists) {
       void this.#join({ initialHash: await this.#wantedHash(), isPatient: true });
     } else {
+      if (this.#restored === null) expectFoundable(this.#components.service);
       const residence = await this.#makeFirst(clusterId ?? undefined);
       const from = this.#restored === null ? '' : ` from ${describeRestored(this.#restored)}`;
       sink.say('info', `has founded cluster ${residence.identity.clusterId}${from}`);
