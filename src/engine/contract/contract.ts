@@ -240,7 +240,7 @@ export interface ServiceInput<
    * @default none: data of earlier versions are rejected
    */
   readonly migrations?: Readonly<Record<number, string>>;
-  /** Causal tables that merge by themselves. Updates write them with `db.put`, `ensure`, `patch`, `add` and `remove`. */
+  /** Causal tables that merge by themselves. Updates write them with `db.put` and the other methods of MergedDatabase. */
   readonly tables?: Tables;
   /** Forced tables, and causal tables that the service merges by hand. All table names must differ. */
   readonly schema?: Schema;

@@ -8,13 +8,14 @@ import { PrefixWrites } from './recent-writes.js';
 import { MergedRow } from './row.js';
 import type { MergedTable, RowKey } from './table.js';
 
-/** No later removal may cover the prefix. A removal that arrives late keeps the rows of later puts and ensures. */
+/** A removal that arrives late keeps the rows of later puts and ensures. */
 export function removePrefix(
   db: Database,
   table: MergedTable,
   prefix: RowKey,
   stamp: string,
 ): void {
+  if (table.prefixTombstones?.coverAfter(db, prefix, stamp) === true) return;
   const writes = new PrefixWrites(db, table.name, prefix);
   writes.replaceEarlier(stamp);
   const survivors = writes.survivors().sort((one, other) => compareKeys(one.key, other.key));
@@ -29,7 +30,22 @@ export function removePrefix(
   table.deleteBetween(db, prefix, previous, undefined);
 }
 
-/** Orders keys as SQLite does. Keys are decoded here, because SQLite reads some fractions in JSON inexactly. */
+/** A trial counts every deleted row, which takes several times as long as deleting it. */
+const TRIAL_ROWS = 1000;
+
+/** Stands in for `removePrefix` in a trial, which is undone. Frees enough to show that the state shrinks. */
+export function tryRemovePrefix(
+  db: Database,
+  table: MergedTable,
+  prefix: RowKey,
+  stamp: string,
+): void {
+  const end = table.keyAt(db, prefix, TRIAL_ROWS);
+  if (end === undefined) removePrefix(db, table, prefix, stamp);
+  else table.deleteBetween(db, prefix, undefined, end);
+}
+
+/** Orders keys as SQLite does. SQL does not decode them, because it may round a fraction in JSON differently. */
 function compareKeys(one: RowKey, other: RowKey): number {
   const index = one.findIndex((value, at) => value !== other[at]);
   const [left, right] = [one[index], other[index]];

@@ -71,9 +71,10 @@ const INSERT_ONLY_PUT = `INSERT INTO ${RECENT_WRITES} VALUES (?, ?, 'put', '', '
 /** Finds a later patch or remove, or an entry that is rare in a row without counters. The first hit ends the search. */
 const NEEDS_MERGE = `EXISTS (SELECT 1 ${OF_ROW} AND stamp_key > iif(kind IN ('patch', 'remove'), ?3, ''))`;
 /** IGNORE skips an entry whose key is NULL. `INSERT … SELECT … WHERE` would need a temporary table. */
-const ADVANCE_ONLY_PUT = `INSERT OR IGNORE INTO ${RECENT_WRITES}
-  VALUES (?1, ?2, 'put', '', iif(${NEEDS_MERGE}, NULL, ''), ?3)
+const advanceOnlyPutUnless = (condition: string): string => `INSERT OR IGNORE INTO ${RECENT_WRITES}
+  VALUES (?1, ?2, 'put', '', iif(${condition}, NULL, ''), ?3)
   ON CONFLICT DO UPDATE SET value = ?3 WHERE value <= ?3`;
+const ADVANCE_ONLY_PUT = advanceOnlyPutUnless(NEEDS_MERGE);
 
 interface Summary {
   readonly lastRemove: string;
@@ -192,21 +193,34 @@ export class PrefixTombstones {
   readonly #table: string;
   readonly #lengths: readonly number[];
   readonly #later: string;
+  readonly #advanceOnlyPut: string;
 
   /** `lengths` has the number of columns of each prefix that the table can remove. */
   constructor(table: string, lengths: readonly number[]) {
     this.#table = table;
     this.#lengths = lengths;
     const laterOf = (_: number, index: number): string =>
-      `SELECT 1 FROM ${RECENT_WRITES} WHERE table_name = ?1 AND row_key = ?${index + 3}
-        AND kind = '${PREFIX_TOMBSTONE}' AND column_name = '' AND stamp_key > ?2`;
-    this.#later = lengths.map(laterOf).join(' UNION ALL ');
+      `EXISTS (SELECT 1 FROM ${RECENT_WRITES} WHERE table_name = ?1 AND row_key = ?${index + 4}
+        AND kind = '${PREFIX_TOMBSTONE}' AND column_name = '' AND stamp_key > ?3)`;
+    const isLater = lengths.map(laterOf).join(' OR ');
+    this.#later = `SELECT 1 WHERE ${isLater}`;
+    this.#advanceOnlyPut = advanceOnlyPutUnless(`${NEEDS_MERGE} OR ${isLater}`);
   }
 
   /** Whether a removal later than `stamp` covers a key or a prefix. */
   coverAfter(db: Database, key: readonly SqlValue[], stamp: string): boolean {
-    const params = [this.#table, stamp];
+    return db.get(this.#later, this.#parametersOf(key, '', stamp)) !== undefined;
+  }
+
+  /** Like the method of RecentWrites, but also returns false if a later removal covers the key. That saves a statement. */
+  advanceOnlyPut(db: Database, key: readonly SqlValue[], stamp: string): boolean {
+    const params = this.#parametersOf(key, JSON.stringify(key), stamp);
+    return stamp === '' || db.run(this.#advanceOnlyPut, params) === 1;
+  }
+
+  #parametersOf(key: readonly SqlValue[], rowKey: string, stamp: string): string[] {
+    const params = [this.#table, rowKey, stamp];
     for (const length of this.#lengths) params.push(JSON.stringify(key.slice(0, length)));
-    return db.get(this.#later, params) !== undefined;
+    return params;
   }
 }

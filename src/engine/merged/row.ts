@@ -29,8 +29,8 @@ export class MergedRow {
   /** `values` has a value for each of the table's columns. */
   put(stamp: string, values: readonly SqlValue[]): void {
     const hasCounters = this.#table.counters.length > 0;
-    if (!hasCounters && this.#writes.advanceOnlyPut(stamp))
-      return this.#setColumns(stamp, values, false);
+    if (!hasCounters && this.#advanceOnlyPut(stamp)) return this.#setColumns(stamp, values, false);
+    if (this.#isVoid(stamp)) return;
     const { lastRemove, lastPut, isPatched } = this.#writes.summary();
     if (stamp < lastRemove) return;
     const isLatest = stamp >= lastPut;
@@ -51,7 +51,7 @@ export class MergedRow {
   }
 
   ensure(stamp: string, values: readonly SqlValue[]): void {
-    if (stamp < this.#writes.last('remove')) return;
+    if (this.#isVoid(stamp) || stamp < this.#writes.last('remove')) return;
     this.#writes.append(stamp, 'ensure');
     for (const [index, { name, constantDefault }] of this.#table.columns.entries()) {
       const value = values[index];
@@ -63,6 +63,7 @@ export class MergedRow {
   }
 
   patch(stamp: string, changes: readonly (readonly [string, SqlValue])[]): void {
+    if (this.#isVoid(stamp)) return;
     const lastPut = this.#writes.last('put');
     // After a later remove the values could never show, and must not stay in the state.
     if (stamp < lastPut || (lastPut === '' && stamp < this.#writes.last('remove'))) return;
@@ -75,6 +76,7 @@ export class MergedRow {
   }
 
   add(stamp: string, amounts: readonly (readonly [string, number])[]): void {
+    if (this.#isVoid(stamp)) return;
     const counts = stamp >= this.#writes.last('create');
     for (const [counter, amount] of amounts) {
       this.#writes.append(stamp, 'add', counter, amount);
@@ -85,7 +87,7 @@ export class MergedRow {
   }
 
   remove(stamp: string): void {
-    if (stamp < this.#writes.last('remove')) return;
+    if (this.#isVoid(stamp) || stamp < this.#writes.last('remove')) return;
     this.#writes.dropBefore(stamp);
     this.#writes.append(stamp, 'remove');
     this.rebuildAfter(stamp);
@@ -102,6 +104,19 @@ export class MergedRow {
       this.#setColumns(ensure, this.#ensuredValues(ensure));
       this.#countFrom(ensure);
     } else this.#table.delete(this.#db, this.#key);
+  }
+
+  /** A write could never show if a later `removeAll` covers its row. */
+  #isVoid(stamp: string): boolean {
+    return this.#table.prefixTombstones?.coverAfter(this.#db, this.#key, stamp) === true;
+  }
+
+  #advanceOnlyPut(stamp: string): boolean {
+    const { prefixTombstones } = this.#table;
+    return (
+      prefixTombstones?.advanceOnlyPut(this.#db, this.#key, stamp) ??
+      this.#writes.advanceOnlyPut(stamp)
+    );
   }
 
   #ensuredValues(stamp: string): SqlValue[] {

@@ -160,6 +160,19 @@ export class MergedTable {
     db.run(`DELETE FROM "${this.name}" ${this.#where}`, key);
   }
 
+  /** Returns the key of the row under `prefix` that has `position` rows before it. */
+  keyAt(db: Database, prefix: RowKey, position: number): RowKey | undefined {
+    const keys = listOf(this.#names.key);
+    const rows = `SELECT ${keys} FROM "${this.name}" WHERE ${this.#isUnder(prefix)} ORDER BY ${keys}`;
+    const row = db.get(`${rows} LIMIT 1 OFFSET ?`, [...prefix, position]);
+    return row && Object.values(row);
+  }
+
+  #isUnder({ length }: RowKey): string {
+    const terms = this.#names.key.slice(0, length).map((column) => `"${column}" = ?`);
+    return terms.join(' AND ') || '1';
+  }
+
   /** Deletes the rows under `prefix` that lie between two of its keys. An undefined key leaves that end open. */
   deleteBetween(
     db: Database,
@@ -167,9 +180,8 @@ export class MergedTable {
     after: RowKey | undefined,
     before: RowKey | undefined,
   ): void {
-    const keys = this.#names.key;
-    const rest = keys.slice(prefix.length);
-    const terms = keys.slice(0, prefix.length).map((column) => `"${column}" = ?`);
+    const rest = this.#names.key.slice(prefix.length);
+    const terms = [this.#isUnder(prefix)];
     const params = [...prefix];
     for (const [operator, key] of [
       ['>', after],
@@ -179,7 +191,7 @@ export class MergedTable {
       terms.push(`(${listOf(rest)}) ${operator} (${rest.map(() => '?').join(', ')})`);
       params.push(...key.slice(prefix.length));
     }
-    db.run(`DELETE FROM "${this.name}" WHERE ${terms.join(' AND ') || '1'}`, params);
+    db.run(`DELETE FROM "${this.name}" WHERE ${terms.join(' AND ')}`, params);
   }
 
   count(db: Database, key: RowKey, counter: string): bigint {

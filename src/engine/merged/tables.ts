@@ -6,10 +6,10 @@ import type { Schema } from '../contract/contract.js';
 import { alternatives, show } from '../../base/phrases.js';
 import { tablesMadeBy } from '../sql/schema.js';
 import type { TableDefinitions } from './definition.js';
-import { removePrefix } from './prefix.js';
+import { removePrefix, tryRemovePrefix } from './prefix.js';
 import { MergedRow } from './row.js';
-import { type Fields, MergedTable, NEEDS_ORDER, type RowKey } from './table.js';
-import type { Write, WriteSchedule } from './write-schedule.js';
+import { type Fields, MergedTable, NEEDS_ORDER } from './table.js';
+import type { WriteSchedule } from './write-schedule.js';
 
 export type MergedTables = ReadonlyMap<string, MergedTable>;
 
@@ -28,23 +28,21 @@ export function mergedTablesOf(definitions: TableDefinitions, schema: Schema): M
   return tables;
 }
 
+/** What a writer learns from the database behind its guarded statements. */
+type Owner = Pick<StatementDatabase, 'onMergedWrite' | 'isInTrial'>;
+
 /** Implements the methods of MergedDatabase for one update. Each validates all its input before it writes. */
 export class TableWriter {
   readonly #tables: MergedTables;
   readonly #db: Database;
   readonly #schedule: WriteSchedule;
-  readonly #onWrite: StatementDatabase['onMergedWrite'];
+  readonly #owner: Owner;
 
-  constructor(
-    tables: MergedTables,
-    db: Database,
-    schedule: WriteSchedule,
-    onWrite?: StatementDatabase['onMergedWrite'],
-  ) {
+  constructor(tables: MergedTables, db: Database, schedule: WriteSchedule, owner: Owner) {
     this.#tables = tables;
     this.#db = db;
     this.#schedule = schedule;
-    this.#onWrite = onWrite;
+    this.#owner = owner;
   }
 
   put(name: string, row: Fields): void {
@@ -61,7 +59,8 @@ export class TableWriter {
     const values = table.columns
       .filter((column) => changes[column.name] !== undefined)
       .map((column) => [column.name, column.parse(changes[column.name])] as const);
-    this.#writeKey(table, key, (row, stamp) => row.patch(stamp, values));
+    const row = this.#row(table, key);
+    this.#schedule.add((stamp) => row.patch(stamp, values));
   }
 
   add(name: string, key: Fields, amounts: Fields): void {
@@ -74,25 +73,29 @@ export class TableWriter {
         `${name}.${counter} can add only whole numbers, not ${show(amount)}`,
       );
     });
-    this.#writeKey(table, key, (row, stamp) => row.add(stamp, values));
+    const row = this.#row(table, key);
+    this.#schedule.add((stamp) => row.add(stamp, values));
   }
 
   remove(name: string, key: Fields): void {
-    this.#writeKey(this.#table(name), key, (row, stamp) => row.remove(stamp));
+    const row = this.#row(this.#table(name), key);
+    this.#schedule.add((stamp) => row.remove(stamp));
   }
 
   removeAll(name: string, fields: Fields): void {
     const table = this.#table(name);
     const prefix = table.prefixOf(fields);
-    this.#submit(table, prefix, (stamp) => removePrefix(this.#db, table, prefix, stamp));
+    this.#owner.onMergedWrite?.(table.name, table.fieldsOf(prefix));
+    const remove = this.#owner.isInTrial === true ? tryRemovePrefix : removePrefix;
+    this.#schedule.add((stamp) => remove(this.#db, table, prefix, stamp));
   }
 
   #writeRow(method: 'put' | 'ensure', name: string, fields: Fields): void {
     const table = this.#table(name);
     table.expectFields(method, fields);
     const values = table.columns.map((column) => column.parse(fields[column.name]));
-    const key = table.keyOf(fields);
-    this.#submit(table, key, (stamp) => new MergedRow(this.#db, table, key)[method](stamp, values));
+    const row = this.#rowToWrite(table, fields);
+    this.#schedule.add((stamp) => row[method](stamp, values));
   }
 
   #table(name: string): MergedTable {
@@ -102,21 +105,14 @@ export class TableWriter {
     throw new InvariantError(`there is no merged table ${show(name)}; ${choice}`);
   }
 
-  #writeKey(
-    table: MergedTable,
-    fields: Fields,
-    write: (row: MergedRow, stamp: string) => void,
-  ): void {
-    table.expectFields('key', fields);
-    const key = table.keyOf(fields);
-    this.#submit(table, key, (stamp) => write(new MergedRow(this.#db, table, key), stamp));
+  #row(table: MergedTable, key: Fields): MergedRow {
+    table.expectFields('key', key);
+    return this.#rowToWrite(table, key);
   }
 
-  /** Schedules a write to a key or prefix. If a later `removeAll` covers the key, the write could never show. */
-  #submit(table: MergedTable, key: RowKey, write: Write): void {
-    this.#onWrite?.(table.name, table.fieldsOf(key));
-    this.#schedule.add((stamp) => {
-      if (table.prefixTombstones?.coverAfter(this.#db, key, stamp) !== true) write(stamp);
-    });
+  #rowToWrite(table: MergedTable, fields: Fields): MergedRow {
+    const key = table.keyOf(fields);
+    this.#owner.onMergedWrite?.(table.name, table.fieldsOf(key));
+    return new MergedRow(this.#db, table, key);
   }
 }

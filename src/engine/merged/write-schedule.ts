@@ -4,7 +4,7 @@ import type { Database } from '../../platform/ports/database.js';
 import { RecentWrites } from './recent-writes.js';
 
 /** A validated write. */
-export type Write = (stamp: string) => void;
+type Write = (stamp: string) => void;
 
 export interface WriteSchedule {
   add(write: Write): void;

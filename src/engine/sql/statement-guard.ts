@@ -137,7 +137,7 @@ export class StatementGuard {
         this.#merged,
         this.#open(db, 'merge', operation),
         schedule,
-        db.onMergedWrite,
+        db,
       );
     }
     guarded.stopsBeforeLoan = stoppedCalls();

@@ -113,6 +113,7 @@ export class SqlDatabase implements StateDatabase {
   #copiedBytes: Uint8Array | null = null;
   /** Set in a copy whose module is damaged, and must not be called again. */
   isLost = false;
+  isInTrial = false;
   /** All writes of the open transaction; null if there is none, or if it has writes from outside `atomically`. */
   #redo: RedoList | null = null;
   #isAtomic = false;
@@ -255,6 +256,8 @@ export class SqlDatabase implements StateDatabase {
     const earlier = writes.length;
     this.#earlierWrites = earlier;
     this.#isAtomic = true;
+    // A trial that was stopped has skipped its `finally`.
+    this.isInTrial = false;
     try {
       const result = work();
       this.#expectSound();
@@ -309,8 +312,12 @@ export class SqlDatabase implements StateDatabase {
     // Hidden from `begin`, which would remove it.
     this.#meter = null;
     try {
-      return this.atomically(() => meter.measure(work));
+      return this.atomically(() => {
+        this.isInTrial = true;
+        return meter.measure(work);
+      });
     } finally {
+      this.isInTrial = false;
       this.#expectSound();
       if (this.#inTransaction) this.#restartWith([]);
       this.commit();

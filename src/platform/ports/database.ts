@@ -44,6 +44,8 @@ export interface StatementDatabase extends Database {
   onDifference?: (difference: EditionDifference) => void;
   /** Called for each write to a merged table, with the row's key columns, or the leading ones for `removeAll`. */
   onMergedWrite?: (table: string, key: Readonly<Record<string, string | number>>) => void;
+  /** True during `growthBy`, whose writes are undone. */
+  readonly isInTrial?: boolean;
   /** `integers` lists the large whole parameters that a reading statement binds as INTEGER in edition 1 too. */
   all<Row = SqlRow>(sql: string, params?: readonly SqlValue[], integers?: readonly number[]): Row[];
   get<Row = SqlRow>(

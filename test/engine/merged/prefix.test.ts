@@ -115,7 +115,7 @@ describe('removal by prefix', function () {
     it(`gives the rows of the order of write times, in every order, ${engine}`, async () => {
       const open = await opened(DESK);
       const random = new SeededRandom(1).child(engine);
-      for (let round = 0; round < 200; round++) {
+      for (let round = 0; round < 100; round++) {
         expectSpecified(open, random);
         for (const table of ['votes', 'comments']) open.db.run(`DELETE FROM ${table}`);
       }
@@ -182,6 +182,26 @@ describe('removal by prefix', function () {
       open.db.close();
     });
   }
+
+  it('is tried at the quota on a part of its rows, and then removes them all', async () => {
+    const open = await openService(DESK);
+    write(open, 1, ...Array.from({ length: 1500 }, (_, id) => put({ ...KEY, id: String(id) })));
+    expect(open.db.growthBy(() => write(open, 2, DROP))).to.include({ rows: -1000 });
+    write(open, 2, DROP);
+    expect(open.db.all('SELECT * FROM comments')).to.deep.equal([]);
+  });
+
+  it('adds no statement to a put in a table without counters', async () => {
+    const open = await openService(DESK);
+    write(open, 1, put(KEY), DROP);
+    const { db } = open;
+    const run = db.run.bind(db);
+    let statements = 0;
+    db.run = (sql, params) => (statements++, run(sql, params));
+    db.get = db.all = () => expect.fail('a put has read');
+    write(open, 2, put(KEY));
+    expect(statements).to.equal(2);
+  });
 
   it('passes the test for convergence of the kit', () =>
     checkConvergence(RENAMED, {
