@@ -8,9 +8,10 @@ import { identityOf } from './meaning.js';
 type Values = Readonly<Record<string, string | number | boolean | null>>;
 
 export interface TableWrite {
-  readonly method: 'put' | 'ensure' | 'patch' | 'add' | 'remove';
+  readonly method: 'put' | 'ensure' | 'patch' | 'add' | 'remove' | 'removeAll';
   /** Only `cards` has counters. */
   readonly table: 'cards' | 'notes';
+  /** The first letter names the row's list. For `removeAll`: a list, or empty for the whole board. */
   readonly id: string;
   readonly values: Values;
 }
@@ -36,7 +37,11 @@ export function modelRows(board: number, edits: readonly TimedWrites[]): string 
   for (const { timeMs, writes } of [initial, ...edits]) {
     for (const write of writes) {
       const name = `${write.table}/${write.id}`;
-      rows[name] = rowAfter(rows[name], write, board, timeMs);
+      const names =
+        write.method === 'removeAll'
+          ? Object.keys(rows).filter((each) => each.startsWith(name))
+          : [name];
+      for (const each of names) rows[each] = rowAfter(rows[each], write, board, timeMs);
     }
   }
   // Queries return booleans as 0 or 1.
@@ -50,7 +55,15 @@ function rowAfter(
   timeMs: number,
 ): Values | undefined {
   const counters = table === 'cards' ? { likes: 0, views: 0 } : {};
-  const columns = { board, id, done: false, owner: 'nobody', at: timeMs, ...values };
+  const columns = {
+    board,
+    list: id.charAt(0),
+    id,
+    done: false,
+    owner: 'nobody',
+    at: timeMs,
+    ...values,
+  };
   const sums = Object.entries(values).map(([name, n]) => [name, Number(row?.[name]) + Number(n)]);
   switch (method) {
     case 'put':
@@ -62,6 +75,7 @@ function rowAfter(
     case 'add':
       return row && { ...row, ...(Object.fromEntries(sums) as Values) };
     case 'remove':
+    case 'removeAll':
       return undefined;
   }
 }

@@ -11,7 +11,7 @@ const edit = (tag: string, method: string) => ({
 
 /** An answer with these edits, in the order of their stamps. */
 const answer = (title: string, tags: string, runs = 1) => ({
-  rows: { 'notes/a': { ...BOARD, id: 'a', title, done: 0, owner: 'nobody', at: 5 } },
+  rows: { 'notes/a': { ...BOARD, list: 'a', id: 'a', title, done: 0, owner: 'nobody', at: 5 } },
   edits: tags.split('').map((tag, index) => ({ tag, stamp: String(index), timeMs: 5, runs })),
 });
 

@@ -3,6 +3,7 @@
 import type * as watches from '../../src/client/watches.js';
 import type * as horizon from '../../src/replica/gossip/horizon.js';
 import type * as notices from '../../src/server/replica/state/table-notices.js';
+import type * as recent from '../../src/engine/merged/recent-writes.js';
 import type * as row from '../../src/engine/merged/row.js';
 import type * as tables from '../../src/engine/merged/tables.js';
 import type * as schedule from '../../src/engine/merged/write-schedule.js';
@@ -11,6 +12,7 @@ import { override, wrap } from './wrappers.js';
 
 const file = 'test/sim/tables-and-watches.test.ts';
 const MODEL = { file, title: 'follows the model' };
+const PREFIXES = { file, title: 'removes rows by prefix' };
 const WATCHES = { file, title: 'gives watches valid answers' };
 
 export const TABLE_MUTANTS: readonly Mutant[] = [
@@ -39,7 +41,8 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
         TableWriter: (TableWriter) =>
           class extends TableWriter {
             override put(name: string, fields: Record<string, unknown>): void {
-              this.remove(name, { board: fields['board'], id: fields['id'] });
+              const { board, list, id } = fields;
+              this.remove(name, { board, list, id });
               super.put(name, fields);
             }
           },
@@ -66,6 +69,29 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: MODEL,
+  },
+  {
+    id: 'late-write-escapes-prefix',
+    rule: 'A8',
+    about: 'an earlier write that arrives after a removal by prefix takes effect',
+    wrappers: [
+      wrap<typeof recent>('src/engine/merged/recent-writes.ts', {
+        PrefixTombstones: (PrefixTombstones) =>
+          override(PrefixTombstones, { coverAfter: () => false }),
+      }),
+    ],
+    test: PREFIXES,
+  },
+  {
+    id: 'late-prefix-wins',
+    rule: 'A8',
+    about: 'a removal by prefix that arrives late deletes the rows of later puts',
+    wrappers: [
+      wrap<typeof recent>('src/engine/merged/recent-writes.ts', {
+        PrefixWrites: (PrefixWrites) => override(PrefixWrites, { survivors: () => [] }),
+      }),
+    ],
+    test: PREFIXES,
   },
   {
     id: 'forced-writes-by-stamp',

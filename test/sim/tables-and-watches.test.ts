@@ -1,8 +1,11 @@
 /** Simulator runs with a forced setup. The mutants of merged tables, watches and claims name these tests. */
 
 import { expect } from 'chai';
+import type { TableWrite } from '../../lab/check/boards-model.js';
 import { isolatedReplica } from '../../lab/faults/partitions.js';
 import { makeComponents } from '../../lab/sim/components.js';
+import { serviceFaults } from '../../lab/sim/faults/service-code.js';
+import type { MarkedService } from '../../lab/sim/marks.js';
 import type { Plan } from '../../lab/sim/plan.js';
 import { playSeed } from '../../lab/sim/play.js';
 import { mergedRows, paidRows } from '../../lab/sim/workloads/boards.js';
@@ -23,7 +26,73 @@ async function expectRun(seed: number, plan: Partial<Plan>, feature: string): Pr
   expect(features).to.include(feature);
 }
 
+interface ExecutedWrite extends TableWrite {
+  readonly board: unknown;
+  readonly stamp: string;
+}
+
+const covers = (removal: ExecutedWrite, write: ExecutedWrite): boolean =>
+  removal.method === 'removeAll' &&
+  ['put', 'ensure'].includes(write.method) &&
+  removal.board === write.board &&
+  `${write.table}/${write.id}`.startsWith(`${removal.table}/${removal.id}`);
+
+/** Adds to `events` how removals by prefix meet other writes, as each replica executes them. */
+function withRemovalEvents(first: MarkedService, events: Set<string>): MarkedService {
+  const executed = new WeakMap<object, ExecutedWrite[]>();
+  let newestVersion = 0;
+
+  function note(db: object, write: ExecutedWrite, version: number): void {
+    const before = executed.get(db) ?? [];
+    const later = before.filter(({ stamp }) => stamp > write.stamp);
+    executed.set(db, [...before, write]);
+    newestVersion = Math.max(newestVersion, version);
+    const when = version < newestVersion ? ' at a replica that awaits its upgrade' : '';
+    if (later.some((other) => covers(other, write))) events.add(`late write${when}`);
+    if (later.some((other) => covers(write, other))) events.add(`late removal${when}`);
+  }
+
+  const observed = (service: MarkedService): MarkedService => ({
+    ...service,
+    ...(service.next && { next: observed(service.next) }),
+    apply(db, operation, args, context) {
+      for (const write of (args['writes'] ?? []) as TableWrite[])
+        note(db, { ...write, board: args['board'], stamp: context.stamp }, service.version);
+      service.apply(db, operation, args, context);
+    },
+  });
+  return observed(first);
+}
+
 describe('a simulated cluster', () => {
+  it('removes rows by prefix as the model does, against late writes and during an upgrade', async () => {
+    const events = new Set<string>();
+    const components = await makeComponents();
+    const { boards } = components.services;
+    const service = withRemovalEvents(boards.service, events);
+    const services = { ...components.services, boards: { ...boards, service } };
+    const plan: Partial<Plan> = {
+      ...BUSY,
+      ...{ service: 'boards', workloads: [mergedRows], hasWatches: false, sites: null },
+      ...{ hasTenants: false, clients: 12, loadMs: 500 },
+      faults: serviceFaults.filter(({ name }) => name === 'service upgrade'),
+    };
+    for (let seed = 1; seed <= 6 && events.size < 4; seed++) {
+      const { problems } = await playSeed(
+        seed,
+        { ...components, services },
+        { trace: false, plan },
+      );
+      expect(problems, `seed ${seed}`).to.deep.equal([]);
+    }
+    expect([...events]).to.have.members([
+      'late write',
+      'late removal',
+      'late write at a replica that awaits its upgrade',
+      'late removal at a replica that awaits its upgrade',
+    ]);
+  });
+
   it('follows the model of merged tables, and keeps updates with minZones if a site is lost', () =>
     expectRun(
       3,

@@ -18,6 +18,7 @@ import { STANDARD_LIMITS } from '../../src/base/service-limits.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { containLeftovers } from '../../src/engine/environment/leftovers.js';
+import { expectFoundable } from '../../src/engine/contract/founding.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { REALMS } from '../base/realms.js';
 
@@ -50,6 +51,16 @@ const TAGS = {
       .optional()
       .transform((tag) => tag ?? generate()),
   replace: (generate: () => string) => z.string().default('').transform(generate),
+};
+
+const escape = (text: string): string => text.replaceAll('&', '&amp;');
+
+/** Schemas of the argument or column `note`. Each turns `R&D` into `R&amp;D`, and only the last keeps that result. */
+const NOTES = {
+  pipe: z.string().transform(escape).pipe(z.string()),
+  overwrite: z.string().overwrite(escape),
+  codec: z.codec(z.string(), z.string(), { decode: escape, encode: (text) => text }),
+  idempotent: z.string().overwrite((text) => text.replaceAll(/&(?!amp;)/g, '&amp;')),
 };
 
 /** Defaults of the column `made`. */
@@ -108,7 +119,9 @@ const aPlan = fc.record({
   generator: fc.constantFrom(...keysOf(GENERATORS)),
   refined: fc.subarray(['argument', 'column']),
   columnDefault: fc.constantFrom('constant', 'constant', 'clock', 'clock', 'clock', 'uuid'),
-  writes: fc.shuffledSubarray(['put', 'ensure', 'patch', 'add']),
+  writes: fc.shuffledSubarray(['put', 'ensure', 'patch', 'add', 'removeAll']),
+  note: fc.constantFrom(...keysOf(NOTES)),
+  transformed: fc.constantFrom('argument', 'argument', 'column', 'column', 'both'),
   causal: fc.shuffledSubarray(keysOf(STATEMENTS), { maxLength: 3 }),
   forced: fc.shuffledSubarray(keysOf(STATEMENTS), { maxLength: 3 }),
   readings: fc.shuffledSubarray(keysOf(READINGS)),
@@ -120,9 +133,9 @@ const aPlan = fc.record({
 
 const aCall = fc.record({
   ordering: fc.constantFrom('causal', 'forced'),
-  key: fc.constantFrom('a', 'b'),
+  key: fc.constantFrom('a', 'ab', 'b'),
   tag: fc.constantFrom(undefined, undefined, 'given'),
-  note: fc.constantFrom(undefined, 'note', 'other note'),
+  note: fc.constantFrom(undefined, 'R&D', 'other note'),
   isLate: rarely,
   isUnwanted: rarely,
   realm: fc.constantFrom(...keysOf(REALMS)),
@@ -144,7 +157,7 @@ function serviceOf(plan: Plan): Service {
     call: z.int(),
     key: z.string(),
     tag: TAGS[plan.tag](GENERATORS[plan.generator]),
-    note: z.string().optional(),
+    note: (plan.transformed === 'column' ? z.string() : NOTES[plan.note]).optional(),
     due: deadline('argument'),
     isUnwanted:
       plan.leftBy === 'schema' ? z.boolean().refine(() => leave('schema', null)) : z.boolean(),
@@ -187,10 +200,11 @@ function serviceOf(plan: Plan): Service {
     schema: { causal: schemaOf('causal'), forced: schemaOf('forced') },
     tables: {
       items: {
-        key: { key: z.string() },
+        key: { group: z.string(), key: z.string() },
+        removeBy: [['group']],
         columns: {
           tag: z.string(),
-          note: z.string().optional(),
+          note: (plan.transformed === 'argument' ? z.string() : NOTES[plan.note]).optional(),
           due: deadline('column'),
           made: z.string().default(made as string),
         },
@@ -204,12 +218,14 @@ function serviceOf(plan: Plan): Service {
         ordering: 'causal',
         apply(db, given, context) {
           const { key, tag, note, due } = given;
+          const group = key.charAt(0);
           runSql('causal', db, given, context);
           for (const write of plan.writes) {
-            if (write === 'put') db.put('items', { key, tag, note, due });
-            else if (write === 'add') db.add('items', { key }, { hits: 1 });
-            else if (write === 'patch') db.patch('items', { key }, { tag, note, due });
-            else db.ensure('items', { key, tag, note, due });
+            if (write === 'put') db.put('items', { group, key, tag, note, due });
+            else if (write === 'add') db.add('items', { group, key }, { hits: 1 });
+            else if (write === 'patch') db.patch('items', { group, key }, { tag, note, due });
+            else if (write === 'removeAll') db.removeAll('items', { group });
+            else db.ensure('items', { group, key, tag, note, due });
           }
         },
       },
@@ -222,14 +238,23 @@ function serviceOf(plan: Plan): Service {
   });
 }
 
-/** Returns null if `defineService` refuses the plan, which needs a documented reason. */
+/** Returns null if `defineService` or a new cluster refuses the plan, which needs a documented reason. */
 function definedBy(plan: Plan): Service | null {
+  const writesNote = plan.writes.some((write) => ['put', 'ensure', 'patch'].includes(write));
   const reasons = [
     ...(plan.columnDefault === 'uuid' ? ['made'] : []),
     ...(plan.hasRowid && plan.edition === 2 ? ['WITHOUT ROWID'] : []),
+    ...(writesNote && plan.transformed === 'both' && plan.note !== 'idempotent'
+      ? ['items.note']
+      : []),
   ];
-  if (reasons.length === 0) return serviceOf(plan);
-  expect(() => serviceOf(plan)).to.throw(new RegExp(reasons.join('|')));
+  const foundable = (): Service => {
+    const service = serviceOf(plan);
+    expectFoundable(service);
+    return service;
+  };
+  if (reasons.length === 0) return foundable();
+  expect(foundable).to.throw(new RegExp(reasons.join('|')));
   return null;
 }
 
@@ -274,6 +299,8 @@ function commonRows(world: World, service: Service, acknowledged: readonly numbe
       database?.all('SELECT * FROM causal_counts UNION ALL SELECT * FROM forced_counts ORDER BY 1'),
       `effects at ${name}`,
     ).to.deep.equal(acknowledged.map((call) => ({ call, n: 1 })));
+    for (const { note } of database?.all('SELECT note FROM items') ?? [])
+      expect(note, `a note at ${name}`).to.be.oneOf([null, 'R&amp;D', 'other note']);
     return database && service.visibleState(database);
   });
   expect(others, 'rows of rm-2 and rm-3').to.deep.equal([first, first]);

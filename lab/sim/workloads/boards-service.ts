@@ -14,7 +14,7 @@ import { INITIAL_WRITES, SEEDED_BOARDS, type TableWrite } from '../../check/boar
 const BOARD = z.object({ board: z.int() });
 
 const WRITE = z.object({
-  method: z.enum(['put', 'ensure', 'patch', 'add', 'remove']),
+  method: z.enum(['put', 'ensure', 'patch', 'add', 'remove', 'removeAll']),
   table: z.enum(['cards', 'notes']),
   id: z.string(),
   values: z.record(z.string(), z.union([z.string(), z.number(), z.boolean(), z.null()])),
@@ -23,7 +23,8 @@ const WRITE = z.object({
 const EDIT = BOARD.extend({ tag: z.string(), writes: z.array(WRITE) });
 
 const notes = {
-  key: { board: z.int(), id: z.string() },
+  key: { board: z.int(), list: z.string(), id: z.string() },
+  removeBy: [['board'], ['board', 'list']] as const,
   columns: {
     title: z.string(),
     done: z.boolean().default(false),
@@ -41,10 +42,12 @@ function run(
   writes: readonly TableWrite[],
 ): void {
   for (const { method, table, id, values } of writes) {
-    if (method === 'remove') db.remove(table, { board, id });
-    else if (method === 'patch') db.patch(table, { board, id }, values);
-    else if (method === 'add') db.add('cards', { board, id }, values as Record<string, number>);
-    else db[method](table, { board, id, title: '', ...values });
+    const key = { board, list: id.charAt(0), id };
+    if (method === 'removeAll') db.removeAll(table, id === '' ? { board } : { board, list: id });
+    else if (method === 'remove') db.remove(table, key);
+    else if (method === 'patch') db.patch(table, key, values);
+    else if (method === 'add') db.add('cards', key, values as Record<string, number>);
+    else db[method](table, { ...key, title: '', ...values });
   }
 }
 

@@ -10,7 +10,7 @@ const EDITS_PER_BOARD = 16;
 const METHODS = ['put', 'ensure', 'ensure', 'patch', 'patch', 'add', 'add', 'remove'] as const;
 
 function drawWrite(random: Random, tag: string): TableWrite {
-  const method = random.pick(METHODS);
+  const method = random.chance(1, 10) ? 'removeAll' : random.pick(METHODS);
   const table = method === 'add' ? 'cards' : random.pick(['cards', 'cards', 'notes'] as const);
   const some = (values: TableWrite['values']): TableWrite['values'] =>
     Object.fromEntries(Object.entries(values).filter(() => random.chance(2, 3)));
@@ -21,8 +21,10 @@ function drawWrite(random: Random, tag: string): TableWrite {
     patch: { ...columns, ...some({ title: tag }) },
     add: some({ likes: 1 + random.below(99), views: random.below(99) - 50 }),
     remove: {},
+    removeAll: {},
   }[method];
-  return { method, table, id: random.pick(['a', 'a', 'a', 'b']), values };
+  const id = random.pick(method === 'removeAll' ? ['', 'a', 'a', 'b'] : ['a', 'a', 'a', 'a2', 'b']);
+  return { method, table, id, values };
 }
 
 /** With payments, every second edit is forced, and some of those refuse after they have written. */
