@@ -38,7 +38,7 @@ export type {
 } from './client/api.js';
 export type { ClientEvent, ClientEvents, ClientListener } from './client/events.js';
 export type { Change, ChangesOptions, WrittenKey } from './wire/history/change.js';
-export type { ReconnectOptions } from './client/frontend-connection.js';
+export type { ReconnectOptions } from './client/api.js';
 export type {
   Database,
   Edition,

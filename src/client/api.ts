@@ -17,7 +17,18 @@ import type {
   TraceEvent,
 } from '../wire/messages.js';
 import type { ClientEvent, ClientListener } from './events.js';
-import type { ReconnectOptions } from './frontend-connection.js';
+
+export interface ReconnectOptions {
+  /**
+   * The pause after the first failed attempt, in ms. It doubles with each failure, and is shortened by up to half at
+   * random so that clients do not all reconnect at once. @default 20
+   */
+  readonly firstPauseMs?: number;
+  /** The longest pause, ms. @default 1000 */
+  readonly longestPauseMs?: number;
+  /** The client closes after so long without a front end, ms. @default it never gives up */
+  readonly giveUpMs?: number;
+}
 
 export interface ClientOptions {
   /** The user of all requests. @default the token's user, or '' */

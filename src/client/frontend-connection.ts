@@ -23,6 +23,7 @@ import {
   type Rejected,
 } from '../wire/messages.js';
 import { findAnswering } from './answering-frontend.js';
+import type { ReconnectOptions } from './api.js';
 import type { Login } from './login.js';
 import { NearestFrontend } from './nearest-frontend.js';
 
@@ -367,18 +368,6 @@ const isForwarded = (dialled: string, advertised: string): boolean =>
 /** Omits the default ports. */
 const portAndPathOf = (url: string): string =>
   withoutScheme(url).replace(/^(?:\[.*\]|[^:/]*)(?::(?:80|443)$)?/, '');
-
-export interface ReconnectOptions {
-  /**
-   * The pause after the first failed attempt, in ms. It doubles with each failure, and is shortened by up to half at
-   * random so that clients do not all reconnect at once. @default 20
-   */
-  readonly firstPauseMs?: number;
-  /** The longest pause, ms. @default 1000 */
-  readonly longestPauseMs?: number;
-  /** The client closes after so long without a front end, ms. @default it never gives up */
-  readonly giveUpMs?: number;
-}
 
 /** The longest delay that timers support. */
 const LONGEST_MS = 2 ** 31 - 1;

@@ -4,7 +4,7 @@
 
 import type { ErrorCode, HearsayError } from '../base/errors.js';
 import type { ConnectInput, Given, Queries, Updates } from '../client/api.js';
-import type { ReconnectOptions } from '../client/frontend-connection.js';
+import type { ReconnectOptions } from '../client/api.js';
 import type { Service, TypedService } from '../engine/contract/define.js';
 
 type Args = Readonly<Record<string, unknown>>;

@@ -228,7 +228,7 @@ describe('messages about arguments', () => {
   it('warn of an optional argument that gets a default', () => {
     const DONE = z.boolean().default(false);
     const changes = z.object({ done: DONE }).partial();
-    const { warnings = [] } = serviceOf(
+    const { warnings } = serviceOf(
       z.object({ done: DONE.optional(), changes, plain: DONE, right: DONE.unwrap().optional() }),
     );
     expect(warnings.map((text) => text.split(' ')[2])).to.deep.equal(['done', 'changes.done']);

@@ -7,7 +7,6 @@ import { LIMITS } from '../../base/limits.js';
 import { asShown } from '../../compat/stored-errors.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
-import type { Offer } from '../../replica/interface/events.js';
 import { stampText } from '../../timestamp/stamp.js';
 import type { FailedUpdate, FailedUpdatesPage } from '../../wire/failed-updates.js';
 import type { Acknowledged } from '../../wire/messages.js';
@@ -162,7 +161,7 @@ export class FailedUpdates {
  */
 export function withFailures(
   acknowledged: Acknowledged,
-  offers: readonly (Offer | null)[],
+  offers: readonly ({ readonly body: UpdateBody } | null)[],
   failed: Pick<FailedUpdates, 'errorOf' | 'isListed'>,
 ): Acknowledged {
   const errors = offers.map((offer) => (offer === null ? undefined : failed.errorOf(offer.body)));

@@ -32,7 +32,7 @@ async function judge({ compiled, earlier, importFrom }: TrialInput): Promise<Ver
       failure = 'misfit';
       await expectFit(service, earlier.data, earlier.tables);
     }
-    const { name, version, settings, warnings: own = [] } = service;
+    const { name, version, settings, warnings: own } = service;
     const found = { name, version, settings, tables, warnings: [...own, ...warnings] };
     return { kind: 'passed', version: { ...found, compiled } };
   } catch (error) {

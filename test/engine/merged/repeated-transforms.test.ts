@@ -110,7 +110,11 @@ const ONCE: Record<string, [Desk, given: Json, stored: unknown]> = {
   ],
   'that trims': [{ argument: z.string().min(3).trim().toLowerCase() }, ' Ann ', 'ann'],
   'that rounds': [{ argument: z.number().transform(Math.round).pipe(z.int()) }, 1.6, 2],
-  'that sorts': [{ argument: z.array(z.int()).overwrite((all) => all.sort((a, b) => a - b)) }, [2, 1], '[1,2]'],
+  'that sorts': [
+    { argument: z.array(z.int()).overwrite((all) => all.sort((a, b) => a - b)) },
+    [2, 1],
+    '[1,2]',
+  ],
   'that coerces': [{ argument: z.coerce.number() }, '7', 7],
   'that catches': [{ argument: z.int().catch(0) }, 'x', 0],
   'that throws for other values': [
