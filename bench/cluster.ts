@@ -5,7 +5,7 @@ import { connectForCommand } from '../src/client/connect.js';
 import { checkReadiness, spawnChild, type SpawnChild } from '../src/tools/cluster/child-process.js';
 import { LocalCluster } from '../src/tools/cluster/local-cluster.js';
 import { planCluster } from '../src/tools/cluster/plan.js';
-import { Supervisor } from '../src/tools/cluster/supervisor.js';
+import { ProcessSupervisor } from '../src/tools/cluster/supervisor.js';
 import { findFreePorts, firstPortsOf } from '../src/tools/cli/ports.js';
 import { RealScheduler, SystemRandom } from '../src/platform/runtime/system.js';
 import { kv } from '../src/services/kv/kv.js';
@@ -56,8 +56,8 @@ export async function startBenchCluster(init: BenchClusterInit): Promise<BenchCl
     processes.set(name, { name, role, pid: child.pid, address });
     return child;
   };
-  const newRunner = (): Supervisor =>
-    new Supervisor(
+  const newRunner = (): ProcessSupervisor =>
+    new ProcessSupervisor(
       { spawnChild: spawnAndRecord, checkReadiness, scheduler, say },
       { restart: false },
     );

@@ -73,7 +73,7 @@ export class FoundedCluster extends Cluster {
           membership?.isActivated === true &&
           membership.configuration.epoch === this.epoch &&
           label?.epoch === this.epoch &&
-          label.isClaimed
+          label.isStartGranted
         );
       });
     });

@@ -151,7 +151,7 @@ export const LIMITS = {
   httpIdleMs: 620_000,
   /** Unanswered requests on one HTTP connection; beyond, the connection is closed. */
   httpPipelinedRequests: 16,
-  /** Users whose idempotency keys one of a front end's 16 lanes numbers; beyond, the lane starts new sessions. */
+  /** Users whose idempotency keys one of a front end's 16 HTTP slots numbers; beyond, the lane starts new sessions. */
   issuerSessions: 4096,
   /** Pieces that one WebSocket message may come in: frameBytes / 4 KiB, what some libraries write at once. */
   frameFragments: 1024,

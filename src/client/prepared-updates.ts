@@ -24,7 +24,7 @@ import type { SessionState } from './session-state.js';
 
 const RETRY_MS = 100;
 
-type Call = Pick<SessionCall, 'operation' | 'args' | 'timeoutMs'>;
+type CallToPrepare = Pick<SessionCall, 'operation' | 'args' | 'timeoutMs'>;
 
 interface PreparerInit {
   readonly scheduler: Scheduler;
@@ -48,7 +48,7 @@ export class Preparer {
   }
 
   /** Retries until the call's timeout. Preparing has no effect, so every error is definite. */
-  async prepare(call: Call): Promise<PreparedUpdate> {
+  async prepare(call: CallToPrepare): Promise<PreparedUpdate> {
     const { scheduler, isOpen } = this.#init;
     const deadlineMs = scheduler.monotonicMs() + call.timeoutMs;
     const leftMs = (): number => Math.max(1, Math.ceil(deadlineMs - scheduler.monotonicMs()));
@@ -65,7 +65,10 @@ export class Preparer {
     }
   }
 
-  async #attempt({ operation, args: given }: Call, leftMs: () => number): Promise<PreparedUpdate> {
+  async #attempt(
+    { operation, args: given }: CallToPrepare,
+    leftMs: () => number,
+  ): Promise<PreparedUpdate> {
     const { ask, session, frontend } = this.#init;
     const { user } = session;
     const lookup = { kind: 'client-lookup', operation, args: given, user } as const;
@@ -87,7 +90,7 @@ export class Preparer {
       args,
       user,
       key: keyText(this.#issuer.issue(user, { latest, clockMs: time.clockMs })),
-      timestamp: seenText(clusterId, { prev, alternative, stamp, lane: null }),
+      timestamp: seenText(clusterId, { prev, alternative, stamp, slot: null }),
     };
   }
 

@@ -7,7 +7,7 @@ export const TOKEN_EXPIRED = 'this token has expired';
 export const DUPLICATE_NAME = 'DUPLICATE_NAME';
 export const OTHER_INITIAL_STATE = 'was given the initial state';
 
-type Refusal = { readonly code: string; readonly message: string };
+type Failure = { readonly code: string; readonly message: string };
 
 export const isExpiredToken = (rejection: string): boolean => rejection.includes(TOKEN_EXPIRED);
 
@@ -17,10 +17,10 @@ export const isOtherInitialState = (rejection: string): boolean =>
   rejection.includes(OTHER_INITIAL_STATE);
 
 /** Whether a release without administrators' SQL has refused that query. */
-export const lacksSql = ({ code, message }: Refusal): boolean =>
+export const lacksSql = ({ code, message }: Failure): boolean =>
   code === 'INVALID' && /^[\w-]+ has no query "!sql"/.test(message);
 
 /** Whether a release without signatures has refused an operation or argument that its service lacks. */
-export const lacksOperation = ({ code, message }: Refusal): boolean =>
+export const lacksOperation = ({ code, message }: Failure): boolean =>
   code === 'INVALID' &&
   / has no (query|update) | takes no argument| must be | needs /.test(message);

@@ -63,7 +63,7 @@ export function candidates(
   favourite: Replica | null = null,
 ): Replica[] {
   const { ownReplica } = state.self;
-  // The sessions of an HTTP lane differ only in their owners, and share a pair of replicas.
+  // The sessions of an HTTP slot differ only in their owners, and share a pair of replicas.
   const seed = hash(ownReplica ?? nonceOf(session));
   const ranked: { readonly replica: Replica; readonly key: number }[] = [];
   for (const replica of state.replicas.values()) {

@@ -4,13 +4,13 @@ import type { ClientOptions } from '../client/api.js';
 import type { Past } from '../timestamp/past.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { Answered, Updated } from '../wire/messages.js';
-import type { Journal } from './journal.js';
+import type { StoreLog } from './journal.js';
 import type { StoreLink } from './link.js';
 import { type CachedAnswer, plainPast, type Seen } from './state.js';
 
 export interface TabContext {
   readonly scheduler: Scheduler;
-  readonly journal: Journal;
+  readonly journal: StoreLog;
   readonly link: StoreLink;
   readonly options: Required<ClientOptions>;
   /** Whether this tab watches the query with this key. */

@@ -19,7 +19,7 @@ interface Write {
   readonly reject: (error: unknown) => void;
 }
 
-export class Journal {
+export class StoreLog {
   readonly #log: SharedLog;
   readonly #predict: Predict;
   readonly #onChange: () => void;

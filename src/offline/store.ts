@@ -24,7 +24,7 @@ import type {
   UpdateId,
 } from './api.js';
 import { isConnected, ownAnswer, type TabContext } from './context.js';
-import { Journal } from './journal.js';
+import { StoreLog } from './journal.js';
 import { StoreLink } from './link.js';
 import { misnamedIn, predictorOf, project, type Projection } from './optimistic.js';
 import { argumentsOf, expectId, settingsOf } from './input.js';
@@ -99,7 +99,7 @@ export class OfflineStore implements Store {
 
   private constructor({ components, addresses, log, options, settings, predict }: StoreInit) {
     const onChange = (): void => this.#advance();
-    const journal = new Journal(log, predict, onChange);
+    const journal = new StoreLog(log, predict, onChange);
     const link = new StoreLink({
       components,
       addresses,

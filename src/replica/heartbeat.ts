@@ -81,7 +81,7 @@ function isAwaited(turn: ReplicaTurn): boolean {
   const { state, nowMs } = turn;
   const { membership, label, peers, status } = state;
   if (status.value !== 'ACTIVE') return true;
-  if (!isMember(state) || !label.isClaimed || !membership.isActivated) return true;
+  if (!isMember(state) || !label.isStartGranted || !membership.isActivated) return true;
   const primary = primaryHeard(turn);
   if (primary === null) return true;
   return [...peers.values()].some(({ name, link, heardAtMs, joins }) => {

@@ -9,7 +9,7 @@ import { gossipToAll, startOver } from './gossip/gossip.js';
 import { noteTold } from './gossip/timestamp-table.js';
 import { dropWaitingOf } from './gossip/waiting.js';
 import { endQuiet, sendHeartbeat } from './heartbeat.js';
-import { areBothForming, noteStart, objectionTo, refuseClaim } from './members/fence.js';
+import { areBothForming, noteStart, objectionTo, refuseStart } from './members/fence.js';
 import { addPeer, forgetStrangers } from './members/follow-log.js';
 import { isLatecomer, rejectLatecomer } from './members/forming.js';
 import { dropOperatorsOf } from './members/operators.js';
@@ -35,7 +35,7 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
   }
   if (isLatecomer(state, counterpart)) return rejectLatecomer(turn, link, counterpart);
   const objection = objectionTo(turn, state.peers.get(counterpart.name), counterpart);
-  if (objection !== null) return refuseClaim(turn, link, objection);
+  if (objection !== null) return refuseStart(turn, link, objection);
   if (areBothForming(state, counterpart) && !state.peers.has(counterpart.name)) return;
   if (counterpart.isForming === true) state.forming.peers.set(link, { isInSync: false });
   const peer = addPeer(state, counterpart.name, counterpart.address);
@@ -58,7 +58,7 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
     peer.uncoveredFloor = null;
     state.compaction.laggards.delete(peer.name);
   }
-  if (peer.origin !== counterpart.origin) state.claims.granted.delete(peer.name);
+  if (peer.origin !== counterpart.origin) state.fences.granted.delete(peer.name);
   peer.memberId = counterpart.memberId;
   peer.origin = counterpart.origin;
   peer.address = counterpart.address;

@@ -63,8 +63,8 @@ export function startReplica(
   const { configuration, isForming } = state.membership;
   // A damaged journal may have lost epoch 2, so its member must not count in epoch 1 before it has met all members.
   const isDamaged = recovered.hasForgotten || recovered.mustRecover !== null;
-  const isClaimed = isForming && !isDamaged;
-  state.label = { epoch: configuration.epoch, isClaimed };
+  const isStartGranted = isForming && !isDamaged;
+  state.label = { epoch: configuration.epoch, isStartGranted };
   assert(
     recovered.snapshot.valueTimestamp.leq(state.durable),
     'the snapshot holds more than the log',

@@ -136,7 +136,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     about: 'a start acts as a member before a majority has granted its claim',
     wrappers: [
       aroundReplica((step) => (state, event) => {
-        state.label = { ...state.label, isClaimed: true };
+        state.label = { ...state.label, isStartGranted: true };
         return step(state, event);
       }),
     ],

@@ -48,7 +48,7 @@ function troubleAt(cluster: FoundedCluster, node: Node, first: ReplicaState): st
   const { membership, label, forced } = state;
   if (!cluster.isMember(node)) return 'is no member';
   if (!membership.isActivated) return `waits for epoch ${membership.configuration.epoch}`;
-  if (!label.isClaimed) return 'is not claimed';
+  if (!label.isStartGranted) return 'is not claimed';
   if (!state.counted) return 'is not counted';
   if (forced.log.commit !== first.forced.log.commit) return `knows ${forced.log.commit} entries`;
   if (keptWords(state) !== keptWords(first))

@@ -224,7 +224,7 @@ describe('membership changes', () => {
     const answer = cluster.answer(cluster.query('rm-3'), 'answer');
     expect(answer).to.deep.include({ epoch: 0, counted: false });
     cluster.start('rm-1');
-    cluster.until('a claim', () => cluster.core('rm-3').label.isClaimed);
+    cluster.until('a claim', () => cluster.core('rm-3').label.isStartGranted);
     cluster.start('rm-2');
     atRest(cluster);
   });
@@ -312,7 +312,7 @@ describe('lost, rolled-back and cloned disks', () => {
     const directory = cluster.backUp('rm-2');
     const copies = [cluster.clone('rm-2', directory), cluster.clone('rm-2', directory)];
     cluster.run(15_000);
-    const claimed = copies.filter(({ state }) => state?.label.isClaimed === true);
+    const claimed = copies.filter(({ state }) => state?.label.isStartGranted === true);
     expect(claimed.length).to.be.at.most(1);
     cluster.settleAt('rm-1', 'rm-2', 'rm-3');
   });

@@ -23,7 +23,7 @@ import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type { Forward } from '../../wire/forced-messages.js';
 import type { Arguments, QueryCall } from '../../wire/messages.js';
 
-type Call = Omit<UpdateBody, 'digest'>;
+type UnjudgedUpdate = Omit<UpdateBody, 'digest'>;
 type Ordering = 'causal' | 'forced';
 
 export class UpdateBodies {
@@ -46,7 +46,10 @@ export class UpdateBodies {
   }
 
   /** Checks an update's arguments and makes its body. Throws HearsayError INVALID. */
-  bodyOf(request: Call & { readonly kind?: 'update' | 'forward' }, hasPeers = true): UpdateBody {
+  bodyOf(
+    request: UnjudgedUpdate & { readonly kind?: 'update' | 'forward' },
+    hasPeers = true,
+  ): UpdateBody {
     const { operation, user, stamp, session, n } = request;
     // The forwarding replica has parsed the arguments. A second parse could make another body.
     const args = request.kind === 'forward' ? request.args : this.#judge(request, hasPeers);
@@ -62,14 +65,14 @@ export class UpdateBodies {
     return atPresent(numberOf(id), () => this.#service.parse('update', operation, args, user));
   }
 
-  #judge(call: Call, hasPeers: boolean): Arguments {
+  #judge(call: UnjudgedUpdate, hasPeers: boolean): Arguments {
     const parsed = this.#parse(call, call.args);
     if (isUnchanged(parsed, call.args)) return parsed;
     if (hasPeers) this.#expectRepeatable(call);
     return this.#portable(call, parsed, hasPeers);
   }
 
-  #parse(call: Call, args: Arguments): Arguments {
+  #parse(call: UnjudgedUpdate, args: Arguments): Arguments {
     const { operation, user } = call;
     if (this.isPlain(operation)) return this.#service.parse('update', operation, args, user);
     if (!RESOLUTIONS.has(operation))
@@ -80,7 +83,7 @@ export class UpdateBodies {
   }
 
   /** A second replica would make another body of these arguments, and both bodies would execute (rule A6). */
-  #expectRepeatable(call: Call): void {
+  #expectRepeatable(call: UnjudgedUpdate): void {
     const { operation, args } = call;
     const name = during(call, () =>
       this.#service.generatedArgument(operation, args, () => this.#parse(call, args)),
@@ -94,7 +97,7 @@ export class UpdateBodies {
   }
 
   /** The log stores parsed arguments. If peers could not decode those, or older peers not parse them, gossip would stop. */
-  #portable(call: Call, parsed: Arguments, hasPeers: boolean): Arguments {
+  #portable(call: UnjudgedUpdate, parsed: Arguments, hasPeers: boolean): Arguments {
     try {
       const args = copyArguments(parsed);
       checkArguments(args);
@@ -141,7 +144,7 @@ export class UpdateBodies {
   }
 
   /** Parses only arguments that this version of the service may not know. An upgrade ends such an objection. */
-  objectionTo(call: Call, ordering: Ordering, isPeerNewer: boolean): string | null {
+  objectionTo(call: UnjudgedUpdate, ordering: Ordering, isPeerNewer: boolean): string | null {
     try {
       if (isPeerNewer || !this.#knowsNames(call)) this.#parse(call, call.args);
     } catch (error) {
@@ -153,7 +156,7 @@ export class UpdateBodies {
   }
 
   /** A service may get a new operation or argument without a new version. */
-  #knowsNames({ operation, args }: Call): boolean {
+  #knowsNames({ operation, args }: UnjudgedUpdate): boolean {
     const known = this.#operations.get(operation);
     if (known === undefined) return false;
     // The description omits the arguments that a lookup finds.
@@ -163,7 +166,7 @@ export class UpdateBodies {
   }
 }
 
-const during = <Result>(call: Call, work: () => Result): Result =>
+const during = <Result>(call: UnjudgedUpdate, work: () => Result): Result =>
   atTime(call.stamp.physicalMs, numberOf(call), work);
 
 const notExecutable = (what: string, reason: string): HearsayError =>

@@ -13,7 +13,7 @@ import {
   unsettledCall,
 } from './functions.js';
 import { statementsIn } from './schema.js';
-import { type Call, callsIn, hasWord, nameOf, type Piece, piecesOf } from './syntax.js';
+import { type FunctionCall, callsIn, hasWord, nameOf, type Piece, piecesOf } from './syntax.js';
 
 /** This view marks data of edition 2. Unlike a table, it shows in no list of tables. */
 const MARK = 'hearsay_edition_2';
@@ -110,7 +110,7 @@ function faultsOf(pieces: readonly Piece[], isSeeded: boolean): string[] {
 const wordsIn = (pieces: readonly Piece[]): string[] =>
   pieces.flatMap(({ word, inside }) => [word, ...wordsIn(inside)]);
 
-const isUnsettled = ({ name, args }: Call): boolean =>
+const isUnsettled = ({ name, args }: FunctionCall): boolean =>
   UNSETTLED_FUNCTIONS.has(name) ||
   (DATE_FUNCTIONS.has(name) &&
     (args.length === 0 || ["'now'", "'localtime'", "'utc'"].some((word) => hasWord(args, word))));

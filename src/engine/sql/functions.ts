@@ -1,6 +1,6 @@
 /** Sorts SQLite's functions by what their results depend on. A test checks these lists against both builds. */
 
-import type { Call } from './syntax.js';
+import type { FunctionCall } from './syntax.js';
 
 const setOf = (...lines: string[]): ReadonlySet<string> => new Set(lines.join(' ').split(' '));
 
@@ -47,7 +47,7 @@ export const unsettledCall = (name: string): string =>
   `calls ${name}, whose result may differ between replicas: pass it as an argument`;
 
 /** Explains why edition 2 refuses one of these calls, or returns undefined. */
-export function unportableCallIn(calls: readonly Call[]): string | undefined {
+export function unportableCallIn(calls: readonly FunctionCall[]): string | undefined {
   const name = calls.find((call) => UNPORTABLE_FUNCTIONS.has(call.name))?.name;
   if (name === undefined) return undefined;
   const remedy = PERCENTILES.has(name)

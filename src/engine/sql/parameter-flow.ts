@@ -6,7 +6,7 @@
 import type { Database } from '../../platform/ports/database.js';
 import { DATE_FUNCTIONS } from './functions.js';
 import { functionOf, type Instruction, storedCursorsOf } from './program.js';
-import type { Call } from './syntax.js';
+import type { FunctionCall } from './syntax.js';
 
 export interface ParameterUse {
   /** The statement can have another result or effect with an INTEGER than with a REAL. */
@@ -59,7 +59,7 @@ const WORST: ParameterUse = { showsType: true, meetsText: true };
 export const parameterUsesOf = (
   db: Database,
   program: readonly Instruction[],
-  calls: readonly Call[],
+  calls: readonly FunctionCall[],
 ): readonly ParameterUse[] => new ParameterFlow(db, program, calls).uses();
 
 class ParameterFlow {
@@ -72,7 +72,7 @@ class ParameterFlow {
   readonly #resumptions = new Map<string, number[]>();
   #steps = 0;
 
-  constructor(db: Database, program: readonly Instruction[], calls: readonly Call[]) {
+  constructor(db: Database, program: readonly Instruction[], calls: readonly FunctionCall[]) {
     // The programs of foreign-key actions follow the statement's own, and have no parameters.
     const end = program.findIndex(({ opcode }, at) => opcode === 'Init' && at > 0);
     this.#program = program.slice(0, end < 0 ? undefined : end).map((step) => plain(db, step));

@@ -47,7 +47,7 @@ export function commonTableAt(pieces: readonly Piece[], at: number): Piece | und
 }
 
 /** A name before parentheses: a function call, or a keyword such as IN. */
-export interface Call {
+export interface FunctionCall {
   readonly name: string;
   readonly args: readonly Piece[];
 }
@@ -59,7 +59,7 @@ const BEFORE_TABLE: readonly string[] = ['into', 'table', 'exists', 'references'
 export function callsIn(
   pieces: readonly Piece[],
   enters: (group: Piece) => boolean = () => true,
-): Call[] {
+): FunctionCall[] {
   const isIndex = pieces[0]?.word === 'create';
   return pieces.flatMap((piece, at) => {
     if (piece.word !== '(') return [];

@@ -1,6 +1,6 @@
 /**
  * The text forms of a session and of an update's key, which HTTP and the library share. A session is
- * `CLUSTER/STAMP/LANE/TIMESTAMP`, and a second `/TIMESTAMP` for the alternative form (rule A7). Both texts are opaque
+ * `CLUSTER/STAMP/SLOT/TIMESTAMP`, and a second `/TIMESTAMP` for the alternative form (rule A7). Both texts are opaque
  * to programs, and valid at every front end.
  */
 
@@ -18,7 +18,7 @@ export interface Seen extends Past {
   /** The greatest stamp that the session was shown. */
   stamp: Stamp;
   /** Selects the front end's session that carries the requests, so that they keep going to the same replicas. */
-  lane: number | null;
+  slot: number | null;
 }
 
 const FORM = /^([\w.?-]{1,64})\/([\d.]+)\/(\d{1,3})\/([^/]*)(?:\/([^/]*))?$/;
@@ -27,11 +27,11 @@ export const nothingSeen = (): Seen => ({
   prev: VectorTimestamp.zero,
   alternative: VectorTimestamp.zero,
   stamp: ZERO_STAMP,
-  lane: null,
+  slot: null,
 });
 
-export function seenText(clusterId: string, { prev, alternative, stamp, lane }: Seen): string {
-  const text = `${clusterId}/${stampText(stamp)}/${lane ?? 0}/${timestampText(prev)}`;
+export function seenText(clusterId: string, { prev, alternative, stamp, slot }: Seen): string {
+  const text = `${clusterId}/${stampText(stamp)}/${slot ?? 0}/${timestampText(prev)}`;
   return alternative === prev ? text : `${text}/${timestampText(alternative)}`;
 }
 
@@ -44,7 +44,7 @@ export function readSeen(clusterId: string, texts: string): Seen {
   for (const each of texts.includes(',') ? texts.split(',') : [texts]) {
     const text = each.trim();
     if (text === '') continue;
-    const [, cluster = '', stamp = '', lane = '', first, second] = FORM.exec(text) ?? [];
+    const [, cluster = '', stamp = '', slot = '', first, second] = FORM.exec(text) ?? [];
     if (first === undefined) throw notGiven(text);
     // Older front ends return this empty timestamp before they know their cluster.
     if (cluster === UNKNOWN_CLUSTER && first === '') continue;
@@ -62,7 +62,7 @@ export function readSeen(clusterId: string, texts: string): Seen {
     const prev = readTimestamp(first, text);
     learn(seen, prev, second === undefined ? undefined : readTimestamp(second, text));
     seen.stamp = laterStamp(seen.stamp, readStamp(stamp) ?? refuse(text));
-    seen.lane ??= Number(lane);
+    seen.slot ??= Number(slot);
   }
   if (Math.max(seen.prev.size, seen.alternative.size) > LIMITS.timestampEntries) {
     const message = `Hearsay-Timestamp has more than ${LIMITS.timestampEntries} entries`;

@@ -9,7 +9,7 @@ import type { GossipState } from './state.js';
 
 /** Returns the epoch to report, or 0 if this replica must not be counted (rules C3, E). */
 export function toldEpoch({ label, membership, self, forced }: GossipState): number {
-  if (!label.isClaimed || forced.log.halted !== '') return 0;
+  if (!label.isStartGranted || forced.log.halted !== '') return 0;
   // A damaged journal may have lost a later epoch, for which this replica has already reported its log (rule B12).
   if (!forced.log.mayVote && !membership.isForming) return 0;
   const { configuration, previous } = membership;
@@ -24,7 +24,9 @@ export function toldEpoch({ label, membership, self, forced }: GossipState): num
  */
 export function isCountedNow({ counted, label, membership }: GossipState): boolean {
   const { proposed, configuration } = membership;
-  return counted && label.isClaimed && proposed === null && label.epoch === configuration.epoch;
+  return (
+    counted && label.isStartGranted && proposed === null && label.epoch === configuration.epoch
+  );
 }
 
 /** Whether this replica is a member of the newest committed configuration. */

@@ -195,7 +195,7 @@ export interface Label {
   /** The epoch of the newest configuration that is durably known to be committed. */
   readonly epoch: number;
   /** A majority has granted this start (rules E). */
-  readonly isClaimed: boolean;
+  readonly isStartGranted: boolean;
 }
 
 /** The state for compacting the log (rule A13) and for forgetting old sessions (A32). */
@@ -313,7 +313,7 @@ export function emptyGossipState(
   }
   return {
     membership,
-    label: { epoch: membership.configuration.epoch, isClaimed: membership.isForming },
+    label: { epoch: membership.configuration.epoch, isStartGranted: membership.isForming },
     log: new UpdateLog(snapshot.log),
     received,
     durable,

@@ -5,7 +5,7 @@
 
 import { updateCounted } from '../gossip/counted.js';
 import { activateWhenReported, dropWhenHeld } from './activate.js';
-import { grantClaims, notePromises, updateClaim } from './fence.js';
+import { grantStarts, notePromises, updateFence } from './fence.js';
 import { beginAnewWhenBehind, haltWhenOutdated, leave } from './ending.js';
 import { formWhenReady } from './forming.js';
 import { answerOperators } from './operators.js';
@@ -26,14 +26,15 @@ export const membersAwaitRecords = ({ membership, forced, self }: MembersState):
 export function raiseLabel(turn: MembersTurn): void {
   const { state } = turn;
   if (state.membership.isForming) {
-    if (state.counted && !state.label.isClaimed) state.label = { ...state.label, isClaimed: true };
+    if (state.counted && !state.label.isStartGranted)
+      state.label = { ...state.label, isStartGranted: true };
     // A peer that is in epoch 2 already may need this grant before it can tell of that epoch.
-    return grantClaims(turn);
+    return grantStarts(turn);
   }
-  updateClaim(turn);
+  updateFence(turn);
   updateLabel(state);
   updateCounted(turn);
-  grantClaims(turn);
+  grantStarts(turn);
   tellWhenChanged(turn);
 }
 

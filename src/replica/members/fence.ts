@@ -106,39 +106,39 @@ export function noteStart(turn: MembersTurn, peer: MemberPeer): void {
   if (note === undefined || !isSameBoot(note.boot, boot)) {
     writeLog(turn, { note: { member, boot, promises } });
   }
-  if (!areBothForming(state, peer)) state.claims.owedGrants.add(peer.name);
+  if (!areBothForming(state, peer)) state.fences.owedGrants.add(peer.name);
 }
 
 /** Grants the starts whose notes are durable. */
-export function grantClaims(turn: MembersTurn): void {
+export function grantStarts(turn: MembersTurn): void {
   const { state } = turn;
-  const { claims, forced } = state;
-  for (const name of claims.owedGrants) {
+  const { fences, forced } = state;
+  for (const name of fences.owedGrants) {
     const peer = state.peers.get(name);
     if (peer === undefined || peer.link === null || peer.memberId === null) {
-      claims.owedGrants.delete(name);
+      fences.owedGrants.delete(name);
       continue;
     }
     const note = forced.durable.noteOf(peer.memberId);
     if (note === undefined || peer.boot === null || !isSameBoot(note.boot, peer.boot)) continue;
-    claims.owedGrants.delete(name);
+    fences.owedGrants.delete(name);
     send(turn, peer.link, { kind: 'claim-granted', boot: peer.boot });
   }
 }
 
 export function notePromises(turn: MembersTurn): void {
   const { state, nowMs } = turn;
-  const { claims, forced } = state;
+  const { fences, forced } = state;
   // A peer with epoch 0 may have missed its grant, so send the grant again.
   for (const { name, epoch, link } of state.peers.values()) {
-    if (link !== null && epoch === 0) claims.owedGrants.add(name);
+    if (link !== null && epoch === 0) fences.owedGrants.add(name);
   }
-  if (nowMs < claims.notesAtMs + NOTE_EVERY_MS) return;
+  if (nowMs < fences.notesAtMs + NOTE_EVERY_MS) return;
   for (const { memberId: member, boot, promises } of state.peers.values()) {
     const note = member === null ? undefined : forced.log.noteOf(member);
     if (note === undefined || boot === null || member === null) continue;
     if (!isSameBoot(note.boot, boot) || promises <= note.promises) continue;
-    claims.notesAtMs = nowMs;
+    fences.notesAtMs = nowMs;
     writeLog(turn, { note: { member, boot, promises } });
   }
 }
@@ -148,7 +148,7 @@ export function onClaimGranted(
   peer: MemberPeer,
   { boot }: ClaimGranted,
 ): void {
-  if (isSameBoot(boot, state.self.boot)) state.claims.granted.add(peer.name);
+  if (isSameBoot(boot, state.self.boot)) state.fences.granted.add(peer.name);
 }
 
 /** How long to wait for objections if only a majority has granted a start, ms. */
@@ -158,40 +158,40 @@ const OBJECTION_MS = 1000;
  * Claims this start once a majority has granted it and no member objects. Two processes with one identity may each
  * find a majority, since both count themselves. So every reachable member gets time to object.
  */
-export function updateClaim(turn: MembersTurn): void {
+export function updateFence(turn: MembersTurn): void {
   const { state, nowMs } = turn;
-  const { claims, membership, self } = state;
-  if (state.label.isClaimed) return;
-  const granted = new Set([...claims.granted, self.name]);
+  const { fences, membership, self } = state;
+  if (state.label.isStartGranted) return;
+  const granted = new Set([...fences.granted, self.name]);
   if (!isQuorum(state, granted)) return;
   if (membership.configuration.members.some(({ name }) => !granted.has(name))) {
-    claims.claimSinceMs ??= nowMs;
+    fences.grantedSinceMs ??= nowMs;
     const dueMs = Math.max(
-      claims.claimSinceMs + OBJECTION_MS,
-      (claims.duplicateAtMs ?? Number.NEGATIVE_INFINITY) + DUPLICATE_MS,
+      fences.grantedSinceMs + OBJECTION_MS,
+      (fences.duplicateAtMs ?? Number.NEGATIVE_INFINITY) + DUPLICATE_MS,
     );
     if (nowMs < dueMs) return wakeBy(turn, dueMs);
   }
-  state.label = { ...state.label, isClaimed: true };
+  state.label = { ...state.label, isStartGranted: true };
   trace(turn, () => ({ event: 'is claimed', detail: `start ${self.boot.number}` }));
 }
 
 export function onClaimRefused(turn: MembersTurn, message: ClaimRefused): void {
   const { state } = turn;
-  const { self, claims } = state;
+  const { self, fences } = state;
   const { reason, detail } = message;
   if (state.membership.isForming && reason !== 'duplicate') return rejoin(turn);
   // A disk that has forgotten something ends the identity, also one that has been claimed.
-  if (state.label.isClaimed && reason !== 'rolled-back') {
+  if (state.label.isStartGranted && reason !== 'rolled-back') {
     // The peer has not yet noticed that the previous process ended, but a majority has.
     if (reason === 'duplicate') return;
     const words = `another process runs as ${self.memberId} (${detail}): this one stops; run one process per data directory, and never run a copy`;
     return void turn.effects.push({ kind: 'halt', message: words });
   }
   if (reason === 'duplicate') {
-    claims.duplicateSinceMs ??= turn.nowMs;
-    claims.duplicateAtMs = turn.nowMs;
-    if (turn.nowMs - claims.duplicateSinceMs < DUPLICATE_MS) return;
+    fences.duplicateSinceMs ??= turn.nowMs;
+    fences.duplicateAtMs = turn.nowMs;
+    if (turn.nowMs - fences.duplicateSinceMs < DUPLICATE_MS) return;
     const words = `${detail}; a copy of a data directory cannot run beside the original: give this one an empty --data and another --name`;
     return void turn.effects.push({ kind: 'halt', message: words });
   }
@@ -204,7 +204,7 @@ export function onClaimRefused(turn: MembersTurn, message: ClaimRefused): void {
 const DUPLICATE_MS = 10_000;
 
 /** Refuses a start and closes the connection. A start refused as a duplicate reconnects and asks again. */
-export function refuseClaim(
+export function refuseStart(
   turn: MembersTurn,
   link: LinkId,
   objection: Omit<ClaimRefused, 'kind'>,

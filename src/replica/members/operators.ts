@@ -113,7 +113,7 @@ export function waitsFor({ state }: Pick<MembersTurn, 'state'>): string | null {
   }
   const lost = lostMajority(state);
   if (lost !== null) return lost;
-  if (!label.isClaimed) return 'a majority of the members to grant its start';
+  if (!label.isStartGranted) return 'a majority of the members to grant its start';
   const { previous, configuration } = membership;
   if (previous === null) return null;
   const missing = previous.members.filter(({ id }) => id !== null && !activation.reports.has(id));

@@ -39,7 +39,8 @@ export function report(turn: MembersTurn): void {
 function reportOf(state: MembersState): VectorTimestamp | null {
   const { label, membership, self, received, durable } = state;
   const { previous, configuration } = membership;
-  if (previous === null || !label.isClaimed || label.epoch !== configuration.epoch) return null;
+  if (previous === null || !label.isStartGranted || label.epoch !== configuration.epoch)
+    return null;
   if (memberOf(previous, self.name, self.memberId) === undefined) return null;
   // A record that is not on this disk yet would be held here and missing in the report.
   for (const [origin, count] of received.value().entries()) {

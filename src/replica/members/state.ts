@@ -63,12 +63,12 @@ export interface Proposals {
   lookedBefore: Look | null;
 }
 
-/** The claims of this start and of the peers' starts (`claim.ts`). */
-export interface Claims {
+/** The grants for this start, and those owed to the peers (`fence.ts`). */
+export interface Fences {
   /** Members that have granted this start, itself included. */
   readonly granted: Set<Name>;
   /** Since when a majority, but not every member, has granted this start. */
-  claimSinceMs: number | null;
+  grantedSinceMs: number | null;
   /** Since when another process of this identity is said to run; null while none is. */
   duplicateSinceMs: number | null;
   /** When a peer last reported that other process. */
@@ -149,7 +149,7 @@ export interface MembersState extends OrderState {
   followed: Membership | null;
   readonly activation: Activation;
   readonly proposals: Proposals;
-  readonly claims: Claims;
+  readonly fences: Fences;
   readonly recoveries: Recoveries;
   readonly forming: Forming;
   readonly ending: Ending;
@@ -183,9 +183,9 @@ export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
     looked: null,
     lookedBefore: null,
   },
-  claims: {
+  fences: {
     granted: new Set(),
-    claimSinceMs: null,
+    grantedSinceMs: null,
     duplicateSinceMs: null,
     duplicateAtMs: null,
     owedGrants: new Set(),

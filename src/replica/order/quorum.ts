@@ -39,7 +39,7 @@ export function heldByQuorum(state: OrderState, heldBy: ReadonlyMap<Name, number
  * member can therefore vote before it receives the change that added it.
  */
 export const mayVote = ({ forced, label }: OrderState): boolean =>
-  forced.log.mayVote && forced.log.halted === '' && label.isClaimed;
+  forced.log.mayVote && forced.log.halted === '' && label.isStartGranted;
 
 export const mayStand = (state: OrderState): boolean =>
   mayVote(state) && isElector(state, state.self.name);
@@ -48,4 +48,4 @@ export const mayStand = (state: OrderState): boolean =>
 export const mayAcknowledge = (state: OrderState): boolean =>
   state.forced.log.mayVote &&
   state.forced.log.halted === '' &&
-  (state.label.isClaimed || !isElector(state, state.self.name));
+  (state.label.isStartGranted || !isElector(state, state.self.name));

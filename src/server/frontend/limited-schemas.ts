@@ -7,7 +7,7 @@ import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { Service } from '../../engine/contract/define.js';
 import { restoreRealTime } from '../../engine/environment/update-time.js';
-import { type Call, Probation, schemaOverrun } from '../shared/probation.js';
+import { type SuspectCall, Probation, schemaOverrun } from '../shared/probation.js';
 
 export function withLimitedSchemas(
   service: Service,
@@ -17,7 +17,7 @@ export function withLimitedSchemas(
   const probation = new Probation();
 
   /** Throws HearsayError TOO_LARGE if `work` overruns. */
-  function limited<Result>(call: Call, work: () => Result): Result {
+  function limited<Result>(call: SuspectCall, work: () => Result): Result {
     const nowMs = scheduler.monotonicMs();
     const refusal = probation.refusalOf(call, nowMs);
     if (refusal !== undefined) throw new HearsayError('TOO_LARGE', refusal);

@@ -19,7 +19,7 @@ import type {
 import { NEWEST_PROTOCOL } from '../../wire/versions.js';
 import { MemberSignatures } from '../shared/signatures/member-signatures.js';
 import {
-  type Call,
+  type OperationUse,
   isOnlyFor,
   isValid,
   missingPermission,
@@ -109,7 +109,7 @@ export class FrontendRollout {
   }
 
   /** Returns VERSION in place of INVALID if this front end rejects a request only because its service is older. */
-  explain(request: Call, error: HearsayError): HearsayError {
+  explain(request: OperationUse, error: HearsayError): HearsayError {
     if (!this.#isMixed || error.code !== 'INVALID') return error;
     const own = this.#own;
     const newer = this.#signatures.find(

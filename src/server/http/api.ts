@@ -16,7 +16,7 @@ import {
   whileAuthorized,
 } from './request.js';
 import { errorAnswer, isEventSource, jsonAnswer, reconnectAnswer } from './answers.js';
-import { type Call, type CallInit, Calls } from './calls.js';
+import { type HttpCall, type CallInit, Calls } from './calls.js';
 import { openApiOf } from './openapi.js';
 import type { Waves } from './waves.js';
 
@@ -49,7 +49,7 @@ export const ROUTES = {
 
 const isRoute = (what: string): what is keyof typeof ROUTES => Object.hasOwn(ROUTES, what);
 
-type Asked = Pick<Call, 'request' | 'options' | 'user'>;
+type Asked = Pick<HttpCall, 'request' | 'options' | 'user'>;
 
 export interface ApiInit extends CallInit {
   /** Without it, each request goes to the front end at once. */

@@ -38,7 +38,7 @@ export interface CallInit extends Omit<UpdateNumbersInit, 'stamps'> {
   >;
 }
 
-export interface Call {
+export interface HttpCall {
   readonly request: HttpRequest;
   readonly operation: OperationDescription;
   readonly args: Arguments;
@@ -71,14 +71,14 @@ export class Calls {
   /** Issues an idempotency key, which belongs to the token's user. */
   key(request: HttpRequest): HttpAnswer {
     const owner = request.visitor?.user ?? '';
-    const { lane, stamp } = this.#seenBy(request, '', owner);
-    const key = keyText(this.#numbers.next(lane, stamp, owner));
+    const { slot, stamp } = this.#seenBy(request, '', owner);
+    const key = keyText(this.#numbers.next(slot, stamp, owner));
     // Shell scripts expect a line. Other programs copy the body into a header, where a newline is an error.
     const body = String(request.headers['accept']).includes('text/plain') ? key : `${key}\n`;
     return { status: 200, contentType: 'text/plain; charset=utf-8', body };
   }
 
-  async query(call: Call): Promise<HttpAnswer> {
+  async query(call: HttpCall): Promise<HttpAnswer> {
     const seen = this.#seenBy(call.request);
     const answer = await this.#read(call, seen);
     if (answer.kind === 'failed') return this.#failed(answer, seen);
@@ -86,7 +86,7 @@ export class Calls {
   }
 
   /** Server-sent events: the present answer, and each one that differs from the last. */
-  async watch(call: Call): Promise<HttpAnswer> {
+  async watch(call: HttpCall): Promise<HttpAnswer> {
     const { request } = call;
     const seen = this.#seenBy(request, call.options.lastEventId);
     if (this.#isClosed) throw new HearsayError('UNAVAILABLE', STOPPING);
@@ -144,15 +144,15 @@ export class Calls {
 
   /** Runs a query, and advances `seen` past the answer. */
   async #read(
-    call: Call,
-    seen: Seen & { readonly lane: number },
+    call: HttpCall,
+    seen: Seen & { readonly slot: number },
     watch?: ClientQuery['watch'],
   ): Promise<Failed | Read> {
     const past = { prev: seen.prev, alternative: seen.alternative };
     const answer = await this.#ask(call, {
       kind: 'client-query',
       requestId,
-      session: this.#numbers.sessionOf(seen.lane),
+      session: this.#numbers.sessionOf(seen.slot),
       prev: past.prev,
       alternative: past.alternative,
       consistency: call.options.consistency,
@@ -168,7 +168,7 @@ export class Calls {
     return { kind: 'answered', body: { value: value ?? null, guarantee } };
   }
 
-  async update(call: Call): Promise<HttpAnswer> {
+  async update(call: HttpCall): Promise<HttpAnswer> {
     const { request, options } = call;
     const seen = this.#seenBy(request);
     const key = keyOf(request, seen);
@@ -176,7 +176,7 @@ export class Calls {
     const past = { prev: seen.prev, alternative: seen.alternative };
     const found = call.operation.hasLookup ? await this.#complete(call, key) : null;
     if (found?.kind === 'failed') return this.#failed(found, seen);
-    const { session, n, stamp, answered } = key ?? this.#numbers.next(seen.lane, seen.stamp);
+    const { session, n, stamp, answered } = key ?? this.#numbers.next(seen.slot, seen.stamp);
     const args = found?.args ?? call.args;
     const body = { session, n, stamp, operation: call.operation.name, args, user: call.user };
     const wanted = { minCopies: options.minCopies, durability: durabilityOf(options) };
@@ -193,12 +193,12 @@ export class Calls {
   }
 
   /** Removes closed origins by a query. If that fails, the update reports the cause. */
-  async #trim(call: Call, seen: Seen & { readonly lane: number }): Promise<void> {
+  async #trim(call: HttpCall, seen: Seen & { readonly slot: number }): Promise<void> {
     const options = { ...call.options, consistency: 'causal' } as const;
     await this.#read({ ...call, operation: NOW, args: {}, options }, seen);
   }
 
-  async lookup(call: Call): Promise<HttpAnswer> {
+  async lookup(call: HttpCall): Promise<HttpAnswer> {
     const found = await this.#ask(call, { kind: 'client-lookup', requestId, ...asked(call) });
     if (found.kind === 'failed') return errorAnswer(found);
     assert(found.kind === 'looked-up', `a lookup was answered with ${found.kind}`);
@@ -207,7 +207,7 @@ export class Calls {
 
   /** Completes the arguments by a lookup, if they need one. */
   async #complete(
-    call: Call,
+    call: HttpCall,
     key: UpdateIdentity | null,
   ): Promise<Failed | { readonly kind: 'looked-up'; readonly args: Arguments }> {
     const { name } = call.operation;
@@ -225,7 +225,7 @@ export class Calls {
   }
 
   /** Says what the arguments lack, or returns null if they are complete. */
-  #lackOf({ operation: { name, onlyGenerates }, args, user }: Call): string | null {
+  #lackOf({ operation: { name, onlyGenerates }, args, user }: HttpCall): string | null {
     const { service } = this.#init;
     try {
       service.parse('update', name, args, user);
@@ -237,7 +237,7 @@ export class Calls {
     return generated === undefined ? null : `${name} generates a value for ${generated}`;
   }
 
-  #ask({ request }: Call, asked: ClientRequest): Promise<ClientAnswer> {
+  #ask({ request }: HttpCall, asked: ClientRequest): Promise<ClientAnswer> {
     return this.#init.frontend.ask(asked, request.signal, request);
   }
 
@@ -245,11 +245,11 @@ export class Calls {
     { headers }: HttpRequest,
     lastEventId = '',
     keyOwner = '',
-  ): Seen & { readonly lane: number } {
+  ): Seen & { readonly slot: number } {
     const texts = headers['hearsay-timestamp'] ?? headers['last-event-id'] ?? lastEventId;
     const seen = readSeen(this.#init.frontend.clusterId, String(texts));
     const { prev, alternative, stamp } = seen;
-    return { prev, alternative, stamp, lane: this.#numbers.laneFor(seen.lane, keyOwner) };
+    return { prev, alternative, stamp, slot: this.#numbers.slotFor(seen.slot, keyOwner) };
   }
 
   #headersFor(seen: Seen): Readonly<Record<string, string>> {
@@ -264,7 +264,7 @@ export class Calls {
   }
 }
 
-const asked = ({ operation, args, user, options }: Call) => ({
+const asked = ({ operation, args, user, options }: HttpCall) => ({
   operation: operation.name,
   args,
   user,

@@ -12,7 +12,7 @@ import { type ClusterTime, leadMs, UpdateIssuer } from '../../platform/runtime/u
 import { compareStamps, nextStamp, type Stamp } from '../../timestamp/stamp.js';
 
 /** Each session uses one pair of replicas (rule A7), so several issuers spread the load. */
-const LANES = 16;
+const SLOTS = 16;
 
 /** The result of a forced update without a key is kept at least this long, and at most twice as long. */
 const KEPT_MS = 120_000;
@@ -28,52 +28,52 @@ export interface UpdateNumbersInit {
   readonly stamps: () => ClusterTime;
 }
 
-/** Replicas remember each session for a day, so all updates without a key share the sessions of a few lanes. */
+/** Replicas remember each session for a day, so all updates without a key share the sessions of a few slots. */
 export class UpdateNumbers {
   readonly #init: UpdateNumbersInit;
   readonly #issuers: UpdateIssuer[] = [];
-  /** For each lane: `n` becomes `answered` once it is old enough. */
+  /** For each slot: `n` becomes `answered` once it is old enough. */
   readonly #marks: { session: SessionId; answered: number; n: number; atMs: number }[] = [];
 
   constructor(init: UpdateNumbersInit) {
     this.#init = init;
   }
 
-  /** Returns the given lane if it is valid. Otherwise a user's keys stay in one lane, so that they need one session. */
-  laneFor(lane: number | null, keyOwner = ''): number {
-    if (lane !== null && lane < LANES) return lane;
-    if (keyOwner === '') return this.#init.random.below(LANES);
-    return Number.parseInt(digestOf(keyOwner).slice(0, 4), 16) % LANES;
+  /** Returns the given slot if it is valid. Otherwise a user's keys stay in one slot, so that they need one session. */
+  slotFor(slot: number | null, keyOwner = ''): number {
+    if (slot !== null && slot < SLOTS) return slot;
+    if (keyOwner === '') return this.#init.random.below(SLOTS);
+    return Number.parseInt(digestOf(keyOwner).slice(0, 4), 16) % SLOTS;
   }
 
-  /** The session that carries the requests of a lane now. */
-  sessionOf(lane: number): SessionId {
-    return this.#issuerOf(lane).lastIdOf(null).session;
+  /** The session that carries the requests of a slot now. */
+  sessionOf(slot: number): SessionId {
+    return this.#issuerOf(slot).lastIdOf(null).session;
   }
 
   /** Issues an id with a stamp later than `seen`. Only a key has an owner. */
-  next(lane: number, seen: Stamp, owner: Owner = null): UpdateIdentity {
+  next(slot: number, seen: Stamp, owner: Owner = null): UpdateIdentity {
     const time = this.#init.stamps();
     if (leadMs(seen, time) > LIMITS.stampAheadMs) {
       const message = `Hearsay-Timestamp is ${Math.round(leadMs(seen, time) / 1000)} s ahead of the cluster's clock`;
       throw new HearsayError('INVALID', `${message}: no front end issued it`);
     }
-    const { session, n, stamp: issued } = this.#issuerOf(lane).issue(owner, time);
-    // A client can forge `seen`, so it must not move the stamps of the lane's other clients.
+    const { session, n, stamp: issued } = this.#issuerOf(slot).issue(owner, time);
+    // A client can forge `seen`, so it must not move the stamps of the slot's other clients.
     const stamp = compareStamps(issued, seen) > 0 ? issued : nextStamp(seen, time.clockMs);
-    return { session, n, stamp, answered: owner === null ? this.#answered(lane, session, n) : 0 };
+    return { session, n, stamp, answered: owner === null ? this.#answered(slot, session, n) : 0 };
   }
 
-  #issuerOf(lane: number): UpdateIssuer {
-    return (this.#issuers[lane] ??= new UpdateIssuer(this.#init));
+  #issuerOf(slot: number): UpdateIssuer {
+    return (this.#issuers[slot] ??= new UpdateIssuer(this.#init));
   }
 
-  #answered(lane: number, session: SessionId, n: number): number {
+  #answered(slot: number, session: SessionId, n: number): number {
     const atMs = this.#init.scheduler.monotonicMs();
-    const mark = this.#marks[lane];
+    const mark = this.#marks[slot];
     if (mark?.session === session && atMs - mark.atMs < KEPT_MS) return mark.answered;
     const answered = mark?.session === session ? mark.n : 0;
-    this.#marks[lane] = { session, answered, n: n - 1, atMs };
+    this.#marks[slot] = { session, answered, n: n - 1, atMs };
     return answered;
   }
 }

@@ -21,18 +21,19 @@ import { declined } from './state/service-state.js';
 import type { ServiceWork } from './work/service-work.js';
 import type { DriverPart } from './parts.js';
 
-type Call = Omit<UpdateBody, 'digest'>;
+type UnjudgedUpdate = Omit<UpdateBody, 'digest'>;
 
 interface Arrival {
   readonly link: LinkId;
   readonly request: Update;
   readonly wallMs: number;
   /** The request's updates, and the outcomes of those that are validated so far. */
-  readonly calls: readonly Call[];
+  readonly calls: readonly UnjudgedUpdate[];
   readonly outcomes: (UpdateBody | HearsayError)[];
 }
 
-const nextCall = ({ calls, outcomes }: Arrival): Call | undefined => calls[outcomes.length];
+const nextCall = ({ calls, outcomes }: Arrival): UnjudgedUpdate | undefined =>
+  calls[outcomes.length];
 
 export interface AdmissionInit {
   readonly work: ServiceWork;
@@ -102,7 +103,8 @@ export class Admission implements DriverPart {
       return null;
     };
     // Supervision costs more than parsing a few plain updates.
-    const isPlain = ({ operation }: Call): boolean => service.engine.bodies.isPlain(operation);
+    const isPlain = ({ operation }: UnjudgedUpdate): boolean =>
+      service.engine.bodies.isPlain(operation);
     const arePlain = arrivals.every(({ calls }) => calls.every(isPlain));
     const overrun = arePlain ? validate() : supervisor.run(validate);
     if (overrun === null) return;
@@ -115,7 +117,7 @@ export class Admission implements DriverPart {
     stopped.outcomes.push(new HearsayError('TOO_LARGE', message));
   }
 
-  #validate(call: Call, nowMs: number, timeoutMs: number): UpdateBody | HearsayError {
+  #validate(call: UnjudgedUpdate, nowMs: number, timeoutMs: number): UpdateBody | HearsayError {
     const { work, rollout } = this.#init;
     const { service, state } = this.#context;
     const refusal = this.#probation.refusalOf(call, nowMs);

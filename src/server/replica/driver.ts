@@ -312,8 +312,8 @@ export class ReplicaDriver {
   }
 
   /** Whether a majority has granted this start. A forming cluster needs no grant. */
-  get isClaimed(): boolean {
-    return this.#state.label.isClaimed;
+  get isStartGranted(): boolean {
+    return this.#state.label.isStartGranted;
   }
 
   /** Describes what a membership change or this start waits for; null if nothing. */

@@ -14,7 +14,7 @@ import type { Service } from '../../engine/contract/define.js';
 import { failureText } from '../../base/failure-text.js';
 import type { Message, Query, QueryCall } from '../../wire/messages.js';
 import {
-  type Call,
+  type OperationUse,
   isOnlyFor,
   isValid,
   missingPermission,
@@ -63,7 +63,7 @@ export class Rollout {
   }
 
   /** Returns why a new update that this replica has validated must not enter a log yet. */
-  objectionTo(body: Call): Objection | undefined {
+  objectionTo(body: OperationUse): Objection | undefined {
     const { peers } = this;
     if (!peers.areMixed) return undefined;
     if (!peers.isUnsure) return this.#objection(peers.own, body);
@@ -72,7 +72,7 @@ export class Rollout {
   }
 
   /** Objects if the front end at this link would skip a part of the service's permissions (rule A9). */
-  permissionObjectionTo(link: LinkId, { operation }: Call): Objection | undefined {
+  permissionObjectionTo(link: LinkId, { operation }: OperationUse): Objection | undefined {
     const { own } = this.peers;
     if (own.permissions === undefined || !this.#operations.has(operation)) return undefined;
     const sender = this.peers.at(link);
@@ -101,7 +101,7 @@ export class Rollout {
   }
 
   /** Names the members that cannot execute an update which `reference` accepts. */
-  #objection(reference: Signature, call: Call): Objection | undefined {
+  #objection(reference: Signature, call: OperationUse): Objection | undefined {
     const unable = this.peers.members.flatMap(({ name, signature }) => {
       const what = obstacle(signature, reference, call);
       return what === null ? [] : [{ name, what, isNewer: signature.version > reference.version }];
@@ -118,7 +118,7 @@ export class Rollout {
   }
 
   /** Returns the signature of a newer process that can run a request which this replica cannot. */
-  #newerFor(request: Call): Signature | undefined {
+  #newerFor(request: OperationUse): Signature | undefined {
     const { own, running } = this.peers;
     return running.find((other) => other.version >= own.version && isOnlyFor(other, own, request));
   }
@@ -127,7 +127,7 @@ export class Rollout {
    * Throws HearsayError for an update of a newer service. Validation would call the update invalid, or drop a nested
    * argument without notice.
    */
-  expectKnown(request: Call): void {
+  expectKnown(request: OperationUse): void {
     const newer = this.peers.areMixed ? this.#newerFor(request) : undefined;
     const objection = newer && this.#objection(newer, request);
     if (objection !== undefined) throw new HearsayError(objection.code, objection.message);

@@ -51,7 +51,7 @@ export function anonymous(
 }
 
 /** The peer answered, but rejected the caller. */
-export class Refusal extends HearsayError {}
+export class PeerRefusal extends HearsayError {}
 
 /**
  * Exchanges hellos and leaves the conversation open. Rejects with a Refusal, or with another Error
@@ -78,8 +78,8 @@ export async function askReplica(
       conversation.version = agreedVersion(answer.protocol);
       return { conversation, hello: answer };
     }
-    if (answer.kind === 'rejected') throw new Refusal(answer.code, answer.message);
-    throw new Refusal('INVALID', 'the peer is not a replica');
+    if (answer.kind === 'rejected') throw new PeerRefusal(answer.code, answer.message);
+    throw new PeerRefusal('INVALID', 'the peer is not a replica');
   } catch (error) {
     conversation.close('the handshake failed');
     throw error;
@@ -88,7 +88,7 @@ export async function askReplica(
 
 interface Answers {
   readonly hellos: readonly ReplicaHello[];
-  readonly refusals: readonly Refusal[];
+  readonly refusals: readonly PeerRefusal[];
   /** Set if a process listens at an address, but TLS failed. */
   readonly tlsFailure: string | null;
 }
@@ -104,7 +104,7 @@ export async function askAll(
 ): Promise<Answers> {
   let tlsFailure: string | null = null;
   const hellos: ReplicaHello[] = [];
-  const refusals: Refusal[] = [];
+  const refusals: PeerRefusal[] = [];
   await new Promise<void>((resolve) => {
     const questions = addresses.map(async (address) => {
       try {
@@ -114,7 +114,7 @@ export async function askAll(
         if (hellos.length === 1 && patienceMs !== undefined)
           asker.scheduler.after(patienceMs, resolve);
       } catch (error) {
-        if (error instanceof Refusal) refusals.push(error);
+        if (error instanceof PeerRefusal) refusals.push(error);
         else if (isError(error) && isTlsTrouble(errorCodeOf(error.cause)))
           tlsFailure = error.message;
       }

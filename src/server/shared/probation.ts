@@ -5,7 +5,7 @@
 
 import { LIMITS } from '../../base/limits.js';
 
-export interface Call {
+export interface SuspectCall {
   readonly operation: string;
   readonly user: string;
   readonly args: unknown;
@@ -37,7 +37,7 @@ interface Offender {
 /** Advises a caller how long to wait. */
 export const retryIn = (ms: number): string => `retry in ${Math.ceil(ms / 1000)} s`;
 
-const keyOf = ({ operation, user }: Call): string => `${operation} ${user}`;
+const keyOf = ({ operation, user }: SuspectCall): string => `${operation} ${user}`;
 
 export class Probation {
   /** The least recent offender first. */
@@ -46,7 +46,7 @@ export class Probation {
   readonly #operations = new Map<string, number>();
 
   /** Returns the error for a call that might only repeat a recent overrun. */
-  refusalOf(call: Call, nowMs: number): string | undefined {
+  refusalOf(call: SuspectCall, nowMs: number): string | undefined {
     if (this.#offenders.size === 0) return undefined;
     const offender = this.#offenders.get(keyOf(call));
     if (offender === undefined || nowMs >= offender.refusedUntilMs) return undefined;
@@ -56,18 +56,18 @@ export class Probation {
     return `this call did not run, because a recent overrun of ${call.operation} was stopped; ${retryIn(refusedUntilMs - nowMs)}`;
   }
 
-  applies(call: Call, nowMs: number): boolean {
+  applies(call: SuspectCall, nowMs: number): boolean {
     return this.leftMs(call, nowMs) > 0;
   }
 
   /** Returns the time until the call gets its full time again. */
-  leftMs(call: Call, nowMs: number): number {
+  leftMs(call: SuspectCall, nowMs: number): number {
     if (this.#offenders.size === 0) return 0;
     const ownMs = this.#offenders.get(keyOf(call))?.endsAtMs ?? 0;
     return Math.max(nowMs, ownMs, this.#operations.get(call.operation) ?? 0) - nowMs;
   }
 
-  onOverrun(call: Call, message: string, nowMs: number): void {
+  onOverrun(call: SuspectCall, message: string, nowMs: number): void {
     const { operation } = call;
     const key = keyOf(call);
     const sentence = this.#sentenceOf(call, nowMs);
@@ -86,7 +86,7 @@ export class Probation {
 
   /** A brief overrun does not extend a probation, so a query that is merely slow gets its full time again. */
   #sentenceOf(
-    call: Call,
+    call: SuspectCall,
     nowMs: number,
   ): Pick<Offender, 'lengthMs' | 'endsAtMs' | 'args' | 'refusesAll'> {
     const last = this.#offenders.get(keyOf(call));

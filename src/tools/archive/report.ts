@@ -1,7 +1,7 @@
 /** Counts what a restore replayed and left out, and describes it. Memory does not grow with the archive. */
 
 import { numberOf, type UpdateBody } from '../../log/record.js';
-import type { Choice } from './cut.js';
+import type { Choice } from './restore-cut.js';
 import { describeTime, isoTime } from './point-in-time.js';
 
 /** The number of updates that a report lists, and the length at which it cuts a line. */

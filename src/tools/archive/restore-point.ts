@@ -23,7 +23,7 @@ import { loadService } from '../service-file/own-service.js';
 import type { Surroundings } from '../cli/surroundings.js';
 import type { DiskTransfer } from '../cli/transfer.js';
 import { type Archive, openArchive, pagesOf } from './archive.js';
-import { type Choice, Cut } from './cut.js';
+import { type Choice, RestoreCut } from './restore-cut.js';
 import { describeTime, isoTime, readPointInTime } from './point-in-time.js';
 import { ReplayReport } from './report.js';
 
@@ -108,7 +108,7 @@ async function replayArchive(
 ): Promise<RestorePoint> {
   const report = new ReplayReport();
   const replay = await openReplay(archive, service, report, transfer);
-  const cut = new Cut(untilMs ?? Number.POSITIVE_INFINITY);
+  const cut = new RestoreCut(untilMs ?? Number.POSITIVE_INFINITY);
   const leftOut = transfer.newSpool();
   for await (const { records } of pagesOf(archive, transfer, 'replaying')) {
     const choices = records.flatMap((record) => cut.choose(record));

@@ -35,7 +35,7 @@ interface Starting {
   readonly reject: (error: StartError) => void;
 }
 
-export interface SupervisorInit {
+export interface ProcessSupervisorInit {
   readonly restart: boolean;
   /** Size of the state that the replicas begin with. @default 0 */
   readonly stateBytes?: number;
@@ -47,7 +47,7 @@ export interface SupervisorInit {
   readonly announces?: boolean;
 }
 
-export class Supervisor implements Runner {
+export class ProcessSupervisor implements Runner {
   readonly #components: SupervisorComponents;
   readonly #restart: boolean;
   readonly #announces: boolean;
@@ -64,7 +64,7 @@ export class Supervisor implements Runner {
   readonly #awaited = new Map<string, () => void>();
   readonly #disturbances: Disturbances;
 
-  constructor(components: SupervisorComponents, init: SupervisorInit) {
+  constructor(components: SupervisorComponents, init: ProcessSupervisorInit) {
     this.#components = components;
     this.#restart = init.restart;
     this.#announces = init.announces ?? true;

@@ -39,7 +39,7 @@ import {
 import { REGION_ROUND_TRIP_MS, REGIONS_MAX, REPLICAS_A_REGION } from '../cluster/regions.js';
 import { resetData } from '../cluster/reset.js';
 import type { ProcessSpec } from '../cluster/runner.js';
-import { Supervisor } from '../cluster/supervisor.js';
+import { ProcessSupervisor } from '../cluster/supervisor.js';
 import { command } from '../cli/command.js';
 import { defaultData } from '../cli/default-data.js';
 import { Notices, showingProgress } from '../cli/notices.js';
@@ -212,7 +212,7 @@ async function runUp(given: UpOptions, surroundings: Surroundings): Promise<numb
       planCluster({ ...request, onProgress }, random),
     );
   };
-  let cluster: LocalCluster<Supervisor> | undefined;
+  let cluster: LocalCluster<ProcessSupervisor> | undefined;
   let reloader: Reloader | undefined;
   let hasFailed = false;
   let isReady = false;
@@ -244,7 +244,7 @@ async function runUp(given: UpOptions, surroundings: Surroundings): Promise<numb
       findFreePorts,
       firstPorts,
       newRunner: () =>
-        new Supervisor(
+        new ProcessSupervisor(
           {
             spawnChild: reloader?.standbys.spawnChild ?? spawnChild,
             checkReadiness,

@@ -14,7 +14,7 @@ import { settingsOf } from '../../engine/contract/settings.js';
 import type { LocalCluster } from '../cluster/local-cluster.js';
 import type { ClusterPlan } from '../cluster/plan.js';
 import { resetData } from '../cluster/reset.js';
-import type { Supervisor } from '../cluster/supervisor.js';
+import type { ProcessSupervisor } from '../cluster/supervisor.js';
 import { loadCompiled } from '../service-file/own-service.js';
 import type { Compilation } from '../service-file/compile.js';
 import { type CompiledService, librariesOf } from '../service-file/compiled.js';
@@ -22,7 +22,7 @@ import { examine } from '../service-file/examine.js';
 import { RunningCode } from './running-code.js';
 import { followSources } from './sources.js';
 import { Standbys } from './standbys.js';
-import { Trial, type Version } from './trial.js';
+import { VersionTrial, type Version } from './trial.js';
 
 /** An editor may remove or empty a file for a moment while it saves. An error waits this long for the next change. */
 const SAVING_MS = 250;
@@ -50,7 +50,7 @@ export class Reloader {
   readonly #init: ReloaderInit;
   readonly #code: RunningCode;
   /** Set once the first start has succeeded. */
-  #cluster: LocalCluster<Supervisor> | null = null;
+  #cluster: LocalCluster<ProcessSupervisor> | null = null;
   #latest: Compilation | null = null;
   /** The last version that has started. */
   #running!: Version;
@@ -64,7 +64,7 @@ export class Reloader {
   /** The newest version, if only the data keep it from running. A reset starts it. */
   #misfit: CompiledService | null = null;
   #hasReportedProblem = false;
-  #nextTrial: Trial | null = null;
+  #nextTrial: VersionTrial | null = null;
   /** Aborts when a newer version is saved. */
   #newest = new AbortController();
   /** Reloads and resets run one at a time. */
@@ -116,7 +116,7 @@ export class Reloader {
   }
 
   /** Takes over the started cluster. Resolves once it runs what has been saved since `open`. */
-  follow(cluster: LocalCluster<Supervisor>, plan: ClusterPlan): Promise<void> {
+  follow(cluster: LocalCluster<ProcessSupervisor>, plan: ClusterPlan): Promise<void> {
     this.#plan = plan;
     this.#cluster = cluster;
     if (this.#latest !== null) this.#onCompiled(this.#latest);
@@ -156,7 +156,7 @@ export class Reloader {
     });
   }
 
-  #enqueue(step: (cluster: LocalCluster<Supervisor>) => Promise<void>): void {
+  #enqueue(step: (cluster: LocalCluster<ProcessSupervisor>) => Promise<void>): void {
     const cluster = this.#cluster;
     if (cluster === null) return;
     this.#work = this.#work
@@ -166,15 +166,15 @@ export class Reloader {
   }
 
   /** Does in advance the slow part of the next reload. */
-  #prepare({ processes }: LocalCluster<Supervisor>): void {
+  #prepare({ processes }: LocalCluster<ProcessSupervisor>): void {
     if (this.#isClosed) return;
     const libraries = librariesOf(this.#running.compiled);
-    this.#nextTrial ??= new Trial(libraries);
+    this.#nextTrial ??= new VersionTrial(libraries);
     this.standbys.prepare(processes, libraries);
   }
 
   async #reload(
-    cluster: LocalCluster<Supervisor>,
+    cluster: LocalCluster<ProcessSupervisor>,
     compilation: Compilation,
     signal: AbortSignal,
   ): Promise<void> {
@@ -216,7 +216,7 @@ export class Reloader {
     say(`reloaded ${version.name}, version ${version.version}, in ${seconds} s`);
   }
 
-  async #reset(cluster: LocalCluster<Supervisor>): Promise<void> {
+  async #reset(cluster: LocalCluster<ProcessSupervisor>): Promise<void> {
     const { data, say } = this.#init;
     const compiled = this.#misfit ?? this.#running.compiled;
     const userClaims = this.#readUserClaims();
@@ -246,7 +246,7 @@ export class Reloader {
   ): Promise<Version | null> {
     const { data, importFrom, settings, say } = this.#init;
     const earlier = keepsData ? { data, tables: this.#running.tables } : null;
-    const trial = this.#nextTrial ?? new Trial([]);
+    const trial = this.#nextTrial ?? new VersionTrial([]);
     this.#nextTrial = null;
     const verdict = await trial.run({ compiled, earlier, importFrom }, signal, () =>
       say(`${compiled.file} is still loading …`),
@@ -264,7 +264,7 @@ export class Reloader {
   }
 
   /** Returns whether other code may start on the data. */
-  async #stop(cluster: LocalCluster<Supervisor>): Promise<boolean> {
+  async #stop(cluster: LocalCluster<ProcessSupervisor>): Promise<boolean> {
     if (!this.#isUp || this.#plan === null) return this.#isSettled;
     const { runner } = cluster;
     this.#isSettled = await runner.stopSettled();
@@ -275,7 +275,7 @@ export class Reloader {
     return this.#isSettled;
   }
 
-  async #start(cluster: LocalCluster<Supervisor>, version: Version): Promise<void> {
+  async #start(cluster: LocalCluster<ProcessSupervisor>, version: Version): Promise<void> {
     const { settings, planFor, onRestarted } = this.#init;
     if (this.#isClosed) return;
     await this.#code.write(version.compiled);

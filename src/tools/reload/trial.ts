@@ -30,7 +30,7 @@ export type Verdict =
   | { readonly kind: 'broken' | 'misfit'; readonly problem: string };
 
 /** A thread for one trial. It loads the libraries and SQLite while it waits. */
-export class Trial {
+export class VersionTrial {
   readonly #worker: Worker;
   /** Resolves with the verdict, or with the reason why the thread has ended without one. */
   readonly #ended: Promise<Verdict | string>;

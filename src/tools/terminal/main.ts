@@ -13,7 +13,7 @@ import { frameOf } from './frame.js';
 import { actionOf, takesText } from './keymap.js';
 import { logLineOf, noticeLine } from './log/log-pane.js';
 import { paint, wantsColours } from './looks.js';
-import type { Call, Request } from './request.js';
+import type { TerminalCall, Request } from './request.js';
 import { initialState, LOG_LINES_KEPT, type Outcome, type State } from './state.js';
 import { Tty } from './tty.js';
 import { update } from './update.js';
@@ -195,7 +195,7 @@ class TerminalClient implements Terminal {
     this.#dispatch({ kind: 'status-set', id, name, value, error: error?.message ?? null });
   }
 
-  async #call(call: Call, consistency: Consistency): Promise<void> {
+  async #call(call: TerminalCall, consistency: Consistency): Promise<void> {
     const { id } = call;
     const startedMs = performance.now();
     const waiting = setInterval(() => {
@@ -219,7 +219,7 @@ type Untimed<Kind> = Kind extends { readonly tookMs: number } ? Omit<Kind, 'took
 
 async function outcomeOf(
   client: Client,
-  { operation, args }: Call,
+  { operation, args }: TerminalCall,
   consistency: Consistency,
 ): Promise<Untimed<Outcome>> {
   try {

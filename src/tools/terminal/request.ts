@@ -4,14 +4,14 @@ import type { Arguments, Consistency, OperationDescription } from '../../wire/me
 import { type Pair, quoteWord } from '../lines/words.js';
 import { EXCHANGES_KEPT, type SettableStatus, type State } from './state.js';
 
-export interface Call {
+export interface TerminalCall {
   readonly id: number;
   readonly operation: OperationDescription;
   readonly args: Arguments;
 }
 
 export type Request =
-  | { readonly kind: 'call'; readonly call: Call; readonly consistency: Consistency }
+  | { readonly kind: 'call'; readonly call: TerminalCall; readonly consistency: Consistency }
   /** Requests the status of all processes. */
   | { readonly kind: 'get-status'; readonly id: number; readonly afterMs: number }
   | {

@@ -19,7 +19,7 @@ const seen: Seen = {
   prev: FIRST,
   alternative: SECOND,
   stamp: { physicalMs: 1_700_000_000_000, logical: 5 },
-  lane: 7,
+  slot: 7,
 };
 
 const codeOf = (text: string): string => {
@@ -44,11 +44,11 @@ describe('what a session over HTTP has seen', () => {
   });
 
   it('of several answers counts together', () => {
-    const other = { ...seen, prev: SECOND, alternative: SECOND, lane: 2 };
+    const other = { ...seen, prev: SECOND, alternative: SECOND, slot: 2 };
     const texts = [seen, other].map((each) => seenText('cluster-1', each)).join(', ');
     const read = readSeen('cluster-1', texts);
     expect(read.prev.toJSON()).to.deep.equal({ 'rm-1.ab~cd': 12, 'rm-2.ab~ef': 7, '!0': 3 });
-    expect(read.lane).to.equal(7);
+    expect(read.slot).to.equal(7);
   });
 
   it('is refused where no front end of this cluster has told it', () => {

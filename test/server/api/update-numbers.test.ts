@@ -63,7 +63,7 @@ describe('ids of updates over HTTP', () => {
 
   it('count without gaps for each user, whose keys stay in one session', () => {
     const keys = ['ann', 'bob', 'ann', 'bob', 'ann'].map((user) =>
-      numbers.next(numbers.laneFor(null, user), ZERO_STAMP, user),
+      numbers.next(numbers.slotFor(null, user), ZERO_STAMP, user),
     );
     expect(keys.map(({ n }) => n)).to.deep.equal([1, 1, 2, 2, 3]);
     expect(new Set(keys.map(({ session }) => session)).size).to.equal(2);

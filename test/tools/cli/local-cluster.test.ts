@@ -11,7 +11,7 @@ import {
 } from '../../../src/tools/cluster/local-cluster.js';
 import { type ClusterPlan, Founding } from '../../../src/tools/cluster/plan.js';
 import { type Obstacle, type Runner, StartError } from '../../../src/tools/cluster/runner.js';
-import { Supervisor } from '../../../src/tools/cluster/supervisor.js';
+import { ProcessSupervisor } from '../../../src/tools/cluster/supervisor.js';
 import { retireSurplus } from '../../../src/tools/commands/up.js';
 import { firstPortsOf, type PortsWanted } from '../../../src/tools/cli/ports.js';
 import { optionsOf } from './command-line.js';
@@ -164,7 +164,7 @@ describe('starting a local cluster', () => {
     const init = { ...INIT, ...change };
     const { connect, random } = new FakeSurroundings();
     const newRunner = () =>
-      new Supervisor(
+      new ProcessSupervisor(
         {
           spawnChild: parts.spawnChild,
           checkReadiness: async () => null,

@@ -3,7 +3,7 @@
 import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
 import type { Ending } from '../../../src/tools/cluster/child-process.js';
 import type { ProcessSpec } from '../../../src/tools/cluster/runner.js';
-import { Supervisor } from '../../../src/tools/cluster/supervisor.js';
+import { ProcessSupervisor } from '../../../src/tools/cluster/supervisor.js';
 import { FakeParts, settle } from './fake-parts.js';
 
 export const PARTS: readonly ProcessSpec[] = [
@@ -20,10 +20,10 @@ export class World {
   readonly said: string[] = [];
   /** What parts say when they are asked whether they are ready. */
   waitsFor: string | null = null;
-  readonly supervisor: Supervisor;
+  readonly supervisor: ProcessSupervisor;
 
   constructor(restart = true, stateBytes = 0) {
-    this.supervisor = new Supervisor(
+    this.supervisor = new ProcessSupervisor(
       {
         spawnChild: this.parts.spawnChild,
         checkReadiness: async () => this.waitsFor,

@@ -49,7 +49,7 @@ export interface WatchInit {
   readonly onChanges: (changes: readonly EtcdChange[]) => void;
 }
 
-interface Call {
+interface GatewayCall {
   readonly path: string;
   readonly question: object;
   readonly limitMs: number;
@@ -143,7 +143,7 @@ export class EtcdGateway {
   }
 
   async #callWhileOpen<Result>(
-    call: Omit<Call, 'limitMs'>,
+    call: Omit<GatewayCall, 'limitMs'>,
     take: TakeAnswer<Result>,
   ): Promise<Result> {
     if (this.#isClosed) throw new Error('the etcd client is closed');
@@ -151,7 +151,7 @@ export class EtcdGateway {
   }
 
   async #call<Result>(
-    { path, question, limitMs }: Call,
+    { path, question, limitMs }: GatewayCall,
     take: TakeAnswer<Result>,
   ): Promise<Result> {
     const { hosts, scheduler, post } = this.#init;

@@ -25,12 +25,12 @@ interface Piece {
   readonly has: (origin: Origin, seq: number) => boolean;
 }
 
-export class LogArchive {
+export class JoinerSpool {
   readonly #state: ReplicaState;
   readonly #spool: Spool;
   readonly #recordPieces: Piece[] = [];
   readonly #entryPieces: Piece[] = [];
-  /** The archive has what follows these positions. */
+  /** The spool has what follows these positions. */
   readonly start: Reflected;
   #length: number;
   #forced: number;
@@ -53,7 +53,7 @@ export class LogArchive {
     return this.#spool.length;
   }
 
-  /** Writes one more piece, or returns false if the archive has all that `reflected` names. Throws if the write fails. */
+  /** Writes one more piece, or returns false if the spool has all that `reflected` names. Throws if the write fails. */
   grow(reflected: Reflected): boolean {
     const { log, forced, received } = this.#state;
     if (this.#length < reflected.length) this.#writeRecords(reflected.length);

@@ -1,7 +1,7 @@
 /**
  * Keeps the logs for a replica that downloads and loads a large snapshot (rule A13). The joiner needs every later
  * record, but it counts as a holder only while it is a connected learner. The core compacts only what a saved snapshot
- * reflects, so the hold simply reports snapshots late. When the logs get too long, it archives them before it reports.
+ * reflects, so the hold simply reports snapshots late. When the logs get too long, it spools them before it reports.
  */
 
 import { MemorySpool } from '../../../base/byte-source.js';
@@ -14,7 +14,7 @@ import { isMemberIn, toldEpoch } from '../../../replica/gossip/label.js';
 import type { Reflected } from '../../../replica/snapshots.js';
 import type { Fetch } from '../../../wire/messages.js';
 import type { ReplicaContext } from '../components.js';
-import { LogArchive } from './joiner-spool.js';
+import { JoinerSpool } from './joiner-spool.js';
 
 /** Catching up may outlast the first hold. A learner that then loses its connection has this long to return. */
 const RETURN_MS = 30_000;
@@ -24,7 +24,7 @@ export class LogHold {
   /** When the hold for each joiner expires. */
   readonly #untilMs = new Map<Name, number>();
   #unreported: Reflected | null = null;
-  #archive: LogArchive | null = null;
+  #spool: JoinerSpool | null = null;
   #willGrow = false;
 
   constructor(context: ReplicaContext) {
@@ -35,10 +35,10 @@ export class LogHold {
     this.#untilMs.set(joiner, this.#context.scheduler.monotonicMs() + forMs);
   }
 
-  /** Whether the logs or the archive have all that follows a snapshot. */
+  /** Whether the logs or the spool have all that follows a snapshot. */
   reaches({ length, forced }: Reflected): boolean {
     const { log, forced: order } = this.#context.state;
-    const start = this.#archive?.start ?? { length: log.base, forced: order.log.base };
+    const start = this.#spool?.start ?? { length: log.base, forced: order.log.base };
     return start.length <= length && start.forced <= forced;
   }
 
@@ -63,7 +63,7 @@ export class LogHold {
     const reflected = this.#unreported;
     if (reflected === null || this.#willGrow) return;
     if (this.#untilMs.size > 0) {
-      if (this.#archive === null && !isLogNearlyFull(state)) return;
+      if (this.#spool === null && !isLogNearlyFull(state)) return;
       if (this.#grow(reflected)) return this.#goOnSoon();
     }
     this.#unreported = null;
@@ -74,8 +74,8 @@ export class LogHold {
   onFetch(link: LinkId, { serial, ranges }: Fetch): void {
     const { state, links } = this.#context;
     const peer = state.peerByLink.get(link);
-    if (this.#archive === null || peer === undefined || !isBehindLog(state, peer)) return;
-    const contents = this.#guarded(() => this.#archive?.read(ranges));
+    if (this.#spool === null || peer === undefined || !isBehindLog(state, peer)) return;
+    const contents = this.#guarded(() => this.#spool?.read(ranges));
     if (contents == null) return;
     const own = { serial, replicaTimestamp: state.durable.value(), epoch: toldEpoch(state) };
     links.send(link, { kind: 'fetched', ...contents, ...own });
@@ -84,18 +84,18 @@ export class LogHold {
   /** Ends the hold for all joiners. */
   stop(): void {
     this.#untilMs.clear();
-    this.#archive?.close();
-    this.#archive = null;
+    this.#spool?.close();
+    this.#spool = null;
   }
 
-  /** Archives one more piece. Returns false if compaction need not wait for further pieces. */
+  /** Spools one more piece. Returns false if compaction need not wait for further pieces. */
   #grow(reflected: Reflected): boolean {
     const { state, service, newSpool } = this.#context;
     const hasGrown = this.#guarded(() => {
-      this.#archive ??= new LogArchive(state, newSpool?.() ?? new MemorySpool());
-      if (this.#archive.bytes > Math.max(LIMITS.archiveBytes, service.usedBytes))
+      this.#spool ??= new JoinerSpool(state, newSpool?.() ?? new MemorySpool());
+      if (this.#spool.bytes > Math.max(LIMITS.archiveBytes, service.usedBytes))
         throw new Error('the updates since its snapshot are too many; reduce their rate');
-      return this.#archive.grow(reflected);
+      return this.#spool.grow(reflected);
     });
     return hasGrown === true;
   }
@@ -110,7 +110,7 @@ export class LogHold {
     });
   }
 
-  /** Gives the joiners up if the archive fails, because clients come first. */
+  /** Gives the joiners up if the spool fails, because clients come first. */
   #guarded<Result>(use: () => Result): Result | null {
     try {
       return use();

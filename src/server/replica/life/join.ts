@@ -21,7 +21,7 @@ import { isDuplicateName } from '../../../compat/wording.js';
 import type { AddressSource } from '../../../platform/runtime/address-book.js';
 import { pause } from '../../../platform/runtime/retry.js';
 import type { ReplicaHello } from '../../../wire/messages.js';
-import { type Asker, askReplica, type Conversation, Refusal } from '../../shared/ask.js';
+import { type Asker, askReplica, type Conversation, PeerRefusal } from '../../shared/ask.js';
 import { decodeSignature, missingPart, signatureOf } from '../../shared/signatures/signature.js';
 import { type Survey, surveyClusters } from '../../shared/which-cluster.js';
 import { decodeSnapshot } from '../disk/snapshot.js';
@@ -118,7 +118,7 @@ export class Joiner {
       }
     } catch (error) {
       if (error instanceof FatalError) throw error;
-      if (error instanceof Refusal) this.#throwIfFinal(error);
+      if (error instanceof PeerRefusal) this.#throwIfFinal(error);
       // Two waiting replicas quote each other's reasons, which would grow without a limit.
       const why = thrownText(error).slice(0, WHY_LENGTH);
       this.waitsFor = `${describeTarget(this.#init)} (${address}: ${why})`;
@@ -160,7 +160,7 @@ export class Joiner {
     }
   }
 
-  #throwIfFinal({ code, message }: Refusal): void {
+  #throwIfFinal({ code, message }: PeerRefusal): void {
     const own = `${this.#init.name} cannot join: ${message}`;
     if (code === 'INVALID') throw new HearsayError('INVALID', own);
     if (code === 'VERSION') throw new FatalError(own);

@@ -147,7 +147,7 @@ export class ReplicaLife {
   /** True for a member whose incarnation is confirmed, and whose records are accepted. An unconfirmed one may be a copy. */
   get isOfUse(): boolean {
     const driver = this.#driver;
-    return driver !== null && driver.isMember && driver.isClaimed && !driver.isRejected;
+    return driver !== null && driver.isMember && driver.isStartGranted && !driver.isRejected;
   }
 
   /** Answers the open requests and writes everything to disk, then stops. */

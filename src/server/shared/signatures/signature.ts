@@ -47,7 +47,7 @@ export interface Signature {
 }
 
 /** A request, or the body of an update. */
-export interface Call {
+export interface OperationUse {
   readonly operation: string;
   readonly args: unknown;
 }
@@ -158,7 +158,11 @@ export function decodeSignature(bytes: Uint8Array | undefined, own: Signature): 
  * Names what `target` cannot run of a call that `reference` has accepted, such as `sell with the argument discount`.
  * Returns null if `target` can run the call.
  */
-export function obstacle(target: Signature, reference: Signature, call: Call): string | null {
+export function obstacle(
+  target: Signature,
+  reference: Signature,
+  call: OperationUse,
+): string | null {
   const wanted = reference.operations.get(call.operation);
   if (wanted === undefined || target === reference) return null;
   const found = target.operations.get(call.operation);
@@ -173,7 +177,7 @@ const wordsFor = ({ kind }: Operation): string =>
   kind === 'query' ? 'a query' : `a ${kind} update`;
 
 /** Whether `reference` can run a request that `target` cannot. A request that both would reject is simply invalid. */
-export function isOnlyFor(reference: Signature, target: Signature, request: Call): boolean {
+export function isOnlyFor(reference: Signature, target: Signature, request: OperationUse): boolean {
   if (obstacle(target, reference, request) === null) return false;
   return obstacle(reference, target, request) === null;
 }
@@ -182,7 +186,7 @@ export function isOnlyFor(reference: Signature, target: Signature, request: Call
 export function isValid(
   service: Service,
   kind: OperationDescription['kind'],
-  { operation, args, user }: Call & { readonly user: string },
+  { operation, args, user }: OperationUse & { readonly user: string },
 ): boolean {
   try {
     service.parse(kind, operation, args, user);

@@ -48,7 +48,7 @@ export class Recorder {
     service?: Service,
   ): Database {
     if (stage === 'check' && !this.#recordsChecks) return database;
-    const record = (method: PropertyKey, [text, params = []]: Call, result: unknown): void => {
+    const record = (method: PropertyKey, [text, params = []]: SqlCall, result: unknown): void => {
       if (OF_GUARD.test(text)) return;
       const hash = method === 'run' && service ? { hash: hashInOrder(service, database) } : {};
       this.steps.push({
@@ -65,7 +65,7 @@ export class Recorder {
       get(_, name) {
         const member: unknown = Reflect.get(database, name);
         if (typeof member !== 'function') return member;
-        return (...call: Call): unknown => {
+        return (...call: SqlCall): unknown => {
           const result: unknown = member.apply(database, call);
           if (RECORDED.includes(name)) record(name, call, result);
           return result;
@@ -75,7 +75,7 @@ export class Recorder {
   }
 }
 
-type Call = [sql: string, params?: readonly SqlValue[]];
+type SqlCall = [sql: string, params?: readonly SqlValue[]];
 
 /** A visible state without a total order must not make a write look guilty. */
 function hashInOrder(service: Service, database: StateDatabase): string {

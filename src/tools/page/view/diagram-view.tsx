@@ -13,7 +13,7 @@ import {
   type Colours,
   draw,
   labelWidthOf,
-  type Lanes,
+  type Swimlanes,
   laneY,
   screenX,
   type View,
@@ -37,7 +37,7 @@ const LEGEND = [
 /** Leaves room for a lane's name, its zone and a note. */
 const LANE_HEIGHT_MIN = 46;
 
-export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Lanes }) {
+export function DiagramView({ cluster, lanes }: { cluster: Cluster; lanes: Swimlanes }) {
   const canvas = useRef<HTMLCanvasElement>(null);
   const [follows, setFollows] = useState(true);
   const [choice, setChoice] = useState<Choice | null>(null);
@@ -145,7 +145,7 @@ interface FrameState {
   zoom: number;
   follows: boolean;
   choice: Choice | null;
-  lanes: Lanes;
+  lanes: Swimlanes;
 }
 
 /** Redraws after each change, and scrolls smoothly to new events. */

@@ -22,7 +22,7 @@ export interface Choice {
 }
 
 /** The names of the processes whose lanes get a mark. */
-export interface Lanes {
+export interface Swimlanes {
   /** Processes that take no requests. */
   readonly gone: readonly string[];
   /** Processes that send no gossip. */
@@ -74,7 +74,7 @@ export function draw(
   view: View,
   choice: Choice | null,
   colours: Colours,
-  known: Lanes,
+  known: Swimlanes,
 ): void {
   const { lanes } = diagram;
   const rows = new Map(lanes.map((lane, index) => [lane, laneY(index, lanes.length, view.height)]));
@@ -250,7 +250,7 @@ function drawLabels(
   rows: ReadonlyMap<string, number>,
   { height, labelWidth }: View,
   { back, text, faint, warning }: Colours,
-  { gone, silent, cutOff }: Lanes,
+  { gone, silent, cutOff }: Swimlanes,
 ): void {
   context.fillStyle = back;
   context.fillRect(0, 0, labelWidth, height);

@@ -5,7 +5,7 @@ import { useEffect, useReducer, useState } from 'preact/hooks';
 import { shopOperations } from '../../shop/model.js';
 import { Cluster } from './cluster.js';
 import { DiagramView } from './diagram-view.js';
-import type { Lanes } from './drawing.js';
+import type { Swimlanes } from './drawing.js';
 import { OperationsView } from './operations-view.js';
 import { ReplicasView } from './replicas-view.js';
 import { ShopView } from './shop-view.js';
@@ -126,7 +126,7 @@ function Page() {
 }
 
 /** Lists the processes that are down, muted or cut off. */
-function lanesOf({ status, disturbed }: Cluster): Lanes {
+function lanesOf({ status, disturbed }: Cluster): Swimlanes {
   const gone = (status?.members ?? [])
     .filter((member) => ['UNREACHABLE', 'OFFLINE'].includes(member.status.value))
     .map(({ name }) => name);

@@ -1,7 +1,7 @@
 /** A customer at the ordering screen: keys in, screens out, answers from a real hungry in this process. */
 
 import { HearsayError } from '../../../../src/base/errors.js';
-import type { Call, Request } from '../../../../src/tools/terminal/request.js';
+import type { TerminalCall, Request } from '../../../../src/tools/terminal/request.js';
 import type { Shop } from '../../../../src/tools/terminal/shop/shop.js';
 import {
   initialState,
@@ -25,7 +25,7 @@ export class Customer {
   isHeld = false;
   state: State;
   readonly service: OpenService;
-  #waiting: Call[] = [];
+  #waiting: TerminalCall[] = [];
 
   private constructor(service: OpenService, size: Size) {
     this.service = service;
@@ -130,7 +130,7 @@ export class Customer {
     if (!this.isHeld) this.answer();
   }
 
-  #answered({ id }: Call, outcome: Exclude<Outcome, { kind: 'waiting' }>): void {
+  #answered({ id }: TerminalCall, outcome: Exclude<Outcome, { kind: 'waiting' }>): void {
     const { state, requests } = update(this.state, {
       kind: 'answered',
       id,
@@ -141,7 +141,10 @@ export class Customer {
     this.#take(requests);
   }
 
-  #outcomeOf({ operation: { name, kind }, args }: Call): Exclude<Outcome, { kind: 'waiting' }> {
+  #outcomeOf({
+    operation: { name, kind },
+    args,
+  }: TerminalCall): Exclude<Outcome, { kind: 'waiting' }> {
     const { user } = this.state;
     try {
       if (kind === 'query') {

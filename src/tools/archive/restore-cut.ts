@@ -16,7 +16,7 @@ export interface Choice {
   readonly reason: Reason | null;
 }
 
-export class Cut {
+export class RestoreCut {
   readonly #untilMs: number;
   /**
    * The write times of the dependent updates that are left out, ascending. A second record does not name its update, so

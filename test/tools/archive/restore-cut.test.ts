@@ -1,10 +1,10 @@
 import { expect } from 'chai';
 import type { FeedRecord } from '../../../src/wire/history/page.js';
-import { Cut } from '../../../src/tools/archive/cut.js';
+import { RestoreCut } from '../../../src/tools/archive/restore-cut.js';
 import { recordOf } from './feed.js';
 
 function choices(...records: readonly FeedRecord[]): string {
-  const cut = new Cut(100);
+  const cut = new RestoreCut(100);
   return records
     .flatMap((record) => cut.choose(record))
     .map(({ update, reason }) => `${update.body.stamp.physicalMs} ${reason ?? 'kept'}`)
