@@ -3,7 +3,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import type { Change, ChangesOptions } from '../wire/history/change.js';
-import type { ChangePage } from '../wire/history/page.js';
+import type { ChangeBatch } from '../wire/history/batch.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import type { Service, TypedService } from '../engine/contract/define.js';
 import type { FailedUpdatesPage } from '../wire/failed-updates.js';
@@ -388,8 +388,8 @@ export interface BackupClient extends Client {
   readonly cluster: Pick<ClusterIdentity, 'clusterId' | 'service' | 'schemaHash'> | null;
   /** Returns the next piece of a snapshot of the replica `name`. If `resume` is null, a new download starts. */
   snapshotPart(name: string, resume: GetBackup['resume']): Promise<BackupPart>;
-  /** Like `changes`, but yields whole pages, with all that a replay needs. */
-  changePages(options?: ChangesOptions): AsyncIterableIterator<ChangePage>;
+  /** Like `changes`, but yields whole batches, with all that a replay needs. */
+  changeBatches(options?: ChangesOptions): AsyncIterableIterator<ChangeBatch>;
   /** A page of the failed updates at the replica `name`. `after` is empty, or `next` of the previous page. */
   failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage>;
 }

@@ -6,7 +6,7 @@ import { LIMITS } from '../base/limits.js';
 import { NOW } from '../base/operation-description.js';
 import { newSessionId } from '../base/session-owner.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
-import type { PageSource } from '../platform/runtime/change-pages.js';
+import type { BatchSource } from '../platform/runtime/change-batches.js';
 import { needsTrimming } from '../timestamp/past.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { copyArguments } from '../wire/arguments.js';
@@ -37,7 +37,7 @@ import type {
   UpdateOptions,
   UpdateResult,
 } from './api.js';
-import { readChanges, readPages } from './changes.js';
+import { readChanges, readBatches } from './changes.js';
 import { checkCall, nameOf, namesOf, withDefaults } from './checks.js';
 import { SessionDriver } from './driver.js';
 import type { ClientEvent, ClientListener } from './events.js';
@@ -224,13 +224,13 @@ export class SessionClient implements PageClient, BackupClient {
       options?.signal,
     );
 
-  readonly changes: PageClient['changes'] = (options) => readChanges(this.#pageSource(), options);
+  readonly changes: PageClient['changes'] = (options) => readChanges(this.#batchSource(), options);
 
-  readonly changePages: BackupClient['changePages'] = (options) =>
-    readPages(this.#pageSource(), options);
+  readonly changeBatches: BackupClient['changeBatches'] = (options) =>
+    readBatches(this.#batchSource(), options);
 
-  #pageSource(): PageSource {
-    const { link, pages, isOpen } = this.#driver;
+  #batchSource(): BatchSource {
+    const { link, batches, isOpen } = this.#driver;
     return {
       scheduler: this.#scheduler,
       isOpen,
@@ -238,11 +238,11 @@ export class SessionClient implements PageClient, BackupClient {
         const { timestamp } = await this.query(NOW.name, {}, { consistency: 'fresh' });
         return VectorTimestamp.of(Object.entries(timestamp) as [Origin, number][]);
       },
-      page: async (request) => {
+      batch: async (request) => {
         link.login.beforeRequest();
         if (this.frontend === null)
           throw new HearsayError('UNAVAILABLE', 'no front end can be reached');
-        return pages.askPage(this.#defaults.timeoutMs, (requestId) =>
+        return batches.askBatch(this.#defaults.timeoutMs, (requestId) =>
           this.#connection.send({ kind: 'get-changes', requestId, ...request }),
         );
       },

@@ -11,7 +11,7 @@ import { newSessionId } from '../base/session-owner.js';
 import { burstLimitOf } from '../compat/older-peers.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { CoreLoop } from '../platform/runtime/core-loop.js';
-import { PageQuestions } from '../platform/runtime/page-questions.js';
+import { BatchQuestions } from '../platform/runtime/batch-questions.js';
 import { ABOVE_CORE_IDS, Questions } from '../platform/runtime/questions.js';
 import type { FrontendHello, FrontendToClient } from '../wire/messages.js';
 import { unlessAborted } from './abortable.js';
@@ -36,7 +36,7 @@ async function onceAwaited(run: () => void): Promise<void> {
 export class SessionDriver {
   readonly state: SessionState;
   readonly link: Link;
-  readonly pages: PageQuestions;
+  readonly batches: BatchQuestions;
   readonly watched: WatchedQueries;
   readonly log = new EventSubscription((on) => this.link.connection.send({ kind: 'watch', on }));
   readonly events = new ConnectionEvents();
@@ -71,7 +71,7 @@ export class SessionDriver {
     this.state = state;
     this.#components = components;
     this.#loop = loop;
-    this.pages = new PageQuestions(scheduler);
+    this.batches = new BatchQuestions(scheduler);
     this.link = new Link({
       components,
       addresses,
@@ -82,7 +82,7 @@ export class SessionDriver {
       onUp: (hello, address) => this.#onUp(hello, address),
       onDown: (why) => {
         this.events.down(why);
-        this.pages.failAll(DISCONNECTED);
+        this.batches.failAll(DISCONNECTED);
         loop.handle({ kind: 'disconnected', nowMs: loop.nowMs() });
       },
       onMessage: (message) => this.#onMessage(message),
@@ -154,7 +154,7 @@ export class SessionDriver {
     this.#closedWhy = why;
     this.#readiness?.timer.cancel();
     this.watched.close();
-    this.pages.failAll(why);
+    this.batches.failAll(why);
     this.events.closed(why);
     await Promise.all([this.link.close(why), this.#components.discovery?.close() ?? null]);
   }
@@ -191,10 +191,10 @@ export class SessionDriver {
       case 'failed':
         if (message.requestId < ABOVE_CORE_IDS)
           this.#loop.handle({ kind: 'message', message, nowMs: this.#loop.nowMs() });
-        else if (message.kind === 'failed') this.pages.end(message.requestId, errorOf(message));
+        else if (message.kind === 'failed') this.batches.end(message.requestId, errorOf(message));
         return;
       case 'changes':
-        return this.pages.onPiece(message);
+        return this.batches.onPiece(message);
       case 'frontends': {
         const { hasOthers } = this.link.connection;
         return this.#loop.handle({ kind: 'frontends', hasOthers, nowMs: this.#loop.nowMs() });

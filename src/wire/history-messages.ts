@@ -12,14 +12,14 @@ const piece = { requestId, bytes: bytes(LIMITS.snapshotPartBytes), isLast: flag 
 const added = { since: 5 };
 
 export const HISTORY_MESSAGES = {
-  /** Asks for the page after a cursor, or for the oldest page. The page says whether it has passed `until`. */
+  /** Asks for the batch after a cursor, or for the oldest batch. The batch says whether it has passed `until`. */
   'get-changes': message(
     88,
     RELAYED_REQUEST,
     { requestId, after: nullable(cursor), until: nullable(timestamp) },
     added,
   ),
-  /** `isIdle` means that the page has no records and is not the end, so another replica may have more. */
+  /** `isIdle` means that the batch has no records and is not the end, so another replica may have more. */
   changes: message(89, RELAYED_REPLY, { ...piece, isIdle: flag }, added),
 
   /** Asks for the segment that precedes the sender's history, which begins at `before`. */

@@ -292,7 +292,7 @@ const http = targetOf(
         clusterId: 'c1',
         stamps: { latest: ZERO_STAMP, clockMs: 1_700_000_000_000 },
         follow: () => () => {},
-        pageFor: () => Promise.reject(new HearsayError('REFUSED', 'no replica keeps history')),
+        batchFor: () => Promise.reject(new HearsayError('REFUSED', 'no replica keeps history')),
         explain: (_, error) => error,
         ask: async (request) => {
           const { requestId } = request;

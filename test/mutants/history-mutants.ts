@@ -10,7 +10,7 @@ export const HISTORY_MUTANTS: readonly Mutant[] = [
   {
     id: 'second-record-is-delivered',
     rule: 'A30',
-    about: 'a reader looks for other records of an update only in the segment of its page',
+    about: 'a reader looks for other records of an update only in the segment of its batch',
     wrappers: [
       wrap<typeof reader>('src/server/replica/history/reader.ts', {
         selectEntries: (select) => (history, position, begun) => {

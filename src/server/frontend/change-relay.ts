@@ -1,25 +1,25 @@
-/** Finds a replica that has the next page of the change feed. Replicas may differ in how much history they keep. */
+/** Finds a replica that has the next batch of the change feed. Replicas may differ in how much history they keep. */
 
 import { HearsayError } from '../../base/errors.js';
 import type { SessionId } from '../../base/ids.js';
 import { candidates, isSilent, UNTRIED } from '../../frontend/routing.js';
 import { type FrontendState, isMember } from '../../frontend/state.js';
 import { readCursor } from '../../wire/history/cursor.js';
-import { decodePage } from '../../wire/history/page.js';
+import { decodeBatch } from '../../wire/history/batch.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
-import { PageQuestions, type PageReply } from '../../platform/runtime/page-questions.js';
+import { BatchQuestions, type BatchReply } from '../../platform/runtime/batch-questions.js';
 import { type GetChanges, splitReply } from '../../wire/history-messages.js';
 import type { Declined } from '../../wire/messages.js';
 import { refusalOf } from './admission.js';
 
-/** How long a replica may take for a page before the next replica is asked. */
-const PAGE_MS = 4000;
+/** How long a replica may take for a batch before the next replica is asked. */
+const BATCH_MS = 4000;
 
-/** All consumers prefer the same replica, because a change of replica makes a page more expensive. */
+/** All consumers prefer the same replica, because a change of replica makes a batch more expensive. */
 const ROUTE = 'changes' as SessionId;
 
-export type PageRequest = Pick<GetChanges, 'after' | 'until'>;
+export type BatchRequest = Pick<GetChanges, 'after' | 'until'>;
 
 export interface ChangeRelayInit {
   readonly state: FrontendState;
@@ -28,12 +28,12 @@ export interface ChangeRelayInit {
 }
 
 export class ChangeRelay {
-  readonly questions: PageQuestions;
+  readonly questions: BatchQuestions;
   readonly #init: ChangeRelayInit;
 
   constructor(init: ChangeRelayInit) {
     this.#init = init;
-    this.questions = new PageQuestions(init.scheduler);
+    this.questions = new BatchQuestions(init.scheduler);
   }
 
   /** Answers a client on a socket. */
@@ -41,7 +41,7 @@ export class ChangeRelay {
     const { links } = this.#init;
     const { requestId } = request;
     try {
-      const { bytes, isIdle } = await this.pageFor(request);
+      const { bytes, isIdle } = await this.batchFor(request);
       for (const piece of splitReply(bytes))
         links.send(client, { kind: 'changes', requestId, ...piece, isIdle });
     } catch (error) {
@@ -59,12 +59,12 @@ export class ChangeRelay {
   }
 
   /** Rejects with HearsayError. */
-  async pageFor(request: PageRequest): Promise<PageReply> {
+  async batchFor(request: BatchRequest): Promise<BatchReply> {
     const { state, scheduler } = this.#init;
     if (request.after !== null) readCursor(request.after);
     const nowMs = scheduler.monotonicMs();
     const members = [...state.replicas.values()].filter((replica) => isMember(state, replica));
-    const replies: PageReply[] = [];
+    const replies: BatchReply[] = [];
     const errors: HearsayError[] = [];
     for (const replica of candidates(state, UNTRIED, ROUTE, nowMs)) {
       if (replica.link === null || isSilent(replica, nowMs)) continue;
@@ -83,17 +83,17 @@ export class ChangeRelay {
     throw summaryOf(errors, members.length > 0 && errors.length >= members.length);
   }
 
-  #ask(link: LinkId, { after, until }: PageRequest): Promise<PageReply> {
+  #ask(link: LinkId, { after, until }: BatchRequest): Promise<BatchReply> {
     const send = (requestId: number): void =>
       this.#init.links.send(link, { kind: 'get-changes', requestId, after, until });
-    return this.questions.askPage(PAGE_MS, send, link);
+    return this.questions.askBatch(BATCH_MS, send, link);
   }
 }
 
-/** Returns the page that has the fewest records before it. */
-function oldestOf(replies: readonly PageReply[]): PageReply | undefined {
+/** Returns the batch that has the fewest records before it. */
+function oldestOf(replies: readonly BatchReply[]): BatchReply | undefined {
   const ranked = replies.map((reply) => {
-    const { dropped, counts } = readCursor(decodePage(reply.bytes).after);
+    const { dropped, counts } = readCursor(decodeBatch(reply.bytes).after);
     return { reply, dropped, records: [...counts].reduce((sum, [, count]) => sum + count, 0) };
   });
   return ranked.sort((one, other) => one.dropped - other.dropped || one.records - other.records)[0]

@@ -6,12 +6,12 @@ import { clusterClockMs } from '../../frontend/stamps.js';
 import type { FrontendState } from '../../frontend/state.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { LinkId } from '../../platform/runtime/links.js';
-import type { PageReply } from '../../platform/runtime/page-questions.js';
+import type { BatchReply } from '../../platform/runtime/batch-questions.js';
 import type { ClusterTime } from '../../platform/runtime/update-issuer.js';
 import type { LiveQueries } from './live/live-queries.js';
 import { type ClientAnswer, type ClientRequest, refusalOf, type Sender } from './admission.js';
 import type { Callers } from './callers.js';
-import type { ChangeRelay, PageRequest } from './change-relay.js';
+import type { ChangeRelay, BatchRequest } from './change-relay.js';
 import type { FrontendRollout } from './rollout.js';
 
 export interface LocalClientsInit {
@@ -19,7 +19,7 @@ export interface LocalClientsInit {
   readonly state: FrontendState;
   readonly callers: Pick<Callers, 'add'>;
   readonly live: LiveQueries;
-  readonly changes: Pick<ChangeRelay, 'pageFor'>;
+  readonly changes: Pick<ChangeRelay, 'batchFor'>;
   /** The cluster that is served, as it is known now. */
   readonly clusterId: () => string;
   readonly explain: FrontendRollout['explain'];
@@ -76,9 +76,9 @@ export class LocalClients {
     });
   }
 
-  /** Returns a page of the change feed. Rejects with HearsayError. */
-  pageFor(request: PageRequest): Promise<PageReply> {
-    return this.#init.changes.pageFor(request);
+  /** Returns a batch of the change feed. Rejects with HearsayError. */
+  batchFor(request: BatchRequest): Promise<BatchReply> {
+    return this.#init.changes.batchFor(request);
   }
 
   /** Refuses all later requests. */

@@ -34,7 +34,7 @@ export interface CallInit extends Omit<UpdateNumbersInit, 'stamps'> {
   readonly service: Service;
   readonly frontend: Pick<
     LocalClients,
-    'ask' | 'clusterId' | 'explain' | 'follow' | 'stamps' | 'pageFor'
+    'ask' | 'clusterId' | 'explain' | 'follow' | 'stamps' | 'batchFor'
   >;
 }
 
@@ -132,7 +132,7 @@ export class Calls {
     return changeStream(request, options, {
       scheduler,
       now,
-      page: (wanted) => frontend.pageFor(wanted),
+      batch: (wanted) => frontend.batchFor(wanted),
       isOpen: () => !this.#isClosed,
     });
   }

@@ -1,22 +1,22 @@
 /** Streams the change feed as JSON lines. */
 
 import { HearsayError } from '../../base/errors.js';
-import { type ChangePage, changesIn } from '../../wire/history/page.js';
+import { type ChangeBatch, changesIn } from '../../wire/history/batch.js';
 import type { HttpAnswer, HttpRequest } from '../../platform/ports/transport.js';
-import { type PageSource, pullPages } from '../../platform/runtime/change-pages.js';
+import { type BatchSource, pullBatches } from '../../platform/runtime/change-batches.js';
 import { errorAnswer } from './answers.js';
 import { expectAuthorized, type HttpOptions } from './request.js';
 
-const linesOf = (page: ChangePage): string =>
-  changesIn(page)
+const linesOf = (batch: ChangeBatch): string =>
+  changesIn(batch)
     .map((change) => `${JSON.stringify(change)}\n`)
     .join('');
 
-/** An error before the first page sets the status. A later error is the last line, which has no `id`. */
+/** An error before the first batch sets the status. A later error is the last line, which has no `id`. */
 export async function changeStream(
   request: HttpRequest,
   { after, follow }: HttpOptions,
-  source: PageSource,
+  source: BatchSource,
 ): Promise<HttpAnswer> {
   let hasBegun = false;
   // Before the status is sent, an error must reach the client instead of being retried.
@@ -25,18 +25,18 @@ export async function changeStream(
       if (hasBegun || !(error instanceof HearsayError)) throw error;
       throw new HearsayError(error.code, error.message, { retriable: false });
     });
-  const pages = pullPages(
+  const batches = pullBatches(
     {
       scheduler: source.scheduler,
       now: () => failingAtOnce(source.now()),
-      page: (wanted) => failingAtOnce(source.page(wanted)),
+      batch: (wanted) => failingAtOnce(source.batch(wanted)),
       isOpen: () => source.isOpen() && !request.signal.aborted,
     },
     after,
     follow,
   );
-  const next = async (): Promise<ChangePage> => {
-    const { done, value } = await pages.next();
+  const next = async (): Promise<ChangeBatch> => {
+    const { done, value } = await batches.next();
     expectAuthorized(request);
     if (done === true) throw new HearsayError('UNAVAILABLE', 'this front end is stopping');
     return value;
@@ -45,9 +45,9 @@ export async function changeStream(
   hasBegun = true;
   async function* more(): AsyncGenerator<string> {
     try {
-      for (let page = first; !page.isEnd; ) {
-        page = await next();
-        const lines = linesOf(page);
+      for (let batch = first; !batch.isEnd; ) {
+        batch = await next();
+        const lines = linesOf(batch);
         if (lines !== '') yield lines;
       }
     } catch (error) {

@@ -1,5 +1,5 @@
 /**
- * The files of an archive: a backup, the pages of the change feed after that backup, and an index. Pages are appended
+ * The files of an archive: a backup, the batches of the change feed after that backup, and an index. Batches are appended
  * to segments, each with a checksum that continues the previous checksum. Replacing the index commits them, so bytes
  * beyond the index's lengths are left over from a crash, and missing bytes are damage.
  */
@@ -30,7 +30,7 @@ const OWN_NAMES = [BACKUP, 'lock', 'lost+found'];
 
 /** A full segment never changes again, which keeps incremental copies cheap. */
 const SEGMENT_BYTES = 64 * 1024 * 1024;
-/** The length and the checksum of a page. */
+/** The length and the checksum of a batch. */
 const FRAME_BYTES = 8;
 
 export interface ArchivePosition {
@@ -44,11 +44,11 @@ export interface ArchiveIndex extends ArchivePosition {
   readonly backupHash: string;
   /** The committed length of each segment. */
   readonly segments: readonly number[];
-  /** The checksum of the last page. */
+  /** The checksum of the last batch. */
   readonly sum: number;
 }
 
-export interface StoredPage {
+export interface StoredBatch {
   readonly bytes: Uint8Array;
   readonly file: string;
 }
@@ -107,8 +107,11 @@ function expectFiles(folder: string, { segments }: ArchiveIndex): void {
   }
 }
 
-/** Yields the committed pages, also while the archive grows. Throws HearsayError INVALID naming a damaged file. */
-export async function* readPages(folder: string, index: ArchiveIndex): AsyncGenerator<StoredPage> {
+/** Yields the committed batches, also while the archive grows. Throws HearsayError INVALID naming a damaged file. */
+export async function* readBatches(
+  folder: string,
+  index: ArchiveIndex,
+): AsyncGenerator<StoredBatch> {
   expectFiles(folder, index);
   let sum = crc32(index.backupHash);
   for (const [at, length] of index.segments.entries()) {
@@ -183,18 +186,18 @@ export class ArchiveWriter {
     return this.#commit({ backupHash, segments: [], sum: crc32(backupHash), ...position });
   }
 
-  /** Appends pages and moves the position, atomically and durably. */
-  async append(pages: readonly Uint8Array[], position: ArchivePosition): Promise<void> {
+  /** Appends batches and moves the position, atomically and durably. */
+  async append(batches: readonly Uint8Array[], position: ArchivePosition): Promise<void> {
     const index = this.#expectOwnIndex();
-    if (pages.length === 0) return this.#commit({ ...index, ...position });
+    if (batches.length === 0) return this.#commit({ ...index, ...position });
     let { sum } = index;
     const bytes = Buffer.concat(
-      pages.flatMap((page) => {
-        sum = crc32(page, sum);
+      batches.flatMap((batch) => {
+        sum = crc32(batch, sum);
         const frame = Buffer.alloc(FRAME_BYTES);
-        frame.writeUInt32BE(page.length, 0);
+        frame.writeUInt32BE(batch.length, 0);
         frame.writeUInt32BE(sum, 4);
-        return [frame, page];
+        return [frame, batch];
       }),
     );
     const last = index.segments.at(-1);

@@ -3,15 +3,15 @@
 import { describeProgress } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
 import { cursorOfSnapshot } from '../../wire/history/cursor.js';
-import { type ChangePage, decodePage } from '../../wire/history/page.js';
+import { type ChangeBatch, decodeBatch } from '../../wire/history/batch.js';
 import { type DecodedSnapshot, decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import {
   archiveFault,
   type ArchiveIndex,
   backupFileIn,
   readIndex,
-  readPages,
-  type StoredPage,
+  readBatches,
+  type StoredBatch,
 } from './archive-folder.js';
 import { type Backup, readBackup } from '../../server/storage/backup-file.js';
 import type { Transfer } from '../cli/transfer.js';
@@ -37,28 +37,28 @@ export async function openArchive(folder: string, transfer: Transfer): Promise<A
 }
 
 /** Yields the feed after the backup, and shows the progress as `step`. */
-export async function* pagesOf(
+export async function* batchesOf(
   { folder, index, backup, base }: Archive,
   transfer: Transfer,
   step: string,
-): AsyncGenerator<ChangePage> {
+): AsyncGenerator<ChangeBatch> {
   const onProgress = transfer.progressOf(step);
   const total = index.segments.reduce((sum, bytes) => sum + bytes, 0);
   let done = 0;
   let cursor = cursorOfSnapshot(backup.header.clusterId, base.state);
-  for await (const stored of readPages(folder, index)) {
-    const page = decodeStored(stored);
-    if (page.after !== cursor) throw archiveFault(stored.file, 'has a gap in its updates');
-    cursor = page.cursor;
+  for await (const stored of readBatches(folder, index)) {
+    const batch = decodeStored(stored);
+    if (batch.after !== cursor) throw archiveFault(stored.file, 'has a gap in its updates');
+    cursor = batch.cursor;
     done += stored.bytes.length;
     onProgress(describeProgress(done, total));
-    yield page;
+    yield batch;
   }
 }
 
-function decodeStored({ bytes, file }: StoredPage): ChangePage {
+function decodeStored({ bytes, file }: StoredBatch): ChangeBatch {
   try {
-    return decodePage(bytes);
+    return decodeBatch(bytes);
   } catch (cause) {
     if (!(cause instanceof HearsayError)) throw cause;
     throw new HearsayError('INVALID', `${file} cannot be read: ${cause.message}`, { cause });
@@ -67,7 +67,7 @@ function decodeStored({ bytes, file }: StoredPage): ChangePage {
 
 export async function countUpdates(archive: Archive, transfer: Transfer): Promise<number> {
   let count = 0;
-  for await (const { records } of pagesOf(archive, transfer, 'checking'))
+  for await (const { records } of batchesOf(archive, transfer, 'checking'))
     for (const { updates } of records) count += updates.length;
   return count;
 }

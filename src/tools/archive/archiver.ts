@@ -16,7 +16,7 @@ import { isoTime } from './point-in-time.js';
 
 /** The time between two reads of the feed, and between two attempts after a failure. */
 const ROUND_MS = 1000;
-/** Pages are committed together up to this size or for one round, because a commit takes three syncs. */
+/** Batches are committed together up to this size or for one round, because a commit takes three syncs. */
 const COMMIT_BYTES = 4 * 1024 * 1024;
 /** A lasting failure is logged again after this long. */
 const REMIND_MS = 60_000;
@@ -32,7 +32,7 @@ export async function beginArchive(
   await contentOf({ header, snapshot, hash: '' }, transfer);
   const cursor = cursorOfSnapshot(header.clusterId, decodeSnapshot(snapshot).state);
   // A cluster without history must fail before the folder is bound to this backup.
-  for await (const _ of client.changePages({ after: cursor })) break;
+  for await (const _ of client.changeBatches({ after: cursor })) break;
   const position = { cursor, completeMs: Date.parse(header.takenAt) };
   const file = backupFileIn(writer.folder);
   await writing(file, async () => {
@@ -46,7 +46,7 @@ export async function beginArchive(
 export interface ArchiverInit {
   readonly writer: Pick<ArchiveWriter, 'folder' | 'append'>;
   readonly position: ArchivePosition;
-  readonly connect: () => Promise<Pick<BackupClient, 'changePages' | 'close'>>;
+  readonly connect: () => Promise<Pick<BackupClient, 'changeBatches' | 'close'>>;
   readonly scheduler: Scheduler;
   readonly log: (line: string) => void;
   readonly signal: AbortSignal;
@@ -84,38 +84,38 @@ export class Archiver {
     this.#client ??= await connect();
     const beganMs = Math.floor(scheduler.wallMs());
     let { cursor, completeMs } = this.#position;
-    let pages: Uint8Array[] = [];
+    let batches: Uint8Array[] = [];
     let bytes = 0;
     let commitAtMs = scheduler.monotonicMs() + ROUND_MS;
     try {
-      for await (const page of this.#client.changePages({ after: cursor, signal })) {
-        if (page.after !== cursor) throw new FatalError('the feed has a gap; please report this');
-        pages.push(page.bytes);
-        bytes += page.bytes.length;
-        cursor = page.cursor;
+      for await (const batch of this.#client.changeBatches({ after: cursor, signal })) {
+        if (batch.after !== cursor) throw new FatalError('the feed has a gap; please report this');
+        batches.push(batch.bytes);
+        bytes += batch.bytes.length;
+        cursor = batch.cursor;
         if (bytes < COMMIT_BYTES && scheduler.monotonicMs() < commitAtMs) continue;
-        const full = pages;
-        [pages, bytes] = [[], 0];
+        const full = batches;
+        [batches, bytes] = [[], 0];
         await this.#store(full, { cursor, completeMs });
         commitAtMs = scheduler.monotonicMs() + ROUND_MS;
       }
       signal.throwIfAborted();
       completeMs = Math.max(completeMs, beganMs);
     } finally {
-      // If the cluster has just been lost, these pages are its last updates.
-      if (pages.length > 0 || completeMs > this.#position.completeMs)
-        await this.#store(pages, { cursor, completeMs });
+      // If the cluster has just been lost, these batches are its last updates.
+      if (batches.length > 0 || completeMs > this.#position.completeMs)
+        await this.#store(batches, { cursor, completeMs });
     }
     if (this.#warnedAtMs !== null) log('the archive is up to date again');
     this.#warnedAtMs = null;
   }
 
   /** Retries while the disk is full or fails. The cluster keeps the updates meanwhile. */
-  async #store(pages: readonly Uint8Array[], position: ArchivePosition): Promise<void> {
+  async #store(batches: readonly Uint8Array[], position: ArchivePosition): Promise<void> {
     const { writer, scheduler, signal } = this.#init;
     for (;;) {
       try {
-        await writer.append(pages, position);
+        await writer.append(batches, position);
         this.#position = position;
         return;
       } catch (error) {

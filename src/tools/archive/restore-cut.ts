@@ -4,7 +4,7 @@
  */
 
 import { isReservedOrigin, type Origin } from '../../base/ids.js';
-import type { FeedRecord, FeedUpdate } from '../../wire/history/page.js';
+import type { FeedRecord, FeedUpdate } from '../../wire/history/batch.js';
 
 /** `later`: written at or after the time. `dependent`: written earlier, but may depend on an update that is left out. */
 export type Reason = 'later' | 'dependent';

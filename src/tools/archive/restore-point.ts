@@ -22,7 +22,7 @@ import { inputName, loadBackup, writing } from '../cli/backups.js';
 import { loadService } from '../service-file/own-service.js';
 import type { Surroundings } from '../cli/surroundings.js';
 import type { DiskTransfer } from '../cli/transfer.js';
-import { type Archive, openArchive, pagesOf } from './archive.js';
+import { type Archive, openArchive, batchesOf } from './archive.js';
 import { type Choice, RestoreCut } from './restore-cut.js';
 import { describeTime, isoTime, readPointInTime } from './point-in-time.js';
 import { ReplayReport } from './report.js';
@@ -110,7 +110,7 @@ async function replayArchive(
   const replay = await openReplay(archive, service, report, transfer);
   const cut = new RestoreCut(untilMs ?? Number.POSITIVE_INFINITY);
   const leftOut = transfer.newSpool();
-  for await (const { records } of pagesOf(archive, transfer, 'replaying')) {
+  for await (const { records } of batchesOf(archive, transfer, 'replaying')) {
     const choices = records.flatMap((record) => cut.choose(record));
     for (const choice of choices) report.note(choice);
     if (leftOutFile !== undefined) listLeftOut(choices, leftOut);

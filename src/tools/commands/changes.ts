@@ -1,6 +1,6 @@
 import { printableJson } from '../../base/printable.js';
 import { flag, toggle } from '../../platform/flags/options.js';
-import { changesIn } from '../../wire/history/page.js';
+import { changesIn } from '../../wire/history/batch.js';
 import { command } from '../cli/command.js';
 import { CLUSTER, reach } from '../cli/reach.js';
 import { outputStream } from '../cli/streams.js';
@@ -31,8 +31,8 @@ export const changesCommand = command({
       surroundings.onOutputClosed(() => ending.abort());
     }
     try {
-      for await (const page of client.changePages({ after, follow, signal })) {
-        const lines = changesIn(page).map((change) => `${printableJson(change)}\n`);
+      for await (const batch of client.changeBatches({ after, follow, signal })) {
+        const lines = changesIn(batch).map((change) => `${printableJson(change)}\n`);
         await output?.write([Buffer.from(lines.join(''))]);
       }
     } catch (error) {

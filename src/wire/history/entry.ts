@@ -1,4 +1,4 @@
-/** The entries of a history, and the encoding that segments and pages share. */
+/** The entries of a history, and the encoding that segments and batches share. */
 
 import { HearsayError } from '../../base/errors.js';
 import type { TravellingRecord } from '../../log/record.js';
@@ -74,7 +74,7 @@ export const entries = list(
   fields<HistoryEntry>({ record, executions: list(nullable(execution)), ...STAMP_RANGE }),
 );
 
-/** The version of segments and pages. Raise it with any change, and keep reading the previous format. */
+/** The version of segments and batches. Raise it with any change, and keep reading the previous format. */
 const FORMAT = 1;
 
 /** Encodes `[origins, timestamps, format, value]`. */

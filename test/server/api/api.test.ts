@@ -24,7 +24,7 @@ const updated: ClientAnswer = {
 
 /** A front end that keeps what it is asked, and says what a test wants. */
 class FakeFrontend {
-  readonly pageFor = () => Promise.reject(new Error('no changes were expected'));
+  readonly batchFor = () => Promise.reject(new Error('no changes were expected'));
   clusterId = 'cluster-1';
   readonly stamps = { latest: ZERO_STAMP, clockMs: STAMP.physicalMs };
   readonly asked: ClientRequest[] = [];

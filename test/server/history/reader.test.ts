@@ -5,7 +5,7 @@ import type { Origin, SessionId } from '../../../src/base/ids.js';
 import { type Random, SeededRandom } from '../../../src/base/random.js';
 import { cursorText, readCursor } from '../../../src/wire/history/cursor.js';
 import { decodeAs, type HistoryEntry, rangeOf } from '../../../src/wire/history/entry.js';
-import { changesIn, decodePage, encodePage } from '../../../src/wire/history/page.js';
+import { changesIn, decodeBatch, encodeBatch } from '../../../src/wire/history/batch.js';
 import { Positions } from '../../../src/wire/history/position.js';
 import { type ReadableSegment, selectEntries } from '../../../src/server/replica/history/reader.js';
 import {
@@ -101,8 +101,8 @@ async function pageAfter(segments: readonly ReadableSegment[], after: string) {
   let { counts } = selection.start;
   for (const { record } of selection.entries) counts = counts.with(record.origin, record.seq);
   const start = cursorText({ ...START, ...selection.start });
-  return decodePage(
-    encodePage({
+  return decodeBatch(
+    encodeBatch({
       ...selection,
       after,
       start,
@@ -120,12 +120,12 @@ describe('a consumer', () => {
       const histories = ORIGINS.map(() => drawHistory(random, logs));
       const got: number[] = [];
       for (let cursor = cursorText(START); ; ) {
-        const page = await pageAfter(random.pick(histories), cursor);
-        if (page.records.length === 0) break;
-        const taken = changesIn(page).slice(0, 1 + random.below(6));
+        const batch = await pageAfter(random.pick(histories), cursor);
+        if (batch.records.length === 0) break;
+        const taken = changesIn(batch).slice(0, 1 + random.below(6));
         for (const { timeMs, error } of taken) expect(error).to.equal(`${timeMs}`);
         got.push(...taken.map(({ timeMs }) => timeMs));
-        cursor = taken.at(-1)?.cursor ?? page.cursor;
+        cursor = taken.at(-1)?.cursor ?? batch.cursor;
       }
       const all = Array.from({ length: UPDATES }, (_, index) => index + 1);
       expect(

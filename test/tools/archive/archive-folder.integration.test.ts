@@ -9,7 +9,7 @@ import {
   ArchiveWriter,
   backupFileIn,
   readIndex,
-  readPages,
+  readBatches,
 } from '../../../src/tools/archive/archive-folder.js';
 import { refusalOf } from '../cli/command-line.js';
 
@@ -25,7 +25,7 @@ describe("an archive's folder", () => {
 
   async function stored(): Promise<string> {
     const texts: string[] = [];
-    for await (const { bytes } of readPages(folder, readIndex(folder)))
+    for await (const { bytes } of readBatches(folder, readIndex(folder)))
       texts.push(Buffer.from(bytes).toString());
     return texts.join(' ');
   }
@@ -35,7 +35,7 @@ describe("an archive's folder", () => {
     writer = await ArchiveWriter.open(folder, 18);
     fs.writeFileSync(backupFileIn(folder), '');
     await writer.begin('hash', { cursor: '', completeMs: 0 });
-    for (const pages of [['a', 'b'], ['c', 'd'], ['e']]) await append(...pages);
+    for (const batches of [['a', 'b'], ['c', 'd'], ['e']]) await append(...batches);
   });
 
   afterEach(async () => {
@@ -92,7 +92,7 @@ describe("an archive's folder", () => {
     expect(await append('g').catch(String)).to.include('another process has written');
   });
 
-  it('gets each page once through a full disk and lost front ends, and ends at a gap', async () => {
+  it('gets each batch once through a full disk and lost front ends, and ends at a gap', async () => {
     const feed = ['e', 'f', 'g', 'h'];
     const lines: string[] = [];
     let [connections, writes] = [0, 0];
@@ -106,14 +106,14 @@ describe("an archive's folder", () => {
       log: (line) => lines.push(line),
       writer: {
         folder,
-        append: (pages, position) =>
-          ++writes <= 3 ? Promise.reject(new Error('ENOSPC')) : writer.append(pages, position),
+        append: (batches, position) =>
+          ++writes <= 3 ? Promise.reject(new Error('ENOSPC')) : writer.append(batches, position),
       },
       async connect() {
         if (++connections === 2) throw new HearsayError('UNAVAILABLE', 'no front end');
         return {
           close: async () => {},
-          async *changePages({ after = '' } = {}) {
+          async *changeBatches({ after = '' } = {}) {
             const cursor = feed[feed.indexOf(after) + 1];
             if (cursor === undefined) throw new HearsayError('EXPIRED', 'the cursor is too old');
             yield {

@@ -1,7 +1,7 @@
 /** Builds records and updates of the change feed. */
 
 import type { Origin, SessionId } from '../../../src/base/ids.js';
-import type { FeedRecord, FeedUpdate } from '../../../src/wire/history/page.js';
+import type { FeedRecord, FeedUpdate } from '../../../src/wire/history/batch.js';
 import { VectorTimestamp } from '../../../src/timestamp/vector-timestamp.js';
 
 /** The update's session is `s` followed by its time. */

@@ -1,7 +1,7 @@
 import { tmpdir } from 'node:os';
 import { expect } from 'chai';
 import type { SessionId } from '../../../src/base/ids.js';
-import type { FeedUpdate } from '../../../src/wire/history/page.js';
+import type { FeedUpdate } from '../../../src/wire/history/batch.js';
 import { NO_FORCED } from '../../../src/log/forced-log.js';
 import type { StateDatabase } from '../../../src/platform/ports/database.js';
 import type { Watchdog } from '../../../src/platform/ports/watchdog.js';
@@ -139,7 +139,7 @@ describe('a replay', function () {
     expect(Buffer.from(image.subarray(0, image.length)).includes('secretsecret')).to.equal(false);
   });
 
-  it('moves changed pages out of memory', async () => {
+  it('moves changed batches out of memory', async () => {
     const { replay, run } = await open(ledgerOf(1));
     const text = 'x'.repeat(10_000);
     for (let batch = 0; batch < 20; batch++)

@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import type { FeedRecord } from '../../../src/wire/history/page.js';
+import type { FeedRecord } from '../../../src/wire/history/batch.js';
 import { RestoreCut } from '../../../src/tools/archive/restore-cut.js';
 import { recordOf } from './feed.js';
 

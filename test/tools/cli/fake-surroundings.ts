@@ -118,7 +118,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
     changes: () => {
       throw new Error('no changes were expected');
     },
-    changePages: () => {
+    changeBatches: () => {
       throw new Error('no changes were expected');
     },
     snapshotPart: () => Promise.reject(new Error('no snapshot was expected')),

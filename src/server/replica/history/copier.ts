@@ -11,7 +11,7 @@ import type { LinkId } from '../../../platform/runtime/links.js';
 import { type GetSegment, joinReply, type SegmentPiece } from '../../../wire/history-messages.js';
 import type { ReplicaContext } from '../components.js';
 import type { History } from './history.js';
-import { textOf } from './pages.js';
+import { textOf } from './batches.js';
 import { isShared } from './shared-records.js';
 
 const ANSWER_MS = 10_000;

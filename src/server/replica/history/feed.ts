@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import { positionOfSnapshot } from '../../../wire/history/cursor.js';
-import { encodePage } from '../../../wire/history/page.js';
+import { encodeBatch } from '../../../wire/history/batch.js';
 import { Positions } from '../../../wire/history/position.js';
 import { isMember } from '../../../replica/gossip/label.js';
 import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
@@ -14,7 +14,7 @@ import type { DriverPart } from '../parts.js';
 import { declined } from '../state/service-state.js';
 import { HistoryCopier, segmentFor } from './copier.js';
 import { History, type HistoryInit } from './history.js';
-import { readPage, START_AGAIN } from './pages.js';
+import { readBatch, START_AGAIN } from './batches.js';
 import { recoverSegments } from './segments.js';
 
 const KINDS = ['get-changes', 'get-segment', 'segment'] as const;
@@ -74,7 +74,7 @@ export class ChangeFeed implements DriverPart {
   onMessage(link: LinkId, message: MessageOf<(typeof KINDS)[number]>): void {
     if (message.kind === 'segment') this.#copier?.onPiece(link, message);
     else if (message.kind === 'get-segment') void this.#sendSegment(link, message);
-    else void this.#sendPage(link, message);
+    else void this.#sendBatch(link, message);
   }
 
   eachSecond(): void {
@@ -82,13 +82,13 @@ export class ChangeFeed implements DriverPart {
     this.#copier?.advance();
   }
 
-  async #sendPage(link: LinkId, request: GetChanges): Promise<void> {
+  async #sendBatch(link: LinkId, request: GetChanges): Promise<void> {
     const { links } = this.#context;
     const { requestId } = request;
     try {
-      const page = await this.#pageFor(link, request);
-      const isIdle = page.entries.length === 0 && !page.isEnd;
-      for (const piece of splitReply(encodePage(page)))
+      const batch = await this.#batchFor(link, request);
+      const isIdle = batch.entries.length === 0 && !batch.isEnd;
+      for (const piece of splitReply(encodeBatch(batch)))
         links.send(link, { kind: 'changes', requestId, ...piece, isIdle });
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
@@ -96,7 +96,7 @@ export class ChangeFeed implements DriverPart {
     }
   }
 
-  async #pageFor(link: LinkId, request: GetChanges) {
+  async #batchFor(link: LinkId, request: GetChanges) {
     const { history } = this;
     const { init, state, links } = this.#context;
     const { name } = init;
@@ -105,9 +105,9 @@ export class ChangeFeed implements DriverPart {
     if (links.isCongested(link))
       throw new HearsayError('OVERLOADED', `${name} has too many answers waiting to be sent`);
     const isCopying = this.#copier?.isCopying === true;
-    const page =
-      isCopying && request.after === null ? null : await readPage(this.#context, history, request);
-    if (page !== null) return page;
+    const batch =
+      isCopying && request.after === null ? null : await readBatch(this.#context, history, request);
+    if (batch !== null) return batch;
     if (isCopying) throw new HearsayError('UNAVAILABLE', `${name} is still copying older history`);
     const keptMs = Math.max(0, this.#context.scheduler.wallMs() - history.oldest.openedMs);
     throw new HearsayError(

@@ -14,7 +14,7 @@ import type { ReplicaContext } from '../components.js';
 import { Recorder } from './recorder.js';
 import { type ClosedSegment, Segments } from './segments.js';
 
-/** The estimated memory at which a segment is closed. It also bounds a page of the feed. */
+/** The estimated memory at which a segment is closed. It also bounds a batch of the feed. */
 const SEGMENT_BYTES = 1024 * 1024;
 
 /** History leaves in whole segments, so a segment takes at most this share of either limit. */

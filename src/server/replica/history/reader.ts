@@ -1,6 +1,6 @@
 /**
  * Selects the next entries for a cursor from one replica's history (rule A30). An update is delivered at its first
- * record in this history, unless the cursor includes another of its records. The reader holds one page at a time.
+ * record in this history, unless the cursor includes another of its records. The reader holds one batch at a time.
  */
 
 import { idOf, isAlias, keyOf, type LogRecord, updatesIn } from '../../../log/record.js';
@@ -82,16 +82,16 @@ async function* entriesIn(
   }
 }
 
-/** Returns the keys of those updates in `page` that have another record in `start`. */
+/** Returns the keys of those updates in `batch` that have another record in `start`. */
 async function deliveredAmong(
-  page: readonly HistoryEntry[],
+  batch: readonly HistoryEntry[],
   start: Position,
   { segments, positions }: ReadableHistory,
 ): Promise<ReadonlySet<string>> {
   const delivered = new Set<string>();
   const isRead = ({ record }: HistoryEntry): boolean =>
     positions.includes(start, record.origin, record.seq);
-  const [first] = page;
+  const [first] = batch;
   if (first === undefined) return delivered;
   const last = segments.findIndex(({ head }) => positions.covers(head.after, start));
   if (last === 0) {
@@ -101,9 +101,9 @@ async function deliveredAmong(
   }
   const keysIn = ({ record }: HistoryEntry): string[] =>
     isAlias(record) ? [] : updatesIn(record.body).map(keyOf);
-  const candidates = new Set(page.flatMap(keysIn));
+  const candidates = new Set(batch.flatMap(keysIn));
   const candidatesByBody = new Map<string, readonly string[]>();
-  for await (const entries of entriesIn(segments.slice(0, last + 1), rangeOf(page))) {
+  for await (const entries of entriesIn(segments.slice(0, last + 1), rangeOf(batch))) {
     for (const entry of entries) {
       const body = keyOf(idOf(entry.record));
       const carried = keysIn(entry).filter((key) => candidates.has(key));

@@ -15,7 +15,7 @@ import type { HistoryStore } from '../../../platform/ports/history-store.js';
 /** Segments that are copied from a peer get the numbers below the first. */
 const FIRST_NUMBER = 1_000_000_000;
 
-/** Decoded segments in memory. A reader needs the segment of its page, and often the next segments. */
+/** Decoded segments in memory. A reader needs the segment of its batch, and often the next segments. */
 const CACHED = 3;
 
 export interface ClosedSegment {

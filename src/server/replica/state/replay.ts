@@ -9,7 +9,7 @@ import type { HeldBytes } from '../../../base/byte-source.js';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { isForcedFailure, leftWrites } from '../../../compat/stored-errors.js';
-import type { FeedUpdate } from '../../../wire/history/page.js';
+import type { FeedUpdate } from '../../../wire/history/batch.js';
 import { ExecutedTable } from '../../../log/executed-table.js';
 import { numberOf, type UpdateBody } from '../../../log/record.js';
 import { type ForcedResult, ResultsTable } from '../../../log/results-table.js';

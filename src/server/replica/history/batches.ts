@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../../base/errors.js';
 import { type Cursor, cursorText, readCursor } from '../../../wire/history/cursor.js';
-import type { SentPage } from '../../../wire/history/page.js';
+import type { SentBatch } from '../../../wire/history/batch.js';
 import type { Position } from '../../../wire/history/position.js';
 import { selectEntries } from './reader.js';
 import { TimestampBuilder, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
@@ -23,11 +23,11 @@ export function textOf(
 }
 
 /** Returns null if the history lacks updates after the cursor. Rejects with HearsayError. */
-export async function readPage(
+export async function readBatch(
   context: ReplicaContext,
   history: History,
   { after, until }: GetChanges,
-): Promise<SentPage | null> {
+): Promise<SentBatch | null> {
   const { positions, segments } = history;
   const cursor = after === null ? null : readCursor(after);
   if (cursor !== null) expectUsable(context, history, cursor);

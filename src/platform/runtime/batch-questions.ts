@@ -1,17 +1,17 @@
-/** Requests for pages of the change feed that wait for their replies. A reply may come in several pieces. */
+/** Requests for batches of the change feed that wait for their replies. A reply may come in several pieces. */
 
 import { HearsayError } from '../../base/errors.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import { type ChangesPiece, joinReply } from '../../wire/history-messages.js';
 import { ABOVE_CORE_IDS, Questions } from './questions.js';
 
-export interface PageReply {
+export interface BatchReply {
   readonly bytes: Uint8Array;
   readonly isIdle: boolean;
 }
 
 /** The ids stay above those of the driver's other questions, which share the connection. */
-export class PageQuestions extends Questions<PageReply> {
+export class BatchQuestions extends Questions<BatchReply> {
   readonly #scheduler: Scheduler;
   readonly #pieces = new Map<number, ChangesPiece[]>();
 
@@ -21,7 +21,7 @@ export class PageQuestions extends Questions<PageReply> {
   }
 
   /** Sends a request. Rejects with HearsayError. */
-  askPage(timeoutMs: number, send: (id: number) => void, link?: number): Promise<PageReply> {
+  askBatch(timeoutMs: number, send: (id: number) => void, link?: number): Promise<BatchReply> {
     return new Promise((resolve, reject) => {
       const id = this.open((outcome) => {
         timer.cancel();
@@ -30,7 +30,7 @@ export class PageQuestions extends Questions<PageReply> {
         else resolve(outcome);
       }, link);
       const timer = this.#scheduler.after(timeoutMs, () =>
-        this.end(id, new HearsayError('TIMEOUT', 'a page of changes did not arrive in time')),
+        this.end(id, new HearsayError('TIMEOUT', 'a batch of changes did not arrive in time')),
       );
       this.#pieces.set(id, []);
       send(id);

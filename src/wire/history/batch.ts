@@ -1,4 +1,4 @@
-/** Pages of the change feed. A replica sends whole records, and the reader derives the cursor of each update. */
+/** Batches of the change feed. A replica sends whole records, and the reader derives the cursor of each update. */
 
 import { isReservedOrigin, type Origin } from '../../base/ids.js';
 import { isAlias, numberOf, type UpdateBody, updatesIn } from '../../log/record.js';
@@ -9,10 +9,10 @@ import type { Change } from './change.js';
 import { type Cursor, cursorEnding, readCursor } from './cursor.js';
 import { decodeAs, encodeAs, entries, type Execution, type HistoryEntry } from './entry.js';
 
-interface PageBounds {
+interface BatchBounds {
   /** The cursor that was asked for, or else the start of the history. */
   readonly after: string;
-  /** The cursor for the next page. Equals `after` if the page has no records. */
+  /** The cursor for the next batch. Equals `after` if the batch has no records. */
   readonly cursor: string;
   /** The replica has nothing more to send yet. */
   readonly isCaughtUp: boolean;
@@ -20,7 +20,7 @@ interface PageBounds {
   readonly isEnd: boolean;
 }
 
-export interface SentPage extends PageBounds {
+export interface SentBatch extends BatchBounds {
   /** The position before the first entry. It may include more second records than `after`. */
   readonly start: string;
   /** An execution is null if the consumer has got that update. */
@@ -45,13 +45,13 @@ export interface FeedRecord {
   readonly updates: readonly FeedUpdate[];
 }
 
-export interface ChangePage extends PageBounds {
-  /** The input of `decodePage`. */
+export interface ChangeBatch extends BatchBounds {
+  /** The input of `decodeBatch`. */
   readonly bytes: Uint8Array;
   readonly records: readonly FeedRecord[];
 }
 
-const page = fields<SentPage>({
+const batch = fields<SentBatch>({
   after: cursor,
   start: cursor,
   cursor,
@@ -60,11 +60,11 @@ const page = fields<SentPage>({
   entries,
 });
 
-export const encodePage = (value: SentPage): Uint8Array => encodeAs(page, value);
+export const encodeBatch = (value: SentBatch): Uint8Array => encodeAs(batch, value);
 
 /** Throws HearsayError: VERSION for a newer format, INVALID for other bytes. */
-export function decodePage(bytes: Uint8Array): ChangePage {
-  const { start, entries: sent, ...bounds } = decodeAs(page, bytes);
+export function decodeBatch(bytes: Uint8Array): ChangeBatch {
+  const { start, entries: sent, ...bounds } = decodeAs(batch, bytes);
   const first = readCursor(start);
   let { counts } = first;
   const records = sent.map((entry) => {
@@ -101,7 +101,7 @@ function updatesOf({ record, executions }: HistoryEntry, end: Cursor): FeedUpdat
   return updates;
 }
 
-export function changesIn({ records }: ChangePage): Change[] {
+export function changesIn({ records }: ChangeBatch): Change[] {
   const changes: Change[] = [];
   for (const { updates } of records) for (const update of updates) changes.push(changeOf(update));
   return changes;
