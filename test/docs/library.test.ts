@@ -52,7 +52,7 @@ describe(PAGE, () => {
 
   for (const [heading, interfaces] of Object.entries(INTERFACES)) {
     it(`lists the members of ${interfaces.join(', ')} under "${heading}"`, () => {
-      const members = interfaces.flatMap((name) => membersOf(name, source));
+      const members = [...new Set(interfaces.flatMap((name) => membersOf(name, source)))];
       expect(namesUnder(heading).sort()).to.deep.equal(members.sort());
     });
   }

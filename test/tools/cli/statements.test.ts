@@ -64,9 +64,9 @@ describe('the SQL of a service file', function () {
 
   it('gets no warning in the built-in services, but many against other tables', async () => {
     for (const [name, service] of services) {
-      const source = new URL(`../../../src/services/${name}/${name}.ts`, import.meta.url);
+      const source = new URL(`../../../../src/services/${name}/${name}.ts`, import.meta.url);
       const own = (warnings: readonly string[]): string[] =>
-        warnings.filter((line) => line.includes(join('service', name)));
+        warnings.filter((line) => line.includes(join('services', name)));
       expect(own(await warningsOf(fileURLToPath(source), service))).to.deep.equal([]);
       expect(own(await warningsOf(fileURLToPath(source), shop))).to.have.length.above(3);
     }
