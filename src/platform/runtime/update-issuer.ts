@@ -3,8 +3,14 @@
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Random } from '../../base/random.js';
-import { newSessionId, type Owner, sessionFor } from '../../base/session-owner.js';
-import { laterStamp, nextStamp, type Stamp, ZERO_STAMP } from '../../timestamp/stamp.js';
+import { newSessionId, nonceOf, type Owner, sessionFor } from '../../base/session-owner.js';
+import {
+  compareStamps,
+  laterStamp,
+  nextStamp,
+  type Stamp,
+  ZERO_STAMP,
+} from '../../timestamp/stamp.js';
 import type { Scheduler } from '../ports/scheduler.js';
 import type { UpdateKey } from './session-text.js';
 
@@ -20,39 +26,59 @@ export interface ClusterTime {
 export const stampAfter = (last: Stamp, { latest, clockMs }: ClusterTime): Stamp =>
   nextStamp(laterStamp(last, latest), clockMs);
 
+/** The last id and stamp of a session. */
+interface LastKey {
+  readonly session: SessionId;
+  n: number;
+  stamp: Stamp;
+}
+
 export class UpdateIssuer {
   readonly #init: { readonly scheduler: Scheduler; readonly random: Random };
-  readonly #lastIds = new Map<Owner, { readonly session: SessionId; n: number }>();
-  #current: { readonly unowned: SessionId; readonly untilMs: number } | null = null;
+  readonly #lastKeys = new Map<Owner, LastKey>();
+  #current: { readonly nonce: SessionId; readonly untilMs: number } | null = null;
   #given = ZERO_STAMP;
 
   constructor(init: { readonly scheduler: Scheduler; readonly random: Random }) {
     this.#init = init;
   }
 
-  /** Returns the owner's current session (rule A33), and the last number that it has issued. */
-  lastIdOf(owner: Owner): { readonly session: SessionId; n: number } {
-    const nowMs = this.#init.scheduler.monotonicMs();
-    const isFull = this.#lastIds.size >= LIMITS.issuerSessions;
-    if (this.#current === null || nowMs >= this.#current.untilMs || isFull) {
-      this.#current = { unowned: newSessionId(this.#init.random, ''), untilMs: nowMs + SESSION_MS };
-      this.#lastIds.clear();
-    }
-    const last = this.#lastIds.get(owner);
-    if (last !== undefined) return last;
-    const first = { session: sessionFor(this.#current.unowned, owner), n: 0 };
-    this.#lastIds.set(owner, first);
-    return first;
+  /** Returns the owner's current session (rule A33). */
+  sessionOf(owner: Owner): SessionId {
+    return this.#lastKeyOf(owner).session;
   }
 
-  issue(owner: Owner, time: ClusterTime): UpdateKey {
-    // A stamp by a clock that was ahead would make replicas reject all later updates.
-    if (leadMs(this.#given, time) > LIMITS.stampAheadMs) this.#given = ZERO_STAMP;
-    this.#given = stampAfter(this.#given, time);
-    const last = this.lastIdOf(owner);
-    return { session: last.session, n: ++last.n, stamp: this.#given };
+  /** The stamp exceeds `seen`, which moves the later stamps of this owner only. */
+  issue(owner: Owner, time: ClusterTime, seen = ZERO_STAMP): UpdateKey {
+    this.#given = stampAfter(unlessAhead(this.#given, time), time);
+    const last = this.#lastKeyOf(owner);
+    // Two equal updates with one session and one stamp would have the same write time.
+    const least = laterStamp(unlessAhead(last.stamp, time), seen);
+    const isLater = compareStamps(this.#given, least) > 0;
+    last.stamp = isLater ? this.#given : nextStamp(least, time.clockMs);
+    return { session: last.session, n: ++last.n, stamp: last.stamp };
+  }
+
+  #lastKeyOf(owner: Owner): LastKey {
+    const nowMs = this.#init.scheduler.monotonicMs();
+    const isFull = this.#lastKeys.size >= LIMITS.issuerSessions;
+    if (this.#current === null || nowMs >= this.#current.untilMs || isFull) {
+      // Sessions with one nonce use the same replicas, also the session without an owner.
+      const nonce = nonceOf(newSessionId(this.#init.random, null)) as SessionId;
+      this.#current = { nonce, untilMs: nowMs + SESSION_MS };
+      this.#lastKeys.clear();
+    }
+    const last = this.#lastKeys.get(owner);
+    if (last !== undefined) return last;
+    const first = { session: sessionFor(this.#current.nonce, owner), n: 0, stamp: ZERO_STAMP };
+    this.#lastKeys.set(owner, first);
+    return first;
   }
 }
 
 export const leadMs = ({ physicalMs }: Stamp, { latest, clockMs }: ClusterTime): number =>
   physicalMs - Math.max(clockMs, latest.physicalMs);
+
+/** A stamp by a clock that was ahead would make replicas reject all later updates. */
+const unlessAhead = (stamp: Stamp, time: ClusterTime): Stamp =>
+  leadMs(stamp, time) > LIMITS.stampAheadMs ? ZERO_STAMP : stamp;

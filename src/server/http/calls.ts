@@ -72,7 +72,7 @@ export class Calls {
   key(request: HttpRequest): HttpAnswer {
     const owner = request.visitor?.user ?? '';
     const { slot, stamp } = this.#seenBy(request, '', owner);
-    const key = keyText(this.#numbers.next(slot, stamp, owner));
+    const key = keyText(this.#numbers.key(slot, stamp, owner));
     // Shell scripts expect a line. Other programs copy the body into a header, where a newline is an error.
     const body = String(request.headers['accept']).includes('text/plain') ? key : `${key}\n`;
     return { status: 200, contentType: 'text/plain; charset=utf-8', body };
@@ -176,7 +176,8 @@ export class Calls {
     const past = { prev: seen.prev, alternative: seen.alternative };
     const found = call.operation.hasLookup ? await this.#complete(call, key) : null;
     if (found?.kind === 'failed') return this.#failed(found, seen);
-    const { session, n, stamp, answered } = key ?? this.#numbers.next(seen.slot, seen.stamp);
+    const { session, n, stamp, answered } =
+      key ?? this.#numbers.next(seen.slot, seen.stamp, call.user);
     const args = found?.args ?? call.args;
     const body = { session, n, stamp, operation: call.operation.name, args, user: call.user };
     const wanted = { minCopies: options.minCopies, durability: durabilityOf(options) };

@@ -5,11 +5,10 @@ import { HearsayError } from '../../base/errors.js';
 import type { SessionId } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Random } from '../../base/random.js';
-import type { Owner } from '../../base/session-owner.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { UpdateKey } from '../../platform/runtime/session-text.js';
 import { type ClusterTime, leadMs, UpdateIssuer } from '../../platform/runtime/update-issuer.js';
-import { compareStamps, nextStamp, type Stamp } from '../../timestamp/stamp.js';
+import type { Stamp } from '../../timestamp/stamp.js';
 
 /** Each session uses one pair of replicas (rule A7), so several issuers spread the load. */
 const SLOTS = 16;
@@ -48,20 +47,29 @@ export class UpdateNumbers {
 
   /** The session that carries the requests of a slot now. */
   sessionOf(slot: number): SessionId {
-    return this.#issuerOf(slot).lastIdOf(null).session;
+    return this.#issuerOf(slot).sessionOf(null);
   }
 
-  /** Issues an id with a stamp later than `seen`. Only a key has an owner. */
-  next(slot: number, seen: Stamp, owner: Owner = null): UpdateIdentity {
-    const time = this.#init.stamps();
-    if (leadMs(seen, time) > LIMITS.stampAheadMs) {
-      const message = `Hearsay-Timestamp is ${Math.round(leadMs(seen, time) / 1000)} s ahead of the cluster's clock`;
-      throw new HearsayError('INVALID', `${message}: no front end issued it`);
-    }
-    const { session, n, stamp: issued } = this.#issuerOf(slot).issue(owner, time);
-    // A client can forge `seen`, so it must not move the stamps of the slot's other clients.
-    const stamp = compareStamps(issued, seen) > 0 ? issued : nextStamp(seen, time.clockMs);
+  /** Issues an idempotency key of `user`, with a stamp later than `seen`. */
+  key(slot: number, seen: Stamp, user: string): UpdateKey {
+    return this.#issuerOf(slot).issue(user, this.#timeFor(seen), seen);
+  }
+
+  /** Issues the id of an update without a key, with a stamp later than `seen`. */
+  next(slot: number, seen: Stamp, user = ''): UpdateIdentity {
+    const time = this.#timeFor(seen);
+    // A client can forge `seen`, so a stamp that is ahead must not enter the session that all users share.
+    const owner = leadMs(seen, time) > 0 ? user : null;
+    const { session, n, stamp } = this.#issuerOf(slot).issue(owner, time, seen);
     return { session, n, stamp, answered: owner === null ? this.#answered(slot, session, n) : 0 };
+  }
+
+  /** Returns the cluster's time. Throws HearsayError INVALID if `seen` is too far ahead of it. */
+  #timeFor(seen: Stamp): ClusterTime {
+    const time = this.#init.stamps();
+    if (leadMs(seen, time) <= LIMITS.stampAheadMs) return time;
+    const message = `Hearsay-Timestamp is ${Math.round(leadMs(seen, time) / 1000)} s ahead of the cluster's clock`;
+    throw new HearsayError('INVALID', `${message}: no front end issued it`);
   }
 
   #issuerOf(slot: number): UpdateIssuer {

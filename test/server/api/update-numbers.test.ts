@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../../src/base/limits.js';
 import { SeededRandom } from '../../../src/base/random.js';
+import { nonceOf } from '../../../src/base/session-owner.js';
 import { keyText, readKey } from '../../../src/platform/runtime/session-text.js';
 import { UpdateNumbers } from '../../../src/server/http/sessions.js';
 import { compareStamps, type Stamp, ZERO_STAMP } from '../../../src/timestamp/stamp.js';
@@ -33,7 +34,7 @@ describe('ids of updates over HTTP', () => {
     const first = numbers.next(3, ZERO_STAMP);
     latest = { physicalMs: CLOCK_MS + 5, logical: 2 };
     const second = numbers.next(3, ZERO_STAMP);
-    const seen = { physicalMs: CLOCK_MS + 9, logical: 0 };
+    const seen = { physicalMs: CLOCK_MS + 5, logical: 9 };
     const third = numbers.next(3, seen);
     expect([first.n, second.n, third.n]).to.deep.equal([1, 2, 3]);
     expect(new Set([first, second, third].map(({ session }) => session)).size).to.equal(1);
@@ -57,22 +58,44 @@ describe('ids of updates over HTTP', () => {
 
   it('keep their stamps when another client forges a timestamp just within the limit', () => {
     const forged = { physicalMs: CLOCK_MS + LIMITS.stampAheadMs, logical: 0 };
-    expect(compareStamps(numbers.next(3, forged, 'bob').stamp, forged)).to.be.greaterThan(0);
-    expect(numbers.next(3, ZERO_STAMP).stamp.physicalMs).to.equal(CLOCK_MS);
+    for (const issued of [numbers.key(3, forged, 'bob'), numbers.next(3, forged, 'bob')])
+      expect(compareStamps(issued.stamp, forged)).to.be.greaterThan(0);
+    for (const issued of [numbers.key(3, ZERO_STAMP, 'ann'), numbers.next(3, ZERO_STAMP, 'ann')])
+      expect(issued.stamp.physicalMs).to.equal(CLOCK_MS);
+  });
+
+  it('never share both session and stamp, which would give equal updates one write time', () => {
+    const random = new SeededRandom(2);
+    const issued = Array.from({ length: 500 }, () => {
+      clockMs += random.below(2);
+      const seen = { physicalMs: clockMs - 1 + random.below(4), logical: random.below(2) };
+      const method = random.pick(['key', 'next'] as const);
+      const { session, stamp } = numbers[method](3, seen, random.pick(['', 'ann']));
+      expect(compareStamps(stamp, seen)).to.be.greaterThan(0);
+      return JSON.stringify([session, stamp]);
+    });
+    expect(new Set(issued).size).to.equal(issued.length);
+  });
+
+  it("go to the replicas that answer their slot's queries, whoever owns them", () => {
+    for (const user of ['', 'ann']) {
+      const { session } = numbers.key(3, ZERO_STAMP, user);
+      expect(nonceOf(session), user).to.equal(nonceOf(numbers.sessionOf(3)));
+    }
   });
 
   it('count without gaps for each user, whose keys stay in one session', () => {
     const keys = ['ann', 'bob', 'ann', 'bob', 'ann'].map((user) =>
-      numbers.next(numbers.slotFor(null, user), ZERO_STAMP, user),
+      numbers.key(numbers.slotFor(null, user), ZERO_STAMP, user),
     );
     expect(keys.map(({ n }) => n)).to.deep.equal([1, 1, 2, 2, 3]);
     expect(new Set(keys.map(({ session }) => session)).size).to.equal(2);
   });
 
   it('come from new sessions after too many users, and never repeat', () => {
-    const first = numbers.next(0, ZERO_STAMP, 'ann');
-    for (let n = 0; n < LIMITS.issuerSessions; n++) numbers.next(0, ZERO_STAMP, `user-${n}`);
-    expect(numbers.next(0, ZERO_STAMP, 'ann').session).not.to.equal(first.session);
+    const first = numbers.key(0, ZERO_STAMP, 'ann');
+    for (let n = 0; n < LIMITS.issuerSessions; n++) numbers.key(0, ZERO_STAMP, `user-${n}`);
+    expect(numbers.key(0, ZERO_STAMP, 'ann').session).not.to.equal(first.session);
   });
 
   it('let results go that are older than any retry, and never newer ones', async () => {
