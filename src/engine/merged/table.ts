@@ -104,8 +104,8 @@ export class MergedTable {
   /** Throws InvariantError unless `fields` has a value for exactly the columns of one list of `removeBy`. */
   prefixOf(fields: Fields): RowKey {
     const keys = this.#names.key;
-    // A list or a Map has no names either, and must not pass for the prefix of all rows.
-    const isObject = Object.prototype.toString.call(fields) === '[object Object]';
+    // A list, a Map or an object that inherits its fields has no names either, and must not pass for the prefix of all rows.
+    const isObject = isPlainObject(fields);
     const names = isObject ? Object.keys(fields) : [];
     const leading = keys.slice(0, names.length);
     const isLeading = isObject && names.every((name) => leading.includes(name));

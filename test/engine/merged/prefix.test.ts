@@ -284,7 +284,7 @@ describe('removal by prefix', function () {
 
   it('takes no empty list or other object for the prefix of all rows', async () => {
     const open = await openService(DESK);
-    for (const prefix of [[], new Map([['tenant', 'a']]), new Date()])
+    for (const prefix of [[], new Map([['tenant', 'a']]), new Date(), Object.create(TICKET)])
       expect(() => write(open, 1, ['removeAll', 'comments', prefix as never])).to.throw('takes {');
   });
 
