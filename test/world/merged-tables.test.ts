@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { z } from 'zod';
+import type { Founding } from '../../lab/sim/world.js';
 import type { BackupClient, Client } from '../../src/client/api.js';
 import { listFailed, resolveFailed } from '../../src/client/failed-updates.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
@@ -56,8 +57,8 @@ describe('merged tables in a cluster', function () {
   let world: World;
   let client: BackupClient;
 
-  async function begin(service: Service): Promise<void> {
-    world = await startWorld({ service, frontends: 3, keepHistoryMs: 7 * DAY_MS });
+  async function begin(service: Service, members: Founding = 'founded'): Promise<void> {
+    world = await startWorld({ service, members, frontends: 3, keepHistoryMs: 7 * DAY_MS });
     client = (await world.client(['fe-1'], { user: 'ann' })) as BackupClient;
   }
 
@@ -161,14 +162,23 @@ describe('merged tables in a cluster', function () {
     await expectEverywhere(['R&amp;amp;D']);
   });
 
-  it('are not founded with such a transform', async () => {
-    world = new World({
-      seed: 1,
-      service: deskOf(1, ESCAPED),
-      replicas: 1,
-      frontends: 1,
-      trace: false,
-    });
-    expect(await world.start().catch(String)).to.contain('desk cannot found a cluster');
+  it('take back a listed member that has lost its disk, with such a transform', async () => {
+    const service = deskOf(1, ESCAPED);
+    await begin({ ...service, foundingFaults: () => [] }, 'listed');
+    await comment('R&D');
+    const host = world.replica('rm-2');
+    await world.until(host.shutDown());
+    host.loseDisk();
+    host.service = service;
+    await world.until(host.start());
+    await expectEverywhere(['R&amp;amp;D']);
   });
+
+  for (const members of ['founded', 'listed'] as const) {
+    it(`are not founded with such a transform: ${members}`, async () => {
+      const service = deskOf(1, ESCAPED);
+      world = new World({ seed: 1, service, members, replicas: 2, frontends: 1, trace: false });
+      expect(await world.start().catch(String)).to.contain('desk cannot found a cluster');
+    });
+  }
 });

@@ -4,11 +4,19 @@ import { HearsayError } from '../../base/errors.js';
 import { runAs } from '../environment/service-calls.js';
 import type { Service } from './define.js';
 
-/** Throws HearsayError INVALID, which names each fault with its remedy. */
-export function expectFoundable(service: Service): void {
+/** Returns HearsayError INVALID, which names each fault with its remedy, or null. */
+export function objectionToFounding(service: Service): HearsayError | null {
   // The search runs `apply` on samples, so an error that it leaves behind concerns no update.
   const call = { part: 'apply', operation: null, onUncaught() {}, created: null };
   const faults = runAs(call, () => service.foundingFaults());
-  if (faults.length === 0) return;
-  throw new HearsayError('INVALID', `${service.name} cannot found a cluster: ${faults.join('\n')}`);
+  if (faults.length === 0) return null;
+  return new HearsayError(
+    'INVALID',
+    `${service.name} cannot found a cluster: ${faults.join('\n')}`,
+  );
+}
+
+export function expectFoundable(service: Service): void {
+  const objection = objectionToFounding(service);
+  if (objection !== null) throw objection;
 }

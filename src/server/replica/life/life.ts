@@ -12,13 +12,13 @@ import { assert } from '../../../base/assert.js';
 import { type OnProgress, withProgress } from '../../../base/byte-source.js';
 import { fatal, FatalError, HearsayError } from '../../../base/errors.js';
 import { memberIdOf, type Name, originOf } from '../../../base/ids.js';
-import { expectFoundable } from '../../../engine/contract/founding.js';
+import { expectFoundable, objectionToFounding } from '../../../engine/contract/founding.js';
 import type { LogRecord } from '../../../log/record.js';
 import type { FormerState } from '../../../platform/ports/database.js';
 import type { Identity, Residence } from '../../../platform/ports/replica-place.js';
 import { AddressBook } from '../../../platform/runtime/address-book.js';
 import type { Hello } from '../../../wire/messages.js';
-import type { Asker } from '../../shared/ask.js';
+import { anonymous, type Asker } from '../../shared/ask.js';
 import { givenClusterId } from '../../shared/handshake.js';
 import {
   clusterMissing,
@@ -187,8 +187,7 @@ export class ReplicaLife {
 
   async #startEmpty(): Promise<void> {
     const { cluster, name } = this.#init;
-    // If the cluster has formed already, its members end this identity, and the process joins.
-    if (cluster.listed.length > 0) return this.#serve(await this.#makeFirst(null));
+    if (cluster.listed.length > 0) return this.#foundWithListed(cluster);
     this.#restored = (await this.#init.restored?.()) ?? null;
     if (cluster.founds) return this.#foundOrJoin(cluster);
     if (cluster.seeds === null) {
@@ -197,6 +196,23 @@ export class ReplicaLife {
       throw new HearsayError('INVALID', `${problem}: ${remedy}`);
     }
     void this.#join({ initialHash: await this.#wantedHash() });
+  }
+
+  /** If the cluster has formed already, its members end this identity, and the process joins. */
+  async #foundWithListed({ listed }: WantedCluster): Promise<void> {
+    const objection = objectionToFounding(this.#components.service);
+    if (objection !== null) {
+      const addresses = listed.map(({ address }) => address);
+      const seeds = new AddressBook(null, addresses);
+      const asker = anonymous(this.#components, null);
+      this.#lookout = new Lookout({ asker, seeds, listens: true });
+      const clusterExists = await this.#lookout.findsCluster();
+      this.#lookout = null;
+      if (this.#isOver) return;
+      const remedy = 'if the cluster exists already, first start a member that has data';
+      if (!clusterExists) throw new HearsayError('INVALID', `${objection.message}; ${remedy}`);
+    }
+    await this.#serve(await this.#makeFirst(null));
   }
 
   /** Founds a cluster only if none exists. */
