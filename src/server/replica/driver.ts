@@ -10,7 +10,7 @@ import type { Name } from '../../base/ids.js';
 import type { ForcedResult } from '../../log/results-table.js';
 import { STARTED } from '../../platform/observe/trace.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
-import type { Connection, Listener } from '../../platform/ports/transport.js';
+import type { Listener } from '../../platform/ports/transport.js';
 import type { ReplicaEffect } from '../../replica/interface/effects.js';
 import type { ReplicaEvent } from '../../replica/interface/events.js';
 import { clockAheadMs } from '../../replica/gossip/clocks.js';
@@ -27,7 +27,6 @@ import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Hello, Message, MessageKind, ReplicaStatus } from '../../wire/messages.js';
 import { foundedCluster } from '../shared/handshake.js';
 import { EventLog } from '../shared/event-log.js';
-import { objectionToOperator } from '../shared/operator-guard.js';
 import { Admission } from './admission.js';
 import { EventRelay } from './event-relay.js';
 import { MUST_RECOVER, type RecoveredReplica, recoverReplica } from './disk/recovery.js';
@@ -402,21 +401,13 @@ export class ReplicaDriver {
     const { listen, onHttp } = this.#init;
     this.#listener = await transport.listen({
       address: listen,
-      onConnection: (connection) => this.#onConnection(connection),
+      onConnection: (connection) => void this.#links.add(connection),
       ...(onHttp === undefined ? {} : { onHttp }),
       onNuisance: (what) => sink.say('warn', what),
     });
     this.#meetings.follow();
     this.#eachSecond();
     this.#status.start();
-  }
-
-  /** A front end or a joiner may ask for everything, so no web page may pose as one. */
-  #onConnection(connection: Connection): void {
-    const link = this.#links.add(connection);
-    const isCrossOrigin = typeof connection.crossOrigin === 'string';
-    const objection = objectionToOperator({ isCrossOrigin }, 'operating a replica');
-    if (objection !== null) this.#links.reject(link, objection);
   }
 
   #eachSecond(): void {

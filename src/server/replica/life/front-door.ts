@@ -13,6 +13,7 @@ import type {
 } from '../../../platform/ports/transport.js';
 import { decodeFrame, encodeFrames } from '../../../wire/codec.js';
 import type { Hello } from '../../../wire/messages.js';
+import { objectionToOperator } from '../../shared/operator-guard.js';
 
 export interface FrontDoorInit {
   readonly transport: Transport;
@@ -79,15 +80,18 @@ export class FrontDoor {
   }
 
   #onConnection(connection: Connection): void {
-    if (this.#within !== null) return this.#within.onConnection(connection);
+    // A peer may ask for all data, or send a founder to its cluster. So no web page may pose as one (rule A34).
+    const isCrossOrigin = typeof connection.crossOrigin === 'string';
+    const objection = objectionToOperator({ isCrossOrigin }, 'operating a replica');
+    if (objection === null && this.#within !== null) return this.#within.onConnection(connection);
     connection.onClose = () => {};
     // Wait for the peer's hello. The listener closes silent connections.
     connection.onFrame = (frame) => {
       connection.onFrame = () => {};
-      const hello = helloIn(frame);
+      const hello = objection === null ? helloIn(frame) : null;
       if (hello !== null) this.#init.onCaller?.(hello);
-      const message = this.#init.reason();
-      const rejected = { kind: 'rejected', code: 'UNAVAILABLE', message } as const;
+      const { code, message } = objection ?? new HearsayError('UNAVAILABLE', this.#init.reason());
+      const rejected = { kind: 'rejected', code, message } as const;
       for (const answer of encodeFrames([rejected])) connection.send(answer);
       connection.close({ kind: 'going-away', message });
     };
