@@ -257,6 +257,15 @@ for (const build of BUILDS) {
         }
       });
 
+      it('follows the last column too, however many there are', () => {
+        second.db.exec(`${JOBS}; CREATE INDEX free ON jobs (worker, id DESC)`);
+        for (const count of [0, 1, 2, 3, 6, 7, 8, 300]) {
+          const equal = Array.from({ length: count }, (_, at) => `worker AS w${at}, `).join('');
+          const sql = `SELECT ${equal}id FROM jobs INDEXED BY free WHERE worker IS NULL LIMIT 1`;
+          expect(second.apply((db) => db.get(sql)?.['id'] ?? null)).to.equal('a');
+        }
+      });
+
       it('needs no sort for RETURNING, which follows the key', () => {
         first.db.exec(`${JOBS}; CREATE INDEX free ON jobs (due)`);
         for (const sql of [

@@ -14,6 +14,9 @@ import { callsIn, commonTableAt, hasWord, nameOf, type Piece } from './syntax.js
 const BEFORE_SET: readonly string[] = ['in', 'from', 'join', 'as', 'materialized'];
 const BEFORE_SOURCE: readonly string[] = ['from', 'join', ',', '.'];
 
+/** No build of SQLite allows this many columns. */
+const NO_COLUMN = 65_535;
+
 /** A SELECT that reads a table, and whose order can show. */
 interface Select {
   /** The position in the text at which further sort keys go. */
@@ -108,11 +111,19 @@ export class RowOrder {
     );
   }
 
-  /** SQLite names the number of columns when it rejects a sort key. It accepts any key in a SELECT that it skips. */
+  /** Searches the highest column number that SQLite accepts as a sort key. In a SELECT that it skips, it accepts any. */
   #columnsOf(select: Select): number {
-    const outcome = this.#compile(withKeys(this.#sql, select, '65535'));
-    if (typeof outcome !== 'string') return 0;
-    return Number(/should be between 1 and (\d+)/.exec(outcome)?.[1] ?? 0);
+    const accepts = (key: number): boolean =>
+      typeof this.#compile(withKeys(this.#sql, select, String(key))) !== 'string';
+    if (accepts(NO_COLUMN)) return 0;
+    let [accepted, rejected] = [0, NO_COLUMN];
+    while (rejected - accepted > 1) {
+      // Most SELECTs have few columns, so the search grows from 1.
+      const key = Math.min(2 * accepted + 1, (accepted + rejected) >> 1);
+      if (accepts(key)) accepted = key;
+      else rejected = key;
+    }
+    return accepted;
   }
 
   #withKeys(selects: readonly Sized[], collation: string): string {
