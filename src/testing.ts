@@ -52,21 +52,21 @@ export async function simulate<Known extends Service>(
   const first = wholeNumber('seed', options.seed ?? 1, 0);
   const count = wholeNumber('seeds', options.seeds ?? (options.seed === undefined ? SEEDS : 1), 1);
   const { playService } = await import('../lab/own-service/play.js');
-  const { LeftoverTrap } = await import('./tools/kit/leftover-trap.js');
-  const trap = new LeftoverTrap();
-  const watched = trap.watch(upgradeService(service));
+  const { trappingLeftovers } = await import('./tools/kit/leftover-trap.js');
   const sum = { seeds: 0, updates: 0, denied: 0, queries: 0, faults: 0 };
   let refusal: string | null = null;
-  for (let seed = first; seed < first + count; seed++) {
-    const played = await playService(watched, workload, seed);
-    sum.seeds++;
-    sum.updates += played.updates;
-    sum.denied += played.denied;
-    sum.queries += played.queries;
-    sum.faults += played.faults;
-    refusal ??= played.refusal;
-  }
-  await trap.close();
+  await trappingLeftovers(async (watch) => {
+    const watched = watch(upgradeService(service));
+    for (let seed = first; seed < first + count; seed++) {
+      const played = await playService(watched, workload, seed);
+      sum.seeds++;
+      sum.updates += played.updates;
+      sum.denied += played.denied;
+      sum.queries += played.queries;
+      sum.faults += played.faults;
+      refusal ??= played.refusal;
+    }
+  });
   if (sum.updates > 0) return sum;
   throw new HearsayError(
     'INVALID',

@@ -6,17 +6,16 @@
 
 /* oxlint-disable no-restricted-globals -- this file guards the real process */
 
-import { type Method, replaceGlobal, standIn } from './replace-global.js';
+import { intercepted, type Method, replaceGlobal, standIn } from './replace-global.js';
 import {
   callOfPromise,
   callOfUncaught,
   currentCall,
+  keepGuarded,
   noteCreated,
   runAs,
   type ServiceCall,
 } from './service-calls.js';
-
-type Emit = (event: string | symbol, ...args: unknown[]) => boolean;
 
 /** The part of a call that runs the top of a service file, or a listener of the process. These may exit on purpose. */
 export const LOADING = 'the service file';
@@ -29,32 +28,52 @@ export const FINALIZER = 'Finalizer';
 const emitter: NodeJS.EventEmitter = process;
 const listenerCalls = new WeakMap<object, ServiceCall>();
 const eventsOfService = new Set<string | symbol>();
-let isGuarded = false;
+let guardedEmit: Method | null = null;
 
 /** Affects the whole process. Further calls do nothing. */
 export function guardProcess(): void {
-  if (isGuarded) return;
-  isGuarded = true;
-  const emit: Emit = emitter.emit.bind(emitter);
-  emitter.emit = (event: string | symbol, ...args: unknown[]) => {
-    if (event === 'newListener') noteListener(args[0] as string, args[1] as Method);
-    if (takesError(event, args)) return true;
-    return eventsOfService.has(event) ? emitToEach(event, args) : emit(event, ...args);
-  };
-  // Node.js emits `newListener` only if that event has a listener.
-  emitter.on('newListener', () => {});
-  const exit = process.exit.bind(process);
-  process.exit = (...status) => {
-    const part = currentCall()?.part;
-    if (part === undefined || part === LOADING || part === LISTENING) return exit(...status);
-    throw new Error('service code may not call process.exit: throw an error instead');
-  };
+  if (guardedEmit !== null) return;
+  guardListeners();
+  guardErrors();
+  keepGuarded(guardErrors);
+  replaceGlobal('process.exit', (real: Method) =>
+    intercepted(real, (proceed) => {
+      const part = currentCall()?.part;
+      if (part === undefined || part === LOADING || part === LISTENING) return proceed();
+      throw new Error('service code may not call process.exit: throw an error instead');
+    }),
+  );
   replaceGlobal('FinalizationRegistry', (real: FinalizationRegistryConstructor) =>
     standIn(real, {
       construct: (_, [cleanUp], kind) =>
         Reflect.construct(real, [guardedFinalizer(cleanUp as Method)], kind) as object,
     }),
   );
+}
+
+/** Packages such as signal-exit replace `process.emit` by what they found at their import, so this runs repeatedly. */
+function guardErrors(): void {
+  if (Reflect.get(process, 'emit') === guardedEmit) return;
+  guardedEmit = interceptEmit((proceed, event, args) => takesError(event, args) || proceed());
+}
+
+function guardListeners(): void {
+  interceptEmit((proceed, event, args) => {
+    if (event === 'newListener') noteListener(args[0] as string, args[1] as Method);
+    return eventsOfService.has(event) ? emitToEach(event, args) : proceed();
+  });
+  // Node.js emits `newListener` only if that event has a listener.
+  emitter.on('newListener', () => {});
+}
+
+function interceptEmit(
+  around: (proceed: () => unknown, event: string | symbol, args: readonly unknown[]) => unknown,
+): Method {
+  const emit = intercepted(Reflect.get(process, 'emit') as Method, (proceed, [event, ...args]) =>
+    around(proceed, event as string | symbol, args),
+  );
+  Reflect.set(process, 'emit', emit);
+  return emit;
 }
 
 function guardedFinalizer(cleanUp: Method): Method {
@@ -74,11 +93,11 @@ function callBack(call: ServiceCall | undefined, callback: () => unknown): void 
 }
 
 /** Whether the event concerns an error of service code, which its call has then received. */
-function takesError(event: string | symbol, [error, promise]: readonly unknown[]): boolean {
-  if (event === 'uncaughtExceptionMonitor') return callOfUncaught() !== undefined;
+function takesError(event: string | symbol, [error, origin]: readonly unknown[]): boolean {
+  if (event === 'uncaughtExceptionMonitor') return callOfUncaught(origin) !== undefined;
   if (event === 'rejectionHandled') return callOfPromise(error) !== undefined;
-  if (event === 'uncaughtException') return report(callOfUncaught(), error);
-  return event === 'unhandledRejection' && report(callOfPromise(promise), error);
+  if (event === 'uncaughtException') return report(callOfUncaught(origin), error);
+  return event === 'unhandledRejection' && report(callOfPromise(origin), error);
 }
 
 function report(call: ServiceCall | undefined, error: unknown): boolean {

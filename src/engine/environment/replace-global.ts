@@ -38,3 +38,15 @@ export function standIn<Class extends { readonly prototype: object }>(
   Reflect.defineProperty(real.prototype, 'constructor', { value });
   return value;
 }
+
+/**
+ * Returns a function that passes each call of `real` to `around`, which may proceed with it. A proxy keeps the
+ * properties of `real`, which `util.promisify` and the spies of test runners need.
+ */
+export const intercepted = (
+  real: Method,
+  around: (proceed: () => unknown, args: readonly unknown[]) => unknown,
+): Method =>
+  new Proxy(real, {
+    apply: (_, self, args: unknown[]) => around(() => Reflect.apply(real, self, args), args),
+  });

@@ -43,6 +43,7 @@ const microtasks = new WeakSet<object>();
 let isHookOn = false;
 /** A resolved promise may still have to call the `then` of its value, so the hook stays on for the rest of that turn. */
 let isLingering = false;
+let renewGuard = (): void => {};
 
 const hook = createHook({
   init(id, type, _, value) {
@@ -53,9 +54,11 @@ const hook = createHook({
     collected.register(value, id);
     if (type === 'Microtask') microtasks.add(value);
     noteCreated(type, value);
+    renewGuard();
   },
   before() {
     ofLastMicrotask = undefined;
+    renewGuard();
   },
   after(id) {
     if (unfinished.get(id) !== true) return;
@@ -65,6 +68,11 @@ const hook = createHook({
   },
   promiseResolve: finish,
 });
+
+/** Calls `renew` whenever work of the service starts or may continue, and so before that work can fail. */
+export function keepGuarded(renew: () => void): void {
+  renewGuard = renew;
+}
 
 /** Adds a resource to the call on the stack, if there is one. */
 export function noteCreated(type: string, value: object): void {
@@ -111,9 +119,10 @@ export function currentCall(): ServiceCall | undefined {
   return isHookOn ? origins.get(executionAsyncResource()) : undefined;
 }
 
-/** Returns the call that has started the code whose uncaught error Node.js is reporting. */
-export const callOfUncaught = (): ServiceCall | undefined =>
-  origins.get(executionAsyncResource()) ?? ofLastMicrotask;
+/** Returns the call that has started the code whose uncaught error Node.js is reporting, with this `origin`. */
+export const callOfUncaught = (origin: unknown): ServiceCall | undefined =>
+  origins.get(executionAsyncResource()) ??
+  (origin === 'unhandledRejection' ? undefined : ofLastMicrotask);
 
 export const callOfPromise = (promise: unknown): ServiceCall | undefined =>
   origins.get(promise as object);

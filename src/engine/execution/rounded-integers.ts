@@ -5,6 +5,7 @@
 
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Json } from '../contract/contract.js';
+import { runAs } from '../environment/service-calls.js';
 import { shielded } from '../limits/signals.js';
 
 export class RoundedIntegers {
@@ -16,8 +17,9 @@ export class RoundedIntegers {
     database.onRounded = (exact, column) => {
       // Some integers are inexact as numbers, yet are printed with the right digits.
       if (String(Number(exact)) === String(exact)) return;
-      if (!this.#isInQuery) shielded(() => warn(roundedMessage(column)));
-      else this.#columns.set(Math.abs(Number(exact)), column);
+      if (this.#isInQuery) this.#columns.set(Math.abs(Number(exact)), column);
+      // Service code is on the stack, and the log's timer is not its leftover.
+      else runAs(null, () => shielded(() => warn(roundedMessage(column))));
     };
   }
 

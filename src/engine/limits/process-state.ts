@@ -3,6 +3,7 @@
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';
 import timerPromises from 'node:timers/promises';
+import { intercepted, type Method } from '../environment/replace-global.js';
 import { shielded } from './signals.js';
 
 /**
@@ -10,10 +11,7 @@ import { shielded } from './signals.js';
  * The console still formats its arguments unshielded, because that can call service code.
  */
 export function shieldOutput(): void {
-  for (const stream of [process.stdout, process.stderr]) {
-    const write = stream.write.bind(stream) as (...args: unknown[]) => boolean;
-    stream.write = (...args: unknown[]) => shielded(() => write(...args));
-  }
+  for (const stream of [process.stdout, process.stderr]) shield(stream, 'write');
 }
 
 const TIMER_FUNCTIONS = ['Timeout', 'Interval', 'Immediate'].flatMap((kind) => [
@@ -23,20 +21,15 @@ const TIMER_FUNCTIONS = ['Timeout', 'Interval', 'Immediate'].flatMap((kind) => [
 
 /** Makes setting and clearing a timer indivisible. A stop in the lists of Node.js would lose the server's timers too. */
 export function shieldTimers(): void {
-  for (const owner of [globalThis, timers, timerPromises]) {
-    for (const name of TIMER_FUNCTIONS) {
-      const original: unknown = Reflect.get(owner, name);
-      if (typeof original === 'function') Reflect.set(owner, name, new Proxy(original, SHIELDING));
-    }
-  }
+  for (const owner of [globalThis, timers, timerPromises])
+    for (const name of TIMER_FUNCTIONS) shield(owner, name);
   syncBuiltinESMExports();
 }
 
-/** A proxy keeps the properties of the function, which `util.promisify` needs. */
-const SHIELDING: ProxyHandler<object> = {
-  apply: (original: () => unknown, self, args) =>
-    shielded((): unknown => Reflect.apply(original, self, args)),
-};
+function shield(owner: object, name: string): void {
+  const real: unknown = Reflect.get(owner, name);
+  if (typeof real === 'function') Reflect.set(owner, name, intercepted(real as Method, shielded));
+}
 
 /** What Node.js and libraries change for a moment, and set back in a `finally` block. */
 export class ProcessState {

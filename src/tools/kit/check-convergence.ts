@@ -21,12 +21,21 @@ export interface ConvergenceOptions<Known extends Service = Service>
  */
 export async function checkConvergence<Known extends Service>(
   given: Known,
-  { seed = 1, earlier, ...options }: ConvergenceOptions<Known>,
+  { earlier, ...options }: ConvergenceOptions<Known>,
 ): Promise<ConvergenceSummary> {
-  const { LeftoverTrap } = await import('./leftover-trap.js');
-  const trap = new LeftoverTrap();
-  const service = trap.watch(upgradeService(given));
-  const init = { ...options, ...(earlier && { earlier: trap.watch(upgradeService(earlier)) }) };
+  const { trappingLeftovers } = await import('./leftover-trap.js');
+  return trappingLeftovers((watch) =>
+    check(watch(upgradeService(given)), {
+      ...options,
+      ...(earlier && { earlier: watch(upgradeService(earlier)) }),
+    }),
+  );
+}
+
+async function check<Known extends Service>(
+  service: Service,
+  { seed = 1, ...init }: ConvergenceOptions<Known>,
+): Promise<ConvergenceSummary> {
   const { convergenceProperty } = await import('./convergence/kit.js');
   const { ProcessEnvironment } = await import('./environment.js');
   const { SeededRandom } = await import('../../base/random.js');
@@ -35,9 +44,7 @@ export async function checkConvergence<Known extends Service>(
   const environment = await ProcessEnvironment.open(versions);
   try {
     const [database, random] = [environment.databaseFor(service, false), new SeededRandom(seed)];
-    const summary = convergenceProperty(service, { ...init, database, environment, random });
-    await trap.close();
-    return summary;
+    return convergenceProperty(service, { ...init, database, environment, random });
   } finally {
     environment.close();
   }

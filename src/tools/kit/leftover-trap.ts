@@ -1,15 +1,52 @@
 /** Turns what a service's functions leave behind into a failure of its test. */
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { thrownText } from '../../base/errors.js';
 import { faultWords } from '../../base/failure-text.js';
 import type { Service } from '../../engine/contract/define.js';
 import { containLeftovers, titleOf } from '../../engine/environment/leftovers.js';
-import type { ServiceCall } from '../../engine/environment/service-calls.js';
+import {
+  intercepted,
+  type Method,
+  replaceGlobal,
+} from '../../engine/environment/replace-global.js';
+import { runAs, type ServiceCall } from '../../engine/environment/service-calls.js';
 import { LeftoverError } from './convergence/report.js';
 
 const REMEDY = 'get outside data in a lookup, and act on updates by following the change feed';
 
-export class LeftoverTrap {
+/** Runs a test of the services that `watch` returns. Rejects if one of their functions leaves work behind. */
+export async function trappingLeftovers<Result>(
+  test: (watch: (service: Service) => Service) => Promise<Result>,
+): Promise<Result> {
+  const trap = new LeftoverTrap();
+  if (running++ === 0) restoreConsole = replaceGlobal('console', apartFromCalls);
+  try {
+    const result = await test((service) => trap.watch(service));
+    await trap.close();
+    return result;
+  } catch (error) {
+    throw trap.causeOf(error);
+  } finally {
+    if (--running === 0) restoreConsole();
+  }
+}
+
+/** Tests may overlap, and share the console. */
+let running = 0;
+let restoreConsole = (): void => {};
+
+/** The console of a test runner may set a timer, as Vitest's does. That timer is not the service's. */
+const apartFromCalls = (real: Console): Console =>
+  new Proxy(real, {
+    get(_, name) {
+      const member: unknown = Reflect.get(real, name);
+      if (typeof member !== 'function') return member;
+      return intercepted(member as Method, (proceed) => runAs(null, proceed));
+    },
+  });
+
+class LeftoverTrap {
   #first: LeftoverError | null = null;
   #isClosed = false;
 
@@ -26,6 +63,12 @@ export class LeftoverTrap {
     await nextTurn();
     this.#isClosed = true;
     if (this.#first !== null) throw this.#first;
+  }
+
+  /** Code that leaves work behind only once, as when it opens a connection, looks like other faults. */
+  causeOf(failure: unknown): unknown {
+    const first = this.#first;
+    return first === null || thrownText(failure).includes(first.message) ? failure : first;
   }
 
   #onLeft(call: ServiceCall, what: string): never {

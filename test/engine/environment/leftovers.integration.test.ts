@@ -125,6 +125,37 @@ describe('a process whose service leaves work behind', () => {
     ]);
   });
 
+  it('ends for a rejection of the program that follows a microtask of the service', () => {
+    const { status, stderr } = runProgram(`
+      let fail;
+      new Promise((_, reject) => { fail = () => reject(new Error('of the host')); });
+      const leave = () => setTimeout(() => queueMicrotask(fail));
+      const service = { ...kv, query: (...call) => (leave(), kv.query(...call)) };
+      const cluster = await startCluster({ service, replicas: 1 });
+      await (await connect(cluster.frontends, { user: 'ann' })).query('get', { key: 'a' });
+      setTimeout(() => process.exit(), 5);`);
+    expect(stderr).to.contain('Error: of the host').and.not.to.contain('background work');
+    expect(status).to.equal(1);
+  });
+
+  it("keeps the program's spies, and survives if a package restores process.emit", () => {
+    const { status, stdout, stderr } = runProgram(`
+      const { emit } = process;
+      const spied = [[process, 'exit'], [process, 'emit'], [process.stdout, 'write']];
+      for (const [owner, name] of spied) owner[name] = Object.assign(owner[name].bind(owner), { isSpy: true });
+      let fail;
+      const leave = () => void new Promise((resolve) => { fail = resolve; }).then(() => { throw 'late'; });
+      const service = { ...kv, query: (...call) => (leave(), kv.query(...call)) };
+      const cluster = await startCluster({ service, replicas: 1 });
+      console.log(spied.map(([owner, name]) => owner[name].isSpy).join());
+      await (await connect(cluster.frontends, { user: 'ann' })).query('get', { key: 'a' });
+      process.emit = emit;
+      fail();
+      setImmediate(() => process.exit());`);
+    expect([status, stdout], stderr).to.deep.equal([0, 'true,true,true\n']);
+    expect(stderr).to.contain('background work of the service failed: late');
+  });
+
   it('tracks promises only while work of the service is unfinished', () => {
     const { stdout, stderr } = runProgram(`
       import { executionAsyncId } from 'node:async_hooks';

@@ -12,6 +12,8 @@ import type { Outside } from '../../../src/engine/contract/contract.js';
 import type { Service } from '../../../src/engine/contract/define.js';
 import { withLoggedLeftovers } from '../../../src/engine/environment/leftover-log.js';
 import { containLeftovers, titleOf } from '../../../src/engine/environment/leftovers.js';
+import { Engine } from '../../../src/engine/engine.js';
+import { replaceGlobal } from '../../../src/engine/environment/replace-global.js';
 import { currentCall } from '../../../src/engine/environment/service-calls.js';
 import { restoreRealTime } from '../../../src/engine/environment/update-time.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
@@ -159,6 +161,14 @@ describe('what service code leaves behind', () => {
     expect(calls).to.deep.equal([undefined, undefined]);
   });
 
+  it("does not include hearsay's warning of a rounded integer", () => {
+    const calls: unknown[] = [];
+    const reading = sampleService('apply', (db) => db.get('SELECT 9007199254740993'));
+    const troubles = { tellFault: () => calls.push(currentCall()) };
+    apply(new Engine({ service: withLoggedLeftovers(reading), database, troubles }).service);
+    expect(calls).to.deep.equal([undefined]);
+  });
+
   it('is logged once, however often it happens, and whatever it throws', async () => {
     const lines: string[] = [];
     const unreadable = Object.defineProperty(new Error('late'), 'stack', { get: fail });
@@ -206,6 +216,25 @@ describe('the kit, on what service code leaves behind', () => {
 
   it('accepts an async helper that has ended', async () => {
     expect(await reportOn('apply', async () => {})).to.equal('nothing found');
+  });
+
+  it('names a leftover that only the first call leaves', async () => {
+    let timer: unknown;
+    expect(await reportOn('apply', () => (timer ??= setTimeout(fail, 1e6)))).to.contain(
+      'apply of note leaves a timer behind',
+    );
+  });
+
+  it("accepts the timer of a test runner's console, and restores that console", async () => {
+    const buffering = { ...console, debug: () => void setTimeout(() => {}) };
+    const restore = replaceGlobal('console', () => buffering);
+    try {
+      const reports = [1, 2].map(() => reportOn('apply', () => globalThis.console.debug()));
+      expect(await Promise.all(reports)).to.deep.equal(['nothing found', 'nothing found']);
+      expect(console).to.equal(buffering);
+    } finally {
+      restore();
+    }
   });
 
   it('reports in a simulation too', async () => {
