@@ -31,6 +31,8 @@ export interface OperationDescription {
   readonly hasLookup: boolean;
   /** The lookup only fills in generated values, such as an id, and asks no outside service. */
   readonly onlyGenerates?: boolean | undefined;
+  /** The time of the query or check, if the service declares more than the standard. A client waits that long. */
+  readonly queryMs?: number | undefined;
   /** Only the user named by `--admin` may do it. */
   readonly administrator: boolean;
 }

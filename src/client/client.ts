@@ -153,6 +153,7 @@ export class SessionClient implements PageClient, BackupClient {
         operation,
         args: copyArguments(args),
         timeoutMs,
+        queryMs: this.operations.find(({ name }) => name === operation)?.queryMs,
         consistency,
         copies,
         watch,
@@ -204,6 +205,7 @@ export class SessionClient implements PageClient, BackupClient {
       // The caller may change its object while the update waits or is retried.
       args: copyArguments(args),
       timeoutMs: chosen.timeoutMs,
+      queryMs: known?.queryMs,
       minCopies: chosen.minCopies,
       durability: durabilityOf(chosen),
       hasLookup: unprepared?.hasLookup ?? false,

@@ -49,11 +49,15 @@ function leaveWhenSilent(turn: Turn): void {
   const soonestMs = state.lastHeardMs + FRONTEND_PATIENCE_MS;
   if (nowMs < soonestMs) return wakeBy(turn, soonestMs);
   let leaveAtMs = Number.POSITIVE_INFINITY;
+  let longEndsAtMs = Number.POSITIVE_INFINITY;
   for (const open of state.open.values()) {
     if (open.sentAtMs === null) continue;
-    const silentSinceMs = Math.max(open.sentAtMs, state.lastHeardMs);
-    leaveAtMs = Math.min(leaveAtMs, silentSinceMs + patienceMs(open));
+    const dueMs = Math.max(open.sentAtMs, state.lastHeardMs) + patienceMs(open);
+    leaveAtMs = Math.min(leaveAtMs, dueMs);
+    if (open.call.queryMs !== undefined) longEndsAtMs = Math.min(longEndsAtMs, dueMs);
   }
+  // A long query blocks replicas, which explains why other requests wait too.
+  if (Number.isFinite(longEndsAtMs)) leaveAtMs = longEndsAtMs;
   if (nowMs < leaveAtMs) return wakeBy(turn, leaveAtMs);
   turn.effects.push({ kind: 'leave' });
   wakeBy(turn, nowMs + FRONTEND_PATIENCE_MS);

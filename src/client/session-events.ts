@@ -32,6 +32,8 @@ export type SessionCall = {
   readonly operation: string;
   readonly args: Arguments;
   readonly timeoutMs: number;
+  /** The time of a query or check that the service declares as long. */
+  readonly queryMs?: number | undefined;
 } & (
   | {
       readonly kind: 'update';

@@ -41,8 +41,12 @@ export const storedOf = (call: SessionCall): StoredIdentity | undefined =>
 const mayFollow = ({ pipeline }: SessionState, call: SessionCall): boolean =>
   !pipeline && call.kind === 'update' && call.mayFollow === true;
 
-export const patienceMs = (open: OpenRequest): number =>
-  isLookup(open) && !onlyGenerates(open.call) ? LOOKUP_PATIENCE_MS : FRONTEND_PATIENCE_MS;
+export function patienceMs(open: OpenRequest): number {
+  if (isLookup(open) && !onlyGenerates(open.call)) return LOOKUP_PATIENCE_MS;
+  // Another front end would only start a long query again.
+  const extraMs = (open.call.queryMs ?? LIMITS.queryMs) - LIMITS.queryMs;
+  return Math.min(FRONTEND_PATIENCE_MS + extraMs, LIMITS.deadPeerMs);
+}
 
 /** Half of what a front end accepts, because the front end rounds each request up. */
 const UNDER_WAY_BYTES = LIMITS.connectionBytes / 2;

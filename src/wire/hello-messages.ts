@@ -80,6 +80,7 @@ const operation: z.ZodType<OperationDescription> = z.object({
   ordering: z.enum(['causal', 'forced']).nullable(),
   hasLookup: z.boolean(),
   onlyGenerates: z.boolean().optional(),
+  queryMs: whole.optional(),
   administrator: z.boolean(),
 });
 

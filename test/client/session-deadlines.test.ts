@@ -64,6 +64,16 @@ describe('a silent front end', () => {
     expect(kindsOf(session.wait(10))).to.include('leave');
   });
 
+  it('is kept during a long query, although other requests wait, but only for its first one', () => {
+    const session = new TestSession({ hasOthers: true });
+    session.query(1, { timeoutMs: 9000 });
+    session.query(2, { timeoutMs: 9000, queryMs: 6000 });
+    expect(kindsOf(session.wait(5000))).to.not.include('leave');
+    session.query(3, { timeoutMs: 9000, queryMs: 6000 });
+    expect(kindsOf(session.wait(1990))).to.not.include('leave');
+    expect(kindsOf(session.wait(10))).to.include('leave');
+  });
+
   it('is kept where there is no other one', () => {
     const session = new TestSession({ hasOthers: false });
     session.query(1, { timeoutMs: 9000 });

@@ -103,10 +103,10 @@ describe('the limits of a service', () => {
     let world: World;
     let client: Client;
 
-    async function start(service: Service, replicas = 3) {
+    async function start(service: Service, replicas = 3, frontends = 1) {
       runs = [];
       slowdown = 1;
-      world = new World({ seed: 1, service, replicas, frontends: 1 });
+      world = new World({ seed: 1, service, replicas, frontends });
       await world.start();
       for (const replica of world.replicas) replica.codeTakesTime = true;
       client = await world.client([], { user: 'ann', timeoutMs: 60_000 });
@@ -149,9 +149,9 @@ describe('the limits of a service', () => {
       for (const state of states()) expect(state).to.deep.equal({ done, errors });
     }
 
-    it('give one query more time, and keep a third replica free meanwhile', async () => {
+    it('give one query more time at one front end, and keep a third replica free meanwhile', async () => {
       const report = { ...query, limits: { queryMs: 6000 } };
-      await start(serviceWith({ edition: 2, queries: { ask: query, report } }));
+      await start(serviceWith({ edition: 2, queries: { ask: query, report } }), 3, 2);
       const answered = client.query('report', { ms: 5000 }, { timeoutMs: 10_000 });
       await world.run(4500);
       expect(runs).to.have.length(2);

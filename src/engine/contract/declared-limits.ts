@@ -2,12 +2,15 @@
 
 import { assert } from '../../base/assert.js';
 import { LIMITS } from '../../base/limits.js';
+import type { OperationDescription } from '../../base/operation-description.js';
 import { alternatives, show } from '../../base/phrases.js';
 import { defaultLimitsOf, type ServiceLimits } from '../../base/service-limits.js';
 import { RETRY } from '../../wire/failed-updates.js';
 import type { Schemas, ServiceInput } from './contract.js';
 
 type Ranges = Readonly<Record<string, readonly [least: number, most: number]>>;
+
+type Limited = Pick<ServiceInput<Schemas, Schemas>, 'limits'>;
 
 /** The watchdog measures the memory of the whole process, so a smaller limit would stop sound code. */
 const BYTES = [64 * 2 ** 20, Number.POSITIVE_INFINITY] as const;
@@ -22,6 +25,8 @@ const SILENCE_MS = 0.8 * LIMITS.deadPeerMs;
 export class DeclaredLimits {
   readonly warnings: string[] = [];
   readonly #ofService: ServiceLimits;
+  /** The operations whose `queryMs` the service has chosen, as opposed to its edition. */
+  readonly #withOwnTime = new Set<string>();
   readonly #ofOperations = new Map<string, ServiceLimits>();
 
   /** Throws InvariantError for an unknown limit, or a value outside its range. */
@@ -32,9 +37,10 @@ export class DeclaredLimits {
       [queries, OF_QUERY],
       [updates, OF_UPDATE],
     ] as const) {
-      for (const [operation, { limits: own }] of Object.entries(operations)) {
+      for (const [operation, { limits: own }] of Object.entries<Limited>(operations)) {
         if (own !== undefined)
           this.#ofOperations.set(operation, this.#merged(ofService, own, operation, ranges));
+        if ((own?.queryMs ?? limits?.queryMs) !== undefined) this.#withOwnTime.add(operation);
       }
     }
     // An operator's retry may run any update.
@@ -48,6 +54,14 @@ export class DeclaredLimits {
 
   of(operation: string): ServiceLimits {
     return this.#ofOperations.get(operation) ?? this.#ofService;
+  }
+
+  /** Adds a long `queryMs`. The default of edition 1 does not count, because it would slow every failover. */
+  describe(description: OperationDescription): OperationDescription {
+    const { name, kind, hasCheck } = description;
+    const { queryMs } = this.of(name);
+    const isLong = this.#withOwnTime.has(name) && queryMs > LIMITS.queryMs;
+    return isLong && (kind === 'query' || hasCheck) ? { ...description, queryMs } : description;
   }
 
   #merged(defaults: ServiceLimits, given: unknown, owner: string, ranges: Ranges): ServiceLimits {

@@ -303,7 +303,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     ],
     foundingFaults: () => repeated.proven(),
     operations: Object.freeze(
-      [...queries.values(), ...updates.values()].map(({ description }) => description),
+      [...queries.values(), ...updates.values()].map(({ description }) =>
+        limits.describe(description),
+      ),
     ),
     settings,
     ...(permissions === null ? {} : { permissions: permissions.outline }),
