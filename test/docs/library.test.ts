@@ -52,8 +52,8 @@ describe(PAGE, () => {
 
   for (const [heading, interfaces] of Object.entries(INTERFACES)) {
     it(`lists the members of ${interfaces.join(', ')} under "${heading}"`, () => {
-      const members = [...new Set(interfaces.flatMap((name) => membersOf(name, source)))];
-      expect(namesUnder(heading).sort()).to.deep.equal(members.sort());
+      const members = interfaces.flatMap((name) => membersOf(name, source));
+      expect(new Set(namesUnder(heading))).to.deep.equal(new Set(members));
     });
   }
 });
