@@ -1,7 +1,7 @@
 /**
  * Names of things, as branded strings: a member id cannot be passed where an origin is meant.
  * Forms: name `rm-1`, member id `rm-1.x7k2m9qp` (name + nonce of its data directory),
- * origin `rm-1.x7k2m9qp~3fa8b1c0` (member id + one start), session `k3x9q0m2v7c1za-5f0e9b1c44d7a203`, update id `session:n`.
+ * origin `rm-1.x7k2m9qp~3fa8b1c0` (member id + one start), session `k3X9q0M2v7c-5f0E9b1c`, update id `session:n`.
  */
 
 declare const brand: unique symbol;

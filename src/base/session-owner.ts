@@ -12,19 +12,40 @@ import type { Random } from './random.js';
 /** A user, or null for a session that no client may use. The empty name makes a session without an owner. */
 export type Owner = string | null;
 
-const NONCE_LENGTH = 14;
-const OWNED = /^[a-z0-9]{14}-[0-9a-f]{16}$/;
+/**
+ * Released services may limit the length of an update's id, so this form is no longer than the 21 characters of released
+ * sessions. It is one character shorter, so no released session matches it.
+ */
+const OWNED = /^[\w-]{11}-[\w-]{8}$/;
+const NONCE_LENGTH = 11;
+const DIGEST_LENGTH = 8;
+
+const BASE64URL = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_';
+
+/** Returns the start of the SHA-256 of `text` in base64url. Three hexadecimal digits make two characters. */
+function shortDigestOf(text: string, length: number): string {
+  const digits = digestOf(text);
+  let short = '';
+  for (let at = 0; short.length < length; at += 3) {
+    const bits = Number.parseInt(digits.slice(at, at + 3), 16);
+    short += BASE64URL.charAt(bits >> 6) + BASE64URL.charAt(bits & 63);
+  }
+  return short.slice(0, length);
+}
 
 /** No token has the empty user, so its digest matches no client. */
 const ownedSession = (nonce: string, owner: Owner): SessionId =>
-  `${nonce}-${digestOf(`${nonce} ${owner ?? ''}`).slice(0, 16)}` as SessionId;
+  `${nonce}-${shortDigestOf(`${nonce} ${owner ?? ''}`, DIGEST_LENGTH)}` as SessionId;
 
-/** Returns the owner's session for the random text of a session without an owner. */
-export const sessionFor = (unowned: SessionId, owner: Owner): SessionId =>
-  owner === '' ? unowned : ownedSession(unowned.slice(0, NONCE_LENGTH), owner);
+/** Returns the owner's session with this nonce. Without an owner, the nonce itself is the session. */
+export const sessionFor = (nonce: string, owner: Owner): SessionId =>
+  owner === '' ? (nonce as SessionId) : ownedSession(nonce, owner);
 
-export const newSessionId = (random: Random, owner: Owner): SessionId =>
-  sessionFor(random.nonce(21) as SessionId, owner);
+export function newSessionId(random: Random, owner: Owner): SessionId {
+  const unowned = random.nonce(21);
+  // The digest packs 66 bits of chance into the nonce.
+  return sessionFor(owner === '' ? unowned : shortDigestOf(unowned, NONCE_LENGTH), owner);
+}
 
 /** Returns the part of a session's id that does not depend on its owner. */
 export const nonceOf = (session: SessionId): string =>

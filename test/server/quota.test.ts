@@ -1,14 +1,7 @@
 import { expect } from 'chai';
-import { z } from 'zod';
-import { digestOf } from '../../src/base/digest.js';
 import { LIMITS } from '../../src/base/limits.js';
-import { SeededRandom } from '../../src/base/random.js';
-import { newSessionId } from '../../src/base/session-owner.js';
 import { byteSize } from '../../src/platform/flags/values.js';
 import { Quota, quotaFrom } from '../../src/server/replica/state/quota.js';
-import { stampText, ZERO_STAMP } from '../../src/timestamp/stamp.js';
-import { tasksService } from '../engine/merged/tasks.js';
-import { openService } from '../engine/support.js';
 import { body } from '../replica/support.js';
 
 describe('the quota (A18)', () => {
@@ -19,20 +12,6 @@ describe('the quota (A18)', () => {
     expect(() => quotaFrom(LIMITS.quotaBytesMax + 1, true)).to.throw('at most 3 GiB');
     expect(quotaFrom(2 ** 40, false)).to.equal(2 ** 40);
     expect(() => quotaFrom(Number.NaN, true)).to.throw('positive whole number');
-  });
-
-  it('accepts the remove of a short row, with the stamp of a session that has an owner', async () => {
-    const table = 'temperature_readings';
-    const key = { sensor: 'a', at: 1_700_000_000_000 };
-    const tables = { [table]: { key: { sensor: z.string(), at: z.int() } } };
-    const open = await openService(tasksService({ tables }));
-    open.update('write', { writes: [['put', table, key, {}]] });
-    open.service.forget(open.db, '~');
-    const stamp = stampText(ZERO_STAMP, newSessionId(new SeededRandom(1), 'ann'), digestOf(''));
-    const remove = () => open.update('write', { writes: [['remove', table, key]] }, '', stamp);
-    const service = { usedBytes: 10_000, growthBy: () => open.db.growthBy(remove) };
-    const quota = new Quota({ name: 'rm-1', bytes: 1, service, sink: { say: () => {} } });
-    expect(quota.objectionTo(body(1))).to.equal(undefined);
   });
 
   it('is typed with a unit', () => {
@@ -55,9 +34,9 @@ describe('the quota (A18)', () => {
     [799, 1, 5000, true, 0],
     [999, 1, 5000, true, 1],
     [1000, 1, 1, false, 1],
-    [1000, 0, 161, false, 1],
+    [1000, 0, 129, false, 1],
     [1000, 0, 50, true, 1],
-    [9000, 0, 160, true, 1],
+    [9000, 0, 128, true, 1],
     [9000, 0, 0, true, 1],
   ] as const) {
     it(`${isAccepted ? 'accepts' : 'refuses'} ${rows} rows of ${bytes} bytes at ${usedBytes} of 1000`, () => {

@@ -36,7 +36,7 @@ interface LastKey {
 export class UpdateIssuer {
   readonly #init: { readonly scheduler: Scheduler; readonly random: Random };
   readonly #lastKeys = new Map<Owner, LastKey>();
-  #current: { readonly nonce: SessionId; readonly untilMs: number } | null = null;
+  #current: { readonly nonce: string; readonly untilMs: number } | null = null;
   #given = ZERO_STAMP;
 
   constructor(init: { readonly scheduler: Scheduler; readonly random: Random }) {
@@ -64,7 +64,7 @@ export class UpdateIssuer {
     const isFull = this.#lastKeys.size >= LIMITS.issuerSessions;
     if (this.#current === null || nowMs >= this.#current.untilMs || isFull) {
       // Sessions with one nonce use the same replicas, also the session without an owner.
-      const nonce = nonceOf(newSessionId(this.#init.random, null)) as SessionId;
+      const nonce = nonceOf(newSessionId(this.#init.random, null));
       this.#current = { nonce, untilMs: nowMs + SESSION_MS };
       this.#lastKeys.clear();
     }

@@ -21,7 +21,7 @@ const AMPLE_ROOM_BYTES = 2 ** 30;
 const UPDATES_BETWEEN_MEASUREMENTS = 256;
 
 /** A delete may mark a row with a stamp, or replace each row by a tombstone. Either may add this much. */
-const TOMBSTONE_BYTES = 160;
+const TOMBSTONE_BYTES = 128;
 /** Together they may add this share of the state, however far the state is above the quota. */
 const TOMBSTONE_SHARE = 0.1;
 
