@@ -6,41 +6,23 @@ import { clockAheadMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
 import { logBytes } from '../../replica/gossip/compaction.js';
 import { floorAheadMs } from '../../replica/gossip/horizon.js';
 import { isMember, toldEpoch } from '../../replica/gossip/label.js';
+import { waitsFor } from '../../replica/members/operators.js';
 import type { ReplicaState } from '../../replica/state.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
-import type { ReplicaStatus } from '../../wire/messages.js';
-import type { ReplicaDisk } from './disk/disk.js';
-import type { ChangeFeed } from './history/feed.js';
-import type { DiskReading } from './disk/disk-reserve.js';
-import type { ReplicaContext } from './components.js';
-import type { SlowOperations } from '../../engine/limits/slow-operations.js';
-import type { PeerVersions } from './peer-versions.js';
-import type { StateComparison } from './state/comparison.js';
+import type { Assembly } from './assembly.js';
 
-interface ReportBasis {
-  readonly address: string;
-  readonly status: ReplicaStatus;
-  readonly comparison: StateComparison;
-  readonly serviceVersion: number;
-  readonly peerVersions: PeerVersions;
-  readonly waitsFor: string | null;
-  readonly rebuildsFrom: string | null;
-  readonly history: ChangeFeed['report'];
-  readonly disk: DiskReading | null;
-  readonly withHash: boolean;
-}
+/** Describes what a membership change or this start waits for; null if nothing. */
+export const obstacleOf = ({ state, rejections, work, feed }: Assembly): string | null =>
+  rejections.waitsFor ?? work.queue.waitsFor ?? waitsFor({ state }) ?? feed.waitsFor;
 
 /** This member's entry in `status --json`. The front end adds the lag. */
-export function replicaReport(
-  { state, service, loop, init, links, watchdog }: ReplicaContext,
-  basis: ReportBasis,
-): Record<string, unknown> {
-  const { address, status } = basis;
+export function replicaReport(replica: Assembly, withHash: boolean): Record<string, unknown> {
+  const { state, service, loop, init, links, watchdog, rollout, comparison } = replica;
   return {
     name: state.self.name,
     id: state.self.memberId,
     origin: state.self.origin,
-    address,
+    address: replica.address(),
     pid: init.pid,
     peerRoundTripsMs: Object.fromEntries(
       [...state.peerByLink.values()].map(({ name, roundTripMs }) => [name, roundTripMs]),
@@ -48,20 +30,20 @@ export function replicaReport(
     frontendZones: Object.fromEntries(
       [...state.frontends].map(([link, { name }]) => [name, links.zoneOf(link)]),
     ),
-    frontendVersions: basis.peerVersions.frontends,
-    status,
+    frontendVersions: rollout.peers.frontends,
+    status: replica.status.current,
     replicaTS: state.durable.value().toJSON(),
     valueTS: state.value.value().toJSON(),
-    stateHash: basis.withHash ? service.hash : null,
-    statePosition: basis.comparison.position,
-    differsFrom: basis.comparison.members.filter(({ differs }) => differs).map(({ name }) => name),
-    serviceVersion: basis.serviceVersion,
-    editionDiffersFrom: basis.peerVersions.membersOfOtherEdition,
-    rebuildsFrom: basis.rebuildsFrom,
+    stateHash: withHash ? service.hash : null,
+    statePosition: comparison.position,
+    differsFrom: comparison.members.filter(({ differs }) => differs).map(({ name }) => name),
+    serviceVersion: service.engine.service.version,
+    editionDiffersFrom: rollout.peers.membersOfOtherEdition,
+    rebuildsFrom: replica.rebuilder.donor,
     logRecords: state.log.size,
-    history: basis.history,
+    history: replica.feed.report,
     failedUpdates: service.failedCount,
-    disk: basis.disk,
+    disk: replica.disk.reserve.reading,
     limitsOff: watchdog?.whyOff ?? null,
     counted: state.counted,
     clockAheadMs: clockAheadMs(state),
@@ -74,7 +56,7 @@ export function replicaReport(
     members: state.membership.configuration.members,
     awaited: (state.membership.absent ?? []).map(({ id }) => nameOf(id)),
     clusterVersion: state.membership.configuration.version,
-    waitsFor: basis.waitsFor,
+    waitsFor: obstacleOf(replica),
     view: viewOf(state),
   };
 }
@@ -87,27 +69,19 @@ function viewOf({ forced }: ReplicaState): Record<string, unknown> | null {
 
 export type ReplicaFigures = Readonly<ReturnType<typeof replicaFigures>>;
 
-interface FiguresBasis {
-  readonly executed: number;
-  readonly operations: SlowOperations;
-  readonly history: ChangeFeed['report'];
-}
-
 /** Reads all figures at one moment. The table in metrics.ts explains each. */
-export function replicaFigures(
-  { state, service, links, journal, scheduler }: ReplicaContext,
-  { writer, donor, reserve }: ReplicaDisk,
-  comparison: StateComparison,
-  { executed, operations, history }: FiguresBasis,
-) {
+export function replicaFigures(replica: Assembly) {
+  const { state, service, links, journal, scheduler, comparison, work, updates } = replica;
+  const { writer, donor, reserve } = replica.disk;
+  const history = replica.feed.report;
   return {
     epoch: state.label.epoch,
     snapshotPauseMs: donor.longestPauseMs,
-    updatesExecuted: executed,
+    updatesExecuted: updates.executed,
     failedUpdates: service.failedCount,
     applyErrors: service.failures,
-    slowOperations: operations.slow,
-    stoppedOperations: operations.stopped,
+    slowOperations: work.operations.slow,
+    stoppedOperations: work.operations.stopped,
     logRecords: state.log.size,
     logLimit: state.tuning.logLimit,
     stateBytes: service.usedBytes,

@@ -1,0 +1,151 @@
+/** Builds the parts of a replica's driver, and connects them with each other. */
+
+import { clockAheadMs } from '../../replica/gossip/clocks.js';
+import { queueLength } from '../../replica/load.js';
+import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
+import { foundedCluster } from '../shared/handshake.js';
+import { EventLog } from '../shared/event-log.js';
+import { Admission } from './admission.js';
+import { EventRelay } from './event-relay.js';
+import type { RecoveredReplica } from './disk/recovery.js';
+import { ReplicaDisk } from './disk/disk.js';
+import { Rebuilder } from './succession/rebuild.js';
+import { Resubmission } from './succession/resubmission.js';
+import { ChangeFeed, type RecoveredHistory } from './history/feed.js';
+import { ReplicaMeetings } from './meetings.js';
+import type { ReplicaComponents, ReplicaContext } from './components.js';
+import { type DriverPart, partsByKind } from './parts.js';
+import { StatusRequests } from './status-requests.js';
+import { Rejections } from './rejections.js';
+import type { Rollout } from './rollout.js';
+import { withFailures } from '../../engine/execution/failed-updates.js';
+import type { SlowOperations } from '../../engine/limits/slow-operations.js';
+import { Quota } from './state/quota.js';
+import { StateComparison } from './state/comparison.js';
+import { TableNotices } from './state/table-notices.js';
+import { ClockWarning, StatusKeeper } from './health.js';
+import { TombstoneSweeper } from './state/tombstone-sweeper.js';
+import { serviceWork } from './work/service-work.js';
+import type { Standings } from './work/standings.js';
+
+/** What a start has read from the data directory. */
+export interface Recovery {
+  readonly recovered: RecoveredReplica;
+  readonly standings: Standings;
+  readonly rollout: Rollout;
+  readonly history: RecoveredHistory;
+}
+
+interface Driver {
+  readonly troubles: TroubleLog;
+  readonly operations: SlowOperations;
+  /** The address that peers dial. */
+  readonly address: () => string;
+  readonly report: (withHash: boolean) => Record<string, unknown>;
+}
+
+export type Assembly = ReturnType<typeof assemble>;
+
+export function assemble(
+  components: ReplicaComponents,
+  context: ReplicaContext,
+  { recovered, standings, rollout, history }: Recovery,
+  { troubles, operations, address, report }: Driver,
+) {
+  const { init, state, service, loop, links, scheduler, sink } = context;
+  const { clusterId, generation, seeds, listed } = init.cluster;
+  const meetings = new ReplicaMeetings({
+    ...components,
+    links,
+    introduction: {
+      state,
+      listed,
+      cluster: foundedCluster(components.service, clusterId, generation),
+      initialHash: init.initialHash,
+      zone: init.zone,
+      address,
+      signatures: () => rollout.peers.introduction,
+    },
+    seeds,
+    onLinkUp: (link, counterpart) => {
+      loop.handle({ kind: 'link-up', link, counterpart, nowMs: loop.nowMs() });
+      if (counterpart.role === 'replica') feed.onPeerUp();
+      else eventRelay.onFrontendUp(link, counterpart.name);
+    },
+    onStranger: init.onStranger,
+  });
+  const updates = { executed: 0 };
+  const work = serviceWork(context, {
+    operations,
+    standings,
+    peers: rollout.peers,
+    // An acknowledgement also reports if an update's `apply` failed (rule A19).
+    acknowledge: ({ link, message, offers }) => {
+      if (offers === undefined || message.kind !== 'acknowledged') return links.send(link, message);
+      links.send(link, withFailures(message, offers, service.failed));
+    },
+    forget: (beforeMs) => {
+      // Deleting tombstones restarts a hash, so a long one would never end. The next call deletes them.
+      if (!comparison.isHashing) sweeper.sweep(beforeMs);
+      notices.afterForget();
+    },
+    onExecuted: (result, body, isGivenUp) => {
+      feed.history?.recorder.onExecuted(body, result, isGivenUp);
+      updates.executed++;
+      if (result !== null) loop.handle({ kind: 'executed', result, nowMs: loop.nowMs() });
+    },
+  });
+  const feed = new ChangeFeed(context, history);
+  const disk = new ReplicaDisk(context, recovered, () => comparison.isHashing, feed.history);
+  const eventLog = new EventLog({ ...context, host: init.name });
+  const eventRelay = new EventRelay({ ...context, host: init.name });
+  const { schemaHash, visibleStatements } = components.service;
+  const definition = JSON.stringify([schemaHash, visibleStatements]);
+  const comparison = new StateComparison({ ...context, definition });
+  const notices = new TableNotices({
+    ...context,
+    tracking: components.database.tracking,
+    valueTimestamp: () => state.value.value(),
+  });
+  const sweeper = new TombstoneSweeper(context);
+  const bytes = state.tuning.quotaBytes;
+  const quota = new Quota({ ...context, name: init.name, bytes, disk: disk.reserve });
+  const admission = new Admission(context, { work, rollout, quota });
+  const rebuilder = new Rebuilder(context);
+  const rejections = new Rejections(state);
+  const resubmission = new Resubmission(context, disk.writer);
+  const clockWarning = new ClockWarning(init.name, sink);
+  const status = new StatusKeeper({
+    scheduler,
+    random: components.random.child('status'),
+    load: () => ({ loopDelayMs: components.loopDelayMs(), queueLength: queueLength(state) }),
+    onChange: ({ value, source }) => {
+      sink.say('info', `status is now ${value} (${source})`);
+      loop.handle({ kind: 'status', value, source, nowMs: loop.nowMs() });
+    },
+  });
+  const parts: readonly DriverPart[] = [
+    admission,
+    work.queue,
+    work.verdicts,
+    meetings,
+    disk,
+    feed,
+    status,
+    new StatusRequests(context, { status, report }),
+    comparison,
+    notices,
+    rebuilder,
+    rejections,
+    rollout.peers,
+    eventLog,
+    eventRelay,
+    { eachSecond: () => clockWarning.check(clockAheadMs(state)) },
+  ];
+  return {
+    ...context,
+    ...{ parts, partByKind: partsByKind(parts), address, troubles, updates, rollout },
+    ...{ admission, work, meetings, disk, feed, status, comparison, notices },
+    ...{ rebuilder, rejections, resubmission, eventLog },
+  };
+}
