@@ -6,10 +6,9 @@
  * committed.
  */
 
-import { isReservedOrigin } from '../base/ids.js';
 import { orderedIn } from '../log/forced-log.js';
 import { compareBallots, isLater, isSameBallot, ZERO_BALLOT } from '../timestamp/ballot.js';
-import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { causalPart, VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Tip } from '../wire/forced-messages.js';
 import type { Answer } from '../wire/messages.js';
 import type { Report, Target } from './state.js';
@@ -32,14 +31,6 @@ export function mergeOf(reports: readonly Report[]): Target {
     if (committed !== undefined && isSameBallot(view, tip.view)) tip = { view, seq: committed };
   }
   return { timestamp: causalPart(timestamp), tip };
-}
-
-function causalPart(timestamp: VectorTimestamp): VectorTimestamp {
-  for (const [origin] of timestamp) {
-    if (isReservedOrigin(origin))
-      return VectorTimestamp.of([...timestamp].filter(([each]) => !isReservedOrigin(each)));
-  }
-  return timestamp;
 }
 
 /**

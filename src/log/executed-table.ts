@@ -5,6 +5,7 @@
  * (rule A32).
  */
 
+import { countBelow } from '../base/count-below.js';
 import type { SessionId } from '../base/ids.js';
 import { laterStamp, type Stamp } from '../timestamp/stamp.js';
 
@@ -113,16 +114,10 @@ export class ExecutedTable {
   }
 }
 
-/** The index of the first interval whose end is at or after n. The last one is the usual answer. */
+const endOf = (interval: Interval): number => interval[1];
+
+/** The index of the first interval whose end is at or after n. Most numbers follow the last interval. */
 function firstEndingAtOrAfter(intervals: readonly Interval[], n: number): number {
-  let low = 0;
-  let high = intervals.length;
-  const last = intervals[high - 1];
-  if (last === undefined || last[1] < n) return high;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((intervals[middle] as Interval)[1] < n) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  const last = intervals[intervals.length - 1];
+  return last === undefined || last[1] < n ? intervals.length : countBelow(intervals, n, endOf);
 }

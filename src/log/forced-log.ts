@@ -327,3 +327,6 @@ export function asManyAsFit(entries: readonly ForcedEntry[]): readonly ForcedEnt
   }
   return entries;
 }
+
+export const bodiesIn = (entries: readonly ForcedEntry[]): UpdateBody[] =>
+  entries.flatMap((entry) => (entry.kind === 'update' ? [entry.body] : []));

@@ -12,6 +12,7 @@
 
 import { assert, InvariantError } from '../base/assert.js';
 import { UTF8_BYTES_MAX } from '../base/bytes.js';
+import { countBelow } from '../base/count-below.js';
 import type { Origin, SessionId } from '../base/ids.js';
 import {
   type MissingRange,
@@ -393,18 +394,6 @@ export const numberedIn = (
 function withOneMore<Item>(list: readonly Item[], item: Item): readonly Item[] {
   if (list.length === 0) return [item];
   return list.length === 1 ? [list[0] as Item, item] : list.concat(item);
-}
-
-/** How many of these ascending numbers are below a bound. */
-function countBelow(ascending: readonly number[], bound: number): number {
-  let low = 0;
-  let high = ascending.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((ascending[middle] as number) < bound) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 /** Greatest number of bytes that a timestamp takes in a frame for each of its entries, names apart. */

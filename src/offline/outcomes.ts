@@ -1,5 +1,6 @@
 /** The callers that wait for the outcomes of queued updates. */
 
+import { countBelow } from '../base/count-below.js';
 import { HearsayError } from '../base/errors.js';
 import type { Failure, Outcome } from './api.js';
 import type { StoreState } from './state.js';
@@ -48,16 +49,8 @@ export class Outcomes {
 }
 
 /** Searches by halves, because thousands of callers may wait. */
-function isPending({ pending }: StoreState, id: string): boolean {
-  const n = numberIn(id);
-  let [low, high] = [0, pending.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((pending[middle]?.n ?? n) < n) low = middle + 1;
-    else high = middle;
-  }
-  return pending[low]?.update.id === id;
-}
+const isPending = ({ pending }: StoreState, id: string): boolean =>
+  pending[countBelow(pending, numberIn(id), ({ n }) => n)]?.update.id === id;
 
 function outcomeOf({ done, failed }: StoreState, id: string): Outcome {
   const success = done.findLast(({ update }) => update.id === id);

@@ -1,9 +1,8 @@
 /** Builds the core's part of a snapshot (rule A14), at the same instant at which the driver exports the database. */
 
-import { isReservedOrigin } from '../base/ids.js';
 import { type ForcedEntry, ForcedLog, type KeptOrder } from '../log/forced-log.js';
 import type { Configuration } from '../log/membership.js';
-import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { causalPart } from '../timestamp/vector-timestamp.js';
 import { compactableUpdates } from './gossip/compaction.js';
 import { compactableEntries } from './order/committed.js';
 import type { ReplicaState, SnapshotState } from './state.js';
@@ -102,6 +101,3 @@ function keptOrder({ forced }: ReplicaState, base: number): KeptOrder {
   log.compact(base);
   return { ...log.kept(), executed: forced.executed, executedView: forced.executedView };
 }
-
-const causalPart = (timestamp: VectorTimestamp): VectorTimestamp =>
-  VectorTimestamp.of([...timestamp.entries()].filter(([origin]) => !isReservedOrigin(origin)));

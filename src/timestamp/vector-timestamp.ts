@@ -5,7 +5,7 @@
  */
 
 import { assert } from '../base/assert.js';
-import type { Origin } from '../base/ids.js';
+import { isReservedOrigin, type Origin } from '../base/ids.js';
 
 /** How two timestamps compare in the partial order. */
 export type Ordering = 'before' | 'after' | 'equal' | 'concurrent';
@@ -240,4 +240,13 @@ export class TimestampBuilder implements TimestampView {
     this.#value ??= VectorTimestamp.of(this.#counts);
     return this.#value;
   }
+}
+
+/** Returns a timestamp without its count of forced updates. */
+export function causalPart(timestamp: VectorTimestamp): VectorTimestamp {
+  for (const [origin] of timestamp) {
+    if (isReservedOrigin(origin))
+      return VectorTimestamp.of([...timestamp].filter(([each]) => !isReservedOrigin(each)));
+  }
+  return timestamp;
 }

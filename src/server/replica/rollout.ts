@@ -5,7 +5,7 @@
 
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { compareNames, type Name } from '../../base/ids.js';
-import type { ForcedEntry } from '../../log/forced-log.js';
+import { bodiesIn } from '../../log/forced-log.js';
 import { isAlias, type UpdateBody, updatesIn } from '../../log/record.js';
 import type { AnswerBasis, ReplicaEffect } from '../../replica/interface/effects.js';
 import type { LinkId, Objection } from '../../replica/interface/events.js';
@@ -192,6 +192,3 @@ export class Rollout {
     return null;
   }
 }
-
-const bodiesIn = (entries: readonly ForcedEntry[]): UpdateBody[] =>
-  entries.flatMap((entry) => (entry.kind === 'update' ? [entry.body] : []));

@@ -3,6 +3,7 @@
  * limit, and all that it may depend on is kept.
  */
 
+import { countBelow } from '../../base/count-below.js';
 import { isReservedOrigin, type Origin } from '../../base/ids.js';
 import type { FeedRecord, FeedUpdate } from '../../wire/history/batch.js';
 
@@ -42,7 +43,7 @@ export class RestoreCut {
       const timeMs = update.body.stamp.physicalMs;
       if (!isBlocked && timeMs < limitMs) return { update, isForced, reason: null };
       if (timeMs >= this.#untilMs) return { update, isForced, reason: 'later' };
-      const at = this.#firstFrom(timeMs);
+      const at = countBelow(this.#dependentMs, timeMs);
       if (this.#dependentMs[at] !== timeMs) this.#dependentMs.splice(at, 0, timeMs);
       return { update, isForced, reason: 'dependent' };
     });
@@ -56,18 +57,7 @@ export class RestoreCut {
   /** Returns the write time from which a record's updates may repeat or follow an update that is left out. */
   #limitFor({ repeatsFromMs }: FeedRecord): number {
     if (repeatsFromMs === null) return this.#untilMs;
-    return this.#dependentMs[this.#firstFrom(repeatsFromMs)] ?? this.#untilMs;
-  }
-
-  /** The index of the first dependent time that is at least `timeMs`. */
-  #firstFrom(timeMs: number): number {
-    let [low, high] = [0, this.#dependentMs.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if ((this.#dependentMs[middle] as number) < timeMs) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return this.#dependentMs[countBelow(this.#dependentMs, repeatsFromMs)] ?? this.#untilMs;
   }
 
   #followsLeftOut({ origin, prev }: FeedRecord): boolean {

@@ -8,14 +8,14 @@ import { InvariantError } from '../../../base/assert.js';
 import { type OnProgress, wholeOf, withProgress } from '../../../base/byte-source.js';
 import { describeBytes } from '../../../base/bytes.js';
 import { FatalError, HearsayError } from '../../../base/errors.js';
-import { isOrigin, isReservedOrigin } from '../../../base/ids.js';
+import { isOrigin } from '../../../base/ids.js';
 import { ForcedLog, type ForcedTransition, NO_FORCED, orderedIn } from '../../../log/forced-log.js';
 import type { TravellingRecord } from '../../../log/record.js';
 import type { FormerState, StateDatabase } from '../../../platform/ports/database.js';
 import type { Journal, JournalDamage } from '../../../platform/ports/journal.js';
 import type { SnapshotState } from '../../../replica/state.js';
 import type { Recovered } from '../../../replica/step.js';
-import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { causalPart, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { pack, unpack } from '../../../wire/msgpack.js';
 import {
   decodeGroup,
@@ -319,6 +319,7 @@ async function findLosses(stores: Stores, held: VectorTimestamp): Promise<Vector
       known = known.merge(timestampOfAll(records));
     }
     for await (const { state } of snapshots(stores)) {
+      // Lost forced entries come by other means, and the replica does not vote meanwhile.
       known = known.merge(causalPart(state.valueTimestamp));
     }
   }
@@ -335,10 +336,6 @@ async function readMustRecover(journal: Journal): Promise<VectorTimestamp> {
     entries.flatMap(([origin, count]) => (isOrigin(origin) ? [[origin, count] as const] : [])),
   );
 }
-
-/** A timestamp without its forced part: lost entries come by other means, and the replica does not vote meanwhile. */
-const causalPart = (timestamp: VectorTimestamp): VectorTimestamp =>
-  VectorTimestamp.of([...timestamp.entries()].filter(([origin]) => !isReservedOrigin(origin)));
 
 function timestampOfAll(records: readonly TravellingRecord[]): VectorTimestamp {
   const counts = new Map(records.map(({ origin, seq }) => [origin, seq]));

@@ -1,6 +1,7 @@
 /** Collects the updates that only this replica has when its identity ends (rule D7). */
 
 import { memberOf } from '../../../base/ids.js';
+import { bodiesIn } from '../../../log/forced-log.js';
 import type { Final } from '../../../log/membership.js';
 import { keyOf, type LogRecord, type UpdateBody } from '../../../log/record.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
@@ -50,8 +51,5 @@ function lostForcedUpdates(
 ): UpdateBody[] {
   const final = finals.find(({ origin }) => origin === membership.order)?.final;
   if (final === undefined) return [];
-  const { log } = forced;
-  return log
-    .slice(Math.max(final, log.base) + 1, log.commit)
-    .flatMap((entry) => (entry.kind === 'update' ? [entry.body] : []));
+  return bodiesIn(forced.log.slice(Math.max(final, forced.log.base) + 1, forced.log.commit));
 }

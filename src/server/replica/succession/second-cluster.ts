@@ -5,6 +5,7 @@
 
 import { FatalError } from '../../../base/errors.js';
 import { memberOf, type Name, type Origin } from '../../../base/ids.js';
+import { bodiesIn } from '../../../log/forced-log.js';
 import type { LogRecord, UpdateBody } from '../../../log/record.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { Identity, ReplicaPlace, Residence } from '../../../platform/ports/replica-place.js';
@@ -33,10 +34,10 @@ export function writtenToFounder(state: ReplicaState): Written | null {
   if (!isAlone || membership.generation > 0 || membership.proposed !== null) return null;
   if (!closed.every(isOwn)) return null;
   const { base, op } = forced.log;
-  const entries = forced.log.slice(base + 1, op);
+
   return {
     causal: unsharedUpdates(state, []),
-    forced: entries.flatMap((entry) => (entry.kind === 'update' ? [entry.body] : [])),
+    forced: bodiesIn(forced.log.slice(base + 1, op)),
     isWhole: log.base === 0 && base === 0,
   };
 }
