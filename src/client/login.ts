@@ -5,6 +5,7 @@
 
 import { decodeJwt } from 'jose';
 import { HearsayError, thrownText } from '../base/errors.js';
+import { orElse } from '../base/or-else.js';
 import { isExpiredToken } from '../compat/wording.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import { unlessAborted } from './abortable.js';
@@ -34,12 +35,8 @@ export async function logIn(options: ConnectInput, scheduler: Scheduler): Promis
 
 /** Only the front end verifies a token, and it explains a malformed one. */
 export function userOf(token: string): string {
-  try {
-    const { sub } = decodeJwt(token);
-    return typeof sub === 'string' ? sub : '';
-  } catch {
-    return '';
-  }
+  const sub = orElse(() => decodeJwt(token).sub, '');
+  return typeof sub === 'string' ? sub : '';
 }
 
 /** Rejects with HearsayError. Other errors of the function count as temporary, since the network may be down. */

@@ -1,6 +1,7 @@
 /** The stored form of a store's log. Each text is JSON: the format's number, then an entry or a summary of all earlier entries. */
 
 import { HearsayError } from '../base/errors.js';
+import { orElse } from '../base/or-else.js';
 import { keepAnswer } from './answers.js';
 import {
   type CachedAnswer,
@@ -32,13 +33,8 @@ export function summaryText(state: StoreState): string {
 }
 
 /** An optimistic function may return a value that is not JSON. Only that answer is then lost. */
-function jsonOf(value: unknown): string | undefined {
-  try {
-    return JSON.stringify(value);
-  } catch {
-    return undefined;
-  }
-}
+const jsonOf = (value: unknown): string | undefined =>
+  orElse(() => JSON.stringify(value), undefined);
 
 /** Throws HearsayError VERSION for a newer format, and UNAVAILABLE for damaged text. */
 export function readEntry(text: string): Entry | Summary {

@@ -3,6 +3,7 @@
 import { areClaims, type Claims, CLAIMS_FORM } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { isName, NAME_FORM } from '../../base/ids.js';
+import { jsonIn } from '../../base/or-else.js';
 import { readPlace } from '../discovery/place.js';
 import { show } from '../../base/phrases.js';
 import { ADDRESS_FORM, formatAddress, parseAddress } from '../transport/address.js';
@@ -109,12 +110,8 @@ export function listOf<Item>(
 /** The claims of a user, as JSON. */
 export const claimsObject: ValueType<Claims> = {
   ...valueType(CLAIMS_FORM, (typed) => {
-    try {
-      const value: unknown = JSON.parse(typed);
-      return areClaims(value) ? value : undefined;
-    } catch {
-      return undefined;
-    }
+    const value = jsonIn(typed);
+    return areClaims(value) ? value : undefined;
   }),
   format: (claims) => JSON.stringify(claims),
 };

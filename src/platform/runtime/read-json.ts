@@ -6,6 +6,7 @@
 import { type ParseErrorCode, printParseErrorCode, visit } from 'jsonc-parser';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
+import { jsonIn } from '../../base/or-else.js';
 
 export type Reading =
   | { readonly kind: 'value'; readonly value: unknown }
@@ -27,7 +28,7 @@ export function readJson(text: string): Reading {
   // Most texts are plain words.
   if (!/^\s*(?:["{[\d-]|true|false|null)/.test(text)) return TEXT;
   const members = countPlainMembers(text);
-  const value = members === null ? undefined : parsed(text);
+  const value = members === null ? undefined : jsonIn(text);
   // A repeated name is the only way for a member to get lost.
   if (value !== undefined && membersOf(value) === members) return { kind: 'value', value };
   return readCarefully(text);
@@ -35,19 +36,10 @@ export function readJson(text: string): Reading {
 
 function readCarefully(text: string): Reading {
   const { error, loss } = look(text);
-  const value = parsed(text);
+  const value = jsonIn(text);
   if (value === undefined)
     return error === undefined ? TEXT : mistaken(text, { ...error, quotable: text });
   return loss === undefined ? { kind: 'value', value } : mistaken(text, loss);
-}
-
-/** Returns undefined if the text is not JSON. */
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** A double keeps every decimal number with this many digits. */

@@ -14,6 +14,7 @@ import {
 } from '../../base/byte-source.js';
 import { RunningHash } from '../../base/digest.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import { jsonIn } from '../../base/or-else.js';
 import {
   forEachPiece,
   hasCode,
@@ -172,14 +173,9 @@ function firstLineOf(bytes: ByteSource): FirstLine | null {
   return format === undefined ? null : { format: Number(format), hash, length: end + 1 };
 }
 
-/** Null where it is damaged: the hash will say so. */
-function headerIn(line: Uint8Array): BackupHeader | null {
-  try {
-    return JSON.parse(Buffer.from(line).toString()) as BackupHeader;
-  } catch {
-    return null;
-  }
-}
+/** Returns null for a damaged header. The hash then reports the damage. */
+const headerIn = (line: Uint8Array): BackupHeader | null =>
+  (jsonIn(Buffer.from(line).toString()) ?? null) as BackupHeader | null;
 
 async function hashOf(content: ByteSource): Promise<string> {
   const hash = new RunningHash();

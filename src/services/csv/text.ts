@@ -4,6 +4,7 @@
  * formulas verbatim, and repairs common damage in other cells.
  */
 
+import { orElse } from '../../base/or-else.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 
 /** Some programs skip blanks and line ends before they look for a formula. */
@@ -77,10 +78,6 @@ export function withoutMisreading(text: string): string {
     return sign < 0 ? character.charCodeAt(0) : FIRST_SIGN + sign;
   });
   if (bytes.some((byte) => byte > 0xff)) return text;
-  try {
-    const original = decoder.decode(Uint8Array.from(bytes));
-    return UNLIKELY.test(original) ? text : original;
-  } catch {
-    return text;
-  }
+  const original = orElse(() => decoder.decode(Uint8Array.from(bytes)), text);
+  return UNLIKELY.test(original) ? text : original;
 }

@@ -6,6 +6,7 @@
 
 import { z } from 'zod';
 import { HearsayError, thrownText } from '../../base/errors.js';
+import { jsonIn } from '../../base/or-else.js';
 import type { Outside } from '../../engine/contract/contract.js';
 
 /** Each service has 3 s: both together stay well within a request's default deadline of 10 s. */
@@ -167,12 +168,3 @@ const unclear = (status: number): Finding => ({
   kind: 'unclear',
   why: `its answer (${status}) was not understood`,
 });
-
-/** Undefined for what is no JSON. */
-function jsonIn(body: string): unknown {
-  try {
-    return JSON.parse(body) as unknown;
-  } catch {
-    return undefined;
-  }
-}

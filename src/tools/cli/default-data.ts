@@ -8,6 +8,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { cp, rm } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { FatalError } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 import { hasCode, makeDirectory, renameWithRetries } from '../../platform/files/atomic-file.js';
 import { lockFolder } from '../../platform/journal/level-database.js';
 import { reasonOf } from '../../platform/files/remedies.js';
@@ -37,13 +38,7 @@ export function earlierData(root: string): { readonly service: string; readonly 
   );
 }
 
-function namesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
-  }
-}
+const namesIn = (folder: string): readonly string[] => orElse(() => readdirSync(folder), []);
 
 /**
  * Moves the earlier data of one or all services to the user's data folder, under a new name if newer

@@ -3,6 +3,7 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
+import { orElse } from '../../base/or-else.js';
 import { makeDirectory, writeFileAtomically } from '../../platform/files/atomic-file.js';
 import { PRIVATE, userData } from './user-folder.js';
 
@@ -51,12 +52,7 @@ export class ClusterNote {
 /** Lists the clusters whose launchers are alive, and deletes the notes of dead launchers. */
 export function runningClusters(folder: string | null = runningFolder()): RunningCluster[] {
   if (folder === null) return [];
-  let names: string[];
-  try {
-    names = readdirSync(folder);
-  } catch {
-    return [];
-  }
+  const names: readonly string[] = orElse(() => readdirSync(folder), []);
   return names.flatMap((name) => {
     const pid = name.startsWith(`${HOST}.`) ? Number(name.slice(HOST.length + 1, -5)) : Number.NaN;
     if (!Number.isSafeInteger(pid) || pid <= 0) return [];
@@ -68,13 +64,7 @@ export function runningClusters(folder: string | null = runningFolder()): Runnin
 }
 
 /** Null for a user without a home folder. */
-function runningFolder(): string | null {
-  try {
-    return userData(FOLDER);
-  } catch {
-    return null;
-  }
-}
+const runningFolder = (): string | null => orElse(() => userData(FOLDER), null);
 
 function readNote(file: string): RunningCluster[] {
   try {
@@ -91,14 +81,7 @@ function readNote(file: string): RunningCluster[] {
 }
 
 /** A process of another user counts as dead, because it has only reused the id. */
-function isAlive(pid: number): boolean {
-  try {
-    process.kill(pid, 0);
-    return true;
-  } catch {
-    return false;
-  }
-}
+const isAlive = (pid: number): boolean => orElse(() => process.kill(pid, 0), false);
 
 function deleteNote(file: string): void {
   try {

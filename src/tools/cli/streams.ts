@@ -6,6 +6,7 @@ import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { type ByteSource, piecesOf } from '../../base/byte-source.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 import type { Surroundings } from './surroundings.js';
 
 export const isStdin = (file: string): boolean => ['-', '/dev/stdin', '/dev/fd/0'].includes(file);
@@ -63,14 +64,10 @@ function redirectedStdin({ stdin }: Pick<Surroundings, 'stdin'>): Readable {
   throw new HearsayError('INVALID', 'standard input is a terminal: redirect it, or name a file');
 }
 
+/** False if the path cannot be examined. Using it as a regular file then reports the error. */
 export function isPipeOrDevice(file: string): boolean {
-  try {
-    const stats = statSync(file);
-    return stats.isFIFO() || stats.isCharacterDevice();
-  } catch {
-    // Using the path as a regular file reports the error.
-    return false;
-  }
+  const stats = orElse(() => statSync(file), null);
+  return stats !== null && (stats.isFIFO() || stats.isCharacterDevice());
 }
 
 const named = (

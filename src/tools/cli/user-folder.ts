@@ -4,6 +4,7 @@ import { statSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import { FatalError } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 
 /** Owner-only access, as the XDG specification requires. */
 export const PRIVATE = 0o700;
@@ -21,13 +22,7 @@ export interface Account {
 const account: Account = {
   platform: process.platform,
   environment: process.env,
-  home: () => {
-    try {
-      return userInfo().homedir;
-    } catch {
-      return null;
-    }
-  },
+  home: () => orElse(() => userInfo().homedir, null),
   ownerOf: (path) =>
     statSync(path, { throwIfNoEntry: false })?.uid ?? account.ownerOf(dirname(path)),
 };

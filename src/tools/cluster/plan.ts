@@ -8,6 +8,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { FatalError, HearsayError } from '../../base/errors.js';
+import { jsonIn } from '../../base/or-else.js';
 import type { Random } from '../../base/random.js';
 import { prepareInitialState } from '../../server/process/initial-state.js';
 import type { Service } from '../../engine/contract/define.js';
@@ -191,12 +192,7 @@ function readCluster(file: string): ClusterFile | null {
 }
 
 function parseCluster(text: string): ClusterFile | null {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
-    return null;
-  }
+  const value = jsonIn(text);
   if (typeof value !== 'object' || value === null) return null;
   const { clusterId, founder, founded } = value as Partial<Record<keyof ClusterFile, unknown>>;
   return typeof clusterId === 'string' &&

@@ -2,6 +2,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { withProgress } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
+import { orElse } from '../../base/or-else.js';
 import { printable } from '../../base/printable.js';
 import { argument, flag, usageError, type Values } from '../../platform/flags/options.js';
 import { oneOf } from '../../platform/flags/values.js';
@@ -103,13 +104,8 @@ function expectFree({ to, format }: ExportOptions): void {
   throw new HearsayError('INVALID', `${to} already exists and was not changed: choose ${wanted}`);
 }
 
-function isEmptyFolder(path: string): boolean {
-  try {
-    return readdirSync(path).length === 0;
-  } catch {
-    return false;
-  }
-}
+const isEmptyFolder = (path: string): boolean =>
+  orElse(() => readdirSync(path).length === 0, false);
 
 /** Writes the export, and returns the line to print. */
 async function write(

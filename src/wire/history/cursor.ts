@@ -6,6 +6,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { isOrigin, type Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { jsonIn, orElse } from '../../base/or-else.js';
 import type { KeptMembership } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Position } from './position.js';
@@ -106,12 +107,8 @@ export function readCursor(text: string): Cursor {
 }
 
 function listIn(base64: string): readonly unknown[] {
-  try {
-    const value: unknown = JSON.parse(atob(base64.replaceAll('-', '+').replaceAll('_', '/')));
-    return Array.isArray(value) ? value : [];
-  } catch {
-    return [];
-  }
+  const value = jsonIn(orElse(() => atob(base64.replaceAll('-', '+').replaceAll('_', '/')), ''));
+  return Array.isArray(value) ? value : [];
 }
 
 function decoded(text: string): string {

@@ -3,6 +3,8 @@
  * 64-bit numbers as strings, keys and values as base64, and omits zero or empty fields.
  */
 
+import { jsonIn } from '../../../base/or-else.js';
+
 export interface EtcdEntry {
   readonly key: string;
   readonly value: string;
@@ -34,10 +36,8 @@ type Fields = Readonly<Record<string, unknown>>;
 const WHOLE = /^-?[0-9]{1,20}$/;
 
 export function readJson(text: string): Fields {
-  let value: unknown;
-  try {
-    value = JSON.parse(text);
-  } catch {
+  const value = jsonIn(text);
+  if (value === undefined) {
     throw new Error(
       `expected JSON, but received ${JSON.stringify(text.slice(0, 80))}: is this etcd?`,
     );

@@ -4,6 +4,7 @@
  */
 
 import * as z from 'zod';
+import { orElse } from '../../../base/or-else.js';
 
 /** The keywords of JSON Schema that zod writes and that constrain a value. */
 export interface Schema {
@@ -175,13 +176,8 @@ function brokenKeywords(schema: Schema, value: unknown): (keyof Schema)[] {
   return broken;
 }
 
-function matches(pattern: string, text: string): boolean {
-  try {
-    return new RegExp(pattern, pattern.includes('\\p{') ? 'u' : '').test(text);
-  } catch {
-    return false;
-  }
-}
+const matches = (pattern: string, text: string): boolean =>
+  orElse(() => new RegExp(pattern, pattern.includes('\\p{') ? 'u' : '').test(text), false);
 
 /** Names an argument, or values of one, that `reference` has and `target` lacks; null if none is evident. */
 export function shortfall(target: Schema, reference: Schema, path = ''): string | null {
