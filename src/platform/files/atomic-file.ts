@@ -96,11 +96,16 @@ async function writePieces(file: FileHandle, parts: Iterable<ByteSource>): Promi
   }
 }
 
-export const statIfExists = (path: string): Promise<Stats | null> =>
-  stat(path).catch((error: unknown) => {
-    if (hasCode(error, 'ENOENT')) return null;
+/** Makes a handler of rejections that returns `fallback` if a file does not exist. */
+export const ifMissing =
+  <Fallback>(fallback: Fallback) =>
+  (error: unknown): Fallback => {
+    if (hasCode(error, 'ENOENT')) return fallback;
     throw error;
-  });
+  };
+
+export const statIfExists = (path: string): Promise<Stats | null> =>
+  stat(path).catch(ifMissing(null));
 
 /** Unlike `realpath`, this follows a link whose target does not exist yet. */
 async function followLinks(path: string): Promise<string> {

@@ -1,6 +1,7 @@
 /** Explains errors of the operating system and LevelDB, and suggests remedies. */
 
 import { isError } from '../../base/any-realm.js';
+import { FatalError } from '../../base/errors.js';
 
 const REMEDIES: readonly (readonly [error: RegExp, remedy: string])[] = [
   [/\b(EACCES|EPERM)\b|Permission denied/i, 'give this user access, or choose another directory'],
@@ -28,3 +29,9 @@ export function bareReasonOf(error: unknown): string {
   if (!isError(error)) return String(error);
   return error.cause === undefined ? error.message : bareReasonOf(error.cause);
 }
+
+/** Runs `run`. If that fails, rejects with the FatalError "cannot ACTION: REASON". */
+export const attempt = <Result>(action: string, run: () => Promise<Result>): Promise<Result> =>
+  run().catch((cause: unknown) => {
+    throw new FatalError(`cannot ${action}: ${reasonOf(cause)}`, { cause });
+  });

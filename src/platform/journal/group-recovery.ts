@@ -65,9 +65,10 @@ async function openOnce(paths: GroupPaths, init: GroupLogInit): Promise<OpenedGr
   await linkFiles(paths.groups, paths.opening);
   const { level, unopenable } = await openOrSalvage(paths, !exists);
   try {
-    const note = await readNote(level);
+    const note = await readJsonEntry<DamageNote>(level, DAMAGE_KEY);
     const expected = note === null ? init.writtenAtLeast : 0;
-    const trimmed = await readTrimmed(level);
+    // Without this entry, trimmed groups count as damage.
+    const trimmed = (await readJsonEntry<number>(level, TRIMMED_KEY)) ?? 0;
     const { lastGroup, wrong } = await verify(level, trimmed, expected);
     if (wrong === null && unopenable === null) {
       await rm(paths.opening, { recursive: true });
@@ -227,18 +228,12 @@ async function describeDamage(
   return { ...note, movedTo: join(paths.folder, note.movedTo), readable };
 }
 
-async function readNote(level: Level): Promise<DamageNote | null> {
-  const value = await level.get(DAMAGE_KEY).catch(() => undefined);
+/** Returns null if the entry is missing or damaged. */
+async function readJsonEntry<Value>(level: Level, key: Buffer): Promise<Value | null> {
+  const value = await level.get(key).catch(() => undefined);
   const bytes = value && decodeGroup(1, value);
-  // The checksum says that it is as `encodeNote` made it.
-  return bytes ? (JSON.parse(Buffer.from(bytes).toString()) as DamageNote) : null;
-}
-
-/** Returns 0 if the entry is missing or damaged. Trimmed groups then count as damage. */
-async function readTrimmed(level: Level): Promise<number> {
-  const value = await level.get(TRIMMED_KEY).catch(() => undefined);
-  const bytes = value && decodeGroup(1, value);
-  return bytes ? Number(Buffer.from(bytes).toString()) : 0;
+  // The checksum shows that the bytes are as they were written.
+  return bytes ? (JSON.parse(Buffer.from(bytes).toString()) as Value) : null;
 }
 
 const encodeNote = (note: DamageNote) => encodeGroup(1, Buffer.from(JSON.stringify(note)));

@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import type { ClassicLevel } from 'classic-level';
 import { isError } from '../../base/any-realm.js';
 import { FatalError } from '../../base/errors.js';
+import { hasCode } from '../files/atomic-file.js';
 import { bareReasonOf, reasonOf } from '../files/remedies.js';
 
 export type Level = ClassicLevel<Buffer, Buffer>;
@@ -39,7 +40,8 @@ export async function openLevel(folder: string, create: boolean): Promise<Level>
     await level.open();
     return level;
   } catch (error) {
-    if (codeOf(error) === 'LEVEL_LOCKED') throw lockFailure(dirname(folder), folder, error);
+    if (isError(error) && hasCode(error.cause, 'LEVEL_LOCKED'))
+      throw lockFailure(dirname(folder), folder, error);
     throw new FatalError(`cannot open ${folder}: ${reasonOf(error)}`, { cause: error });
   }
 }
@@ -103,9 +105,4 @@ export async function lockFolder(folder: string): Promise<() => Promise<void>> {
 /** Entries in a range of keys, in order. */
 export function entriesOf(level: Level, range: { gte: Buffer; lt: Buffer }) {
   return level.iterator({ ...range, highWaterMarkBytes: READ_AHEAD_BYTES });
-}
-
-function codeOf(error: unknown): unknown {
-  const cause = isError(error) ? error.cause : undefined;
-  return isError(cause) && 'code' in cause ? cause.code : undefined;
 }

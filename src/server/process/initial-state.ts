@@ -8,6 +8,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { wholeOf } from '../../base/byte-source.js';
 import { FatalError, HearsayError } from '../../base/errors.js';
+import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/contract/define.js';
 import { fillTables } from '../../engine/contract/fill-tables.js';
@@ -100,10 +101,22 @@ async function isOfEarlierVersion(
   return before.join() === now.join();
 }
 
-async function rowCounts({ database: bytes }: InitialState): Promise<readonly string[]> {
-  const database = await openSqlDatabase();
+/** Opens a database in memory while `use` runs. */
+async function inDatabase<Result>(
+  edition: Service['edition'],
+  use: (database: StateDatabase) => Result | Promise<Result>,
+): Promise<Result> {
+  const database = await openSqlDatabase({ edition });
   try {
-    database.load(wholeOf(bytes));
+    return await use(database);
+  } finally {
+    database.close();
+  }
+}
+
+const rowCounts = (state: InitialState): Promise<readonly string[]> =>
+  inDatabase(1, (database) => {
+    database.load(wholeOf(state.database));
     const tables = database.all<{ name: string }>(
       "SELECT name FROM sqlite_schema WHERE type = 'table' ORDER BY name",
     );
@@ -111,10 +124,7 @@ async function rowCounts({ database: bytes }: InitialState): Promise<readonly st
       const counted = database.get<{ rows: number }>(`SELECT count(*) AS rows FROM "${name}"`);
       return `${name} ${counted?.rows}`;
     });
-  } finally {
-    database.close();
-  }
-}
+  });
 
 async function readKept(service: Service, data: string): Promise<InitialState | null> {
   const kept = await readInitialState(data);
@@ -136,16 +146,12 @@ async function readKept(service: Service, data: string): Promise<InitialState | 
 }
 
 /** The hash that a stored state has under the current version of the service. */
-async function hashNow(service: Service, { database: bytes }: InitialState): Promise<string> {
-  const database = await openSqlDatabase({ edition: service.edition });
-  try {
-    database.load(wholeOf(bytes));
+const hashNow = (service: Service, state: InitialState): Promise<string> =>
+  inDatabase(service.edition, (database) => {
+    database.load(wholeOf(state.database));
     service.bringForward(database);
     return service.stateHash(database);
-  } finally {
-    database.close();
-  }
-}
+  });
 
 /** Imports a state. Returns `kept` if that was built from the same files. */
 async function imported(
@@ -170,13 +176,12 @@ async function imported(
   return { ...built, readings: files.readings() };
 }
 
-async function build(
+const build = (
   service: Service,
   source: Source,
   onProgress: (done: number) => void,
-): Promise<InitialState> {
-  const database = await openSqlDatabase({ edition: service.edition });
-  try {
+): Promise<InitialState> =>
+  inDatabase(service.edition, async (database) => {
     await fillTables(service, database, source, (done) => onProgress(done * SEED_SHARE));
     return {
       service: service.name,
@@ -184,10 +189,7 @@ async function build(
       stateHash: service.stateHash(database),
       database: database.export(),
     };
-  } finally {
-    database.close();
-  }
-}
+  });
 
 /** False for a service that begins empty, whatever lies in the folder of an import. */
 async function asksForFiles(service: Service): Promise<boolean> {
@@ -196,13 +198,13 @@ async function asksForFiles(service: Service): Promise<boolean> {
     isAsked = true;
     throw new HearsayError('INVALID', 'there are no files yet');
   };
-  const database = await openSqlDatabase({ edition: service.edition });
+  const source = { label: 'no files', has: ask, rows: ask };
   try {
-    await fillTables(service, database, { label: 'no files', has: ask, rows: ask }, () => {});
+    await inDatabase(service.edition, (database) =>
+      fillTables(service, database, source, () => {}),
+    );
   } catch (error) {
     if (!isAsked) throw error;
-  } finally {
-    database.close();
   }
   return isAsked;
 }

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 import type { HistoryStore, StoredSegment } from '../../platform/ports/history-store.js';
 import {
-  hasCode,
+  ifMissing,
   isUnfinished,
   makeDirectory,
   writeFileAtomically,
@@ -17,13 +17,6 @@ import {
 const PREFIX_BYTES = 12;
 const SUFFIX = '.segment';
 const NAME = /^\d{1,15}\.segment$/;
-
-const ifMissing =
-  <Fallback>(fallback: Fallback) =>
-  (error: unknown): Fallback => {
-    if (hasCode(error, 'ENOENT')) return fallback;
-    throw error;
-  };
 
 export class HistoryFolder implements HistoryStore {
   readonly #path: string;

@@ -16,7 +16,7 @@ import {
 } from '../../platform/files/atomic-file.js';
 import { SMALL_BYTES } from '../../platform/files/file-bytes.js';
 import type { Reading } from './import/files.js';
-import { reasonOf } from '../../platform/files/remedies.js';
+import { attempt, reasonOf } from '../../platform/files/remedies.js';
 
 const FILE_NAME = 'initial-state';
 const LABEL = 'initial state';
@@ -70,14 +70,11 @@ export async function writeInitialState(directory: string, state: InitialState):
     ...rest,
     ...(restored === undefined ? {} : { restored: { ...told, pastBytes: past.length } }),
   };
-  try {
+  await attempt(`write the initial state to ${directory}`, async () => {
     await makeDirectory(directory);
     const line = Buffer.from(`${JSON.stringify(header)}\n`);
     await writeCheckedFile(join(directory, FILE_NAME), LABEL, line, past, database);
-  } catch (cause) {
-    const message = `cannot write the initial state to ${directory}: ${reasonOf(cause)}`;
-    throw new FatalError(message, { cause });
-  }
+  });
 }
 
 /**

@@ -20,7 +20,7 @@ import type {
   Residence,
 } from '../../platform/ports/replica-place.js';
 import {
-  hasCode,
+  ifMissing,
   isUnfinished,
   makeDirectory,
   renameWithRetries,
@@ -31,7 +31,7 @@ import { FileSpool } from '../../platform/files/file-bytes.js';
 import { HistoryFolder } from './history-folder.js';
 import { MOVE_AWAY } from '../../platform/journal/group-recovery.js';
 import { type LevelJournal, openLevelJournal } from '../../platform/journal/level-journal.js';
-import { reasonOf } from '../../platform/files/remedies.js';
+import { attempt, reasonOf } from '../../platform/files/remedies.js';
 
 export class ReplicaDirectory implements ReplicaPlace {
   readonly where: string;
@@ -48,8 +48,8 @@ export class ReplicaDirectory implements ReplicaPlace {
 
   async open(): Promise<Residence | null> {
     const { path } = this.#init;
-    if (!existsSync(path) && existsSync(join(this.#next, IDENTITY_FILE))) {
-      await this.#attempt('take over', this.#next, () => renameDurably(this.#next, path));
+    if (!existsSync(path) && hasIdentity(this.#next)) {
+      await attempt(`take over ${this.#next}`, () => renameDurably(this.#next, path));
     }
     this.#present = await openDataDirectory(this.#init);
     return residenceOf(this.#present);
@@ -68,9 +68,7 @@ export class ReplicaDirectory implements ReplicaPlace {
   async #replace(present: DataDirectory, beginning: Beginning): Promise<void> {
     const { path } = this.#init;
     // No peer has heard of an identity that an earlier attempt left there.
-    await this.#attempt('clear', this.#next, () =>
-      rm(this.#next, { recursive: true, force: true }),
-    );
+    await attempt(`clear ${this.#next}`, () => rm(this.#next, { recursive: true, force: true }));
     const next = await openDataDirectory({ ...this.#init, path: this.#next });
     try {
       await next.create(beginning);
@@ -79,7 +77,7 @@ export class ReplicaDirectory implements ReplicaPlace {
     }
     await present.close();
     await this.putAway();
-    await this.#attempt('take over', this.#next, () => renameDurably(this.#next, path));
+    await attempt(`take over ${this.#next}`, () => renameDurably(this.#next, path));
     this.#present = await openDataDirectory(this.#init);
   }
 
@@ -93,7 +91,7 @@ export class ReplicaDirectory implements ReplicaPlace {
     const { path } = this.#init;
     await this.release();
     const retired = freshName(path);
-    await this.#attempt('move away', path, () => renameDurably(path, retired));
+    await attempt(`move away ${path}`, () => renameDurably(path, retired));
     return retired;
   }
 
@@ -104,33 +102,18 @@ export class ReplicaDirectory implements ReplicaPlace {
 
   async keep(which: KeptForPeople, updates: readonly UpdateBody[]): Promise<string> {
     const file = join(this.#init.path, `${which}.json`);
-    await this.#attempt('write', file, async () => {
-      const known = await readKept(file);
+    await attempt(`write ${file}`, async () => {
+      const known = JSON.parse(await readFile(file, 'utf8').catch(ifMissing('[]'))) as UpdateBody[];
       const keys = new Set(known.map(keyOf));
       const all = [...known, ...updates.filter((update) => !keys.has(keyOf(update)))];
       await writeFileAtomically(file, [Buffer.from(`${JSON.stringify(all, null, 2)}\n`)]);
     });
     return file;
   }
-
-  async #attempt(what: string, path: string, action: () => Promise<void>): Promise<void> {
-    await action().catch((cause: unknown) => {
-      throw new FatalError(`cannot ${what} ${path}: ${reasonOf(cause)}`, { cause });
-    });
-  }
 }
 
 function residenceOf({ identity, journal, history }: DataDirectory): Residence | null {
   return identity === null ? null : { identity, journal, history };
-}
-
-async function readKept(file: string): Promise<readonly UpdateBody[]> {
-  try {
-    return JSON.parse(await readFile(file, 'utf8')) as readonly UpdateBody[];
-  } catch (error) {
-    if (hasCode(error, 'ENOENT')) return [];
-    throw error;
-  }
 }
 
 async function renameDurably(from: string, to: string): Promise<void> {
@@ -142,9 +125,9 @@ async function renameDurably(from: string, to: string): Promise<void> {
 function freshName(path: string): string {
   const date = new Date().toISOString().replaceAll(':', '-').replace(/\..*/, '');
   const name = join(dirname(path), `${basename(path)}.retired-${date}`);
-  for (let attempt = 2, wanted = name; ; attempt++) {
+  for (let count = 2, wanted = name; ; count++) {
     if (!existsSync(wanted)) return wanted;
-    wanted = `${name}-${attempt}`;
+    wanted = `${name}-${count}`;
   }
 }
 
@@ -156,6 +139,8 @@ const IDENTITY_FILE = 'hearsay.json';
 const JOURNAL_FOLDER = 'journal';
 const HISTORY_FOLDER = 'history';
 const FORMAT = 1;
+
+export const hasIdentity = (path: string): boolean => existsSync(join(path, IDENTITY_FILE));
 
 export interface DataDirectoryInit {
   readonly path: string;
@@ -257,10 +242,7 @@ export async function readIdentity({
   name,
 }: DataDirectoryInit): Promise<Identity | null> {
   const file = join(path, IDENTITY_FILE);
-  const text = await readFile(file, 'utf8').catch((cause: unknown) => {
-    if (hasCode(cause, 'ENOENT')) return null;
-    throw new FatalError(`cannot read ${file}: ${reasonOf(cause)}`, { cause });
-  });
+  const text = await attempt(`read ${file}`, () => readFile(file, 'utf8').catch(ifMissing(null)));
   if (text === null) return null;
   const found = parseIdentity(file, text);
   for (const [what, is, wanted] of [
@@ -279,11 +261,8 @@ export async function readIdentity({
 
 async function writeIdentity(path: string, identity: IdentityFile): Promise<void> {
   const text = JSON.stringify({ ...identity, checksum: checksumOf(identity) }, null, 2);
-  await writeFileAtomically(join(path, IDENTITY_FILE), [Buffer.from(`${text}\n`)]).catch(
-    (cause: unknown) => {
-      const message = `cannot write ${IDENTITY_FILE} to ${path}: ${reasonOf(cause)}`;
-      throw new FatalError(message, { cause });
-    },
+  await attempt(`write ${IDENTITY_FILE} to ${path}`, () =>
+    writeFileAtomically(join(path, IDENTITY_FILE), [Buffer.from(`${text}\n`)]),
   );
 }
 

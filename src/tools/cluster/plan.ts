@@ -5,25 +5,24 @@
  * After that the folder is never founded again: two clusters with one id would each believe to hold all data.
  */
 
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { FatalError, HearsayError } from '../../base/errors.js';
 import { jsonIn } from '../../base/or-else.js';
 import type { Random } from '../../base/random.js';
 import { prepareInitialState } from '../../server/process/initial-state.js';
 import type { Service } from '../../engine/contract/define.js';
-import { hasCode, makeDirectory, writeFileAtomically } from '../../platform/files/atomic-file.js';
-import { readIdentity } from '../../server/storage/replica-directory.js';
+import { ifMissing, makeDirectory, writeFileAtomically } from '../../platform/files/atomic-file.js';
+import { hasIdentity, readIdentity } from '../../server/storage/replica-directory.js';
 import { lockFolder } from '../../platform/journal/level-database.js';
-import { reasonOf } from '../../platform/files/remedies.js';
+import { attempt } from '../../platform/files/remedies.js';
 
 /** More processes on one machine add no protection. */
 export const FRONTENDS_MAX = 16;
 export const REPLICAS_MAX = 16;
 
 const CLUSTER_FILE = 'cluster.json';
-/** A replica's folder holds this file once it is initialized. */
-const IDENTITY_FILE = 'hearsay.json';
 
 /** 36^20 possible ids make a collision practically impossible. */
 const CLUSTER_ID_LENGTH = 20;
@@ -121,11 +120,7 @@ export class Founding {
 
 /** Creates and locks a data folder, and returns the function that unlocks it. Throws FatalError. */
 export async function lockDataFolder(data: string): Promise<() => Promise<void>> {
-  try {
-    await makeDirectory(data);
-  } catch (cause) {
-    throw new FatalError(`cannot use the data directory ${data}: ${reasonOf(cause)}`, { cause });
-  }
+  await attempt(`use the data directory ${data}`, () => makeDirectory(data));
   return lockFolder(data);
 }
 
@@ -140,11 +135,10 @@ export interface ClusterFolder {
 export async function openClusterFolder(data: string, random: Random): Promise<ClusterFolder> {
   const replicas = replicasIn(data);
   const file = join(data, CLUSTER_FILE);
-  const found = readCluster(file);
+  const found = await readCluster(file);
   if (found !== null) return { founding: new Founding(found, file), replicas };
   // A folder without an identity never belonged to a member.
-  const isInitialized = (number: number): boolean =>
-    existsSync(join(data, replicaName(number), IDENTITY_FILE));
+  const isInitialized = (number: number): boolean => hasIdentity(join(data, replicaName(number)));
   if (replicas.some(isInitialized)) return { founding: null, replicas };
   const begun = newClusterFile(random);
   await writeCluster(file, begun);
@@ -175,14 +169,9 @@ export const nameCluster = (data: string, clusterId: string): Promise<void> =>
   });
 
 /** Returns null if the file does not exist. */
-function readCluster(file: string): ClusterFile | null {
-  let text: string;
-  try {
-    text = readFileSync(file, 'utf8');
-  } catch (cause) {
-    if (hasCode(cause, 'ENOENT')) return null;
-    throw new FatalError(`cannot read ${file}: ${reasonOf(cause)}`, { cause });
-  }
+async function readCluster(file: string): Promise<ClusterFile | null> {
+  const text = await attempt(`read ${file}`, () => readFile(file, 'utf8').catch(ifMissing(null)));
+  if (text === null) return null;
   const found = parseCluster(text);
   if (found !== null) return found;
   throw new FatalError(
@@ -204,9 +193,7 @@ function parseCluster(text: string): ClusterFile | null {
 
 async function writeCluster(file: string, cluster: ClusterFile): Promise<void> {
   const text = `${JSON.stringify(cluster, null, 2)}\n`;
-  await writeFileAtomically(file, [Buffer.from(text)]).catch((cause: unknown) => {
-    throw new FatalError(`cannot write ${file}: ${reasonOf(cause)}`, { cause });
-  });
+  await attempt(`write ${file}`, () => writeFileAtomically(file, [Buffer.from(text)]));
 }
 
 export interface ChosenReplicas {

@@ -3,7 +3,7 @@
  * founder.
  */
 
-import { existsSync, readdirSync } from 'node:fs';
+import { readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { withProgress } from '../../base/byte-source.js';
 import { HearsayError } from '../../base/errors.js';
@@ -14,6 +14,7 @@ import { argument, flag, group } from '../../platform/flags/options.js';
 import { serviceName } from '../../server/flags.js';
 import { pastOf } from '../../server/replica/disk/restored-past.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
+import { hasIdentity } from '../../server/storage/replica-directory.js';
 import { services } from '../../services/registry.js';
 import { isFolder } from '../archive/archive-folder.js';
 import type { Backup } from '../../server/storage/backup-file.js';
@@ -102,11 +103,11 @@ async function restore(
 }
 
 function expectNoCluster(data: string): void {
-  if (existsSync(join(data, 'hearsay.json'))) {
+  if (hasIdentity(data)) {
     const message = `${data} is the folder of a replica and was not changed: restore into a new folder, and start with that --data`;
     throw new HearsayError('INVALID', message);
   }
-  const replicas = readdirSync(data).filter((name) => existsSync(join(data, name, 'hearsay.json')));
+  const replicas = readdirSync(data).filter((name) => hasIdentity(join(data, name)));
   if (replicas.length > 0) {
     const message = `${data} holds a cluster (${replicas.join(', ')}) and was not changed: choose another --data, or move it away`;
     throw new HearsayError('INVALID', message);
