@@ -193,7 +193,7 @@ export class LifeWorld {
     const { scheduler, network } = this.#world;
     const transport = network.transport('fe-1');
     const at = addressOf(machine.name);
-    const conversation = await this.settled(Conversation.begin(transport, scheduler, at));
+    const conversation = new Conversation(await this.settled(transport.dial(at)), scheduler);
     conversation.say({
       ...{ kind: 'hello', role: 'frontend', protocol: PROTOCOL_VERSIONS },
       ...{ name: 'fe-1' as Name, address: 'fe-1:7100', operations: [] },

@@ -112,10 +112,9 @@ describe('a cluster from --members', function () {
 
   it('waits for a front end of protocol 3, and rejects it later', async () => {
     async function greet({ address }: ReplicaHost): Promise<Conversation> {
-      const link = await Conversation.begin(
-        world.network.transport('old'),
+      const link = new Conversation(
+        await world.network.transport('old').dial(address),
         world.scheduler,
-        address,
       );
       link.say({
         ...{

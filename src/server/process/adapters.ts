@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { pino } from 'pino';
+import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { checkingAuthorities } from '../../platform/access/credential-check.js';
 import { IdentityProvider } from '../../platform/access/identity-provider.js';
 import {
@@ -11,7 +12,7 @@ import {
   tokenKeyOf,
 } from '../../platform/access/key-files.js';
 import { KeyedTransport } from '../../platform/access/keyed-transport.js';
-import { type OpenTls, openTls } from '../../platform/access/tls-files.js';
+import { openTls } from '../../platform/access/tls-files.js';
 import { TokenGate } from '../../platform/access/token-gate.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { isName, type Name, NAME_FORM } from '../../base/ids.js';
@@ -24,7 +25,7 @@ import { formatTraceJson } from '../../platform/observe/json.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
-import type { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
+import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import { makeDirectory } from '../../platform/files/atomic-file.js';
 import { RotatingFile } from '../../platform/files/rotating-file.js';
 import { expectNodeForServers } from '../../platform/transport/bun.js';
@@ -45,15 +46,35 @@ const EAGER_MS = 5000;
 /** A process is ready when nothing is missing. After a grace period, it is also ready if it can serve at all. */
 export function readiness(
   scheduler: RealScheduler,
-  isComplete: () => boolean,
-  isOfUse: () => boolean = () => true,
+  waitsFor: () => string | null,
+  isOfUse: () => boolean,
 ): () => boolean {
   const contentAtMs = scheduler.monotonicMs() + READY_PATIENCE_MS;
-  return () => isComplete() || (isOfUse() && scheduler.monotonicMs() >= contentAtMs);
+  return () => waitsFor() === null || (isOfUse() && scheduler.monotonicMs() >= contentAtMs);
+}
+
+/** Opens what both kinds of server need. Rejects with FatalError or HearsayError. */
+export async function openAdapters(
+  options: ReplicaOptions | FrontendOptions,
+  role: 'replica' | 'frontend',
+) {
+  const name = nameOf(options.name);
+  const scheduler = new RealScheduler(options.clockOffsetMs);
+  const random = new SystemRandom();
+  const sinks = await openSinks(options);
+  const { sink } = sinks;
+  const service = withLoggedLeftovers(options.service, sink);
+  const network = openNetwork(options, scheduler, sink, role === 'replica');
+  const discovery = discoveryOf(options, { scheduler, random, say: sink.say.bind(sink) });
+  const { transport } = network;
+  const keep: KeepConnected = (address, onConnection) =>
+    keepConnected({ transport, address, scheduler, random, onConnection, eagerMs: EAGER_MS });
+  const components = { scheduler, random, transport, keepConnected: keep, sink };
+  return { name, service, sinks, discovery, components, ...network };
 }
 
 /** Returns null with `--members`, or without any address to look at. */
-export function discoveryOf(
+function discoveryOf(
   { members, join: seeds, discover }: ReplicaOptions | FrontendOptions,
   components: OpenComponents,
 ): Discovery | null {
@@ -62,21 +83,16 @@ export function discoveryOf(
   return seeds.length > 0 ? new SeedList(seeds) : null;
 }
 
-export interface Network {
-  /** `HOST:PORT` to listen on. */
-  readonly listen: string;
-  readonly transport: Transport;
-  /** Null without tokens. */
-  readonly gate: TokenGate | null;
-  /** Returns an empty list without TLS. */
-  readonly certificates: OpenTls['certificates'];
-}
-
-/** Builds the transport in layers: WebSockets with TLS, injected faults, the cluster key, and tokens. */
-export function openNetwork(
+/**
+ * Builds the transport in layers: WebSockets with TLS, injected faults, the cluster key, and tokens. With `guards`,
+ * incoming connections need the cluster key, which clients lack. The gate is null without tokens.
+ */
+function openNetwork(
   options: ReplicaOptions | FrontendOptions,
-  { scheduler, sink, guards }: TransportComponents,
-): Network {
+  scheduler: RealScheduler,
+  sink: EventSink,
+  guards: boolean,
+) {
   expectNodeForServers();
   const { name, listen, clusterKey, insecure, tls } = options;
   const place = placeToListen({ listen, clusterKey, insecure });
@@ -109,13 +125,6 @@ export function openNetwork(
   return { listen: place, transport: gate, gate, certificates };
 }
 
-interface TransportComponents {
-  readonly scheduler: RealScheduler;
-  readonly sink: EventSink;
-  /** Whether incoming connections need the cluster key. False at front ends, because clients have no key. */
-  readonly guards: boolean;
-}
-
 /** Lets the launcher cut this process's connections, for demonstrations. */
 function disturbable(
   { followDisturbance }: ReplicaOptions | FrontendOptions,
@@ -128,15 +137,6 @@ function disturbable(
   return transport;
 }
 
-export function keepConnectedWith(
-  transport: Transport,
-  scheduler: RealScheduler,
-  random: SystemRandom,
-): KeepConnected {
-  return (address, onConnection) =>
-    keepConnected({ transport, address, scheduler, random, onConnection, eagerMs: EAGER_MS });
-}
-
 interface Sinks {
   readonly sink: EventSink;
   /** Logs to the file only. */
@@ -147,7 +147,7 @@ interface Sinks {
 }
 
 /** Opens the process log and the gossip log. Without a log directory, warnings go to stderr. */
-export async function openSinks(
+async function openSinks(
   options: Pick<ReplicaOptions, 'name' | 'logDirectory' | 'gossipLog' | 'speaks' | 'printsFaults'>,
 ): Promise<Sinks> {
   const { name, logDirectory, gossipLog, speaks = false, printsFaults = false } = options;
@@ -167,9 +167,7 @@ export async function openSinks(
     const why = thrownText(cause);
     throw new FatalError(`cannot use the log directory ${logDirectory}: ${why}`, { cause });
   });
-  const onLoss = (message: string): void => {
-    process.stderr.write(`${name}: ${printable(message)}\n`);
-  };
+  const onLoss = (message: string): void => print('warn', message);
   const path = (suffix: string): string => join(logDirectory, `${name}${suffix}.jsonl`);
   const words = new RotatingFile({ path: path(''), onLoss });
   const gossip = gossipLog === 'on' ? new RotatingFile({ path: path('.gossip'), onLoss }) : null;
@@ -216,7 +214,7 @@ export function membersOf(addresses: readonly Address[]): MemberAddress[] {
   return addresses.map(({ name, address }) => ({ name: nameOf(name), address }));
 }
 
-export function nameOf(text: string): Name {
+function nameOf(text: string): Name {
   if (isName(text)) return text;
   throw new HearsayError('INVALID', `"${text}" is not a valid name: use ${NAME_FORM}`);
 }

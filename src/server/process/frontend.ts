@@ -4,9 +4,7 @@
  */
 
 import { HearsayError } from '../../base/errors.js';
-import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import { settingsOf } from '../../engine/contract/settings.js';
-import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { withLimitedSchemas } from '../frontend/limited-schemas.js';
 import { Api } from '../http/api.js';
@@ -17,16 +15,7 @@ import { FRONTEND_METRICS, OperationMeter } from '../frontend/metrics.js';
 import { serveMetrics } from './serve-metrics.js';
 import { announceReadiness } from '../shared/announce.js';
 import type { FrontendOptions, Running } from '../shared/options.js';
-import {
-  discoveryOf,
-  keepConnectedWith,
-  membersOf,
-  nameOf,
-  openSinks,
-  readiness,
-  logLimitsOff,
-  openNetwork,
-} from './adapters.js';
+import { logLimitsOff, membersOf, openAdapters, readiness } from './adapters.js';
 import { AccessWarnings } from '../frontend/access-warnings.js';
 import { FrontendDriver } from '../frontend/driver.js';
 import { httpOutside } from '../frontend/outside.js';
@@ -38,25 +27,16 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
   const userClaims =
     userClaimsFile === undefined ? options.userClaims : readUserClaims(userClaimsFile);
   const settings = settingsOf(options.service, options.settings);
-  const name = nameOf(options.name);
-  const scheduler = new RealScheduler(options.clockOffsetMs);
-  const random = new SystemRandom();
+
   const hasLookups = options.service.operations.some(({ hasLookup }) => hasLookup);
   const watchdog = hasLookups ? threadWatchdog() : undefined;
-  const sinks = await openSinks(options);
-  const contained = withLoggedLeftovers(options.service, sinks.sink);
+  const adapters = await openAdapters(options, 'frontend');
+  const { name, sinks, discovery, components, listen, gate, certificates } = adapters;
+  const { scheduler } = components;
   const service =
-    watchdog === undefined ? contained : withLimitedSchemas(contained, watchdog, scheduler);
-  const { listen, transport, gate, certificates } = openNetwork(options, {
-    scheduler,
-    sink: sinks.sink,
-    guards: false,
-  });
-  const discovery = discoveryOf(options, {
-    scheduler,
-    random,
-    say: (level, words) => sinks.sink.say(level, words),
-  });
+    watchdog === undefined
+      ? adapters.service
+      : withLimitedSchemas(adapters.service, watchdog, scheduler);
   if (discovery === null && options.members.length === 0) {
     throw new HearsayError(
       'INVALID',
@@ -77,11 +57,7 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
       ? new AccessWarnings({ service, userClaims, scheduler, warn: sinks.alert })
       : null;
   const waitsFor = (): string | null => driver.waitsFor;
-  const isReady = readiness(
-    scheduler,
-    () => waitsFor() === null,
-    () => driver.reachableReplicas > 0,
-  );
+  const isReady = readiness(scheduler, waitsFor, () => driver.reachableReplicas > 0);
   const meter = metrics ? new OperationMeter(service.operations) : null;
   const answers = processEndpoints(
     isReady,
@@ -95,14 +71,10 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
   );
   const driver: FrontendDriver = new FrontendDriver(
     {
-      scheduler,
-      random,
-      transport,
-      keepConnected: keepConnectedWith(transport, scheduler, random),
+      ...components,
       ...(discovery === null ? {} : { discovery }),
       service,
       outside: httpOutside(settings),
-      sink: sinks.sink,
       watchdog,
       ...(gate === null ? {} : { visitorAt: (connection) => gate.visitorAt(connection) }),
       ...(accessWarnings === null ? {} : { accessWarnings }),
@@ -130,9 +102,8 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     },
   );
   const api = new Api({
+    ...components,
     service,
-    scheduler,
-    random,
     frontend: driver.here,
     waves: new Waves(scheduler),
   });
@@ -153,7 +124,7 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
   const address = options.advertise ?? driver.address;
   const url = `${options.tls ? 'wss' : 'ws'}://${address}`;
   discovery?.register({ kind: 'frontend', name, address: options.tls ? url : address });
-  const stopAnnouncing = announceReadiness({ url, isReady, waitsFor }, { scheduler, ...sinks });
+  const stopAnnouncing = announceReadiness({ url, isReady, waitsFor }, components);
   let drained: Promise<void> | null = null;
   const drain = (): Promise<void> => {
     stopAnnouncing();

@@ -14,9 +14,7 @@ import { CLUSTER_VERSIONS } from '../../compat/capabilities.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { ReplicaPlace } from '../../platform/ports/replica-place.js';
 import { DEFAULT_TUNING } from '../../replica/state.js';
-import { RealScheduler, SystemRandom } from '../../platform/runtime/system.js';
 import type { Service } from '../../engine/contract/define.js';
-import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { hasInitialState, initialStateFile, readInitialState } from '../storage/initial-state.js';
 import { MemoryPlace } from '../storage/memory-place.js';
 import { ReplicaDirectory } from '../storage/replica-directory.js';
@@ -30,19 +28,10 @@ import { EditionWarnings } from '../../engine/execution/edition-warnings.js';
 import { serveMetrics } from './serve-metrics.js';
 import { announceReadiness } from '../shared/announce.js';
 import type { ReplicaOptions, Running } from '../shared/options.js';
-import {
-  discoveryOf,
-  keepConnectedWith,
-  membersOf,
-  nameOf,
-  openSinks,
-  readiness,
-  logLimitsOff,
-  openNetwork,
-} from './adapters.js';
+import { logLimitsOff, membersOf, openAdapters, readiness } from './adapters.js';
 import { prepareInitialState } from './initial-state.js';
-import type { RestoredBackup } from '../replica/life/components.js';
-import { type WantedCluster, type LifeComponents, ReplicaLife } from '../replica/life/life.js';
+import type { LifeComponents, RestoredBackup, WantedCluster } from '../replica/life/components.js';
+import { ReplicaLife } from '../replica/life/life.js';
 import { quotaFrom } from '../replica/state/quota.js';
 
 /** Callbacks for a replica that stops by itself. */
@@ -59,35 +48,21 @@ export interface RunInit {
  */
 export async function runReplica(options: ReplicaOptions, init: RunInit): Promise<Running> {
   const { data, importFrom, metrics } = options;
-  const name = nameOf(options.name);
+
   const logLimit = logLimitFrom(options.logLimit);
   const quotaBytes = quotaFrom(options.quotaBytes, (options.state ?? 'memory') === 'memory');
-  const random = new SystemRandom();
-  const scheduler = new RealScheduler(options.clockOffsetMs);
-  const sinks = await openSinks(options);
-  const service = withLoggedLeftovers(options.service, sinks.sink);
+  const adapters = await openAdapters(options, 'replica');
+  const { name, service, sinks, discovery, components, listen, certificates } = adapters;
+  const { scheduler } = components;
   for (const warning of service.warnings) sinks.sink.say('warn', warning);
-  const { listen, transport, certificates } = openNetwork(options, {
-    scheduler,
-    sink: sinks.sink,
-    guards: true,
-  });
   const loopDelay = new LoopDelay();
   const meter = metrics ? new ReplicaMeter(scheduler) : null;
   let life: ReplicaLife | null = null;
   let stopAnnouncing = (): void => {};
   let opened: { readonly waitsFor: string | null } | null = null;
   const waitsFor = (): string | null => (opened === null ? 'its start' : opened.waitsFor);
-  const isReady = readiness(
-    scheduler,
-    () => waitsFor() === null,
-    () => life?.isOfUse === true,
-  );
-  const discovery = discoveryOf(options, {
-    scheduler,
-    random,
-    say: (level, words) => sinks.sink.say(level, words),
-  });
+  const isReady = readiness(scheduler, waitsFor, () => life?.isOfUse === true);
+
   const stopLoggingLimits = logLimitsOff(sinks);
   let released: Promise<void> | null = null;
   const release = (): Promise<void> => {
@@ -113,15 +88,11 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   try {
     life = await ReplicaLife.start(
       {
-        scheduler,
-        random,
-        transport,
-        keepConnected: keepConnectedWith(transport, scheduler, random),
+        ...components,
         place: data === null ? new MemoryPlace() : placeIn(data, service, name),
         measureDisk: () => (data === null ? null : spaceOfReplica(join(data, name))),
         ...stateStorage(options, (warning) => sinks.sink.say('warn', warning)),
         service,
-        sink: sinks.sink,
         watchdog: threadWatchdog(),
         loopDelayMs: () => loopDelay.sampleMs(),
         ...(options.followDisturbance === undefined
@@ -182,10 +153,8 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   const running = life;
   const address = options.advertise ?? running.address;
   discovery?.register({ kind: 'replica', name, address });
-  stopAnnouncing = announceReadiness(
-    { url: `${options.tls ? 'wss' : 'ws'}://${address}`, isReady, waitsFor },
-    { scheduler, ...sinks },
-  );
+  const url = `${options.tls ? 'wss' : 'ws'}://${address}`;
+  stopAnnouncing = announceReadiness({ url, isReady, waitsFor }, components);
   const ending = async (how: Promise<void>): Promise<void> => {
     stopAnnouncing();
     await how;

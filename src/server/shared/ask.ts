@@ -61,7 +61,7 @@ export async function askReplica(
   { transport, scheduler, service, name, initialHash, replaces, clusterId }: Asker,
   address: string,
 ): Promise<{ readonly conversation: Conversation; readonly hello: ReplicaHello }> {
-  const conversation = await Conversation.begin(transport, scheduler, address);
+  const conversation = new Conversation(await transport.dial(address), scheduler);
   try {
     conversation.say({
       kind: 'hello',
@@ -137,16 +137,7 @@ export class Conversation {
   /** Wakes `hear`. */
   #onArrival: () => void = () => {};
 
-  /** Rejects if the address does not answer. */
-  static async begin(
-    transport: Transport,
-    scheduler: Scheduler,
-    address: string,
-  ): Promise<Conversation> {
-    return new Conversation(await transport.dial(address), scheduler);
-  }
-
-  private constructor(connection: Connection, scheduler: Scheduler) {
+  constructor(connection: Connection, scheduler: Scheduler) {
     this.#connection = connection;
     this.#scheduler = scheduler;
     connection.onFrame = (frame) => this.#onFrame(frame);

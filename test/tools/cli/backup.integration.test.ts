@@ -55,7 +55,7 @@ describe('backup and restore', function () {
   async function send(cluster: Cluster, update: Partial<ClientUpdate>): Promise<Message> {
     const address = frontendOf(cluster).replace('ws://', '');
     const transport = new WebSocketTransport();
-    const conversation = await Conversation.begin(transport, new RealScheduler(), address);
+    const conversation = new Conversation(await transport.dial(address), new RealScheduler());
     const hello = {
       kind: 'hello',
       role: 'client',
