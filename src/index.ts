@@ -12,33 +12,9 @@ export type { Random } from './base/random.js';
 export { checkConvergence } from './tools/kit/check-convergence.js';
 export type { ConvergenceOptions } from './tools/kit/check-convergence.js';
 export type { ConvergenceSummary, RandomUpdate } from './tools/kit/convergence/kit.js';
-export { HearsayError } from './base/errors.js';
-export type { ErrorCode } from './base/errors.js';
 export type { Cluster, ClusterOptions } from './tools/cluster/api.js';
 export { connect } from './client/connect.js';
-export type {
-  CachingTokenSource,
-  Client,
-  ClientOf,
-  ClientOptions,
-  ClusterStatus,
-  ConnectInput,
-  ConnectOptions,
-  MembersChange,
-  MemberStatus,
-  PlainTimestamp,
-  PreparedUpdate,
-  PrepareOptions,
-  QueryOptions,
-  QueryResult,
-  TokenSource,
-  TypedRequests,
-  UpdateOptions,
-  UpdateResult,
-} from './client/api.js';
-export type { ClientEvent, ClientEvents, ClientListener } from './client/events.js';
-export type { Change, ChangesOptions, WrittenKey } from './wire/history/change.js';
-export type { ReconnectOptions } from './client/api.js';
+export * from './client/exports.js';
 export type {
   Database,
   Edition,
@@ -50,7 +26,6 @@ export type { Source, SourceRow } from './platform/ports/source.js';
 export type { QueryLimits, ServiceLimits } from './base/service-limits.js';
 export type { Claims } from './base/claims.js';
 export type { PermissionsOutline } from './engine/contract/permissions.js';
-export type { ArgumentDescription, OperationDescription } from './base/operation-description.js';
 export { refuse } from './base/refusal.js';
 export { defineQuery, defineUpdate } from './engine/contract/contract.js';
 export type { Refusal } from './base/refusal.js';
