@@ -3,13 +3,12 @@
  * keep a dead connection for minutes. So the client pings with protocol messages.
  */
 
-import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import { supports } from '../compat/capabilities.js';
 import type { Scheduler, TimerHandle } from '../platform/ports/scheduler.js';
 import type { Connection, Transport } from '../platform/ports/transport.js';
 import { ForwardingConnection } from '../platform/transport/forwarding-connection.js';
-import { decodeFrame, encodeFrames } from '../wire/codec.js';
+import { encodeFrames, helloIn } from '../wire/codec.js';
 import type { Message } from '../wire/messages.js';
 
 /** Rounds are counted instead of time, because browsers suspend the timers of hidden pages. */
@@ -65,14 +64,9 @@ class PingedConnection extends ForwardingConnection {
 
 /** Returns a message that the sender of this hello answers. The client ignores answers with the number 0. */
 function pingFor(firstFrame: Uint8Array): Message | null {
-  try {
-    const [hello] = decodeFrame(firstFrame);
-    if (hello?.kind !== 'hello') return null;
-    return supports(hello.protocol[1], 'pings')
-      ? { kind: 'ping', serial: 0 }
-      : { kind: 'status-request', requestId: 0, hash: false };
-  } catch (error) {
-    if (error instanceof HearsayError) return null;
-    throw error;
-  }
+  const hello = helloIn(firstFrame);
+  if (hello === null) return null;
+  return supports(hello.protocol[1], 'pings')
+    ? { kind: 'ping', serial: 0 }
+    : { kind: 'status-request', requestId: 0, hash: false };
 }

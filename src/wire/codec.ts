@@ -6,7 +6,7 @@ import { LIMITS } from '../base/limits.js';
 import type { Declaration } from './declaration.js';
 import type { Field } from './fields.js';
 import { FrameReader, FrameWriter } from './frame.js';
-import { MESSAGES, type Message, type MessageKind } from './messages.js';
+import { type Hello, type Message, type MessageKind, MESSAGES } from './messages.js';
 import { malformed, shown, tooLarge } from './unpack.js';
 import { UNROLLED } from './unrolled.generated.js';
 import { NEWEST_PROTOCOL } from './versions.js';
@@ -115,4 +115,15 @@ function decodeMessage(from: FrameReader): Message {
   const known = typeof number === 'number' ? BY_NUMBER[number] : undefined;
   if (known === undefined) throw malformed(`unknown message type ${shown(number)}`);
   return known.body.read(from) as Message;
+}
+
+/** Returns the hello with which a frame begins. Returns null for any other frame, also a malformed one. */
+export function helloIn(frame: Uint8Array): Hello | null {
+  try {
+    const [first] = decodeFrame(frame);
+    return first?.kind === 'hello' ? first : null;
+  } catch (error) {
+    if (error instanceof HearsayError) return null;
+    throw error;
+  }
 }

@@ -3,7 +3,6 @@
  * At any time there is at most one dial, one connection or one pause.
  */
 
-import { thrownText } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import type { Random } from '../../base/random.js';
 import type { Scheduler, TimerHandle } from '../ports/scheduler.js';
@@ -18,8 +17,7 @@ export interface DialerInit {
   readonly random: Random;
   /** Gets each new connection; sets its handlers at once, as with `dial`. */
   readonly onConnection: (connection: Connection) => void;
-  /** Receives the reason for each failed dial. */
-  readonly onFailure?: (error: string) => void;
+
   /** Pauses stay short for this long at first, because peers often start together. @default 0 */
   readonly eagerMs?: number;
 }
@@ -33,7 +31,7 @@ export interface Dialer {
 /** The longest pause during `eagerMs`. */
 const EAGER_PAUSE_MS = 2 * LIMITS.reconnectMinMs;
 
-/** Keeps a connection to `address` until it is stopped. Never throws: failures go to `onFailure`. */
+/** Keeps a connection to `address` until it is stopped. Never throws: `reportingDials` logs the failures. */
 export function keepConnected(init: DialerInit): Dialer {
   const dialer = new ConnectionKeeper(init);
   dialer.dial();
@@ -56,7 +54,7 @@ class ConnectionKeeper implements Dialer {
   dial(): void {
     this.#init.transport.dial(this.#init.address).then(
       (connection) => this.#onConnection(connection),
-      (error: unknown) => this.#onFailure(error),
+      () => this.#dialLater(),
     );
   }
 
@@ -81,12 +79,6 @@ class ConnectionKeeper implements Dialer {
       this.#dialLater();
     };
     this.#init.onConnection(new ObservedConnection(connection, onEnd));
-  }
-
-  #onFailure(error: unknown): void {
-    if (this.#isStopped) return;
-    this.#init.onFailure?.(thrownText(error));
-    this.#dialLater();
   }
 
   #dialLater(): void {

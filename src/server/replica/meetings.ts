@@ -8,6 +8,7 @@ import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { KeepConnected, Transport } from '../../platform/ports/transport.js';
+import { errorCodeOf } from '../../platform/runtime/network-errors.js';
 import type { Counterpart } from '../../replica/interface/events.js';
 import { isMember } from '../../replica/gossip/label.js';
 import type { Peer } from '../../replica/gossip/state.js';
@@ -227,7 +228,6 @@ export async function isListening(transport: Transport, address: string): Promis
     connection.close({ kind: 'normal', message: 'liveness probe' });
     return true;
   } catch (error) {
-    const cause: unknown = isError(error) ? error.cause : undefined;
-    return !(isError(cause) && 'code' in cause && cause.code === 'ECONNREFUSED');
+    return !isError(error) || errorCodeOf(error.cause) !== 'ECONNREFUSED';
   }
 }

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import fc from 'fast-check';
 import { SeededRandom } from '../../../src/base/random.js';
-import type { Connection, Listener } from '../../../src/platform/ports/transport.js';
+import type { Connection, Listener, Transport } from '../../../src/platform/ports/transport.js';
 import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
 import { type Dialer, keepConnected } from '../../../src/platform/transport/dialer.js';
 import { MemoryNetwork, type MemoryTransport } from '../../../lab/network/memory-transport.js';
@@ -31,7 +31,9 @@ describe('keepConnected', () => {
     client = network.transport('a');
     [connections, ends, frames, failures, served] = [[], [], [], [], []];
     dialer = keepConnected({
-      transport: client,
+      transport: reportingFailures((error) =>
+        failures.push({ atMs: scheduler.monotonicMs(), error }),
+      ),
       address: ADDRESS,
       scheduler,
       random: random.child('dialer'),
@@ -40,11 +42,19 @@ describe('keepConnected', () => {
         connection.onFrame = (frame) => frames.push(Buffer.from(frame).toString());
         connection.onClose = (error) => ends.push(error);
       },
-      onFailure: (error) => failures.push({ atMs: scheduler.monotonicMs(), error }),
     });
   });
 
   afterEach(() => dialer.stop());
+
+  const reportingFailures = (onFailure: (error: string) => void): Transport => ({
+    listen: (init) => client.listen(init),
+    dial: (address) => {
+      const dialled = client.dial(address);
+      dialled.catch((error: Error) => onFailure(error.message));
+      return dialled;
+    },
+  });
 
   function serve(): Promise<Listener> {
     return network.transport('b').listen({
@@ -102,9 +112,9 @@ describe('keepConnected', () => {
   it('dials often at first where it is to find somebody who starts as well', async () => {
     const dialled: number[] = [];
     const eager = keepConnected({
-      ...{ transport: client, address: ADDRESS, scheduler, random: new SeededRandom(4) },
+      ...{ address: ADDRESS, scheduler, random: new SeededRandom(4) },
+      transport: reportingFailures(() => dialled.push(scheduler.monotonicMs())),
       onConnection: () => {},
-      onFailure: () => dialled.push(scheduler.monotonicMs()),
       eagerMs: 5000,
     });
     await passMs(30_000);

@@ -11,7 +11,7 @@ import type {
   ListenInit,
   Transport,
 } from '../../../platform/ports/transport.js';
-import { decodeFrame, encodeFrames } from '../../../wire/codec.js';
+import { encodeFrames, helloIn } from '../../../wire/codec.js';
 import type { Hello } from '../../../wire/messages.js';
 import { objectionToOperator } from '../../shared/operator-guard.js';
 
@@ -95,15 +95,5 @@ export class FrontDoor {
       for (const answer of encodeFrames([rejected])) connection.send(answer);
       connection.close({ kind: 'going-away', message });
     };
-  }
-}
-
-function helloIn(frame: Uint8Array): Hello | null {
-  try {
-    const [first] = decodeFrame(frame);
-    return first?.kind === 'hello' ? first : null;
-  } catch (error) {
-    if (error instanceof HearsayError) return null;
-    throw error;
   }
 }
