@@ -4,6 +4,7 @@
  */
 
 import type { CloseReason, Connection } from '../ports/transport.js';
+import { ForwardingConnection } from './forwarding-connection.js';
 import {
   decodeEnd,
   encodeEnd,
@@ -85,18 +86,6 @@ export class Lanes {
     return this.#lanes.size;
   }
 
-  get remote(): string {
-    return this.#init.cable.remote;
-  }
-
-  get crossOrigin(): string | null {
-    return this.#init.cable.crossOrigin ?? null;
-  }
-
-  get proxyHost(): string | null {
-    return this.#init.cable.proxyHost ?? null;
-  }
-
   get frameBytes(): number {
     return this.#init.frameBytes;
   }
@@ -144,7 +133,7 @@ export class Lanes {
   }
 
   #add(number: number): Lane {
-    const lane = new Lane(this, number);
+    const lane = new Lane(this, this.#init.cable, number);
     this.#lanes.set(number, lane);
     this.#lastNumber = number;
     return lane;
@@ -193,10 +182,9 @@ export class Lanes {
   }
 }
 
-export class Lane implements Connection {
+/** A lane has the peer, the origin and the proxy of its underlying connection. */
+export class Lane extends ForwardingConnection {
   readonly number: number;
-  onFrame: (frame: Uint8Array) => void = () => {};
-  onClose: (error: string | null) => void = () => {};
   /** Admits a lane that the peer opened. Returns false if the listener is full. */
   admit: () => boolean = () => true;
   /** Receives the size of each frame that arrives before the lane is accepted. */
@@ -209,42 +197,31 @@ export class Lane implements Connection {
   #isAccepted = false;
   #isOver = false;
 
-  constructor(lanes: Lanes, number: number) {
+  constructor(lanes: Lanes, cable: Cable, number: number) {
+    super(cable);
     this.#lanes = lanes;
     this.number = number;
   }
 
-  get remote(): string {
-    return this.#lanes.remote;
-  }
-
-  get crossOrigin(): string | null {
-    return this.#lanes.crossOrigin;
-  }
-
-  get proxyHost(): string | null {
-    return this.#lanes.proxyHost;
-  }
-
-  get bufferedBytes(): number {
+  override get bufferedBytes(): number {
     return this.#isOver ? 0 : this.#lanes.bufferedBytes;
   }
 
-  send(frame: Uint8Array): void {
+  override send(frame: Uint8Array): void {
     const { frameBytes } = this.#lanes;
     expectFits(frame, frameBytes);
     if (this.#verdict === undefined && !this.#isOver)
       this.#lanes.send(this.number, PIECE.frame, frame);
   }
 
-  accepted(): void {
+  override accepted(): void {
     if (this.#isAccepted || this.#isOver) return;
     this.#isAccepted = this.admit();
     if (this.#isAccepted) return;
     this.close(NO_ROOM);
   }
 
-  close(reason: CloseReason): void {
+  override close(reason: CloseReason): void {
     if (this.#verdict !== undefined || this.#isOver) return;
     this.#verdict = describeOwnClose(reason);
     if (reason.kind === 'going-away') this.#lanes.leave();
