@@ -16,6 +16,10 @@ export const isDuplicateName = (rejection: string): boolean => rejection.startsW
 export const isOtherInitialState = (rejection: string): boolean =>
   rejection.includes(OTHER_INITIAL_STATE);
 
+/** Returns OpenSSL's code in the answer of a peer that has rejected this process's certificate. */
+export const certificateCodeIn = (answer: string): string | undefined =>
+  /\(([A-Z_]{1,64})\)/.exec(answer)?.[1];
+
 /** Whether a release without administrators' SQL has refused that query. */
 export const lacksSql = ({ code, message }: Failure): boolean =>
   code === 'INVALID' && /^[\w-]+ has no query "!sql"/.test(message);

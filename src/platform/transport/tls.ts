@@ -12,6 +12,7 @@ import {
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls';
+import { certificateCodeIn } from '../../compat/wording.js';
 import { formatAddress } from './address.js';
 import { HandshakeFailures } from './handshake-failures.js';
 import type { TransportLimits } from './limits.js';
@@ -122,7 +123,7 @@ const OWN_CERTIFICATE_TROUBLES: Readonly<Record<string, string>> = {
 export function describeRejection(remote: string, trouble: string, tls: TlsAccess | null): string {
   const demand = `${remote} asks for a certificate`;
   if (tls?.identity().cert === undefined) return `${demand}: give --tls-cert and --tls-key`;
-  const [, code = 'no reason given'] = /\(([A-Z_]{1,64})\)/.exec(trouble) ?? [];
+  const code = certificateCodeIn(trouble) ?? 'no reason given';
   const why =
     OWN_CERTIFICATE_TROUBLES[code] ??
     `is not trusted there (${code}): add its authority to the peer's --tls-ca`;
