@@ -59,7 +59,8 @@ export function concatenated(parts: readonly ByteSource[]): ByteSource {
   };
 }
 
-function joined(pieces: readonly Uint8Array[]): Uint8Array {
+/** Copies the pieces into one array, unless there is only one. */
+export function joined(pieces: readonly Uint8Array[]): Uint8Array {
   const [first] = pieces;
   if (first !== undefined && pieces.length === 1) return first;
   const whole = new Uint8Array(pieces.reduce((sum, { length }) => sum + length, 0));

@@ -1,5 +1,6 @@
 /** The messages of the change feed, and those by which a replica copies older history from a peer (rule A30). */
 
+import { joined } from '../base/byte-source.js';
 import { LIMITS } from '../base/limits.js';
 import { message, type MessagesOf, RELAYED_REPLY, RELAYED_REQUEST } from './declaration.js';
 import { bytes, flag, nullable, oneOf, requestId, text, timestamp } from './fields.js';
@@ -54,12 +55,5 @@ export function splitReply(whole: Uint8Array): Piece[] {
   }));
 }
 
-export function joinReply(pieces: readonly Piece[]): Uint8Array {
-  const whole = new Uint8Array(pieces.reduce((sum, each) => sum + each.bytes.length, 0));
-  let offset = 0;
-  for (const each of pieces) {
-    whole.set(each.bytes, offset);
-    offset += each.bytes.length;
-  }
-  return whole;
-}
+export const joinReply = (pieces: readonly Piece[]): Uint8Array =>
+  joined(pieces.map((piece) => piece.bytes));

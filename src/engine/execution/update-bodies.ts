@@ -23,7 +23,7 @@ import { RESOLUTIONS } from '../../wire/failed-updates.js';
 import type { Forward } from '../../wire/forced-messages.js';
 import type { Arguments, QueryCall } from '../../wire/messages.js';
 
-type UnjudgedUpdate = Omit<UpdateBody, 'digest'>;
+export type UnjudgedUpdate = Omit<UpdateBody, 'digest'>;
 type Ordering = 'causal' | 'forced';
 
 export class UpdateBodies {

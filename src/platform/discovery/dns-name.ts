@@ -3,11 +3,9 @@
  * the system resolver cannot be cancelled, and each hanging lookup blocks a thread that file I/O needs.
  */
 
-import type { Random } from '../../base/random.js';
 import type { Discovery } from '../ports/discovery.js';
-import type { Scheduler } from '../ports/scheduler.js';
 import { formatAddress, type HostAndPort } from '../transport/address.js';
-import { FirstLook, Pause, type Say, shuffled, Trouble } from './polling.js';
+import { type DiscoveryComponents, FirstLook, Pause, shuffled, Trouble } from './polling.js';
 
 /** The pause after a successful lookup. Records change within seconds. */
 const LOOKUP_INTERVAL_MS = 5000;
@@ -15,11 +13,8 @@ const LOOKUP_INTERVAL_MS = 5000;
 /** Returns all addresses of a host, or none if the name does not exist. Rejects if DNS gives no answer. */
 export type Lookup = (host: string) => Promise<readonly string[]>;
 
-export interface DnsComponents {
-  readonly scheduler: Scheduler;
-  readonly random: Random;
+export interface DnsComponents extends DiscoveryComponents {
   readonly lookup: Lookup;
-  readonly say: Say;
 }
 
 export class DnsName implements Discovery {

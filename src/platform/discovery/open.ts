@@ -4,22 +4,13 @@ import { readFileSync } from 'node:fs';
 import { secretText } from '../access/secret-text.js';
 import { openTls } from '../access/tls-files.js';
 import { HearsayError } from '../../base/errors.js';
-import type { Random } from '../../base/random.js';
 import type { Discovery, Registration } from '../ports/discovery.js';
-import type { Scheduler } from '../ports/scheduler.js';
 import { DnsName } from './dns-name.js';
 import { EtcdDiscovery } from './etcd/discovery.js';
 import { postAs, type PostJson } from './etcd/gateway.js';
 import { lookupHost, postJson, postJsonWith } from './network.js';
 import { type DiscoveryPlace, type EtcdAccount, readPlace } from './place.js';
-import type { Say } from './polling.js';
-
-export interface OpenComponents {
-  readonly scheduler: Scheduler;
-  readonly random: Random;
-  /** Logs when discovery begins to fail, and when it recovers. */
-  readonly say: Say;
-}
+import type { DiscoveryComponents } from './polling.js';
 
 /**
  * Begins to look for replicas or front ends at once and never fails later: what cannot be reached is
@@ -31,7 +22,7 @@ export interface OpenComponents {
 export function openDiscovery(
   text: string,
   seeks: Registration['kind'],
-  components: OpenComponents,
+  components: DiscoveryComponents,
 ): Discovery {
   const place = readPlace('where to look', text);
   switch (place.kind) {
@@ -50,7 +41,7 @@ export function openDiscovery(
 /** Adds TLS and login to the calls, if the source asks for them. */
 function postFor(
   { account, tls }: DiscoveryPlace & { readonly kind: 'etcd' },
-  { say }: OpenComponents,
+  { say }: DiscoveryComponents,
 ): PostJson {
   const post =
     tls === undefined

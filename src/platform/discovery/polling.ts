@@ -10,10 +10,14 @@ import { Backoff } from '../runtime/retry.js';
 const PAUSE_MIN_MS = 200;
 const PAUSE_MAX_MS = 3000;
 
-interface Components {
+export interface DiscoveryComponents {
   readonly scheduler: Scheduler;
   readonly random: Random;
+  /** Logs when discovery begins to fail, and when it recovers. */
+  readonly say: Say;
 }
+
+type Components = Omit<DiscoveryComponents, 'say'>;
 
 interface Waiting {
   readonly sinceMs: number;

@@ -25,8 +25,6 @@ export interface EventFilter {
   readonly sinceMs: number | null;
 }
 
-export const ALL_EVENTS: EventFilter = { hosts: [], kinds: [], id: null, sinceMs: null };
-
 export function isChosen(event: TraceEvent, { hosts, kinds, id, sinceMs }: EventFilter): boolean {
   return (
     (hosts.length === 0 || hosts.includes(event.host)) &&

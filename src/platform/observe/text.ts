@@ -75,7 +75,7 @@ function partsOf(event: TraceEvent): Parts {
   };
 }
 
-type PlainTimestamp = Readonly<Record<string, number>>;
+export type PlainTimestamp = Readonly<Record<string, number>>;
 type Label = (origin: string) => string;
 
 /** `rm-1:12→13 | rm-2:3` where it moved, `still rm-1:12` where not, `at rm-1:12` where there is one. */

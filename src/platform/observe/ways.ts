@@ -4,9 +4,7 @@
  */
 
 import type { TraceEvent } from '../../wire/messages.js';
-import { describeEvent, shortId } from './text.js';
-
-type PlainTimestamp = Readonly<Record<string, number>>;
+import { describeEvent, type PlainTimestamp, shortId } from './text.js';
 
 /** Updates whose way is kept; the oldest are forgotten first. */
 const WAYS_MAX = 5000;

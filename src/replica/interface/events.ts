@@ -144,3 +144,5 @@ export type ReplicaEvent = {
   /** The time asked for with a `wake` effect has come. */
   | { readonly kind: 'tick' }
 );
+
+export type ReplicaCounterpart = Extract<Counterpart, { role: 'replica' }>;

@@ -7,7 +7,7 @@
 import { trace } from '../../base/followed-requests.js';
 import { memberOf as memberOfOrigin } from '../../base/ids.js';
 import type { Boot, ClaimGranted, ClaimRefused } from '../../wire/membership-messages.js';
-import type { Counterpart, LinkId } from '../interface/events.js';
+import type { LinkId, ReplicaCounterpart } from '../interface/events.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { isQuorum } from '../order/quorum.js';
 import { RECENT_MS } from '../order/timing.js';
@@ -15,8 +15,6 @@ import { writeLog } from '../order/write-log.js';
 import { finalsKnownTo } from './ending.js';
 import { rejoin } from './forming.js';
 import type { MemberPeer, MembersState, MembersTurn } from './state.js';
-
-type ReplicaCounterpart = Extract<Counterpart, { role: 'replica' }>;
 
 /** The least interval between two writes of the peers' reported promises, ms. */
 const NOTE_EVERY_MS = 1000;

@@ -6,13 +6,11 @@
 import { type MemberId, memberOf as memberOfOrigin } from '../../base/ids.js';
 import { clusterSupports, clusterVersionWith } from '../../compat/capabilities.js';
 import type { Configuration } from '../../log/membership.js';
-import type { Counterpart, LinkId } from '../interface/events.js';
+import type { LinkId, ReplicaCounterpart } from '../interface/events.js';
 import { isMember, isMemberIn, memberOf } from '../gossip/label.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { mayOrderChange, orderChange } from '../order/order.js';
 import type { MembersState, MembersTurn } from './state.js';
-
-type ReplicaCounterpart = Extract<Counterpart, { role: 'replica' }>;
 
 /** Every running process redials a restarted replica within this time, ms. */
 const REDIAL_MS = 5000;

@@ -19,8 +19,9 @@ import { isName, type Name, NAME_FORM } from '../../base/ids.js';
 import { printable } from '../../base/printable.js';
 import { shielded } from '../../engine/limits/signals.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
-import { type OpenComponents, openDiscovery, SeedList } from '../../platform/discovery/open.js';
+import { openDiscovery, SeedList } from '../../platform/discovery/open.js';
 import { dnsNameIn } from '../../platform/discovery/place.js';
+import type { DiscoveryComponents } from '../../platform/discovery/polling.js';
 import { formatTraceJson } from '../../platform/observe/json.js';
 import type { Discovery } from '../../platform/ports/discovery.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
@@ -76,7 +77,7 @@ export async function openAdapters(
 /** Returns null with `--members`, or without any address to look at. */
 function discoveryOf(
   { members, join: seeds, discover }: ReplicaOptions | FrontendOptions,
-  components: OpenComponents,
+  components: DiscoveryComponents,
 ): Discovery | null {
   if (members.length > 0) return null;
   if (discover !== null) return openDiscovery(discover, 'replica', components);

@@ -7,6 +7,7 @@ import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { queryMsWithin } from '../../base/service-limits.js';
 import { clusterSupports } from '../../compat/capabilities.js';
+import type { UnjudgedUpdate } from '../../engine/execution/update-bodies.js';
 import type { UpdateBody } from '../../log/record.js';
 import type { Objection, Offer } from '../../replica/interface/events.js';
 import type { LinkId } from '../../platform/runtime/links.js';
@@ -20,8 +21,6 @@ import type { Quota } from './state/quota.js';
 import { declined } from './state/service-state.js';
 import type { ServiceWork } from './work/service-work.js';
 import type { DriverPart } from './parts.js';
-
-type UnjudgedUpdate = Omit<UpdateBody, 'digest'>;
 
 interface Arrival {
   readonly link: LinkId;

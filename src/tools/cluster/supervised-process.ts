@@ -67,6 +67,10 @@ export interface SupervisorComponents {
 }
 
 export class SupervisedProcess {
+  readonly name: string;
+  readonly role: ProcessSpec['role'];
+  readonly address: string;
+  readonly zone: string | undefined;
   /** Whether any start of the process has got its port and its data. */
   hasListened = false;
   /** Whether the child exited with status 0 after `stop`. A replica has then saved a snapshot. */
@@ -95,24 +99,12 @@ export class SupervisedProcess {
   #onPosition: (position: string | null) => void = () => {};
 
   constructor(init: SupervisedInit, components: SupervisorComponents) {
+    this.name = init.spec.name;
+    this.role = init.spec.role;
+    this.address = init.spec.address;
+    this.zone = init.spec.zone;
     this.#init = init;
     this.#components = components;
-  }
-
-  get address(): string {
-    return this.#init.spec.address;
-  }
-
-  get name(): string {
-    return this.#init.spec.name;
-  }
-
-  get role(): ProcessSpec['role'] {
-    return this.#init.spec.role;
-  }
-
-  get zone(): string | undefined {
-    return this.#init.spec.zone;
   }
 
   get waitsFor(): string {

@@ -1,7 +1,6 @@
 /** What the tests of this folder share: virtual time that lets promises settle, and what was said. */
 
-import type { OpenComponents } from '../../../src/platform/discovery/open.js';
-import type { Say } from '../../../src/platform/discovery/polling.js';
+import type { DiscoveryComponents, Say } from '../../../src/platform/discovery/polling.js';
 import { SeededRandom } from '../../../src/base/random.js';
 import { VirtualScheduler } from '../../../lab/sim/virtual-scheduler.js';
 
@@ -13,7 +12,7 @@ export class Surroundings {
   readonly say: Say = (level, message) => void this.said.push(`${level}: ${message}`);
 
   /** What an adapter takes of it. */
-  get components(): OpenComponents {
+  get components(): DiscoveryComponents {
     const { scheduler, random, say } = this;
     return { scheduler, random, say };
   }

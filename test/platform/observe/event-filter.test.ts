@@ -1,12 +1,14 @@
 import { expect } from 'chai';
 import {
-  ALL_EVENTS,
+  type EventFilter,
   isCalled,
   isChosen,
   kindOf,
 } from '../../../src/platform/observe/event-filter.js';
 
 const EVENT = { at: 100, host: 'rm-2', event: 'executed set', id: 'V1StGXR8_Z5jdHi6:7' };
+
+const ALL_EVENTS: EventFilter = { hosts: [], kinds: [], id: null, sinceMs: null };
 
 describe('choosing events', () => {
   it('by process, kind, id and time, all of which must fit', () => {

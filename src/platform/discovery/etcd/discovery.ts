@@ -3,11 +3,9 @@
  * `PREFIX/frontends/NAME`, and watches for its peers. While etcd is down, processes use the addresses that they know.
  */
 
-import type { Random } from '../../../base/random.js';
 import type { Discovery, Registration } from '../../ports/discovery.js';
-import type { Scheduler } from '../../ports/scheduler.js';
 import { parseAddress } from '../../transport/address.js';
-import { FirstLook, Pause, type Say, shuffled, Trouble } from '../polling.js';
+import { type DiscoveryComponents, FirstLook, Pause, shuffled, Trouble } from '../polling.js';
 import type { EtcdChange, EtcdEntry } from './answers.js';
 import { EtcdGateway, type PostJson } from './gateway.js';
 import { EtcdRegistration } from './registration.js';
@@ -18,11 +16,8 @@ const LEASE_SECONDS = 10;
 const FOLDERS = { replica: 'replicas', frontend: 'frontends' } as const;
 const WORDS = { replica: 'replicas', frontend: 'front ends' } as const;
 
-export interface EtcdComponents {
-  readonly scheduler: Scheduler;
-  readonly random: Random;
+export interface EtcdComponents extends DiscoveryComponents {
   readonly post: PostJson;
-  readonly say: Say;
 }
 
 export interface EtcdInit {
