@@ -1,6 +1,7 @@
 /** Completes a service that an older copy of the package has defined. Call it wherever a user's service enters. */
 
 import { HearsayError } from '../base/errors.js';
+import { differingArgument } from '../base/same-values.js';
 import { defaultLimitsOf } from '../base/service-limits.js';
 import type { Service } from '../engine/contract/define.js';
 
@@ -17,10 +18,7 @@ const ADDED = {
   parsesPlainly: () => false,
   authorizeLookup: () => {},
   generatedArgument(operation, _, parse) {
-    const [one, other] = [parse?.() ?? {}, parse?.() ?? {}];
-    const name = Object.keys({ ...one, ...other }).find(
-      (key) => JSON.stringify(one[key]) !== JSON.stringify(other[key]),
-    );
+    const name = parse && differingArgument(parse(), parse());
     if (name === undefined) return undefined;
     const cause = `the args schema of ${operation} generates another value for ${name} at each replica`;
     const remedy = 'let the caller give the value, or upgrade the hearsay that the service imports';
@@ -37,5 +35,5 @@ export function upgradeService(service: ReleasedService): Service {
   const isComplete = [...Object.keys(ADDED), 'limitsOf'].every((member) => member in service);
   if (isComplete) return service as Service;
   const upgraded = { ...ADDED, ...service };
-  return { ...upgraded, limitsOf: () => defaultLimitsOf(upgraded.edition) };
+  return { limitsOf: () => defaultLimitsOf(upgraded.edition), ...upgraded };
 }

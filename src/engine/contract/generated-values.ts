@@ -7,6 +7,7 @@
 import { z } from 'zod';
 import { isPromise } from '../../base/any-realm.js';
 import { HearsayError } from '../../base/errors.js';
+import { differingArgument, isContainer, isSame } from '../../base/same-values.js';
 import type { Arguments } from './contract.js';
 import {
   type AnySchema,
@@ -211,9 +212,6 @@ function accepts(schema: AnySchema, value: unknown): boolean {
   }
 }
 
-const isContainer = (value: unknown): value is Arguments =>
-  typeof value === 'object' && value !== null;
-
 /** Copies an object or list, with new values under some keys. */
 function withChanged(
   container: Arguments,
@@ -238,16 +236,4 @@ function withDiffering(raw: unknown, first: unknown, second: unknown): unknown {
   return withChanged(raw, Object.keys(first), (value, key) =>
     withDiffering(value, first[key], second[key]),
   );
-}
-
-/** Compares JSON values. An undefined property counts as absent. */
-export const isSame = (one: unknown, other: unknown): boolean =>
-  Object.is(one, other) ||
-  (isContainer(one) && isContainer(other) && differingArgument(one, other) === undefined);
-
-/** Returns the first name under which two objects differ. */
-function differingArgument(one: Arguments, other: Arguments): string | undefined {
-  for (const name in one) if (!isSame(one[name], other[name])) return name;
-  for (const name in other) if (one[name] === undefined && other[name] !== undefined) return name;
-  return undefined;
 }

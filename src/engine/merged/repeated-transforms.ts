@@ -5,8 +5,8 @@
 
 import { z } from 'zod';
 import { show } from '../../base/phrases.js';
+import { isSame } from '../../base/same-values.js';
 import type { ApplyContext, Arguments, Update } from '../contract/contract.js';
-import { isSame } from '../contract/generated-values.js';
 import { type AnySchema, transformsIn } from '../contract/schema-parts.js';
 import { atTime } from '../environment/update-time.js';
 import type { TableDefinitions } from './definition.js';

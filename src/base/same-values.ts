@@ -1,0 +1,18 @@
+/** Compares arguments and other JSON values. A schema may also return other values, and these must not throw. */
+
+type Container = Readonly<Record<string, unknown>>;
+
+export const isContainer = (value: unknown): value is Container =>
+  typeof value === 'object' && value !== null;
+
+/** An undefined property counts as absent. */
+export const isSame = (one: unknown, other: unknown): boolean =>
+  Object.is(one, other) ||
+  (isContainer(one) && isContainer(other) && differingArgument(one, other) === undefined);
+
+/** Returns the first name under which two objects differ. */
+export function differingArgument(one: Container, other: Container): string | undefined {
+  for (const name in one) if (!isSame(one[name], other[name])) return name;
+  for (const name in other) if (one[name] === undefined && other[name] !== undefined) return name;
+  return undefined;
+}
