@@ -3,6 +3,7 @@
 import { isError } from './any-realm.js';
 import { thrownText } from './errors.js';
 import { LIMITS } from './limits.js';
+import { shortened } from './phrases.js';
 import { isRefusal } from './refusal.js';
 
 /** Leaves room for our own words in a message, which the wire limits to 16 times `stringLength`. */
@@ -20,10 +21,7 @@ export function failureText(thrown: unknown): string {
   try {
     // A service in JavaScript may put any value there.
     const message: unknown = isRefusal(thrown) ? thrown.refused : thrownText(thrown);
-    const text = String(message);
-    return (
-      text.length > TEXT_LENGTH_MAX ? `${text.slice(0, TEXT_LENGTH_MAX)}…` : text
-    ).toWellFormed();
+    return shortened(String(message), TEXT_LENGTH_MAX).toWellFormed();
   } catch {
     return 'a value that cannot be shown as text';
   }

@@ -12,9 +12,11 @@ const SCANNED_LENGTH = 1200;
 export function show(value: unknown): string {
   // Numbers and undefined have no JSON in part: NaN would read as null.
   const json = typeof value === 'number' ? String(value) : (JSON.stringify(value) ?? String(value));
-  const text = withoutSecrets(json.slice(0, SCANNED_LENGTH));
-  return text.length <= SHOWN_LENGTH ? text : `${text.slice(0, SHOWN_LENGTH)}…`;
+  return shortened(withoutSecrets(json.slice(0, SCANNED_LENGTH)), SHOWN_LENGTH);
 }
+
+export const shortened = (text: string, length: number): string =>
+  text.length <= length ? text : `${text.slice(0, length)}…`;
 
 /** "did you mean average?", or the whole list when no name is near. `names` must not be empty. */
 export function alternatives(wrong: string, names: readonly string[]): string {

@@ -5,6 +5,7 @@
 
 import { traceRequest } from '../../base/followed-requests.js';
 import { assert } from '../../base/assert.js';
+import { shortened } from '../../base/phrases.js';
 import type { ForcedEntry } from '../../log/forced-log.js';
 import { numberOf } from '../../log/record.js';
 import type { ForcedAnswer, ForcedResult } from '../../log/results-table.js';
@@ -125,8 +126,7 @@ function finish(turn: OrderTurn, entry: ForcedEntry): Ticket[] {
 function wordsOf({ outcome }: Pick<ForcedAnswer, 'outcome'>): string {
   if (outcome.kind === 'refused') return `refused: ${outcome.message}`;
   if (outcome.kind !== 'value') return outcome.kind;
-  const text = JSON.stringify(outcome.value);
-  return text.length <= SHOWN_LENGTH ? text : `${text.slice(0, SHOWN_LENGTH)}…`;
+  return shortened(JSON.stringify(outcome.value), SHOWN_LENGTH);
 }
 
 const SHOWN_LENGTH = 60;

@@ -1,5 +1,6 @@
 /** Counts what a restore replayed and left out, and describes it. Memory does not grow with the archive. */
 
+import { shortened } from '../../base/phrases.js';
 import { numberOf, type UpdateBody } from '../../log/record.js';
 import type { Choice } from './restore-cut.js';
 import { describeTime, isoTime } from './point-in-time.js';
@@ -12,7 +13,7 @@ const counted = (count: number): string => `${count} ${count === 1 ? 'update' : 
 
 function example(body: UpdateBody, detail: string): string {
   const line = `    ${isoTime(body.stamp.physicalMs)} ${numberOf(body)} ${body.operation} ${detail}`;
-  return line.length <= LINE_LENGTH ? line : `${line.slice(0, LINE_LENGTH)}…`;
+  return shortened(line, LINE_LENGTH);
 }
 
 export class ReplayReport {

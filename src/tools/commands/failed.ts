@@ -1,4 +1,5 @@
 import { HearsayError } from '../../base/errors.js';
+import { shortened } from '../../base/phrases.js';
 import {
   type FailedListing,
   type ListedUpdate,
@@ -80,13 +81,10 @@ function chosenIds({ updates }: FailedListing, id: string | undefined): Set<stri
 function describe({ id, operation, args, user, timeMs, replicas, error }: ListedUpdate): string {
   const lines = [
     id,
-    `  update    ${operation} ${shortened(JSON.stringify(args))}`,
+    `  update    ${operation} ${shortened(JSON.stringify(args), SHOWN_LENGTH)}`,
     `  sent      ${new Date(timeMs).toISOString()}${user === '' ? '' : ` by ${user}`}`,
     `  failed at ${replicas.join(', ')}`,
-    `  error     ${shortened(error)}`,
+    `  error     ${shortened(error, SHOWN_LENGTH)}`,
   ];
   return lines.map((line) => printable(line)).join('\n');
 }
-
-const shortened = (text: string): string =>
-  text.length <= SHOWN_LENGTH ? text : `${text.slice(0, SHOWN_LENGTH)}…`;
