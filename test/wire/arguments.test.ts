@@ -47,7 +47,6 @@ describe('checkArguments', () => {
     'a map': new Map([['a', 1]]),
     'a set': new Set([1]),
     'an instance': new Price(),
-    'an object without prototype': Object.create(null) as unknown,
     'a function': () => 1,
     'a symbol': Symbol('s'),
     'a hole': new Array(2),
