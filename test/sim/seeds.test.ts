@@ -44,6 +44,11 @@ function coveringPlans(): Plan[] {
   return chosen;
 }
 
+type Outcomes = Record<'acknowledged' | 'answered' | 'failed' | 'unknown', number>;
+
+const failedShareOf = ({ acknowledged, answered, failed, unknown }: Outcomes): number =>
+  (failed + unknown) / (acknowledged + answered + failed + unknown);
+
 const plans = coveringPlans();
 const SEEDS = plans.length;
 
@@ -51,6 +56,7 @@ describe('seeds that cover the simulator', function () {
   this.timeout(120_000);
   let components: PlayComponents;
   const summary = new Summary();
+  const failedShares: number[] = [];
   before(async () => {
     components = await makeComponents();
   });
@@ -59,6 +65,7 @@ describe('seeds that cover the simulator', function () {
     it(`seed ${seed} keeps every promise`, async () => {
       const report = await playSeed(seed, components, { trace: false });
       summary.add(resultOf(report));
+      failedShares.push(failedShareOf(report.figures));
       expect(report.problems, `hearsay sim --seed ${seed}`).to.deep.equal([]);
     });
   }
@@ -101,9 +108,9 @@ describe('seeds that cover the simulator', function () {
   });
 
   it('had far more requests succeed than fail', () => {
-    const { acknowledged, answered, failed, unknown } = summary.figures;
-    // An outage fails all updates of a burst.
-    expect(acknowledged + answered).to.be.greaterThan(5 * (failed + unknown));
+    // An outage fails all updates of a burst, so a few seeds dominate the total.
+    expect(failedShares.toSorted((a, b) => a - b)[SEEDS >> 1]).to.be.below(0.1);
+    expect(failedShareOf(summary.figures)).to.be.below(0.25);
   });
 });
 
