@@ -12,6 +12,7 @@ export const RELEASES = {
   '4342f3c': { protocol: 3, cluster: 2 },
   '14286d9': { protocol: 4, cluster: 3 },
   '3ff2e899': { protocol: 5, cluster: 4 },
+  next: { protocol: 6, cluster: 4 },
 } as const;
 
 const CAPABILITIES = {
