@@ -6,7 +6,7 @@
 import { sha256 } from '@noble/hashes/sha2.js';
 import { bytesToHex, utf8ToBytes } from '@noble/hashes/utils.js';
 
-const DIGEST_DIGITS = 32;
+export const DIGEST_DIGITS = 32;
 
 /** Node refuses to hash 2 GiB in one call. */
 const SLICE_BYTES = 2 ** 30;

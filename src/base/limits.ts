@@ -119,6 +119,8 @@ export const LIMITS = {
   watchRuns: 256,
   /** Answers that a front end keeps for watches, as JSON. */
   watchedBytes: 64 * 1024 * 1024,
+  /** Memory of the answers that watches hold, from which a front end computes differences. */
+  baseBytes: 128 * 1024 * 1024,
   /** Tables that are tracked for one watched query. */
   watchedTables: 256,
   /** Wildcards in a LIKE or GLOB pattern. Each takes a level of the stack, which ends after about 4,000. */

@@ -16,3 +16,17 @@ export function differingArgument(one: Container, other: Container): string | un
   for (const name in other) if (one[name] === undefined && other[name] !== undefined) return name;
   return undefined;
 }
+
+/** Whether `other` equals a JSON value, also in the order of keys and in the class of each object. */
+export function isSameJson(json: unknown, other: unknown): boolean {
+  if (json === other) return true;
+  if (!isContainer(json) || !isContainer(other)) return false;
+  if (Object.getPrototypeOf(json) !== Object.getPrototypeOf(other)) return false;
+  if (Array.isArray(json))
+    return json.length === other['length'] && json.every((item, at) => isSameJson(item, other[at]));
+  const keys = Object.keys(other);
+  let at = 0;
+  for (const key in json)
+    if (key !== keys[at++] || !isSameJson(json[key], other[key])) return false;
+  return at === keys.length;
+}

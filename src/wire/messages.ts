@@ -4,6 +4,7 @@
  */
 
 import * as z from 'zod';
+import { DIGEST_DIGITS } from '../base/digest.js';
 import { LIMITS } from '../base/limits.js';
 import type { MissingRange, VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import {
@@ -21,6 +22,7 @@ import {
   args,
   ballot,
   code,
+  digest,
   type Field,
   fields,
   flag,
@@ -119,6 +121,13 @@ const traceEvent = openMap(
   }),
 ) as Field<TraceEvent>;
 
+const watchOfQuery = fields<{ id: number; waitedMs: number; base?: string | undefined }>({
+  id: whole(),
+  waitedMs: whole(),
+  /** Asks for a difference from the value with this digest. Empty if the watch holds no value. */
+  base: since(6, optional(text(DIGEST_DIGITS))),
+});
+
 export const MESSAGES = {
   // ---- Client and front end ----
 
@@ -167,7 +176,7 @@ export const MESSAGES = {
     /** The answer may show records that only one replica holds (rules A16, A21). */
     acceptsOneCopy: since(4, optional(flag)),
     /** The query belongs to a watch, whose reader has waited so long for this answer (rule A23). */
-    watch: since(4, optional(fields({ id: whole(), waitedMs: whole() }))),
+    watch: since(4, optional(watchOfQuery)),
     /** Asks how far the answer includes this session's updates (rule A28). */
     tracks: since(5, optional(session)),
   }),
@@ -182,6 +191,10 @@ export const MESSAGES = {
     includes: since(5, optional(whole())),
     /** With `tracks`: a digest of the claims that the service saw, so that a cache can separate them (rule A29). */
     claimsDigest: since(5, optional(text())),
+    /** For a watch that names a base: the name of the new value (rule A23). */
+    digest: since(6, optional(digest)),
+    /** Replaces `value`: its difference from the request's base, as JSON. */
+    difference: since(6, optional(text(LIMITS.messageBytes))),
   }),
 
   failed: message(14, 'frontend > client', {

@@ -392,13 +392,17 @@ export const UNROLLED: {
         shape.value.encode(message.value, to),
         to.version >= 5 && shape.includes.encode(message.includes, to),
         to.version >= 5 && shape.claimsDigest.encode(message.claimsDigest, to),
+        to.version >= 6 && shape.digest.encode(message.digest, to),
+        to.version >= 6 && shape.difference.encode(message.difference, to),
       ];
+      if (to.version < 6) encoded.pop();
+      if (to.version < 6) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(5, 7);
+      const count = from.fieldsBetween(5, 9);
       const requestId = shape.requestId.read(from);
       const guarantee = shape.guarantee.read(from);
       const timestamp = shape.timestamp.read(from);
@@ -406,6 +410,8 @@ export const UNROLLED: {
       const value = shape.value.read(from);
       const includes = count > 5 ? shape.includes.read(from) : undefined;
       const claimsDigest = count > 6 ? shape.claimsDigest.read(from) : undefined;
+      const digest = count > 7 ? shape.digest.read(from) : undefined;
+      const difference = count > 8 ? shape.difference.read(from) : undefined;
       const message: Writable<MessageOf<'answered'>> = {
         kind: 'answered',
         requestId,
@@ -416,6 +422,8 @@ export const UNROLLED: {
       };
       if (includes !== undefined) message.includes = includes;
       if (claimsDigest !== undefined) message.claimsDigest = claimsDigest;
+      if (digest !== undefined) message.digest = digest;
+      if (difference !== undefined) message.difference = difference;
       return message;
     },
   }),

@@ -56,6 +56,16 @@ const NAMED: Readonly<Record<string, Samples>> = {
   any: { good: [null, 0, 'x', [], {}], bad: [] },
   bytes: { good: [Uint8Array.of(), Uint8Array.of(1, 2)], bad: ['x', [1], null] },
   hash: texts(64),
+  watch: {
+    good: [
+      [1, 0],
+      [1, 0, null],
+      [1, 0, ''],
+      [1, 0, digest],
+    ],
+    bad: [[1], [1, -1], [1, 0, `${digest}0`], [1, 0, 1], null],
+  },
+  difference: texts(LIMITS.messageBytes),
   call: {
     good: [
       [null, 'get', {}, 'ann', null],

@@ -124,7 +124,12 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     args: someArguments,
     user: text,
     timeoutMs,
-    watch: maybe(fc.record({ id: whole, waitedMs: whole })),
+    watch: maybe(
+      fc.record(
+        { id: whole, waitedMs: whole, base: fc.string({ maxLength: 32 }) },
+        { requiredKeys: ['id', 'waitedMs'] },
+      ),
+    ),
     tracks: maybe(session),
   }),
   updated: of('updated', {
@@ -144,6 +149,8 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     value: json,
     includes: maybe(whole),
     claimsDigest: maybe(fc.string()),
+    digest: maybe(fc.stringMatching(/^[0-9a-f]{32}$/)),
+    difference: maybe(fc.string()),
   }),
   failed: of('failed', {
     requestId,

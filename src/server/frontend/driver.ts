@@ -244,6 +244,7 @@ export class FrontendDriver {
     }
     this.#parts.moves.set(link, false);
     this.#parts.live.onClientDown(link);
+    this.#parts.differences.onClientDown(link);
     this.#onClientGone(link);
   }
 

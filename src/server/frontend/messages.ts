@@ -43,6 +43,7 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
     case 'renew-token':
       return void renewToken(parts, link, message.token);
     case 'unwatch':
+      parts.differences.unwatch(link, message.id);
       return parts.live.unwatch(link, message.id);
     case 'follow':
       return parts.moves.set(link, message.on);
@@ -115,8 +116,10 @@ export function onRequest(
       if (operation.onlyGenerates === true) return parts.lookups.generate(client, request);
       return parts.lookups.ask(client, request);
     case 'client-query':
-      if (request.watch !== undefined) return parts.live.ask(client, request, request.watch);
-      return parts.loop.handle({ kind: 'client-query', client, request, nowMs });
+      if (request.watch === undefined)
+        return parts.loop.handle({ kind: 'client-query', client, request, nowMs });
+      parts.differences.onRequest(client, request);
+      return parts.live.ask(client, request, request.watch);
     case 'client-update': {
       const { ordering, hasCheck } = operation;
       assert(ordering !== null, `${operation.name} is an update, so it has an ordering`);

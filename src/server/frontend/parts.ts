@@ -35,6 +35,7 @@ import type { AccessWarnings } from './access-warnings.js';
 import { RequestClaims } from './claims.js';
 import type { FrontendCluster } from './cluster.js';
 import { FrontendLookups, type FrontendLookupsInit } from './lookups.js';
+import { Differences } from './live/differences.js';
 import { LiveQueries } from './live/live-queries.js';
 import { Moves } from './live/moves.js';
 import { OperatorRequests } from './operators.js';
@@ -99,6 +100,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
   const { service, meter } = components;
   const { loop, links, rollout } = core;
   const callers = new Callers(links);
+  const differences = new Differences();
   const forget = (client: LinkId): void => {
     callers.delete(client);
     meter?.forget(client);
@@ -108,7 +110,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
     meter?.end(client, message, loop.nowMs());
     const caller = callers.get(client);
     if (caller?.kind !== 'socket') forget(client);
-    caller?.answer(message);
+    caller?.answer(differences.shorten(client, message));
   };
   const run: FrontendLookupsInit['run'] = (client, request) =>
     loop.handle({ kind: 'client-query', client, request, nowMs: loop.nowMs() });
@@ -120,6 +122,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
   return {
     ...context,
     moves,
+    differences,
     requests: new RequestCheck(service, init.administrator),
     claims: new RequestClaims(service, init.userClaims),
     clients: new ClientAccess(init.clientRate),
