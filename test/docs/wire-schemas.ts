@@ -134,6 +134,8 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   hash: textOf(64),
   outcome: answered,
   caller,
+  watch: z.union([tuple(whole, whole), tuple(whole, whole, textOf(32).nullable())]),
+  difference: textOf(LIMITS.messageBytes),
   call: z.union([tuple(...call), tuple(...call, caller.nullable())]),
   ending: z.union([answered, tuple(z.literal('declined'), tuple(code, longText))]),
   reply: z.union([tuple(result, whole, whole, stamp), tuple(code, longText)]),
