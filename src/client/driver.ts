@@ -227,12 +227,10 @@ export class SessionDriver {
         return void this.#calls.end(effect.call, repeated === true ? { ...done, repeated } : done);
       }
       case 'answered': {
-        const { value, guarantee, timestamp } = effect.message;
-        return void this.#calls.end(effect.call, {
-          value,
-          guarantee,
-          timestamp: timestamp.toJSON(),
-        });
+        const { value, guarantee, timestamp, digest, difference } = effect.message;
+        const result = { value, guarantee, timestamp: timestamp.toJSON() };
+        const reply = digest === undefined ? result : { digest, difference, ...result };
+        return void this.#calls.end(effect.call, reply);
       }
       case 'failed': {
         const { code, message, definite, timestamp } = effect.error;

@@ -9,6 +9,7 @@ import { ChangingAnswers } from '../platform/runtime/changing-answers.js';
 import type { ClientQuery, TraceEvent } from '../wire/messages.js';
 import type { QueryResult } from './api.js';
 import type { FrontendConnection } from './frontend-connection.js';
+import { AnswerCopies, heldAfter, NOTHING_HELD, type WatchReply } from './held-answer.js';
 
 export type WatchOfQuery = ClientQuery['watch'];
 
@@ -26,10 +27,12 @@ export class WatchedQueries {
 
   /** An abort triggers one more `ask`, which rejects and so ends the loop. */
   watch(
-    ask: (watch: WatchOfQuery) => Promise<QueryResult>,
+    ask: (watch: WatchOfQuery) => Promise<QueryResult & WatchReply>,
     signal?: AbortSignal,
   ): ChangingAnswers<QueryResult> {
     const id = this.#nextId++;
+    const copies = new AnswerCopies();
+    let held = NOTHING_HELD;
     let isAsking = false;
     // The session retries an open query, which would start the watch again. So `unwatch` waits for the answer.
     const unwatchIfOver = (): void => {
@@ -38,10 +41,14 @@ export class WatchedQueries {
     const answers: ChangingAnswers<QueryResult> = new ChangingAnswers({
       scheduler: this.#scheduler,
       isAnnounced: () => this.#isAnnounced,
+      versionOf: () => held.value,
       ask: async (waitedMs) => {
         isAsking = true;
         try {
-          return await ask({ id, waitedMs });
+          const reply = await ask({ id, waitedMs, base: held.digest });
+          const { guarantee, timestamp } = reply;
+          held = heldAfter(held, reply);
+          return { value: copies.of(held.value), guarantee, timestamp };
         } finally {
           isAsking = false;
           unwatchIfOver();

@@ -14,6 +14,8 @@ export interface ChangingInit<Answer> {
   readonly ask: (waitedMs: number) => Promise<Answer>;
   /** Whether every change is announced. Otherwise the query also repeats every few seconds. @default false */
   readonly isAnnounced?: () => boolean;
+  /** Returns a result that is identical for equal answers. By default, that is the value as JSON. */
+  readonly versionOf?: (answer: Answer) => unknown;
   /** Calls `onMove` whenever updates may have changed the answer. Returns a function that unsubscribes. */
   readonly follow: (onMove: () => void) => () => void;
 }
@@ -25,7 +27,7 @@ export class ChangingAnswers<Answer extends { readonly value: unknown }>
   readonly #unfollow: () => void;
   #hasMoved = true;
   readonly #pace = new QueryPace();
-  #last: string | null = null;
+  #last: { readonly version: unknown } | null = null;
   #isOver = false;
   #turn: Promise<unknown> = Promise.resolve();
   #timer: TimerHandle | null = null;
@@ -81,7 +83,7 @@ export class ChangingAnswers<Answer extends { readonly value: unknown }>
 
   /** Waits for a changed answer. Returns null if the reader has stopped. */
   async #change(): Promise<Answer | null> {
-    const { scheduler, ask } = this.#init;
+    const { scheduler, ask, versionOf = ({ value }) => JSON.stringify(value) } = this.#init;
     const sinceMs = scheduler.monotonicMs();
     for (;;) {
       await this.#pause();
@@ -91,9 +93,9 @@ export class ChangingAnswers<Answer extends { readonly value: unknown }>
       try {
         const answer = await ask(Math.floor(beganMs - sinceMs));
         this.#pace.onRun(beganMs, scheduler.monotonicMs());
-        const text = JSON.stringify(answer.value) ?? '';
-        if (text === this.#last) continue;
-        this.#last = text;
+        const version = versionOf(answer);
+        if (this.#last !== null && version === this.#last.version) continue;
+        this.#last = { version };
         return answer;
       } catch (error) {
         const mayPass =
