@@ -110,7 +110,7 @@ export const LIMITS = {
   cachedBytes: 32 * 1024 * 1024,
   /** Queries that share one quorum read. Further queries of the turn form another group. */
   groupQueries: 256,
-  /** Arguments of such a group, and answers to it. Queries beyond the answers' limit are sent again alone. */
+  /** Arguments of such a group, and answers to it. Queries beyond either limit form further groups. */
   groupQueryBytes: 256 * 1024,
   /** Watches of one client connection, and of a front end. A watch counts once for each 2 KiB of arguments. */
   connectionWatches: 4096,

@@ -14,7 +14,7 @@ import { LIMITS } from '../base/limits.js';
 import type { Answer, ClientQuery, Collected, Declined } from '../wire/messages.js';
 import { cancelOutstanding } from './cancels.js';
 import type { ClientUpdateEvent } from './events.js';
-import { groupsOfReads, mayShareGroup, outcomeOf } from './query-groups.js';
+import { detailsOf, groupsOfReads, mayShareGroup, outcomeOf } from './query-groups.js';
 import { deliver, failRead, type Guarantee, whyExpired } from './query-result.js';
 import { addReport, freshAnswers, isStuck, QUORUM_READ_AGAIN_MS } from './quorum-read.js';
 import { awaited, candidates, forgiveDeclined, isSilent } from './routing.js';
@@ -199,28 +199,42 @@ export function onQueryDeclined(
 /** Gives each query its outcome. A query that the answer does not serve continues alone. */
 function finish(turn: Turn, pending: PendingQuery, given: Given, guarantee: Guarantee): void {
   const [name, answer] = given;
+  const { calls } = pending;
+  const ran = answer.outcomes?.length || calls.length;
   cancelOutstanding(turn, pending);
   stopAsking(turn, pending);
-  for (const [index, call] of pending.calls.entries()) {
+  for (const [index, call] of calls.entries()) {
+    if (index === ran) break;
     if (call.isOver) continue;
     const requestId = idInRound(pending, answer.requestId, index);
     const outcome = outcomeOf(pending, answer, call, index);
-    if (outcome !== null && outcome.kind !== 'declined') {
-      deliver(turn, call, requestId, outcome, given, guarantee);
-      continue;
-    }
-    const alone = openQuery(turn, [call], requestId);
-    if (outcome !== null) {
+    if (outcome === null)
+      continueAfter(turn, pending, openQuery(turn, [call], requestId), guarantee);
+    else if (outcome.kind === 'declined') {
+      const alone = openQuery(turn, [call], requestId);
       alone.tried.add(name);
       onQueryDeclined(turn, alone, { name }, { ...outcome, requestId });
-    } else if (guarantee === 'causal') advanceQuery(turn, alone);
-    else {
-      // The group's reports serve this query too, which saves it a second round trip to distant members.
-      for (const [member, report] of pending.reports) alone.reports.set(member, report);
-      alone.target = pending.target;
-      secondRound(turn, alone);
-    }
+    } else
+      deliver(turn, call, requestId, outcome, detailsOf(pending, answer, index), given, guarantee);
   }
+  // A replica ends a large answer early. The other queries continue in groups of the size that has fitted.
+  for (let from = ran; from < calls.length; from += ran) {
+    for (const group of groupsOfReads(calls.slice(from, from + ran)))
+      continueAfter(turn, pending, openQuery(turn, group), guarantee);
+  }
+}
+
+/** Continues queries that have left a group. The group's reports save them a second round trip to distant members. */
+function continueAfter(
+  turn: Turn,
+  group: PendingQuery,
+  pending: PendingQuery,
+  guarantee: Guarantee,
+): void {
+  if (guarantee === 'causal') return advanceQuery(turn, pending);
+  for (const [member, report] of group.reports) pending.reports.set(member, report);
+  pending.target = group.target;
+  secondRound(turn, pending);
 }
 
 /** Ends a lone query with an error. In a larger group the error may be another query's, so each continues alone. */

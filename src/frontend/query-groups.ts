@@ -4,13 +4,15 @@
  */
 
 import { LIMITS } from '../base/limits.js';
-import type { Answer, CallOutcome, QueryCall } from '../wire/messages.js';
+import type { Answer, CallOutcome, QueryCall, RunDetails } from '../wire/messages.js';
 import type { PendingQuery, ReadCall, ReadGroup } from './state.js';
 
-/** The check of a retry often finds the update executed. Watching and tracking need fields that a group's answer lacks. */
+/** The check of a retry often finds the update executed, and only a lone check learns its digest. */
 export const mayShareGroup = ({ level, isCheck, request }: ReadCall): boolean =>
-  level !== 'causal' &&
-  (isCheck ? request.attempt === 1 : request.watch === undefined && request.tracks === undefined);
+  level !== 'causal' && (!isCheck || request.attempt === 1);
+
+export const isWatched = ({ isCheck, request }: ReadCall): boolean =>
+  !isCheck && request.watch !== undefined;
 
 export function groupsOfReads(calls: readonly ReadCall[]): ReadGroup[] {
   const groups: { readonly key: number; readonly calls: ReadGroup; bytes: number }[] = [];
@@ -44,16 +46,19 @@ export const callOf = ({ isCheck, request }: ReadCall): QueryCall => ({
   args: request.args,
   user: request.user,
   ...(request.caller === undefined ? null : { caller: request.caller }),
+  ...(isCheck || request.watch === undefined ? null : { wantsTables: true }),
+  ...(isCheck || request.tracks === undefined ? null : { tracks: request.tracks }),
 });
 
 /** Returns the outcome of one of the group's queries, or null if the answer does not serve that query. */
 export function outcomeOf(
   { calls, answers }: PendingQuery,
-  { valueTimestamp, outcome, outcomes }: Answer,
-  { isCheck, request: { prev, alternative } }: ReadCall,
+  { valueTimestamp, outcome, outcomes, details }: Answer,
+  { isCheck, request }: ReadCall,
   index: number,
 ): CallOutcome | null {
   if (calls.length === 1) return outcome;
+  const { prev, alternative } = request;
   // Several queries travel without their dependencies, so the replica has not waited for those.
   if (!prev.leq(valueTimestamp) && alternative?.leq(valueTimestamp) !== true) return null;
   if (isCheck) {
@@ -61,6 +66,15 @@ export function outcomeOf(
     for (const other of answers.values()) {
       if (other.outcomes?.[index]?.kind === 'executed') return null;
     }
+  } else if (details === undefined && (request.watch ?? request.tracks) !== undefined) {
+    // An older replica reports details only for a lone query.
+    return null;
   }
   return outcomes?.[index] ?? null;
 }
+
+/** Returns what the answer reports about the run of one of the group's queries. */
+export const detailsOf = ({ calls }: PendingQuery, answer: Answer, index: number): RunDetails =>
+  calls.length === 1 ? answer : (answer.details?.[index] ?? NO_DETAILS);
+
+const NO_DETAILS: RunDetails = {};

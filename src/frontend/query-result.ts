@@ -3,7 +3,7 @@
 import { digestOf } from '../base/digest.js';
 import type { ErrorCode } from '../base/errors.js';
 import { traceRequest } from '../base/followed-requests.js';
-import type { Outcome } from '../wire/messages.js';
+import type { Outcome, RunDetails } from '../wire/messages.js';
 import { startForced } from './on-forced.js';
 import { startUpdate } from './on-update.js';
 import { nameOfRead } from './send-query.js';
@@ -21,6 +21,7 @@ export function deliver(
   call: ReadCall,
   id: number,
   outcome: Outcome,
+  { includes, tables }: RunDetails,
   [from, answer]: Given,
   guarantee: Guarantee,
 ): void {
@@ -51,11 +52,11 @@ export function deliver(
       timestamp: answer.valueTimestamp,
       latest: answer.latest,
       value: outcome.kind === 'value' ? outcome.value : null,
-      ...(answer.includes === undefined ? {} : { includes: answer.includes }),
+      ...(includes === undefined ? {} : { includes }),
       ...(request.tracks === undefined || request.caller === undefined
         ? {}
         : { claimsDigest: digestOf(request.caller.claims) }),
-      ...(answer.tables === undefined ? {} : { tables: answer.tables }),
+      ...(tables === undefined ? {} : { tables }),
     },
   });
 }

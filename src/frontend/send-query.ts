@@ -132,7 +132,6 @@ function runningMsOf({ queryMsOf }: FrontendTuning, calls: Readonly<ReadGroup>):
 export function messageOf(turn: Turn, pending: PendingQuery): Query {
   const { calls } = pending;
   const lone = calls.length === 1 ? calls[0] : null;
-  const query = lone?.isCheck === false ? lone.request : null;
   const target = pending.round === 2 ? pending.target : null;
   const withTarget = (past: VectorTimestamp): VectorTimestamp =>
     target === null ? past : past.merge(target.timestamp);
@@ -146,8 +145,6 @@ export function messageOf(turn: Turn, pending: PendingQuery): Query {
     timeoutMs: replicaTimeoutMs(pending.deadlineMs, turn.nowMs),
     ...(alternative === undefined ? {} : { alternative: withTarget(alternative) }),
     ...(target === null ? {} : { tip: target.tip }),
-    ...(query?.watch === undefined ? {} : { wantsTables: true }),
-    ...(query?.tracks === undefined ? {} : { tracks: query.tracks }),
     ...(lone === null ? { calls: calls.map(callOf) } : {}),
   };
 }

@@ -72,7 +72,15 @@ const caller = since(
     fields<CallerClaims>({ claims: text(LIMITS.claimsBytes), isBeforeLookup: optional(flag) }),
   ),
 );
-const groupedCall = { ...queryCall, caller };
+const groupedCall = {
+  ...queryCall,
+  caller,
+  wantsTables: since(6, optional(flag)),
+  tracks: since(6, optional(session)),
+};
+const tables = optional(list(text(), LIMITS.watchedTables));
+/** What an `answer` reports about the run of a lone query, for one call of a group. */
+const runDetails = { tables, includes: optional(whole()) };
 const records = list(record, LIMITS.gossipRecords);
 
 /** What a front end has verified about the caller of a query or check. */
@@ -352,7 +360,7 @@ export const MESSAGES = {
     /** Only from the primary: the last forced update that is committed (rule B11). */
     committed: since(4, optional(whole())),
     /** The tables that the query read, if it asked for them. */
-    tables: since(4, optional(list(text(), LIMITS.watchedTables))),
+    tables: since(4, tables),
     /** The outcomes of the query's `calls`, in their order. The list may end early. */
     outcomes: since(
       5,
@@ -360,6 +368,13 @@ export const MESSAGES = {
     ),
     /** As in `answered`. */
     includes: since(5, optional(whole())),
+    /** One entry for each of the `outcomes`, if any call has `wantsTables` or `tracks`. */
+    details: since(
+      6,
+      optional(
+        list(fields(runDetails) as Field<Readonly<BodyOf<typeof runDetails>>>, LIMITS.groupQueries),
+      ),
+    ),
   }),
 
   /** The first half of the answer to a query that has to wait. */
@@ -611,6 +626,7 @@ export type LookedUp = Messages['looked-up'];
 export type Query = Messages['query'];
 export type QueryCall = NonNullable<Query['calls']>[number];
 export type CallOutcome = NonNullable<Answer['outcomes']>[number];
+export type RunDetails = NonNullable<Answer['details']>[number];
 export type Rejected = Messages['rejected'];
 export type Restamp = Messages['restamp'];
 export type SetStatus = Messages['set-status'];

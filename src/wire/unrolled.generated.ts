@@ -335,7 +335,9 @@ export const UNROLLED: {
         to.version >= 4 && shape.tables.encode(message.tables, to),
         to.version >= 5 && shape.outcomes.encode(message.outcomes, to),
         to.version >= 5 && shape.includes.encode(message.includes, to),
+        to.version >= 6 && shape.details.encode(message.details, to),
       ];
+      if (to.version < 6) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
@@ -345,7 +347,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(9, 15);
+      const count = from.fieldsBetween(9, 16);
       const requestId = shape.requestId.read(from);
       const valueTimestamp = shape.valueTimestamp.read(from);
       const replicaTimestamp = shape.replicaTimestamp.read(from);
@@ -361,6 +363,7 @@ export const UNROLLED: {
       const tables = count > 12 ? shape.tables.read(from) : undefined;
       const outcomes = count > 13 ? shape.outcomes.read(from) : undefined;
       const includes = count > 14 ? shape.includes.read(from) : undefined;
+      const details = count > 15 ? shape.details.read(from) : undefined;
       const message: Writable<MessageOf<'answer'>> = {
         kind: 'answer',
         requestId,
@@ -379,6 +382,7 @@ export const UNROLLED: {
       if (tables !== undefined) message.tables = tables;
       if (outcomes !== undefined) message.outcomes = outcomes;
       if (includes !== undefined) message.includes = includes;
+      if (details !== undefined) message.details = details;
       return message;
     },
   }),

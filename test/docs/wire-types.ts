@@ -68,8 +68,8 @@ const NAMED: Readonly<Record<string, Samples>> = {
   difference: texts(LIMITS.messageBytes),
   call: {
     good: [
-      [null, 'get', {}, 'ann', null],
-      [null, 'get', {}, 'ann', ['{}', null]],
+      [null, 'get', {}, 'ann', null, null, null],
+      [null, 'get', {}, 'ann', ['{}', null], true, 'V1StGXR8_Z5jdHi6'],
     ],
     bad: [[null, 'get', {}], [null, 'get', null, 'ann'], null],
   },
@@ -79,6 +79,13 @@ const NAMED: Readonly<Record<string, Samples>> = {
       ['{}', true],
     ],
     bad: [['{}'], [{}, null], '{}', null],
+  },
+  details: {
+    good: [
+      [null, null],
+      [['items'], 3],
+    ],
+    bad: [[null], ['items', null], [null, -1], null],
   },
   ending: {
     good: [

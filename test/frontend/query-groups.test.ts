@@ -12,6 +12,7 @@ import {
   pairOf,
   replies,
   roomOf,
+  SESSION,
   sends,
   TestFrontend,
   ts,
@@ -32,6 +33,8 @@ const check = (client: number) =>
     ordering: 'causal',
     hasPrecondition: true,
   }) as const;
+
+const WATCHED = { watch: { id: 1, waitedMs: 0 } };
 
 const values = (...all: unknown[]): CallOutcome[] => all.map((value) => ({ kind: 'value', value }));
 
@@ -117,6 +120,40 @@ describe('a group of fresh queries', () => {
     expect(asked(grouped(query(1), query(2)).answer({}), 'query')).to.have.length(4);
     const { frontend, pair } = grouped(query(1), query(2));
     expect(asked(frontend.declines(pair[0], 'INVALID'), 'query')).to.have.length(4);
+  });
+
+  it('holds watched queries too, and gives each the details of its own run', () => {
+    const { sent, answer } = grouped(query(1, WATCHED), query(2), query(3, { tracks: SESSION }));
+    const calls = sends(sent, 'query')[0]?.message.calls;
+    expect(calls?.map(({ wantsTables }) => wantsTables)).to.deep.equal([
+      true,
+      undefined,
+      undefined,
+    ]);
+    expect(calls?.map(({ tracks }) => tracks)).to.deep.equal([undefined, undefined, SESSION]);
+    const details = [{ tables: ['items'] }, {}, { includes: 7 }];
+    const [watched, plain, tracked] = replies(answer({ outcomes: values('a', 'b', 'c'), details }));
+    expect(watched).to.deep.include({ value: 'a', tables: ['items'] });
+    expect(plain).not.to.have.any.keys('tables', 'includes');
+    expect(tracked).to.include({ value: 'c', includes: 7 });
+  });
+
+  it('sends a watched or tracking query alone if an older replica omits the details', () => {
+    const { answer } = grouped(query(1, WATCHED), query(2), query(3, { tracks: SESSION }));
+    const effects = answer({ outcomes: values('a', 'b', 'c') });
+    expect(results(effects)).to.deep.equal(['2: b']);
+    const again = sends(effects, 'query').map(({ message }) => message.args.client);
+    expect(new Set(again)).to.have.all.keys(1, 3);
+  });
+
+  it('continues in groups that fit if a replica ends a large answer early', () => {
+    const { answer } = grouped(...[1, 2, 3, 4, 5, 6].map((client) => query(client)));
+    const effects = answer({ outcomes: values('a', 'b') });
+    expect(results(effects)).to.deep.equal(['1: a', '2: b']);
+    const again = sends(effects, 'query').map(({ message }) => message);
+    const groups = again.map(({ calls }) => calls?.map(({ args }) => args.client).join());
+    expect(new Set(groups)).to.have.all.keys('3,4', '5,6');
+    expect(again.some(({ collect }) => collect)).to.equal(false);
   });
 
   it('fails each query at its own deadline', () => {

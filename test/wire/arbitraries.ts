@@ -247,6 +247,8 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
             args: someArguments,
             user: text,
             caller: someClaims,
+            wantsTables: fc.boolean(),
+            tracks: session,
           },
           { requiredKeys: ['precondition', 'operation', 'args', 'user'] },
         ),
@@ -269,6 +271,15 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     digest: maybe(text),
     committed: maybe(whole),
     tables: maybe(fc.array(text, { maxLength: 3 })),
+    details: maybe(
+      fc.array(
+        fc.record(
+          { tables: fc.array(text, { maxLength: 3 }), includes: whole },
+          { requiredKeys: [] },
+        ),
+        { maxLength: 3 },
+      ),
+    ),
     outcomes: maybe(
       fc.array(
         fc.oneof(

@@ -5,6 +5,7 @@
  */
 
 import { idOfCall, traceRequest } from '../../base/followed-requests.js';
+import type { SessionId } from '../../base/ids.js';
 import { orderedIn } from '../../log/forced-log.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
 import type { Tip } from '../../wire/forced-messages.js';
@@ -59,16 +60,25 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
   const areExecuted = calls?.map(
     ({ precondition }) => precondition !== null && executedDigest(state, precondition) !== null,
   );
-  turn.effects.push({ kind: 'read', link, query, basis: basisFor(turn, query), areExecuted });
+  const includes = calls?.some(({ tracks }) => tracks !== undefined)
+    ? calls.map(({ tracks }) => tracks && lastIncluded(turn, tracks))
+    : undefined;
+  turn.effects.push({
+    kind: 'read',
+    link,
+    query,
+    basis: basisFor(turn, query),
+    areExecuted,
+    includes,
+  });
 }
 
-/** Adds how far the state includes the updates of the session that the query tracks (rule A28). */
-function basisFor(turn: Turn, { tracks }: Query): AnswerBasis {
-  if (tracks === undefined) return basis(turn);
-  const { executed, forced } = turn.state;
-  const includes = Math.max(executed.lastOf(tracks), forced.results.lastOf(tracks));
-  return { includes, ...basis(turn) };
-}
+const basisFor = (turn: Turn, { tracks }: Query): AnswerBasis =>
+  tracks === undefined ? basis(turn) : { includes: lastIncluded(turn, tracks), ...basis(turn) };
+
+/** Returns how far the state includes the updates of a session that a query tracks (rule A28). */
+const lastIncluded = ({ state: { executed, forced } }: Turn, session: SessionId): number =>
+  Math.max(executed.lastOf(session), forced.results.lastOf(session));
 
 function traceCall(turn: Turn, link: LinkId, { prev }: Query, call: QueryCall, id: number): void {
   const { frontends, value } = turn.state;

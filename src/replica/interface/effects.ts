@@ -57,6 +57,8 @@ export type ReplicaEffect =
       readonly basis: AnswerBasis;
       /** For each of the query's `calls`, whether it is the check of an executed update (rule A9). */
       readonly areExecuted?: readonly boolean[] | undefined;
+      /** For each of the query's `calls`, the `includes` of its answer (rule A28). Absent if no call tracks a session. */
+      readonly includes?: readonly (number | undefined)[] | undefined;
     }
   /** Send a `tick` at this time, or sooner if one was asked for sooner. */
   | { readonly kind: 'wake'; readonly atMs: number }

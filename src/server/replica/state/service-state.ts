@@ -12,7 +12,14 @@ import type { AnswerBasis } from '../../../replica/interface/effects.js';
 import { mergesForcedWrites, type Service } from '../../../engine/contract/define.js';
 import { failureText } from '../../../base/failure-text.js';
 import { stampTextFrom } from '../../../timestamp/stamp.js';
-import type { Answer, Declined, Outcome, Query, QueryCall } from '../../../wire/messages.js';
+import type {
+  Answer,
+  Declined,
+  Outcome,
+  Query,
+  QueryCall,
+  RunDetails,
+} from '../../../wire/messages.js';
 import { NO_DATABASE } from '../disk/snapshot.js';
 import { StateCopy } from '../../../engine/state-copy.js';
 import type { TroubleLog } from '../../../platform/runtime/trouble-log.js';
@@ -244,17 +251,17 @@ export class ServiceState {
     }
   }
 
-  /** Like `answer`, and names the tables that the query read, unless they are too many. */
-  answerWithTables(query: Query, basis: AnswerBasis): Answer | Declined {
+  /** Runs a query, and returns what its watchers must know: the tables that it read, unless they are too many. */
+  watched<Result>(run: () => Result): readonly [Result, RunDetails] {
     const { tracking } = this.#database;
-    if (tracking === undefined) return this.answer(query, basis);
+    if (tracking === undefined) return [run(), {}];
     const read = new Set<string>();
-    const answer = tracking.recordReads(read, () => this.answer(query, basis));
+    const result = tracking.recordReads(read, run);
     const tables = [...read];
     const fits =
       tables.length <= LIMITS.watchedTables &&
       tables.every(({ length }) => length <= LIMITS.stringLength);
-    return answer.kind === 'answer' && fits ? { ...answer, tables } : answer;
+    return [result, fits ? { tables } : {}];
   }
 
   /** Commits the shared transaction if that is due. Called after each turn. */

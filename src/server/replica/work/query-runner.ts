@@ -9,7 +9,7 @@ import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import { failureText } from '../../../base/failure-text.js';
 import { queryMsWithin } from '../../../base/service-limits.js';
-import type { CallOutcome, QueryCall } from '../../../wire/messages.js';
+import type { CallOutcome, QueryCall, RunDetails } from '../../../wire/messages.js';
 import type { Service } from '../../../engine/contract/define.js';
 import { declined, type ServiceState } from '../state/service-state.js';
 import { Probation, retryIn } from '../../shared/probation.js';
@@ -20,15 +20,38 @@ type Read = Extract<ReplicaEffect, { kind: 'read' }>;
 
 const EXECUTED: CallOutcome = { kind: 'executed' };
 
+const NO_DETAILS: RunDetails = {};
+
 const declinedCall = ({ code, message }: HearsayError): CallOutcome => ({
   kind: 'declined',
   code,
   message: failureText(message),
 });
 
+/** A group that is running, with its results so far. */
+interface RunningGroup {
+  readonly read: Read;
+  readonly outcomes: CallOutcome[];
+  /** Null unless a call is watched, or tracks a session. */
+  readonly details: RunDetails[] | null;
+  bytes: number;
+}
+
+function startGroup(read: Read, calls: readonly QueryCall[]): RunningGroup {
+  const wantsDetails = read.includes !== undefined || calls.some(({ wantsTables }) => wantsTables);
+  return { read, outcomes: [], details: wantsDetails ? [] : null, bytes: 0 };
+}
+
+function addResult(group: RunningGroup, outcome: CallOutcome, details = NO_DETAILS): void {
+  const includes = group.read.includes?.[group.outcomes.length];
+  group.outcomes.push(outcome);
+  group.details?.push(includes === undefined ? details : { includes, ...details });
+  group.bytes += bytesOf(outcome) + (details === NO_DETAILS ? 0 : bytesOf(details));
+}
+
 export interface QueryRunnerInit {
   readonly name: string;
-  readonly service: Pick<ServiceState, 'answer' | 'answerWithTables' | 'read'>;
+  readonly service: Pick<ServiceState, 'answer' | 'watched' | 'read'>;
   readonly limitsOf: Service['limitsOf'];
   readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
   readonly links: Pick<Links, 'send' | 'isCongested'>;
@@ -46,8 +69,7 @@ export class QueryRunner {
   /** The queries that were slow in this turn. */
   #slow: QueryCall[] = [];
   #beganMs = 0;
-  /** The group that is running, with the outcomes so far. */
-  #group: { readonly read: Read; readonly outcomes: CallOutcome[]; bytes: number } | null = null;
+  #group: RunningGroup | null = null;
 
   constructor(init: QueryRunnerInit) {
     this.#init = init;
@@ -66,12 +88,10 @@ export class QueryRunner {
     if (query.calls !== undefined) return this.#runGroup(read, query.calls);
     const refusal = this.#begin(link, query, query.timeoutMs);
     if (refusal !== null) return this.decline(read, refusal);
-    links.send(
-      link,
-      query.wantsTables === true
-        ? service.answerWithTables(query, basis)
-        : service.answer(query, basis),
-    );
+    if (query.wantsTables === true) {
+      const [answer, details] = service.watched(() => service.answer(query, basis));
+      links.send(link, answer.kind === 'answer' ? Object.assign(answer, details) : answer);
+    } else links.send(link, service.answer(query, basis));
     this.#end(query);
   }
 
@@ -79,35 +99,34 @@ export class QueryRunner {
   #runGroup(read: Read, calls: readonly QueryCall[]): void {
     const { service, links } = this.#init;
     const { link, query, basis, areExecuted } = read;
-    if (this.#group?.read !== read) this.#group = { read, outcomes: [], bytes: 0 };
+    if (this.#group?.read !== read) this.#group = startGroup(read, calls);
     const group = this.#group;
-    const { outcomes } = group;
+    const { outcomes, details } = group;
     // A group carries the shortest timeout of its calls, and the longest is at most twice that.
     const timeoutMs = 2 * query.timeoutMs;
     for (const call of calls.slice(outcomes.length)) {
       if (group.bytes > LIMITS.groupQueryBytes) break;
-      const outcome =
-        areExecuted?.[outcomes.length] === true ? EXECUTED : this.#call(link, call, timeoutMs);
-      outcomes.push(outcome);
-      group.bytes += bytesOf(outcome);
+      if (areExecuted?.[outcomes.length] === true) addResult(group, EXECUTED);
+      else this.#call(group, call, timeoutMs);
     }
     this.#group = null;
     const answer = service.answer(query, basis);
-    links.send(link, answer.kind === 'answer' ? { ...answer, outcomes } : answer);
+    const results = details === null ? { outcomes } : { outcomes, details };
+    links.send(link, answer.kind === 'answer' ? Object.assign(answer, results) : answer);
   }
 
-  #call(link: LinkId, call: QueryCall, timeoutMs: number): CallOutcome {
-    const refusal = this.#begin(link, call, timeoutMs);
-    if (refusal !== null) return declinedCall(refusal);
-    let outcome: CallOutcome;
+  #call(group: RunningGroup, call: QueryCall, timeoutMs: number): void {
+    const { service } = this.#init;
+    const refusal = this.#begin(group.read.link, call, timeoutMs);
+    if (refusal !== null) return addResult(group, declinedCall(refusal));
     try {
-      outcome = this.#init.service.read(call);
+      if (call.wantsTables === true) addResult(group, ...service.watched(() => service.read(call)));
+      else addResult(group, service.read(call));
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
-      outcome = declinedCall(error);
+      addResult(group, declinedCall(error));
     }
     this.#end(call);
-    return outcome;
   }
 
   /** Sets the allowance of a call, or returns the reason not to run it. */
@@ -151,8 +170,8 @@ export class QueryRunner {
   /** Fails a query with an error that no front end retries. Returns false if the rest of its group has yet to run. */
   onOverrun(read: Read, what: string): boolean {
     const { scheduler, operations, limitsOf } = this.#init;
-    const outcomes = this.#group?.read === read ? this.#group.outcomes : null;
-    const call = (outcomes && read.query.calls?.[outcomes.length]) ?? read.query;
+    const group = this.#group?.read === read ? this.#group : null;
+    const call = (group && read.query.calls?.[group.outcomes.length]) ?? read.query;
     const { operation, precondition } = call;
     const nowMs = scheduler.monotonicMs();
     const name = operation === SQL.name ? 'the statement' : operation;
@@ -169,9 +188,9 @@ export class QueryRunner {
       : line;
     this.#probation.onOverrun(call, message, nowMs);
     const error = new HearsayError('TOO_LARGE', message);
-    if (outcomes === null) this.decline(read, error);
-    else outcomes.push(declinedCall(error));
-    return outcomes === null;
+    if (group === null) this.decline(read, error);
+    else addResult(group, declinedCall(error));
+    return group === null;
   }
 
   decline({ link, query }: Read, error: HearsayError): void {
