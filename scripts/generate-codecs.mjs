@@ -17,6 +17,7 @@ const FREQUENT = [
   'client-query',
   'query',
   'answer',
+  'collected',
   'answered',
 ];
 const OUTPUT = 'src/wire/unrolled.generated.ts';

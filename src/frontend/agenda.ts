@@ -35,16 +35,19 @@ function dueAtMs(turn: Turn, pending: Pending): number {
   const { deadlineMs, hedgeAtMs, askAgainAtMs, declined, outstanding } = pending;
   return Math.min(
     deadlineMs,
-    // A slow group may have to split, even if no further replica can be asked.
-    hasCandidate(state, pending) || (pending.kind === 'update' && pending.calls.length > 1)
-      ? hedgeAtMs
-      : Number.POSITIVE_INFINITY,
+    mayHedge(turn, pending) ? hedgeAtMs : Number.POSITIVE_INFINITY,
     declined.size > 0 ? askAgainAtMs : Number.POSITIVE_INFINITY,
     silenceAtMs(state, outstanding.keys(), nowMs),
     pending.kind === 'update' ? recountDueMs(turn, pending) : Number.POSITIVE_INFINITY,
     pending.kind === 'query' ? quorumReadDueMs(turn, pending) : Number.POSITIVE_INFINITY,
   );
 }
+
+/** Even if no further replica can be asked, a slow group of updates may split, and a standby may take over a query. */
+const mayHedge = ({ state }: Turn, pending: Pending): boolean =>
+  hasCandidate(state, pending) ||
+  (pending.kind === 'update' && pending.calls.length > 1) ||
+  (pending.kind === 'query' && pending.standbys.size > 0);
 
 /** Returns when to ask again, or stop waiting for, members that acknowledged in another epoch. */
 function recountDueMs({ state, nowMs }: Turn, pending: PendingUpdate): number {

@@ -1,8 +1,8 @@
 /**
  * Sends a query to two replicas at once (rule A10).
  * - `causal` returns the first answer.
- * - `fresh` also asks R members what they hold, and returns an answer that reflects this target. If no answer does, a
- *   second round asks again with the target as `prev`.
+ * - `fresh` asks R members what they hold, and one of them for the answer, which must reflect this target. If no answer
+ *   does, a second round asks again with the target as `prev`.
  * - `auto` is `fresh` while R members answer, else `causal`.
  *
  * The queries of one turn take these steps in groups. A query that its group's answer does not serve continues in a
@@ -25,8 +25,10 @@ import {
   idInRound,
   messageOf,
   openQuery,
+  takeOver,
 } from './send-query.js';
 import { type Given, pickAnswer, pickAnswerNow } from './sharing.js';
+import { answersOfRound, isReady, isRunning, noteReport, readyStandby } from './standbys.js';
 import {
   type LinkId,
   type PendingQuery,
@@ -85,11 +87,17 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
   if (level === 'causal') {
     if (answers.size > 0 && answerFrom(turn, pending, answers, 'causal')) return;
   } else if (target !== null) {
-    if (answerFrom(turn, pending, freshAnswers(turn, pending, target), 'fresh')) return;
-    if (pending.round === 1) return secondRound(turn, pending);
+    const fresh = freshAnswers(turn, pending, target);
+    if (pending.round === 1 && fresh.length > 0) state.areReplicasApart = false;
+    if (answerFrom(turn, pending, fresh, 'fresh')) return;
+    if (pending.round === 1 && !isRunning(turn, pending)) return secondRound(turn, pending);
   }
   const missing = stillWanted(turn, pending) - awaited(state, pending, nowMs);
   if (missing > 0) askMore(turn, pending, missing);
+  if (awaited(state, pending, nowMs) === 0 && answersOfRound(pending).length === 0) {
+    const standby = readyStandby(turn, pending);
+    if (standby !== undefined) takeOver(turn, pending, standby);
+  }
   const refusal = versionRefusal(turn, pending);
   if (refusal !== null) return failQuery(turn, pending, 'VERSION', refusal);
   // No replica is left to ask, so `auto` falls back to a causal answer.
@@ -104,7 +112,7 @@ export function advanceQuery(turn: Turn, pending: PendingQuery): void {
 /** Answers that this round still needs. */
 function stillWanted(turn: Turn, pending: PendingQuery): number {
   if (pending.level === 'causal') return ASKED_AT_ONCE;
-  if (pending.round === 2) return 1;
+  if (pending.round === 2) return readyStandby(turn, pending) === undefined ? 1 : 0;
   const missingReports = readQuorum(turn.state) - pending.reports.size;
   return pending.tried.size === 0 ? Math.max(missingReports, ASKED_AT_ONCE) : missingReports;
 }
@@ -119,8 +127,10 @@ const invalidCheckOf = ({ calls, declined }: PendingQuery): Declined | undefined
     : [...declined.values()].find(({ code }) => code === 'INVALID');
 
 /** If all members answer and too few count, they are starting or changing the epoch. That soon passes. */
-const allMembersAnswered = ({ state }: Turn, { answers }: PendingQuery): boolean =>
-  state.known?.configuration.members.every(({ name }) => answers.has(name)) === true;
+const allMembersAnswered = ({ state }: Turn, pending: PendingQuery): boolean =>
+  state.known?.configuration.members.every(
+    ({ name }) => pending.answers.has(name) || isReady(pending, name),
+  ) === true;
 
 /** Answers the clients with one of these answers, at once or when it is shared. False if there is none. */
 function answerFrom(
@@ -134,7 +144,7 @@ function answerFrom(
   return picked !== null;
 }
 
-/** Asks two replicas to answer once they cover the target, because no answer so far does. */
+/** Asks a replica to answer once it covers the target, because no answer so far does. */
 function secondRound(turn: Turn, pending: PendingQuery): void {
   beginRound(turn, pending, 2);
   const { prev, alternative = prev } = messageOf(turn, pending);
@@ -161,7 +171,10 @@ export function onAnswer(
   replica: Replica,
   message: Answer,
 ): void {
-  if (message.requestId === currentId(pending)) noteAnswer(turn, pending, replica.name);
+  if (message.requestId === currentId(pending)) {
+    noteAnswer(turn, pending, replica.name);
+    pending.standbys.delete(replica.name);
+  }
   // One replica that executed the update is proof enough, whatever the check says elsewhere.
   if (message.outcome.kind === 'executed')
     return finish(turn, pending, [replica.name, message], 'causal');
@@ -177,6 +190,7 @@ export function onReport(
   message: Collected,
 ): void {
   addReport(turn, pending, replica, message);
+  noteReport(turn, pending, replica.name, message);
   advanceQuery(turn, pending);
 }
 
@@ -186,7 +200,10 @@ export function onQueryDeclined(
   replica: Pick<Replica, 'name'>,
   message: Declined,
 ): void {
-  if (message.requestId === currentId(pending)) pending.outstanding.delete(replica.name);
+  if (message.requestId === currentId(pending)) {
+    pending.outstanding.delete(replica.name);
+    pending.standbys.delete(replica.name);
+  }
   pending.declined.set(replica.name, message);
   if (invalidCheckOf(pending) !== undefined) return advanceQuery(turn, pending);
   // Every replica would reject this query in the same way, unless that replica runs a newer service.
@@ -272,9 +289,19 @@ export function tickQuery(turn: Turn, pending: PendingQuery): void {
   forgiveDeclined(pending, nowMs);
   if (nowMs >= pending.hedgeAtMs) {
     pending.hedgeAtMs = nowMs + turn.state.hedgeAfterMs;
-    askMore(turn, pending, 1);
+    hedge(turn, pending);
   }
   advanceQuery(turn, pending);
+}
+
+/** Has one more replica run a late query. A standby is first, unless only reports are missing. */
+function hedge(turn: Turn, pending: PendingQuery): void {
+  // An answer with unshared records may never become usable (rule A16).
+  const lacksAnswer =
+    pending.round === 2 || answersOfRound(pending).every(({ unshared }) => unshared !== undefined);
+  const standby = lacksAnswer ? readyStandby(turn, pending) : undefined;
+  if (standby === undefined) askMore(turn, pending, 1);
+  else takeOver(turn, pending, standby);
 }
 
 /** Returns a replica's VERSION message once no replica is left that may have the query (rules I), else null. */

@@ -4,18 +4,12 @@
  */
 
 import type { Answer, Collected } from '../wire/messages.js';
-import { awaited, countNearer, isSilent } from './routing.js';
+import { awaited, isSilent } from './routing.js';
 import { mayBlockReplicas } from './send-query.js';
 import type { Given } from './sharing.js';
-import {
-  HEDGE_MIN_MS,
-  isOfEpoch,
-  type PendingQuery,
-  type Replica,
-  readQuorum,
-  type Target,
-} from './state.js';
+import { isOfEpoch, type PendingQuery, type Replica, readQuorum, type Target } from './state.js';
 import { closedSince, mergeOf, NO_TIP, reflects } from './target.js';
+import { isPassedOver } from './tiers.js';
 import { currentId, type Turn } from './turn.js';
 
 /** A quorum read that found too few members in sync restarts after this long. */
@@ -46,10 +40,10 @@ export function setTarget({ state }: Turn, pending: PendingQuery): void {
 export function freshAnswers(turn: Turn, pending: PendingQuery, target: Target): Given[] {
   const fresh: Given[] = [];
   for (const given of pending.answers) {
-    const [, answer] = given;
+    const [name, answer] = given;
     // A replica that was asked for the target has it, though closed origins have left its timestamp.
     if (pending.round === 2 && answer.requestId === currentId(pending)) learnClosed(turn, answer);
-    else if (!reflects(answer, target) || prefersNearer(turn, pending, given)) continue;
+    else if (!reflects(answer, target) || isPassedOver(turn, pending, name)) continue;
     fresh.push(given);
   }
   return fresh;
@@ -58,20 +52,6 @@ export function freshAnswers(turn: Turn, pending: PendingQuery, target: Target):
 /** Lowers the cut by an answer that covers it. An origin with a lower count in the answer is closed (rules D). */
 function learnClosed({ state: { known } }: Turn, { valueTimestamp }: Answer): void {
   if (known !== null && known.cut !== null) known.cut = closedSince(known.cut, valueTimestamp);
-}
-
-/**
- * Whether to pass over a distant answer, and ask near replicas again (rule A20). The session would depend on records
- * that its site may lack, and a cut at that moment would block it. A lone near replica is no better, because its
- * answer waits for a distant second holder.
- */
-function prefersNearer({ state, nowMs }: Turn, pending: PendingQuery, [name]: Given): boolean {
-  const { calls, round, roundStartedAtMs } = pending;
-  if (calls[0].isCheck) return false;
-  // If the distant replica is still heard, the near replicas are slow and the site is not cut off.
-  const heardAtMs = state.replicas.get(name)?.lastHeardMs ?? 0;
-  if (round === 2 && heardAtMs - roundStartedAtMs >= HEDGE_MIN_MS) return false;
-  return countNearer(state, name, nowMs) >= (calls[0].acceptsOneCopy ? 1 : 2);
 }
 
 /** Whether a quorum read found too few members in sync, or waits for records that only a silent member holds. */

@@ -4,16 +4,19 @@
  */
 
 import { idOfCall, traceRequest } from '../base/followed-requests.js';
+import type { Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Query } from '../wire/messages.js';
 import { cancelOutstanding } from './cancels.js';
+import { type Cast, castOf } from './executor.js';
 import { primaryOf } from './on-forced.js';
 import { callOf } from './query-groups.js';
 import { candidates } from './routing.js';
 import { replicaTimeoutMs } from './send-update.js';
 import { EMPTY_CALL } from './sharing.js';
-import type { FrontendTuning, PendingQuery, ReadCall, ReadGroup } from './state.js';
+import { executorsOf } from './standbys.js';
+import type { Asked, FrontendTuning, PendingQuery, ReadCall, ReadGroup, Replica } from './state.js';
 import { currentId, newAsking, nextRequestId, type Turn } from './turn.js';
 
 /** Ask two replicas even if one is enough, and use the faster answer. */
@@ -31,6 +34,7 @@ export function openQuery(turn: Turn, calls: ReadGroup, requestId?: number): Pen
     calls,
     level: calls[0].level,
     answers: new Map(),
+    standbys: new Set(),
     reports: new Map(),
     target: null,
     round: 1,
@@ -47,6 +51,7 @@ export function beginRound(turn: Turn, pending: PendingQuery, round: 1 | 2): voi
   pending.roundStartedAtMs = turn.nowMs;
   pending.hedgeAtMs = turn.nowMs + turn.state.hedgeAfterMs;
   pending.outstanding.clear();
+  pending.standbys.clear();
   pending.tried.clear();
   numberRound(turn, pending);
 }
@@ -67,21 +72,48 @@ export const nameOfRead = ({ isCheck, request }: ReadCall): string =>
 
 /** Asks up to `count` more replicas. */
 export function askMore(turn: Turn, pending: PendingQuery, count: number): void {
-  if (mayBlockReplicas(turn, pending)) return;
+  const replicas = nextReplicas(turn, pending, count);
+  if (replicas.length === 0) return;
+  const message = messageOf(turn, pending);
+  send(turn, pending, castOf(turn, pending, replicas, message), message);
+}
+
+function nextReplicas(turn: Turn, pending: PendingQuery, count: number): Replica[] {
+  if (mayBlockReplicas(turn, pending)) return [];
   const { state, nowMs } = turn;
-  const { calls, level } = pending;
   // A quorum read that crosses sites includes the primary, whose report spares the wait for uncommitted entries.
   const primary = wantsReports(pending) ? primaryOf(state, nowMs) : null;
   const favourite = primary !== null && primary.tier > 0 ? primary : null;
-  const { session } = calls[0].request;
-  const asked = candidates(state, pending, session, nowMs, favourite).slice(0, count);
-  if (asked.length === 0) return;
-  const message = messageOf(turn, pending);
-  for (const { name, link } of asked) {
+  const { session } = pending.calls[0].request;
+  return candidates(state, pending, session, nowMs, favourite).slice(0, count);
+}
+
+/**
+ * Has a ready standby run the query, unless the query may be blocking two executors (rule A25). A further member
+ * reports in the place of an executor that has not.
+ */
+export function takeOver(turn: Turn, pending: PendingQuery, standby: Replica): void {
+  if (countBlocked(turn, pending, executorsOf(pending)) >= ASKED_AT_ONCE) return;
+  const reporters = pending.target === null ? nextReplicas(turn, pending, 1) : [];
+  const cast: Cast = [[standby, 'runs'], ...reporters.map((each) => [each, 'reports'] as const)];
+  send(turn, pending, cast, messageOf(turn, pending));
+}
+
+function send(turn: Turn, pending: PendingQuery, cast: Cast, message: Unsent): void {
+  const { state, nowMs } = turn;
+  const { calls, level } = pending;
+  // The executor and its helpers get the same message, which is then encoded once.
+  if (cast.some(([, role]) => role === 'helps')) message.executor = (cast[0] as Cast[0])[0].name;
+  let forReporters: Query | undefined;
+  for (const [{ name, link }, role] of cast) {
     if (link === null) continue;
     pending.tried.add(name);
     pending.outstanding.set(name, { link, atMs: nowMs });
-    turn.effects.push({ kind: 'send', link, message });
+    if (role === 'runs') pending.standbys.delete(name);
+    else pending.standbys.add(name);
+    const sent =
+      role === 'reports' ? (forReporters ??= { reportsOnly: true, ...message }) : message;
+    turn.effects.push({ kind: 'send', link, message: sent });
   }
   if (!state.tuning.trace) return;
   for (const [index, call] of calls.entries()) {
@@ -89,7 +121,7 @@ export function askMore(turn: Turn, pending: PendingQuery, count: number): void 
     traceRequest(turn, id, () => ({
       event: nameOfRead(call),
       id: String(id),
-      to: asked.map(({ name }) => name).join(' '),
+      to: cast.map(([{ name }]) => name).join(' '),
       before: call.request.prev.merge(message.prev),
       detail: level,
     }));
@@ -102,18 +134,26 @@ const wantsReports = ({ level, round }: PendingQuery): boolean => level !== 'cau
  * Whether the query itself may be the reason why its replicas do not answer (rule A25). It would then block every
  * further replica too, so it waits until the asked replicas must have stopped it.
  */
-export function mayBlockReplicas(
-  { state, nowMs }: Turn,
-  { answers, outstanding, calls }: PendingQuery,
-): boolean {
+export function mayBlockReplicas(turn: Turn, pending: PendingQuery): boolean {
+  const { answers, outstanding } = pending;
   if (answers.size > 0 || outstanding.size < ASKED_AT_ONCE) return false;
+  return countBlocked(turn, pending, outstanding.keys()) >= ASKED_AT_ONCE;
+}
+
+/** Counts the replicas that have been silent since they got the query, and may still be running it. */
+function countBlocked(
+  { state, nowMs }: Turn,
+  { outstanding, calls }: PendingQuery,
+  names: Iterable<Name>,
+): number {
   const runningMs = runningMsOf(state.tuning, calls);
   let blocked = 0;
-  for (const [name, { atMs }] of outstanding) {
+  for (const name of names) {
+    const { atMs } = outstanding.get(name) as Asked;
     const heardAtMs = state.replicas.get(name)?.lastHeardMs ?? 0;
     if (heardAtMs < atMs + state.hedgeAfterMs && nowMs < atMs + runningMs) blocked++;
   }
-  return blocked >= ASKED_AT_ONCE;
+  return blocked;
 }
 
 /**
@@ -129,7 +169,10 @@ function runningMsOf({ queryMsOf }: FrontendTuning, calls: Readonly<ReadGroup>):
   return longestMs + ANSWER_MS;
 }
 
-export function messageOf(turn: Turn, pending: PendingQuery): Query {
+/** A query that can still get its executor. */
+type Unsent = Query & { executor?: Name };
+
+export function messageOf(turn: Turn, pending: PendingQuery): Unsent {
   const { calls } = pending;
   const lone = calls.length === 1 ? calls[0] : null;
   const target = pending.round === 2 ? pending.target : null;

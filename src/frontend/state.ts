@@ -228,6 +228,8 @@ export interface PendingQuery extends Asking {
   readonly calls: Readonly<ReadGroup>;
   readonly level: Consistency;
   readonly answers: Map<Name, Answer>;
+  /** Replicas asked in this round that are not known to run the query, best first. */
+  readonly standbys: Set<Name>;
   /** The logs that members have reported so far, at most R. */
   readonly reports: Map<MemberId, Report>;
   /** The merge of R reports, which a fresh answer must reflect. */
@@ -269,6 +271,8 @@ export interface FrontendState {
   readonly touched: Pending[];
   /** The queries that wait for the end of this turn. */
   readonly newQueries: ReadCall[];
+  /** Whether the latest quorum read found neither replica of its pair up to date, as under constant writes. */
+  areReplicasApart: boolean;
   /** Weights of the requests under way, by connection. */
   readonly pendingByClient: Map<LinkId, number>;
   /** The size of the arguments of all requests under way. */
@@ -357,6 +361,7 @@ export function emptyState(self: FrontendIdentity, tuning: FrontendTuning): Fron
     agenda: new TimeSlots(LOOK_LATE_MS),
     touched: [],
     newQueries: [],
+    areReplicasApart: false,
     gathered: [],
     heldBack: new Set(),
     formsByClient: new Map(),

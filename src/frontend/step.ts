@@ -263,6 +263,10 @@ function onReplicaMessage(
   if ('latest' in message) hearStamp(state, message.latest);
   if (message.kind === 'answer' && noteHeld(state, replica, message)) return advanceHeldBack(turn);
   if (message.kind !== 'collected') noLongerToCancel(state, message.requestId, link);
+  else if (message.standsByAt !== undefined) {
+    replica.holds = message.standsByAt;
+    noLongerToCancel(state, message.requestId, link);
+  }
   const pending = state.pending.get(message.requestId);
   if (pending === undefined) return;
   state.touched.push(pending);

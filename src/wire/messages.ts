@@ -335,6 +335,10 @@ export const MESSAGES = {
     /** As in `client-query`. */
     tracks: since(5, optional(session)),
     caller,
+    /** The replica that runs the query. Any other stands by, unless it holds updates that this one may lack (rule A10). */
+    executor: since(6, optional(name)),
+    /** The receiver stands by, whatever it holds. */
+    reportsOnly: since(6, optional(flag)),
   }),
 
   answer: message(33, 'replica > frontend', {
@@ -377,7 +381,7 @@ export const MESSAGES = {
     ),
   }),
 
-  /** The first half of the answer to a query that has to wait. */
+  /** A report without an answer, from a replica that has to wait, or that stands by. */
   collected: message(34, 'replica > frontend', {
     requestId,
     replicaTimestamp: timestamp,
@@ -385,6 +389,8 @@ export const MESSAGES = {
     epoch: whole(),
     tip,
     committed: since(4, optional(whole())),
+    /** The replica's valueTS, if it stands by: it could run the query now, but sends no answer (rule A10). */
+    standsByAt: since(6, optional(timestamp)),
   }),
 
   /** The replica rejects a request. Another replica may accept it. */

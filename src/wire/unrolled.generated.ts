@@ -274,7 +274,11 @@ export const UNROLLED: {
         to.version >= 5 && shape.calls.encode(message.calls, to),
         to.version >= 5 && shape.tracks.encode(message.tracks, to),
         to.version >= 5 && shape.caller.encode(message.caller, to),
+        to.version >= 6 && shape.executor.encode(message.executor, to),
+        to.version >= 6 && shape.reportsOnly.encode(message.reportsOnly, to),
       ];
+      if (to.version < 6) encoded.pop();
+      if (to.version < 6) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
@@ -282,7 +286,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(10, 14);
+      const count = from.fieldsBetween(10, 16);
       const requestId = shape.requestId.read(from);
       const prev = shape.prev.read(from);
       const alternative = shape.alternative.read(from);
@@ -297,6 +301,8 @@ export const UNROLLED: {
       const calls = count > 11 ? shape.calls.read(from) : undefined;
       const tracks = count > 12 ? shape.tracks.read(from) : undefined;
       const caller = count > 13 ? shape.caller.read(from) : undefined;
+      const executor = count > 14 ? shape.executor.read(from) : undefined;
+      const reportsOnly = count > 15 ? shape.reportsOnly.read(from) : undefined;
       const message: Writable<MessageOf<'query'>> = {
         kind: 'query',
         requestId,
@@ -314,6 +320,8 @@ export const UNROLLED: {
       if (calls !== undefined) message.calls = calls;
       if (tracks !== undefined) message.tracks = tracks;
       if (caller !== undefined) message.caller = caller;
+      if (executor !== undefined) message.executor = executor;
+      if (reportsOnly !== undefined) message.reportsOnly = reportsOnly;
       return message;
     },
   }),
@@ -383,6 +391,43 @@ export const UNROLLED: {
       if (outcomes !== undefined) message.outcomes = outcomes;
       if (includes !== undefined) message.includes = includes;
       if (details !== undefined) message.details = details;
+      return message;
+    },
+  }),
+  collected: ({ shape }) => ({
+    encode: (message, to) => {
+      const encoded = [
+        shape.requestId.encode(message.requestId, to),
+        shape.replicaTimestamp.encode(message.replicaTimestamp, to),
+        shape.counted.encode(message.counted, to),
+        shape.epoch.encode(message.epoch, to),
+        shape.tip.encode(message.tip, to),
+        to.version >= 4 && shape.committed.encode(message.committed, to),
+        to.version >= 6 && shape.standsByAt.encode(message.standsByAt, to),
+      ];
+      if (to.version < 6) encoded.pop();
+      if (to.version < 4) encoded.pop();
+      return encoded;
+    },
+    read: (from) => {
+      const count = from.fieldsBetween(5, 7);
+      const requestId = shape.requestId.read(from);
+      const replicaTimestamp = shape.replicaTimestamp.read(from);
+      const counted = shape.counted.read(from);
+      const epoch = shape.epoch.read(from);
+      const tip = shape.tip.read(from);
+      const committed = count > 5 ? shape.committed.read(from) : undefined;
+      const standsByAt = count > 6 ? shape.standsByAt.read(from) : undefined;
+      const message: Writable<MessageOf<'collected'>> = {
+        kind: 'collected',
+        requestId,
+        replicaTimestamp,
+        counted,
+        epoch,
+        tip,
+      };
+      if (committed !== undefined) message.committed = committed;
+      if (standsByAt !== undefined) message.standsByAt = standsByAt;
       return message;
     },
   }),

@@ -143,7 +143,7 @@ describe('a group of fresh queries', () => {
     const effects = answer({ outcomes: values('a', 'b', 'c') });
     expect(results(effects)).to.deep.equal(['2: b']);
     const again = sends(effects, 'query').map(({ message }) => message.args.client);
-    expect(new Set(again)).to.have.all.keys(1, 3);
+    expect([...new Set(again)]).to.deep.equal([1, 3]);
   });
 
   it('continues in groups that fit if a replica ends a large answer early', () => {

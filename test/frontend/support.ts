@@ -313,6 +313,15 @@ export class TestFrontend {
     });
   }
 
+  /** A replica reports its position, and does not run the query. */
+  standsBy(
+    number: number,
+    at = VectorTimestamp.zero,
+    fields: Partial<Collected> = {},
+  ): FrontendEffect[] {
+    return this.collected(number, { replicaTimestamp: at, standsByAt: at, ...fields });
+  }
+
   declines(number: number, code: Declined['code'], message = `${code} of rm-${number}`) {
     const requestId = this.lastRequest(number);
     return this.message(number, { kind: 'declined', requestId, code, message });

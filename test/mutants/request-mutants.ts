@@ -4,6 +4,7 @@ import { HearsayError } from '../../src/base/errors.js';
 import type * as sessionState from '../../src/client/session-state.js';
 import type * as onUpdate from '../../src/frontend/on-update.js';
 import type * as stamps from '../../src/frontend/stamps.js';
+import type * as standbys from '../../src/frontend/standbys.js';
 import type * as frontendState from '../../src/frontend/state.js';
 import type * as target from '../../src/frontend/target.js';
 import { fail } from '../../src/frontend/turn.js';
@@ -15,6 +16,8 @@ import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
 import type { ClientUpdate } from '../../src/wire/messages.js';
 import type { Mutant, Wrapper } from './mutant.js';
 import { aroundFrontend, aroundReplica, aroundSession, wrap } from './wrappers.js';
+
+const EXECUTOR = 'test/frontend/executor.test.ts';
 
 const askingShared = (
   change: (asked: sharedQuery.WatchRequest) => sharedQuery.WatchRequest,
@@ -308,6 +311,47 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
     test: {
       file: 'test/frontend/fresh-query.test.ts',
       title: 'is not answered by what a replica holds but has not executed',
+    },
+  },
+  {
+    id: 'standby-report-ignored',
+    rule: 'A10',
+    about: 'a front end counts the report of a standby, but not the records in it',
+    wrappers: [
+      aroundFrontend((step) => (state, event) => {
+        if (event.kind !== 'replica-message' || !('standsByAt' in event.message))
+          return step(state, event);
+        const message = { ...event.message, replicaTimestamp: VectorTimestamp.zero };
+        return step(state, { ...event, message });
+      }),
+    ],
+    test: { file: EXECUTOR, title: 'is not answered by an executor that lacks a reported record' },
+  },
+  {
+    id: 'standby-never-takes-over',
+    rule: 'A10',
+    about: 'a query waits for its executor although a standby could run it',
+    wrappers: [
+      wrap<typeof standbys>('src/frontend/standbys.ts', { readyStandby: () => () => undefined }),
+    ],
+    test: { file: EXECUTOR, title: 'runs at the standby if the executor declines' },
+  },
+  {
+    id: 'standby-never-helps',
+    rule: 'A10',
+    about:
+      'a standby leaves a query to an executor that lacks its updates, which costs a second round',
+    wrappers: [
+      aroundReplica((step) => (state, event) => {
+        if (event.kind !== 'message' || event.message.kind !== 'query') return step(state, event);
+        const { executor = state.self.name } = event.message;
+        if (executor === state.self.name) return step(state, event);
+        return step(state, { ...event, message: { ...event.message, reportsOnly: true } });
+      }),
+    ],
+    test: {
+      file: 'test/replica/on-query.test.ts',
+      title: 'runs it too while the executor has not confirmed its gossip',
     },
   },
   {

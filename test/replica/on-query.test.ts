@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
-import type { SessionId } from '../../src/base/ids.js';
+import type { Name, SessionId } from '../../src/base/ids.js';
+import type { Query } from '../../src/wire/messages.js';
 import {
   appended,
   body,
@@ -42,6 +43,58 @@ describe('answering a query (A10)', () => {
     const later = replica.gossip(2, [record('rm-2', 1)]);
     expect(effectsOf(later, 'read')).to.have.length(1);
     expect(sends(later, 'collected'), 'told once').to.deep.equal([]);
+  });
+
+  describe('that another replica runs', () => {
+    const executor = 'rm-2' as Name;
+    const runs = (fields: Partial<Query>): boolean =>
+      effectsOf(replica.query({ collect: true, ...fields }), 'read').length > 0;
+
+    function acceptUpdate(): void {
+      replica.update(body(1));
+      replica.durable();
+    }
+
+    it('only reports, with the records that it has executed but not written yet', () => {
+      replica.gossip(3, [record('rm-3', 1)]);
+      const effects = replica.query({ collect: true, executor });
+      expect(effectsOf(effects, 'read')).to.deep.equal([]);
+      const { standsByAt, replicaTimestamp, counted } = sent(effects, 'collected');
+      expect(standsByAt?.equals(ts({ 'rm-3': 1 }))).to.equal(true);
+      expect([replicaTimestamp.size, counted]).to.deep.equal([0, true]);
+      expect(runs({ executor: 'rm-1' as Name })).to.equal(true);
+    });
+
+    it('runs it too while the executor has not confirmed its gossip', () => {
+      acceptUpdate();
+      expect(runs({ executor })).to.equal(true);
+      expect(runs({ reportsOnly: true })).to.equal(false);
+      replica.message(12, { kind: 'gossip-acknowledged', serial: 1, replicaTimestamp: ts({}) });
+      expect(runs({ executor })).to.equal(false);
+    });
+
+    it('runs it too while an unreachable executor is not known to hold its state', () => {
+      replica.gossip(3, [record('rm-3', 1)]);
+      replica.down(12);
+      expect(runs({ executor })).to.equal(true);
+    });
+
+    it('stands by only once it could take over', () => {
+      const prev = ts({ 'rm-3': 1 });
+      const waits = replica.query({ collect: true, reportsOnly: true, prev });
+      expect(sent(waits, 'collected').standsByAt).to.equal(undefined);
+      const ready = replica.fetched(3, [record('rm-3', 1)]);
+      expect(sent(ready, 'collected').standsByAt?.equals(prev)).to.equal(true);
+    });
+
+    it('still reports that the update of a check has executed', () => {
+      acceptUpdate();
+      const { session, n } = body(1);
+      const call = { precondition: { session, n }, operation: 'set', args: {}, user: '' };
+      const alone = replica.query({ reportsOnly: true, ...call });
+      expect(sent(alone, 'answer').outcome.kind).to.equal('executed');
+      expect(runs({ reportsOnly: true, calls: [call, call] })).to.equal(true);
+    });
   });
 
   it('accepts either form of the dependencies, so a dead replica blocks no request', () => {

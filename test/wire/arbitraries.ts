@@ -236,6 +236,8 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     user: text,
     timeoutMs,
     wantsTables: maybe(fc.boolean()),
+    executor: maybe(name),
+    reportsOnly: maybe(fc.boolean()),
     caller: maybe(someClaims),
     tracks: maybe(session),
     calls: maybe(
@@ -291,6 +293,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     ),
   }),
   collected: of('collected', {
+    standsByAt: maybe(aTimestamp),
     committed: maybe(whole),
     requestId,
     replicaTimestamp: aTimestamp,

@@ -1,37 +1,28 @@
 /**
  * Answers a query or an update's precondition once the state covers its dependencies (rules A9, A10). The test is
  * `prev <= valueTS`, in the paper `q.prev <= val_ts`. Until then the query waits while the replica fetches the
- * missing records.
+ * missing records. If another replica runs the query, this replica stands by, and only reports its position.
  */
 
 import { idOfCall, traceRequest } from '../../base/followed-requests.js';
 import type { SessionId } from '../../base/ids.js';
 import { orderedIn } from '../../log/forced-log.js';
 import { isSameBallot } from '../../timestamp/ballot.js';
+import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Tip } from '../../wire/forced-messages.js';
-import type { Query, QueryCall } from '../../wire/messages.js';
+import type { Collected, Query, QueryCall } from '../../wire/messages.js';
 import type { AnswerBasis } from '../interface/effects.js';
 import type { LinkId } from '../interface/events.js';
 import { isCountedNow, toldEpoch } from './label.js';
 import { executedDigest } from './repeats.js';
+import { type GossipState, isDistant, type Peer } from './state.js';
 import { unsharedRecords } from './timestamp-table.js';
 import { send, type Turn } from './turn.js';
 import { coveredPast, reachesTip, waitFor } from './waiting.js';
 
 /** Handles a new query. A `collect` is answered at once, whatever the state. */
 export function onQueryArrival(turn: Turn, link: LinkId, query: Query): void {
-  const { state } = turn;
-  if (query.collect && coveredPast(turn, query) === null) {
-    send(turn, link, {
-      kind: 'collected',
-      requestId: query.requestId,
-      replicaTimestamp: state.durable.value(),
-      counted: isCountedNow(state),
-      epoch: toldEpoch(state),
-      tip: tipOf(turn),
-      ...committedAsPrimary(turn),
-    });
-  }
+  if (query.collect && coveredPast(turn, query) === null) send(turn, link, reportOf(turn, query));
   onQuery(turn, link, query, turn.nowMs + query.timeoutMs);
 }
 
@@ -51,15 +42,18 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
     });
   }
   const { calls } = query;
-  if (state.tuning.trace) {
-    if (calls === undefined) traceCall(turn, link, query, query, query.requestId);
-    else
-      for (const [at, call] of calls.entries())
-        traceCall(turn, link, query, call, idOfCall(query, at));
-  }
   const areExecuted = calls?.map(
     ({ precondition }) => precondition !== null && executedDigest(state, precondition) !== null,
   );
+  // The executor may not know yet that an update has executed, and its check could then refuse it (rule A9).
+  const isStandby = standsBy(state, query) && areExecuted?.includes(true) !== true;
+  if (state.tuning.trace) {
+    for (const [at, call] of (calls ?? [query]).entries()) {
+      const id = calls === undefined ? query.requestId : idOfCall(query, at);
+      traceCall(turn, link, query, call, id, isStandby);
+    }
+  }
+  if (isStandby) return send(turn, link, reportOf(turn, query, state.value.value()));
   const includes = calls?.some(({ tracks }) => tracks !== undefined)
     ? calls.map(({ tracks }) => tracks && lastIncluded(turn, tracks))
     : undefined;
@@ -73,6 +67,37 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
   });
 }
 
+/** Whether this replica leaves the query to the executor. */
+function standsBy(state: GossipState, { executor, reportsOnly }: Query): boolean {
+  if (reportsOnly === true) return true;
+  const peer = executor === undefined ? undefined : state.peers.get(executor);
+  return peer !== undefined && !mayLackUpdates(state, peer);
+}
+
+/**
+ * Guesses whether a peer lacked some of this state when the same query reached it. A wrong guess costs a needless run
+ * or a second round. A near peer gets the records of other origins when this replica does.
+ */
+function mayLackUpdates({ value, durableLength, forced }: GossipState, peer: Peer): boolean {
+  if (peer.link === null || isDistant(peer)) return !value.value().leq(peer.timestamp);
+  if (peer.inFlight.length > 0 || peer.sentUpTo < durableLength) return true;
+  return forced.role === 'primary' && orderedIn(value.value()) > orderedIn(peer.timestamp);
+}
+
+function reportOf(turn: Turn, { requestId }: Query, standsByAt?: VectorTimestamp): Collected {
+  const { state } = turn;
+  return {
+    kind: 'collected',
+    requestId,
+    replicaTimestamp: state.durable.value(),
+    counted: isCountedNow(state),
+    epoch: toldEpoch(state),
+    tip: tipOf(turn),
+    ...(standsByAt === undefined ? null : { standsByAt }),
+    ...committedAsPrimary(turn),
+  };
+}
+
 const basisFor = (turn: Turn, { tracks }: Query): AnswerBasis =>
   tracks === undefined ? basis(turn) : { includes: lastIncluded(turn, tracks), ...basis(turn) };
 
@@ -80,7 +105,14 @@ const basisFor = (turn: Turn, { tracks }: Query): AnswerBasis =>
 const lastIncluded = ({ state: { executed, forced } }: Turn, session: SessionId): number =>
   Math.max(executed.lastOf(session), forced.results.lastOf(session));
 
-function traceCall(turn: Turn, link: LinkId, { prev }: Query, call: QueryCall, id: number): void {
+function traceCall(
+  turn: Turn,
+  link: LinkId,
+  { prev }: Query,
+  call: QueryCall,
+  id: number,
+  isStandby: boolean,
+): void {
   const { frontends, value } = turn.state;
   traceRequest(turn, id, () => ({
     event: `${call.precondition === null ? 'query' : 'check'} ${call.operation}`,
@@ -88,6 +120,7 @@ function traceCall(turn: Turn, link: LinkId, { prev }: Query, call: QueryCall, i
     from: frontends.get(link)?.name ?? '?',
     before: prev,
     after: value.value(),
+    ...(isStandby ? { detail: 'stands by' } : null),
   }));
 }
 
