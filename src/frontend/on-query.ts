@@ -14,6 +14,7 @@ import { LIMITS } from '../base/limits.js';
 import type { Answer, ClientQuery, Collected, Declined } from '../wire/messages.js';
 import { cancelOutstanding } from './cancels.js';
 import type { ClientUpdateEvent } from './events.js';
+import { isRunning } from './long-queries.js';
 import { detailsOf, groupsOfReads, mayShareGroup, outcomeOf } from './query-groups.js';
 import { deliver, failRead, type Guarantee, whyExpired } from './query-result.js';
 import { addReport, freshAnswers, isStuck, QUORUM_READ_AGAIN_MS } from './quorum-read.js';
@@ -28,7 +29,7 @@ import {
   takeOver,
 } from './send-query.js';
 import { type Given, pickAnswer, pickAnswerNow } from './sharing.js';
-import { answersOfRound, isReady, isRunning, noteReport, readyStandby } from './standbys.js';
+import { answersOfRound, isReady, noteReport, readyStandby } from './standbys.js';
 import {
   type LinkId,
   type PendingQuery,

@@ -4,8 +4,8 @@
  */
 
 import type { Answer, Collected } from '../wire/messages.js';
+import { mayBlockReplicas } from './long-queries.js';
 import { awaited, isSilent } from './routing.js';
-import { mayBlockReplicas } from './send-query.js';
 import type { Given } from './sharing.js';
 import { isOfEpoch, type PendingQuery, type Replica, readQuorum, type Target } from './state.js';
 import { closedSince, mergeOf, NO_TIP, reflects } from './target.js';

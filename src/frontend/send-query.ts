@@ -5,25 +5,21 @@
 
 import { idOfCall, traceRequest } from '../base/followed-requests.js';
 import type { Name } from '../base/ids.js';
-import { LIMITS } from '../base/limits.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Query } from '../wire/messages.js';
 import { cancelOutstanding } from './cancels.js';
 import { type Cast, castOf } from './executor.js';
+import { mayBlockExecutors, mayBlockReplicas } from './long-queries.js';
 import { primaryOf } from './on-forced.js';
 import { callOf } from './query-groups.js';
 import { candidates } from './routing.js';
 import { replicaTimeoutMs } from './send-update.js';
 import { EMPTY_CALL } from './sharing.js';
-import { executorsOf } from './standbys.js';
-import type { Asked, FrontendTuning, PendingQuery, ReadCall, ReadGroup, Replica } from './state.js';
+import type { PendingQuery, ReadCall, ReadGroup, Replica } from './state.js';
 import { currentId, newAsking, nextRequestId, type Turn } from './turn.js';
 
 /** Ask two replicas even if one is enough, and use the faster answer. */
 export const ASKED_AT_ONCE = 2;
-
-/** The time for a replica to recover from a stopped query, and for its answer to arrive. */
-const ANSWER_MS = 1000;
 
 /** Begins the first round. A query that has left a larger group brings its id in that group. */
 export function openQuery(turn: Turn, calls: ReadGroup, requestId?: number): PendingQuery {
@@ -93,7 +89,7 @@ function nextReplicas(turn: Turn, pending: PendingQuery, count: number): Replica
  * reports in the place of an executor that has not.
  */
 export function takeOver(turn: Turn, pending: PendingQuery, standby: Replica): void {
-  if (countBlocked(turn, pending, executorsOf(pending)) >= ASKED_AT_ONCE) return;
+  if (mayBlockExecutors(turn, pending)) return;
   const reporters = pending.target === null ? nextReplicas(turn, pending, 1) : [];
   const cast: Cast = [[standby, 'runs'], ...reporters.map((each) => [each, 'reports'] as const)];
   send(turn, pending, cast, messageOf(turn, pending));
@@ -129,45 +125,6 @@ function send(turn: Turn, pending: PendingQuery, cast: Cast, message: Unsent): v
 }
 
 const wantsReports = ({ level, round }: PendingQuery): boolean => level !== 'causal' && round === 1;
-
-/**
- * Whether the query itself may be the reason why its replicas do not answer (rule A25). It would then block every
- * further replica too, so it waits until the asked replicas must have stopped it.
- */
-export function mayBlockReplicas(turn: Turn, pending: PendingQuery): boolean {
-  const { answers, outstanding } = pending;
-  if (answers.size > 0 || outstanding.size < ASKED_AT_ONCE) return false;
-  return countBlocked(turn, pending, outstanding.keys()) >= ASKED_AT_ONCE;
-}
-
-/** Counts the replicas that have been silent since they got the query, and may still be running it. */
-function countBlocked(
-  { state, nowMs }: Turn,
-  { outstanding, calls }: PendingQuery,
-  names: Iterable<Name>,
-): number {
-  const runningMs = runningMsOf(state.tuning, calls);
-  let blocked = 0;
-  for (const name of names) {
-    const { atMs } = outstanding.get(name) as Asked;
-    const heardAtMs = state.replicas.get(name)?.lastHeardMs ?? 0;
-    if (heardAtMs < atMs + state.hedgeAfterMs && nowMs < atMs + runningMs) blocked++;
-  }
-  return blocked;
-}
-
-/**
- * Returns the time after which a replica has answered or stopped these calls. A call that may run until its timeout
- * counts as an ordinary one. Otherwise two frozen replicas would make it fail.
- */
-function runningMsOf({ queryMsOf }: FrontendTuning, calls: Readonly<ReadGroup>): number {
-  let longestMs: number = LIMITS.queryMs;
-  for (const { request } of calls) {
-    const queryMs = queryMsOf?.(request.operation) ?? 0;
-    if (queryMs + ANSWER_MS < request.timeoutMs) longestMs = Math.max(longestMs, queryMs);
-  }
-  return longestMs + ANSWER_MS;
-}
 
 /** A query that can still get its executor. */
 type Unsent = Query & { executor?: Name };

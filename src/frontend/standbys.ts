@@ -38,14 +38,5 @@ export function readyStandby({ state, nowMs }: Turn, pending: PendingQuery): Rep
   return undefined;
 }
 
-/** Lists the replicas that were told to run the query in this round, and have not replied. */
-export const executorsOf = ({ outstanding, standbys }: PendingQuery): Name[] =>
-  [...outstanding.keys()].filter((name) => !standbys.has(name));
-
 export const answersOfRound = (pending: PendingQuery): Answer[] =>
   [...pending.answers.values()].filter(({ requestId }) => requestId === currentId(pending));
-
-/** Whether the first answer of this round is still to come from a live executor. */
-export const isRunning = ({ state, nowMs }: Turn, pending: PendingQuery): boolean =>
-  answersOfRound(pending).length === 0 &&
-  executorsOf(pending).some((name) => isReliable(state, name, nowMs));

@@ -117,7 +117,8 @@ describe('a group of fresh queries', () => {
   });
 
   it('sends each query alone if a replica knows no groups', () => {
-    expect(asked(grouped(query(1), query(2)).answer({}), 'query')).to.have.length(4);
+    const again = sends(grouped(query(1), query(2)).answer({}), 'query');
+    expect(again.map(({ message }) => message.args.client)).to.deep.equal([1, 2]);
     const { frontend, pair } = grouped(query(1), query(2));
     expect(asked(frontend.declines(pair[0], 'INVALID'), 'query')).to.have.length(4);
   });

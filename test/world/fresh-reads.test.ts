@@ -18,6 +18,7 @@ const service = defineService({
   queries: {
     count: {
       about: 'the rows, plus a number',
+      anonymous: true,
       args: z.object({ plus: z.int().default(0) }),
       run(db, { plus }) {
         runs++;
@@ -29,6 +30,7 @@ const service = defineService({
     add: {
       about: 'adds a row',
       ordering: 'causal',
+      anonymous: true,
       args: z.object({}),
       apply: (db, _, { id }) => void db.run('INSERT INTO rows VALUES (?)', [id]),
     },

@@ -111,18 +111,18 @@ describe('service code that overruns', () => {
         'rejected',
         'fulfilled',
       ]);
-      expect(runs).to.have.length(6);
+      expect(runs).to.have.length(3);
     });
 
-    it('fails that query at two replicas, by name', async () => {
+    it('fails that query at its executor, by name', async () => {
       expect(await ask('endless')).to.match(/^TOO_LARGE: ask ran longer than 2000 ms/);
       await world.run(5000);
-      expect(runs).to.have.length(2);
+      expect(runs).to.have.length(1);
       expect(world.said.join('\n')).to.contain(`ask ran longer than ${LIMITS.queryMs} ms`);
       const stopped = world.replicas.map(({ driver }) =>
         driver?.figures.stoppedOperations.get('ask'),
       );
-      expect(stopped).to.have.members([1, 1, 0]);
+      expect(stopped).to.have.members([1, 0, 0]);
     });
 
     it('refuses an update whose check it is', async () => {
@@ -135,7 +135,7 @@ describe('service code that overruns', () => {
       const bob = (await world.client([], { user: 'bob' })) as BackupClient;
       await ask('endless');
       for (let call = 0; call < 20; call++) expect(await ask('endless')).to.match(/^TOO_LARGE/);
-      expect(runs).to.have.length(2);
+      expect(runs).to.have.length(1);
       expect([await ask('quick'), await ask('long', bob)]).to.deep.equal(['done', 'done']);
       await world.run(1500);
       expect(await ask('endless')).to.contain(
