@@ -40,7 +40,8 @@ function membersOf(name: string, source: string): string[] {
 
 describe(PAGE, () => {
   it('has every name that the library exports, and no other', () => {
-    const exported = [...new Set([...exportedBy('src/index.ts'), ...exportedBy('src/testing.ts')])];
+    const entries = ['src/index.ts', 'src/client/exports.ts', 'src/testing.ts'];
+    const exported = [...new Set(entries.flatMap(exportedBy))];
     expect(exported.length).to.be.greaterThan(40);
     expect(namesUnder('Exports').sort()).to.deep.equal(exported.sort());
   });
