@@ -2,26 +2,27 @@
 
 const including = (names, name) => (names.includes(name) ? names : [...names, name].sort((a, b) => (a < b ? -1 : 1)));
 
-/** Applies `change` to the answer for the update's own board only. */
-const onBoard = (change) => (value, args, context) =>
-  args.board === context.query.board ? { ...value, ...change(value, args, context) } : value;
+/** Applies `change` to the pages of the update's own board only. */
+const onPage = (change) => (page, args, context) =>
+  args.board === context.query.board ? { ...page, tasks: change(page.tasks, args, context) } : page;
 
 const onTask = (change) =>
-  onBoard(({ tasks }, args) => ({
-    tasks: tasks.map((task) => (task.id === args.id ? { ...task, ...change(task, args) } : task)),
-  }));
+  onPage((tasks, args) => tasks.map((task) => (task.id === args.id ? { ...task, ...change(task, args) } : task)));
 
 export const optimistic = {
   boards: {
     createBoard: (boards, { board }) => including(boards, board),
   },
-  board: {
-    invite: onBoard(({ members }, { name }) => ({ members: including(members, name) })),
-    addTask: onBoard(({ tasks }, task, { id, user }) => ({
-      tasks: [...tasks, { ...task, id, author: user, done: false, likes: 0 }],
-    })),
+  members: {
+    invite: (members, { board, name }, { query }) => (board === query.board ? including(members, name) : members),
+  },
+  tasks: {
+    // A new task is the newest, so it belongs to the first page.
+    addTask: onPage((tasks, task, { query, id, user }) =>
+      query.before ? tasks : [{ ...task, id, author: user, done: false, likes: 0 }, ...tasks],
+    ),
     editTask: onTask((_, changes) => changes),
     likeTask: onTask(({ likes }) => ({ likes: likes + 1 })),
-    removeTask: onBoard(({ tasks }, { id }) => ({ tasks: tasks.filter((task) => task.id !== id) })),
+    removeTask: onPage((tasks, { id }) => tasks.filter((task) => task.id !== id)),
   },
 };

@@ -2,7 +2,7 @@
 
 import { openStore } from 'hearsay/offline';
 import { createHooks } from 'hearsay/react';
-import { useState, useSyncExternalStore } from 'react';
+import { memo, useState, useSyncExternalStore } from 'react';
 import { createRoot } from 'react-dom/client';
 import { optimistic } from './optimistic.js';
 
@@ -32,7 +32,8 @@ function setUser(name) {
   dispatchEvent(new Event('storage'));
 }
 
-const linkTo = (board) => `#${new URLSearchParams({ board })}`;
+/** The address holds the end of each page but the last, so a reload finds the same pages in the cache. */
+const linkTo = (board, ends = []) => `#${new URLSearchParams([['board', board], ...ends.map((end) => ['end', end])])}`;
 
 function App() {
   const user = useSyncExternalStore(onStorage, () => localStorage.getItem('user'));
@@ -44,7 +45,8 @@ function App() {
 }
 
 function Page({ user }) {
-  const board = useSyncExternalStore(onHashChange, () => new URLSearchParams(location.hash.slice(1)).get('board'));
+  const address = new URLSearchParams(useSyncExternalStore(onHashChange, () => location.hash.slice(1)));
+  const board = address.get('board');
   const { connection, pending, error } = useStatus();
   const store = useStore();
   const [problem, setProblem] = useState('');
@@ -91,7 +93,7 @@ function Page({ user }) {
       {store && (
         <main>
           <Boards current={board} />
-          {board && <Board key={board} board={board} />}
+          {board && <Board key={board} board={board} ends={address.getAll('end')} />}
         </main>
       )}
     </>
@@ -152,14 +154,14 @@ function Boards({ current }) {
   );
 }
 
-function Board({ board }) {
+function Board({ board, ends }) {
   const isPending = usePending();
   const isNew = isPending('createBoard', { board });
-  const { value, guarantee, answeredAtMs, error } = useQuery('board', isNew ? 'skip' : { board });
+  const { value: members, guarantee, answeredAtMs, error } = useQuery('members', isNew ? 'skip' : { board });
   const addTask = useUpdate('addTask');
   const invite = useUpdate('invite');
   if (isNew) return <section>{board} opens once the cluster has confirmed that the name is free.</section>;
-  if (!value) return <section>{error?.message ?? `Waiting for ${board}, which is not on this device yet.`}</section>;
+  if (!members) return <section>{error?.message ?? `Waiting for ${board}, which is not on this device yet.`}</section>;
   return (
     <section>
       <h2>
@@ -168,17 +170,39 @@ function Board({ board }) {
       </h2>
       <Entry label="New task" button="Add" maxLength={200} onEnter={(title) => addTask({ board, title })} />
       <ul id="tasks">
-        {value.tasks.map((task) => <Task key={task.id} {...task} />)}
+        {[undefined, ...ends].map((before, index) => (
+          <TaskPage
+            key={before ?? 'first'}
+            range={{ board, before, through: ends[index] }}
+            onMore={(end) => location.replace(linkTo(board, [...ends, end]))}
+          />
+        ))}
       </ul>
       <p id="members">
-        {value.members.map((name) => <span key={name}>{name} {isPending('invite', { board, name }) && <Pending />}</span>)}
+        {members.map((name) => <span key={name}>{name} {isPending('invite', { board, name }) && <Pending />}</span>)}
       </p>
       <Entry label="New member" button="Invite" maxLength={20} onEnter={(name) => invite({ board, name })} />
     </section>
   );
 }
 
-function Task({ board, id, title, done, author, likes }) {
+/** Watches one range of the list. "Show more" fixes the page's end, and the next page begins exactly there. */
+function TaskPage({ range, onMore }) {
+  const { value, guarantee, error } = useQuery('tasks', range);
+  // Fixing the end starts another query. The page keeps its tasks until that query answers.
+  const [shown, setShown] = useState(value);
+  if (value && value !== shown) setShown(value);
+  if (error || !shown) return <p>{error?.message ?? 'Waiting for tasks that are not on this device yet.'}</p>;
+  return (
+    <>
+      {shown.tasks.map((task) => <Task key={task.id} task={task} />)}
+      {value?.next && <button disabled={guarantee === 'cached'} onClick={() => onMore(value.next)}>Show more</button>}
+    </>
+  );
+}
+
+/** An unchanged task keeps its identity from answer to answer, so `memo` skips it. */
+const Task = memo(function Task({ task: { board, id, title, done, author, likes } }) {
   const { pending } = useStatus();
   const [edit, like, remove] = [useUpdate('editTask'), useUpdate('likeTask'), useUpdate('removeTask')];
   // While the user types, the draft hides other users' changes of the title.
@@ -205,7 +229,7 @@ function Task({ board, id, title, done, author, likes }) {
       <button aria-label="Remove" onClick={() => send(remove)}>×</button>
     </li>
   );
-}
+});
 
 createRoot(document.querySelector('#app')).render(<App />);
 // Browsers offer service workers only over HTTPS and on this machine.

@@ -15,6 +15,23 @@ const TITLE = z.string().trim().min(1).max(200).describe('1 to 200 characters');
 /** The board is part of the key, so a member of one board cannot reach the tasks of another. */
 const TASK = { board: BOARD, id: z.string().max(64) };
 
+const PAGE_ROWS = 50;
+/** A place in the list. It consists of columns that never change, so a task never moves to another page. */
+const CURSOR = z.string().regex(/^\d{1,15}:.{0,64}$/).describe('the `next` of a page');
+const columnsOf = (cursor) => [parseInt(cursor), cursor.slice(cursor.indexOf(':') + 1)];
+
+/** Without `through`, a page has a limit, and `next` is its end if more tasks follow. */
+function pageOf(db, { board, before, through }) {
+  const rows = db.all(
+    `SELECT * FROM tasks WHERE board = ? AND (created, id) < (?, ?) AND (created, id) >= (?, ?)
+     ORDER BY created DESC, id DESC LIMIT ?`,
+    [board, ...columnsOf(before ?? '999999999999999:'), ...columnsOf(through ?? '0:'), through ? -1 : PAGE_ROWS + 1],
+  );
+  if (through || rows.length <= PAGE_ROWS) return { tasks: rows, next: null };
+  const { created, id } = rows[PAGE_ROWS - 1];
+  return { tasks: rows.slice(0, PAGE_ROWS), next: `${created}:${id}` };
+}
+
 const membersOf = (db, board) =>
   db.all('SELECT user FROM members WHERE board = ? ORDER BY user', [board]).map(({ user }) => user);
 
@@ -35,6 +52,7 @@ export const service = defineService({
       key: TASK,
       columns: { title: TITLE, done: z.boolean().default(false), author: z.string(), created: z.int() },
       counters: ['likes'],
+      indexes: [['board', 'created', 'id']],
     },
   },
   schema: {
@@ -55,14 +73,15 @@ export const service = defineService({
       run: (db, _, { user }) =>
         db.all('SELECT board FROM members WHERE user = ? ORDER BY board', [user]).map(({ board }) => board),
     },
-    board: {
-      about: 'The members and tasks of a board',
+    members: {
+      about: 'The members of a board',
       args: z.object({ board: BOARD }),
-      run: (db, { board }, context) =>
-        membersOnly(db, { board }, context) ?? {
-          members: membersOf(db, board),
-          tasks: db.all('SELECT * FROM tasks WHERE board = ? ORDER BY created, id', [board]),
-        },
+      run: (db, args, context) => membersOnly(db, args, context) ?? membersOf(db, args.board),
+    },
+    tasks: {
+      about: 'A page of the tasks of a board, newest first',
+      args: z.object({ board: BOARD, before: CURSOR.optional(), through: CURSOR.optional() }),
+      run: (db, args, context) => membersOnly(db, args, context) ?? pageOf(db, args),
     },
   },
   updates: {

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'chai';
 import { type Browser, chromium, type Locator, type Page } from 'playwright-core';
+import { connect } from '../../../src/client/connect.js';
 import { nginxPath } from '../../integration/support/nginx.js';
 import { until } from '../cli/hearsay-process.js';
 import { BoardSite } from './board-site.js';
@@ -19,10 +20,14 @@ async function enter(field: Locator, text: string): Promise<void> {
 
 const submit = (page: Page, placeholder: string, text: string): Promise<void> =>
   enter(page.getByPlaceholder(placeholder), text);
-const taskOf = (page: Page, index: number): Locator => page.locator('#tasks li').nth(index);
+/** Counts from the oldest task, which the page shows last. */
+const taskOf = (page: Page, index: number): Locator =>
+  page.locator(`#tasks li:nth-last-of-type(${index + 1})`);
 
 const TASKS = `[...document.querySelectorAll('#tasks li')].map(({ children: [done, title, ...notes] }) =>
   [done.checked ? 'done' : 'open', title.value, ...notes.slice(0, -1).map((note) => note.textContent)].join(', '))`;
+
+const TITLES = `[...document.querySelectorAll('#tasks [aria-label=Title]')].map(({ value }) => value)`;
 
 async function untilShown(pages: readonly Page[], tasks: readonly string[]): Promise<void> {
   for (const page of pages) {
@@ -127,6 +132,55 @@ describe('the task board, from the packed package', function () {
     await ann.getByRole('link', { name: board }).waitFor();
   });
 
+  it('pages through a long list, and shows each task once while another client edits', async () => {
+    const url = await site.serve();
+    const cara = await register('cara', url);
+    const name = 'Backlog';
+    await submit(cara, 'New board', name);
+    await cara.waitForSelector(`#name:text-is("${name}")`);
+    const [frontend] = JSON.parse(await (await fetch(`${url}/frontends`)).text()) as string[];
+    await using other = await connect(frontend ?? '', {
+      token: () => tokenOf(cara),
+      timeoutMs: 60_000,
+    });
+    const titles = Array.from({ length: 170 }, (_, index) => `old ${index}`);
+    await Promise.all(titles.map((title) => other.update('addTask', { board: name, title })));
+    await cara.waitForFunction(`${TITLES}[0] === 'old 169' && ${TITLES}.length === 50`);
+    await cara.evaluate(`window.lists = [];
+      new MutationObserver(() => lists.push(${TITLES})).observe(tasks, { childList: true })`);
+
+    const added: string[] = [];
+    const removed = new Set<string>();
+    const more = cara.getByText('Show more');
+    while (!(await cara.evaluate<string[]>(TITLES)).includes('old 0')) {
+      // The end of a page must survive the removal of the task that defined it.
+      const id = await taskOf(cara, 0).getAttribute('id');
+      const title = await taskOf(cara, 0).getByLabel('Title').inputValue();
+      added.unshift(`new ${added.length}`);
+      removed.add(title);
+      await more.click();
+      await other.update('removeTask', { board: name, id });
+      await other.update('addTask', { board: name, title: added[0] });
+      await cara.waitForFunction(
+        `${TITLES}[0] === '${added[0]}' && !${TITLES}.includes('${title}') && !tasks.querySelector('p')`,
+      );
+    }
+    const expected = [...added, ...titles.toReversed().filter((title) => !removed.has(title))];
+    expect(added).to.have.length(3);
+    expect(await cara.evaluate(TITLES)).to.deep.equal(expected);
+    for (const list of await cara.evaluate<string[][]>('lists')) {
+      const lasting = list.filter((title) => !removed.has(title) && !added.includes(title));
+      expect(lasting.length).to.be.at.least(49);
+      expect(lasting).to.deep.equal(expected.slice(added.length, added.length + lasting.length));
+    }
+    await takePicture(cara, 'pages');
+
+    await cara.evaluate('navigator.serviceWorker.ready');
+    await site.stop();
+    await cara.reload();
+    await cara.waitForFunction(`${TITLES}.length === ${expected.length}`);
+  });
+
   it('opens and takes edits offline, lists refusals, and erases its answers at logout', async () => {
     const url = await site.serve();
     const dan = await register('dan', url);
@@ -222,7 +276,8 @@ describe('the task board, from the packed package', function () {
     await eve.getByText('you are not a member of Launch').waitFor();
     const id = await taskOf(ann, 0).getAttribute('id');
     for (const [path, args] of Object.entries({
-      'query/board': {},
+      'query/members': {},
+      'query/tasks': {},
       'update/invite': { name: 'eve' },
       'update/addTask': { title: 'Eve was here' },
       'update/editTask': { id, done: true },
