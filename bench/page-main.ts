@@ -28,7 +28,10 @@ const SECTIONS = {
     ['main.js --serve --beside merged,redis,postgres,etcd,couchdb --seconds 1', '', '--turns 1'],
   ],
   http: [[`main.js --serve --http --beside merged,etcd ${UPDATES}`, '--turns 9', '--turns 1']],
-  watches: [['watch-main.js', '5', '1']],
+  watches: [
+    ['watch-main.js', '5', '1'],
+    ['live/live-main.js', '1000 100 5', '10 10 1'],
+  ],
   features: [
     [`main.js --compare extras ${UPDATES}`, '--turns 5', '--turns 1'],
     [`main.js --compare tls ${UPDATES}`, '--turns 5', '--turns 1'],

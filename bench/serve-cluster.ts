@@ -8,6 +8,7 @@ import type { BenchProcess } from './figures.js';
 
 interface ServeCluster {
   readonly frontends: readonly string[];
+  readonly allFrontends: readonly string[];
   readonly processes: readonly BenchProcess[];
   stop(): Promise<void>;
   kill(): Promise<void>;
@@ -48,6 +49,7 @@ export async function startServeCluster(
   }
   return {
     frontends: [`ws://${clients[0]}`],
+    allFrontends: clients.map((address) => `ws://${address}`),
     processes: machines.map(({ name, role, pid, address }) => ({
       name,
       role,
