@@ -19,7 +19,11 @@ export const REPLICA_MUTANTS: readonly Mutant[] = [
     rule: 'A1',
     about: 'every start of a data directory writes the same entry of timestamps',
     wrappers: [
-      wrap<typeof ids>('src/base/ids.ts', { originOf: (originOf) => (id) => originOf(id, '1') }),
+      wrap<typeof ids>(
+        'src/base/ids.ts',
+        { originOf: (originOf) => (id) => originOf(id, '1') },
+        'src/server/replica/life/life.ts',
+      ),
     ],
     test: { file: 'test/server/replica-life.test.ts', title: 'has a new origin after a restart' },
   },
