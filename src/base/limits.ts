@@ -121,8 +121,14 @@ export const LIMITS = {
   watchedBytes: 64 * 1024 * 1024,
   /** Memory of the answers that watches hold, from which a front end computes differences. */
   baseBytes: 128 * 1024 * 1024,
-  /** Tables that are tracked for one watched query. */
+  /** Ranges and tables that are tracked for one watched query. */
   watchedTables: 256,
+  /** Ranges that a front end follows. */
+  followedRanges: 200_000,
+  /** Rows that a replica reads to find the ranges of one watched query's joins. */
+  joinedRows: 2048,
+  /** Rows that a replica reads to find the changed ranges for one notice, and the ranges that it then lists. */
+  changedRows: 8192,
   /** Wildcards in a LIKE or GLOB pattern. Each takes a level of the stack, which ends after about 4,000. */
   patternWildcards: 1000,
   /** Statements for which a replica warns that edition 2 would correct them. */

@@ -31,6 +31,7 @@ const CAPABILITIES = {
     stateCuts: '3ff2e899', // A17
     history: '3ff2e899',
     eventRelay: '3ff2e899',
+    ranges: 'next', // A23
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {

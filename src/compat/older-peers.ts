@@ -5,6 +5,7 @@
 
 import type { Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
+import { tableOf } from '../base/range-names.js';
 import type { Failed, FrontendHello, Hello, Message } from '../wire/messages.js';
 import { NEWEST_PROTOCOL } from '../wire/versions.js';
 import { type Capability, supports } from './capabilities.js';
@@ -30,6 +31,10 @@ export function translateFor<Receiver extends Peer>(
       // The front end would report success. EXPIRED is its only code that is final and leaves the outcome open.
       const { requestId, failure } = message;
       return [{ kind: 'declined', requestId, code: 'EXPIRED', message: failure }];
+    }
+    if (message.kind === 'answer' && message.tables !== undefined && lacks('ranges')) {
+      // The front end would pass the names on to older replicas, which never report a range.
+      return [{ ...message, tables: [...new Set(message.tables.map(tableOf))] }];
     }
     const reply = (role === 'frontend' ? frontendReply : replicaReply)(message, name, lacks);
     if (reply !== null) replies.push([peer, reply]);

@@ -78,7 +78,8 @@ const groupedCall = {
   wantsTables: since(6, optional(flag)),
   tracks: since(6, optional(session)),
 };
-const tables = optional(list(text(), LIMITS.watchedTables));
+const rangeNames = list(text(), LIMITS.watchedTables);
+const tables = optional(rangeNames);
 /** What an `answer` reports about the run of a lone query, for one call of a group. */
 const runDetails = { tables, includes: optional(whole()) };
 const records = list(record, LIMITS.gossipRecords);
@@ -269,7 +270,35 @@ export const MESSAGES = {
 
   // ---- Front end and replica ----
 
-  /** Starts or stops `table-changed` messages. The first comes at once. */
+  /** Changes the ranges and groupings that the front end follows (rule A23). An empty message asks for an empty notice. */
+  'follow-ranges': message(
+    78,
+    'frontend > replica',
+    {
+      /** Counts these messages on the connection, from 1. */
+      serial: whole(1),
+      /** Drops all earlier names. */
+      replaces: flag,
+      add: rangeNames,
+      drop: rangeNames,
+    },
+    { since: 6 },
+  ),
+
+  'ranges-changed': message(
+    79,
+    'replica > frontend',
+    {
+      /** Counts these messages on the connection, from 1. Skips a number after a lost `follow-ranges`. */
+      serial: whole(1),
+      names: rangeNames,
+      /** As in `table-changed`. */
+      timestamp: nullable(timestamp),
+    },
+    { since: 6 },
+  ),
+
+  /** Starts or stops `table-changed` messages, if one end lacks protocol 6. The first comes at once. */
   'follow-table': message(84, 'frontend > replica', { table: text(), on: flag }, { since: 4 }),
 
   'table-changed': message(
@@ -363,7 +392,7 @@ export const MESSAGES = {
     digest: since(4, optional(text())),
     /** Only from the primary: the last forced update that is committed (rule B11). */
     committed: since(4, optional(whole())),
-    /** The tables that the query read, if it asked for them. */
+    /** The ranges that the query read, if it asked for them. Before protocol 6, only whole tables. */
     tables: since(4, tables),
     /** The outcomes of the query's `calls`, in their order. The list may end early. */
     outcomes: since(

@@ -15,6 +15,7 @@ const FROM_FRONTENDS: readonly MessageKind[] = [
     'watch',
     'watch-frontends',
     'events',
+    'follow-ranges',
     'follow-table',
     'get-backup',
     'get-failed-updates',

@@ -194,6 +194,17 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
   moved: of('moved', {}),
   'answer-changed': of('answer-changed', { id: whole }),
   unwatch: of('unwatch', { id: whole }),
+  'follow-ranges': of('follow-ranges', {
+    serial: positive,
+    replaces: fc.boolean(),
+    add: fc.array(text, { maxLength: 4 }),
+    drop: fc.array(text, { maxLength: 4 }),
+  }),
+  'ranges-changed': of('ranges-changed', {
+    serial: positive,
+    names: fc.array(text, { maxLength: 4 }),
+    timestamp: fc.option(aTimestamp),
+  }),
   'follow-table': of('follow-table', { table: text, on: fc.boolean() }),
   'table-changed': of('table-changed', { table: text, timestamp: fc.option(aTimestamp) }),
   'token-expiring': of('token-expiring', {}),

@@ -198,7 +198,7 @@ describe('live queries', function () {
     await start(
       tapping('fe-1', {
         change: (message) =>
-          message.kind === 'table-changed' ? { ...message, table: 'other' } : message,
+          message.kind === 'ranges-changed' ? { ...message, names: [] } : message,
       }),
     );
     const early = watch(reader, 'count', A, { consistency: 'fresh' });
@@ -210,7 +210,7 @@ describe('live queries', function () {
     expect(late).to.deep.equal([1]);
   });
 
-  for (const kind of ['answer-changed', 'table-changed', 'follow-table']) {
+  for (const kind of ['answer-changed', 'ranges-changed', 'follow-ranges']) {
     it(`recover from the loss of every ${kind} on a connection that stays open`, async () => {
       let isLosing = true;
       const passes = (messages: readonly Message[]): boolean =>
@@ -232,7 +232,7 @@ describe('live queries', function () {
 
   it('announce a change that only the answer to a duplicate request has shown', async () => {
     const change = (message: Message): Message => {
-      if (message.kind === 'table-changed') return { ...message, table: 'other' };
+      if (message.kind === 'ranges-changed') return { ...message, names: [] };
       return message.kind === 'client-query'
         ? { ...message, watch: { id: 1, waitedMs: 0 } }
         : message;

@@ -4,8 +4,9 @@
  */
 
 import type { Database } from '../../platform/ports/database.js';
+import { ControlFlow } from './control-flow.js';
 import { DATE_FUNCTIONS } from './functions.js';
-import { functionOf, type Instruction, storedCursorsOf } from './program.js';
+import { functionOf, type Instruction, oneOf, storedCursorsOf } from './program.js';
 import type { FunctionCall } from './syntax.js';
 
 export interface ParameterUse {
@@ -30,15 +31,8 @@ const TEMPORARY = -1;
 const [NONE, TEXT, NUMERIC] = ['A', 'B', 'C'];
 const AFFINITY_BITS = 0x47;
 
-const oneOf = (words: string): RegExp => new RegExp(`^(?:${words.replaceAll(' ', '|')})$`);
 const COMPARES = oneOf('Eq Ne Lt Le Gt Ge');
 const SEEKS = oneOf('Seek[GL][ET] Idx[GL][ET] Found NotFound NoConflict');
-const JUMPS_TO_P2 = oneOf(
-  'Eq Ne Lt Le Gt Ge ElseEq Init\\w* Go\\w+ Yield Once If\\w* IsNull IsType NotNull MustBeInt Seek\\w+ Found ' +
-    'NotFound NotExists NoConflict Idx[GL][ET] Last Rewind Sort Next Prev Sorter(?:Sort|Next|Compare) ' +
-    'RowSet(?:Read|Test) DecrJumpZero Filter VFilter VNext FkIfZero Program SequenceTest',
-);
-const NEVER_CONTINUES = oneOf('Init Goto Gosub Halt Jump Yield EndCoroutine');
 const WRITES_P2 = oneOf(
   'Variable Integer Int64 Real String8? Blob Null Rowid S?Copy Not BitNot IsTrue',
 );
@@ -69,13 +63,14 @@ class ParameterFlow {
   readonly #arities = new Map<string, number>();
   /** Visits from which the type does not show. The rows of a long INSERT share most of theirs. */
   readonly #harmless = new Set<string>();
-  readonly #resumptions = new Map<string, number[]>();
+  readonly #control: ControlFlow;
   #steps = 0;
 
   constructor(db: Database, program: readonly Instruction[], calls: readonly FunctionCall[]) {
     // The programs of foreign-key actions follow the statement's own, and have no parameters.
     const end = program.findIndex(({ opcode }, at) => opcode === 'Init' && at > 0);
     this.#program = program.slice(0, end < 0 ? undefined : end).map((step) => plain(db, step));
+    this.#control = new ControlFlow(this.#program);
     this.#stored = storedCursorsOf(this.#program);
     for (const { name, args } of calls) {
       const count = args.filter(({ word }) => word === ',').length + 1;
@@ -111,7 +106,7 @@ class ParameterFlow {
           ? this.#onValue(step, holder, use)
           : this.#onRecord(step, holder, use);
       const holders = [...(stays && !isOverwritten ? [holder] : []), ...made];
-      for (const to of this.#successorsOf(at, step))
+      for (const to of this.#control.successorsOf(at, step))
         for (const one of holders) open.push([to, one]);
     }
     if (!use.showsType) for (const key of seen) this.#harmless.add(key);
@@ -194,28 +189,6 @@ class ParameterFlow {
 
   #isRealConstant(register: number): boolean {
     return this.#program.some(({ opcode, p2 }) => opcode === 'Real' && p2 === register);
-  }
-
-  #successorsOf(at: number, { opcode, p1, p2, p3 }: Instruction): number[] {
-    if (opcode === 'Jump') return [p1, p2, p3];
-    const successors = NEVER_CONTINUES.test(opcode) ? [] : [at + 1];
-    if (p2 > 0 && JUMPS_TO_P2.test(opcode)) successors.push(p2);
-    if (opcode !== 'Return' && opcode !== 'Yield' && opcode !== 'EndCoroutine') return successors;
-    const isReader = opcode === 'Yield' && p2 > 0;
-    const key = `${p1} ${isReader}`;
-    const resumptions = this.#resumptions.get(key) ?? this.#resumptionsOf(p1, isReader);
-    this.#resumptions.set(key, resumptions);
-    return [...successors, ...resumptions];
-  }
-
-  /** Returns the addresses that a register can hold. The reader of a coroutine yields with p2, the coroutine without. */
-  #resumptionsOf(register: number, isReader: boolean): number[] {
-    return this.#program.flatMap(({ opcode, p1, p2, p3 }, at) => {
-      if (p1 !== register) return [];
-      if (opcode === 'InitCoroutine') return isReader ? [p3] : [];
-      if (opcode === 'Yield' && !isReader) return p2 > 0 ? [at + 1, p2] : [];
-      return opcode === 'Yield' || opcode === 'Gosub' ? [at + 1] : [];
-    });
   }
 }
 

@@ -24,6 +24,9 @@ export function explain(db: Database, sql: string, params: readonly SqlValue[]):
   }
 }
 
+/** Matches any of the patterns between the spaces, such as opcodes. */
+export const oneOf = (words: string): RegExp => new RegExp(`^(?:${words.replaceAll(' ', '|')})$`);
+
 const CALLS: readonly string[] = ['Function', 'PureFunc', 'AggStep'];
 
 /** Returns the function that an instruction calls, or the empty string. `p4` has the form `date(-1)`. */

@@ -219,7 +219,7 @@ export class SqlDatabase implements StateDatabase {
     const isPlain = places.length === columns.length && places.every((at, place) => at === place);
     this.#walks.add(statement);
     try {
-      this.tracking.onRead(statement);
+      this.tracking.onRead(statement, NONE);
       while (this.#naming(sql, () => statement.step())) {
         const values = valuesOf(statement);
         yield isPlain ? values : places.map((place) => values[place] ?? null);
@@ -472,11 +472,11 @@ export class SqlDatabase implements StateDatabase {
         if (mayWrite && this.#isAtomic) write = this.#redo?.add(sql, params);
         // The redo list does not cover this write, so it must not share the updates' transaction.
         else if (mayWrite && this.#redo !== null) this.commit();
-        this.tracking.onRead(statement);
+        this.tracking.onRead(statement, params);
         resetClockReads();
         const result =
-          mayWrite && this.tracking.recordsChanges
-            ? this.tracking.onWrite(statement, use, prepared)
+          mayWrite && this.tracking.recordsChanges && !(this.#isAtomic && this.isInTrial)
+            ? this.tracking.onWrite(statement, params, use, prepared)
             : use(prepared);
         expectClockUnread();
         return result;

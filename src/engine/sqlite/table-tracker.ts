@@ -1,39 +1,47 @@
-/**
- * Finds the tables that statements read and change, for watched queries. A statement's compiled program opens the
- * real tables behind views, triggers and foreign-key actions, so EXPLAIN shows all of them in both SQLite builds.
- */
+/** Finds the ranges of tables that statements read and change, for watched queries (rule A23). */
 
-import type { SqlValue, TableTracking } from '../../platform/ports/database.js';
-import type { SqlConnection, SqlStatement } from './sql-engine.js';
-
-interface Footprint {
-  readonly reads: readonly string[];
-  readonly writes: readonly string[];
-}
-
-/** EXPLAIN numbers the main database 0 and the temporary one 1. */
-const ROOT_PAGES = `SELECT '0 ' || rootpage, tbl_name FROM sqlite_schema WHERE rootpage > 0
-  UNION ALL SELECT '1 ' || rootpage, tbl_name FROM sqlite_temp_schema WHERE rootpage > 0`;
+import type { SqlValue, TableTracking, WholeTableRead } from '../../platform/ports/database.js';
+import { ChangedRanges, type PendingWrite } from './ranges/changed-ranges.js';
+import { type Footprint, footprintOf } from './ranges/footprint.js';
+import { Layouts } from './ranges/layouts.js';
+import { ReadRanges } from './ranges/read-ranges.js';
+import { SideReader } from './ranges/side-reader.js';
+import { isEngineFailure, type SqlConnection, type SqlStatement } from './sql-engine.js';
 
 export class TableTracker implements TableTracking {
+  /** False without followers, so that writes cost nothing extra. */
   recordsChanges = false;
   readonly #connection: () => SqlConnection;
-  readonly #counters = new WeakMap<SqlConnection, SqlStatement>();
+  readonly #readers = new WeakMap<SqlConnection, SideReader>();
   /** A change of the schema frees all statements, and their footprints with them. */
   readonly #footprints = new WeakMap<SqlStatement, Footprint>();
-  readonly #changed = new Set<string>();
-  #read: Set<string> | null = null;
+  #layouts = new WeakMap<SideReader, Layouts>();
+  readonly #changed = new ChangedRanges();
+  #read: ReadRanges | null = null;
 
   constructor(connection: () => SqlConnection) {
     this.#connection = connection;
   }
 
-  recordReads<Result>(into: Set<string>, work: () => Result): Result {
-    this.#read = into;
+  follow(grouping: string, on: boolean): void {
+    this.#changed.follow(grouping, on);
+    this.recordsChanges = this.#changed.isFollowed;
+  }
+
+  recordReads<Result>(
+    into: Set<string>,
+    work: () => Result,
+    onWholeTable?: (read: WholeTableRead) => void,
+  ): Result {
+    const read = new ReadRanges();
+    this.#read = read;
     try {
-      return work();
+      const result = work();
+      for (const table of read.wholeTables) onWholeTable?.(table);
+      return result;
     } finally {
       this.#read = null;
+      for (const name of read.names()) into.add(name);
     }
   }
 
@@ -43,96 +51,75 @@ export class TableTracker implements TableTracking {
   }
 
   takeChanged(): readonly string[] {
-    if (this.#changed.size === 0) return [];
-    const tables = [...this.#changed];
-    this.#changed.clear();
-    return tables;
+    return this.#changed.take();
   }
 
-  onRead(statement: SqlStatement): void {
-    if (this.#read === null) return;
-    for (const table of this.#footprintOf(statement).reads) this.#read.add(table);
+  onRead(statement: SqlStatement, params: readonly SqlValue[]): void {
+    this.#read?.add(this.#reader, this.#footprintOf(statement), params);
   }
 
   /** Runs a writing statement. A write that is rolled back later still counts, which only costs a needless query. */
   onWrite<Input, Result>(
     statement: SqlStatement,
+    params: readonly SqlValue[],
     run: (input: Input) => Result,
     input: Input,
   ): Result {
-    const { writes } = this.#footprintOf(statement);
-    if (writes.every((table) => this.#changed.has(table))) return run(input);
+    const write = this.#begin(statement, params);
+    if (write === null) return run(input);
     const before = this.#totalChanges();
-    let hasChanged = true;
+    let result: Result;
     try {
-      const result = run(input);
-      // With RETURNING, SQLite counts the rows only when the statement ends.
-      statement.reset();
-      hasChanged = this.#totalChanges() !== before;
-      return result;
-    } finally {
-      if (hasChanged) for (const table of writes) this.#changed.add(table);
+      result = run(input);
+    } catch (error) {
+      // `OR FAIL` keeps the rows before the conflict.
+      write.finish(!isEngineFailure(error));
+      throw error;
+    }
+    // With RETURNING, SQLite counts the rows only when the statement ends.
+    statement.reset();
+    if (this.#totalChanges() !== before) write.finish(true);
+    return result;
+  }
+
+  /** A failed analysis must not fail the update, because replicas without followers execute it. */
+  #begin(statement: SqlStatement, params: readonly SqlValue[]): PendingWrite | null {
+    try {
+      return this.#changed.begin(this.#reader, this.#footprintOf(statement).writes, params);
+    } catch (error) {
+      if (isEngineFailure(error)) throw error;
+      this.#changed.addEverything();
+      return null;
     }
   }
 
-  /** Counts every table as changed, after a script or a load. */
+  /** Counts every range as changed, after a script or a load. Both may have changed the schema too. */
   onUnknownWrites(): void {
-    if (!this.recordsChanges) return;
-    for (const table of this.#tablesByRoot().values()) this.#changed.add(table);
+    this.#layouts = new WeakMap();
+    this.#changed.addEverything();
   }
 
   /** SQLite's count of changed rows. Unlike a statement's own count, it includes the rows of triggers. */
-  #totalChanges(): SqlValue | undefined {
+  #totalChanges(): number {
+    return Number(this.#reader.first(1, 'SELECT total_changes()')?.[0]?.[0]);
+  }
+
+  get #reader(): SideReader {
     const connection = this.#connection();
-    const counter = this.#counters.get(connection) ?? connection.prepare('SELECT total_changes()');
-    this.#counters.set(connection, counter);
-    try {
-      counter.step();
-      return counter.get()[0];
-    } finally {
-      counter.reset();
-    }
+    let reader = this.#readers.get(connection);
+    if (reader === undefined) this.#readers.set(connection, (reader = new SideReader(connection)));
+    return reader;
   }
 
   #footprintOf(statement: SqlStatement): Footprint {
     let footprint = this.#footprints.get(statement);
     if (footprint === undefined) {
-      footprint = this.#explain(statement.getSQL());
+      const reader = this.#reader;
+      const layouts = this.#layouts.get(reader) ?? new Layouts(reader);
+      this.#layouts.set(reader, layouts);
+      footprint = footprintOf(reader, layouts, statement.getSQL());
       this.#footprints.set(statement, footprint);
     }
     return footprint;
-  }
-
-  #explain(sql: string): Footprint {
-    // The statement guard runs EXPLAIN itself, in the middle of a query.
-    if (/^\s*EXPLAIN\b/i.test(sql)) return { reads: [], writes: [] };
-    const tables = this.#tablesByRoot();
-    const reads = new Set<string>();
-    const writes = new Set<string>();
-    const add = (to: Set<string>, database?: SqlValue, root?: SqlValue): void => {
-      const table = tables.get(`${Number(database)} ${Number(root)}`);
-      if (table !== undefined) to.add(table);
-    };
-    for (const [, opcode, p1, p2, p3] of this.#rows(`EXPLAIN ${sql}`)) {
-      if (opcode === 'OpenRead' || opcode === 'ReopenIdx') add(reads, p3, p2);
-      else if (opcode === 'OpenWrite') add(writes, p3, p2);
-      else if (opcode === 'Clear') add(writes, p2, p1);
-    }
-    return { reads: [...reads], writes: [...writes] };
-  }
-
-  #tablesByRoot(): ReadonlyMap<string, string> {
-    return new Map(this.#rows(ROOT_PAGES).map(([root, table]) => [String(root), String(table)]));
-  }
-
-  #rows(sql: string): SqlValue[][] {
-    const statement = this.#connection().prepare(sql);
-    try {
-      const rows: SqlValue[][] = [];
-      while (statement.step()) rows.push(statement.get());
-      return rows;
-    } finally {
-      statement.free();
-    }
   }
 }

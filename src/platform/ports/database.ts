@@ -94,13 +94,24 @@ export interface Growth {
   readonly prefixBytes?: number;
 }
 
-/** Finds the tables that statements read and change, also through views, triggers and foreign keys. */
+/** A table of which a query has read more than a few ranges. */
+export interface WholeTableRead {
+  readonly table: string;
+  /** Returns the columns of a missing index that would narrow the read; none if no index would. */
+  readonly helpfulIndex: () => readonly string[];
+}
+
+/** Finds the ranges that statements read and change. `src/base/range-names.ts` defines ranges and groupings. */
 export interface TableTracking {
-  /** Off by default, so that writes cost nothing extra. */
-  recordsChanges: boolean;
-  /** Runs `work`, and adds the tables that it reads to `into`. */
-  recordReads<Result>(into: Set<string>, work: () => Result): Result;
-  /** Returns the tables that may have changed since the last call. */
+  /** Starts or stops recording the changed ranges of a grouping. Without any grouping, writes cost nothing extra. */
+  follow(grouping: string, on: boolean): void;
+  /** Runs `work`, and adds the names of the ranges that it reads to `into`. */
+  recordReads<Result>(
+    into: Set<string>,
+    work: () => Result,
+    onWholeTable?: (read: WholeTableRead) => void,
+  ): Result;
+  /** Returns the ranges that may have changed since the last call. A grouping stands for all its ranges. */
   takeChanged(): readonly string[];
 }
 

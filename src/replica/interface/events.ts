@@ -23,6 +23,7 @@ export const DRIVER_KINDS = [
   'watch',
   'watch-frontends',
   'events',
+  'follow-ranges',
   'follow-table',
   'get-backup',
   'get-failed-updates',

@@ -211,7 +211,7 @@ export class FrontendDriver {
       const refusal = this.#cluster.onHello(link, hello);
       if (refusal !== null) return refusal;
       this.#parts.rollout.onHello(hello);
-      this.#parts.live.tables.onReplicaUp(link);
+      this.#parts.live.tables.onReplicaUp(link, this.#links.supports(link, 'ranges'));
       return null;
     }
     if (hello.role !== 'client') {

@@ -166,6 +166,7 @@ function onReplicaMessage(parts: FrontendParts, link: LinkId, message: Message):
     }
     case 'changes':
       return parts.changes.questions.onPiece(message);
+    case 'ranges-changed':
     case 'table-changed':
       return parts.live.tables.onChanged(link, message, nowMs);
     case 'configuration':

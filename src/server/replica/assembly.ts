@@ -23,6 +23,7 @@ import type { SlowOperations } from '../../engine/limits/slow-operations.js';
 import { Quota } from './state/quota.js';
 import { StateComparison } from './state/comparison.js';
 import { TableNotices } from './state/table-notices.js';
+import { WholeTableReads } from './state/whole-table-reads.js';
 import { ClockWarning, StatusKeeper } from './health.js';
 import { TombstoneSweeper } from './state/tombstone-sweeper.js';
 import { serviceWork } from './work/service-work.js';
@@ -107,6 +108,8 @@ export function assemble(
     tracking: components.database.tracking,
     valueTimestamp: () => state.value.value(),
   });
+  const wholeTables = new WholeTableReads(sink);
+  service.onWholeTable = (operation, read) => wholeTables.add(operation, read);
   const sweeper = new TombstoneSweeper(context);
   const bytes = state.tuning.quotaBytes;
   const quota = new Quota({ ...context, name: init.name, bytes, disk: disk.reserve });
@@ -145,7 +148,7 @@ export function assemble(
   return {
     ...context,
     ...{ parts, partByKind: partsByKind(parts), address, troubles, updates, rollout },
-    ...{ admission, work, meetings, disk, feed, status, comparison, notices },
+    ...{ admission, work, meetings, disk, feed, status, comparison, notices, wholeTables },
     ...{ rebuilder, rejections, resubmission, eventLog },
   };
 }

@@ -71,6 +71,16 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     ofOperations('stoppedOperations'),
     ['operation'],
   ),
+  counter(
+    'hearsay_whole_table_runs_total',
+    'Runs of watched queries that follow a whole table, so that every change of the table repeats them.',
+    ({ figures }) =>
+      figures.wholeTableRuns.map(({ operation, table, runs }) => ({
+        labels: { operation, table },
+        value: runs,
+      })),
+    ['operation', 'table'],
+  ),
   gauge(
     'hearsay_waiting_requests',
     'Requests waiting for their dependencies.',

@@ -82,6 +82,7 @@ export function replicaFigures(replica: Assembly) {
     applyErrors: service.failures,
     slowOperations: work.operations.slow,
     stoppedOperations: work.operations.stopped,
+    wholeTableRuns: replica.wholeTables.counts,
     logRecords: state.log.size,
     logLimit: state.tuning.logLimit,
     stateBytes: service.usedBytes,

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { tableOf } from '../../../src/base/range-names.js';
 import type { StateDatabase, TableTracking } from '../../../src/platform/ports/database.js';
 import { openPagedDatabase } from '../../../src/engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
@@ -35,7 +36,7 @@ for (const [name, open] of Object.entries(ENGINES)) {
       db = await open();
       db.exec(SCHEMA);
       tracking = db.tracking as TableTracking;
-      tracking.recordsChanges = true;
+      for (const table of ['boards', 'tasks', 'likes', 'audit']) tracking.follow(table, true);
     });
 
     afterEach(() => db.close());
@@ -43,7 +44,7 @@ for (const [name, open] of Object.entries(ENGINES)) {
     function readBy(work: () => unknown): string[] {
       const tables = new Set<string>();
       tracking.recordReads(tables, work);
-      return [...tables];
+      return [...new Set([...tables].map(tableOf))];
     }
 
     for (const [sql, ...tables] of [

@@ -1,5 +1,7 @@
-/** Follows at every replica the tables that watched queries have read, and keeps the latest notices of changes. */
+/** Follows at every replica the ranges that watched queries have read, and keeps the latest notices of changes. */
 
+import { LIMITS } from '../../../base/limits.js';
+import { groupingOf, inBatches, tableOf } from '../../../base/range-names.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { MessageOf } from '../../../wire/messages.js';
@@ -14,70 +16,167 @@ export interface Notice {
 
 type Reader = (notice: Notice) => void;
 
-interface Table {
+/** A range or a grouping. The readers of a range also read its grouping, which a large write changes as a whole. */
+interface Followed {
   readonly readers: Set<Reader>;
   readonly notices: Map<LinkId | 'forget', Notice>;
+}
+
+/** A replica that follows ranges. Messages in both directions have serials, so that a loss shows. */
+interface Replica {
+  readonly link: LinkId;
+  sent: number;
+  received: number;
+  /** The first loss between two checks is repaired at once, and further losses at the next check. */
+  losses: number;
 }
 
 export class FollowedTables {
   /** The serial of the latest notice. */
   serial = 0;
   readonly #links: Pick<Links, 'send'>;
-  readonly #replicas = new Set<LinkId>();
-  readonly #tables = new Map<string, Table>();
+  readonly #replicas = new Map<LinkId, Replica>();
+  /** The replicas that know only whole tables. */
+  readonly #olderReplicas = new Set<LinkId>();
+  readonly #followed = new Map<string, Followed>();
+  readonly #groupings = new Set<string>();
 
   constructor(links: Pick<Links, 'send'>) {
     this.#links = links;
   }
 
-  /** Replaces the tables whose notices `reader` receives. */
+  /** Replaces the ranges whose notices `reader` receives. */
   move(reader: Reader, from: readonly string[], to: readonly string[]): void {
-    for (const table of to) {
-      if (!this.#tables.has(table)) {
-        this.#tables.set(table, { readers: new Set(), notices: new Map() });
-        this.#follow(table, true);
+    const kept = new Set<string>();
+    const added: string[] = [];
+    for (const range of to) {
+      const hasRoom = this.#followed.has(range) || this.#followed.size < LIMITS.followedRanges;
+      for (const name of hasRoom ? [groupingOf(range), range] : [tableOf(range)]) {
+        kept.add(name);
+        if (this.#join(reader, name)) added.push(name);
       }
-      this.#tables.get(table)?.readers.add(reader);
     }
-    for (const table of from) {
-      const readers = to.includes(table) ? undefined : this.#tables.get(table)?.readers;
-      if (readers?.delete(reader) !== true || readers.size > 0) continue;
-      this.#tables.delete(table);
-      this.#follow(table, false);
+    const dropped: string[] = [];
+    for (const range of from) {
+      for (const name of [range, groupingOf(range), tableOf(range)])
+        if (!kept.has(name) && this.#leave(reader, name)) dropped.push(name);
+    }
+    if (added.length + dropped.length === 0) return;
+    for (const replica of this.#replicas.values()) {
+      if (added.length > 0) for (const add of inBatches(added)) this.#send(replica, add, []);
+      if (dropped.length > 0) for (const drop of inBatches(dropped)) this.#send(replica, [], drop);
+    }
+    for (const name of [...added, ...dropped]) {
+      if (groupingOf(name) !== name) continue;
+      for (const link of this.#olderReplicas) this.#followTable(link, tableOf(name));
     }
   }
 
-  noticesOf(tables: readonly string[]): Notice[] {
-    return tables.flatMap((table) => [...(this.#tables.get(table)?.notices.values() ?? [])]);
+  /** Returns whether the name had no reader. */
+  #join(reader: Reader, name: string): boolean {
+    if (this.#followed.get(name)?.readers.add(reader) !== undefined) return false;
+    this.#followed.set(name, { readers: new Set([reader]), notices: new Map() });
+    if (groupingOf(name) === name) this.#groupings.add(name);
+    return true;
   }
 
-  onChanged(link: LinkId, { table, timestamp }: MessageOf<'table-changed'>, atMs: number): void {
-    const followed = this.#tables.get(table);
-    if (followed === undefined) return;
-    if (timestamp !== null && followed.notices.get(link)?.timestamp?.equals(timestamp) === true)
-      return;
+  /** Returns whether the name has lost its last reader. */
+  #leave(reader: Reader, name: string): boolean {
+    const readers = this.#followed.get(name)?.readers;
+    if (readers?.delete(reader) !== true || readers.size > 0) return false;
+    this.#followed.delete(name);
+    this.#groupings.delete(name);
+    return true;
+  }
+
+  noticesOf(ranges: readonly string[]): Notice[] {
+    const notices = new Set<Notice>();
+    for (const range of ranges) {
+      for (const name of this.#followed.has(range) ? [groupingOf(range), range] : [tableOf(range)])
+        for (const notice of this.#followed.get(name)?.notices.values() ?? []) notices.add(notice);
+    }
+    return [...notices];
+  }
+
+  onChanged(
+    link: LinkId,
+    message: MessageOf<'ranges-changed' | 'table-changed'>,
+    atMs: number,
+  ): void {
+    const { timestamp } = message;
+    if (message.kind === 'ranges-changed' && !this.#isNew(link, message.serial)) return;
+    const names =
+      message.kind === 'ranges-changed' ? message.names : this.#groupingsOf(message.table);
     const notice = { serial: ++this.serial, atMs, timestamp };
-    followed.notices.set(timestamp === null ? 'forget' : link, notice);
-    for (const reader of followed.readers) reader(notice);
+    for (const name of names) {
+      const followed = this.#followed.get(name);
+      if (followed === undefined) continue;
+      if (timestamp !== null && followed.notices.get(link)?.timestamp?.equals(timestamp) === true)
+        continue;
+      followed.notices.set(timestamp === null ? 'forget' : link, notice);
+      for (const reader of followed.readers) reader(notice);
+    }
   }
 
-  /** Makes every replica repeat its last notice of each table. `onChanged` skips those that had arrived. */
+  /** Returns false for a duplicate or late notice, and repairs the loss of earlier notices. */
+  #isNew(link: LinkId, serial: number): boolean {
+    const replica = this.#replicas.get(link);
+    if (replica === undefined || serial <= replica.received) return false;
+    if (serial > replica.received + 1 && ++replica.losses === 1) this.#followAll(replica);
+    replica.received = serial;
+    return true;
+  }
+
+  /** Checks that no message was lost. A replica answers an empty message with an empty notice. */
   followAgain(): void {
-    for (const table of this.#tables.keys()) this.#follow(table, true);
+    for (const replica of this.#replicas.values()) {
+      if (replica.losses > 1) this.#followAll(replica);
+      this.#send(replica, [], []);
+      replica.losses = 0;
+    }
+    // An older replica repeats its last notice of each table. `onChanged` skips those that had arrived.
+    for (const link of this.#olderReplicas) this.#followTables(link);
   }
 
-  onReplicaUp(link: LinkId): void {
-    this.#replicas.add(link);
-    for (const table of this.#tables.keys())
-      this.#links.send(link, { kind: 'follow-table', table, on: true });
+  onReplicaUp(link: LinkId, knowsRanges: boolean): void {
+    if (!knowsRanges) {
+      this.#olderReplicas.add(link);
+      return this.#followTables(link);
+    }
+    const replica = this.#replicas.get(link) ?? { link, sent: 0, received: 0, losses: 0 };
+    this.#replicas.set(link, replica);
+    if (this.#followed.size > 0) this.#followAll(replica);
   }
 
   onReplicaDown(link: LinkId): void {
     this.#replicas.delete(link);
-    for (const { notices } of this.#tables.values()) notices.delete(link);
+    this.#olderReplicas.delete(link);
+    for (const { notices } of this.#followed.values()) notices.delete(link);
   }
 
-  #follow(table: string, on: boolean): void {
-    for (const link of this.#replicas) this.#links.send(link, { kind: 'follow-table', table, on });
+  #followAll(replica: Replica): void {
+    for (const [index, add] of inBatches([...this.#followed.keys()]).entries())
+      this.#send(replica, add, [], index === 0);
+  }
+
+  #send(replica: Replica, add: readonly string[], drop: readonly string[], replaces = false): void {
+    const serial = ++replica.sent;
+    this.#links.send(replica.link, { kind: 'follow-ranges', serial, replaces, add, drop });
+  }
+
+  #followTables(link: LinkId): void {
+    for (const table of new Set([...this.#groupings].map(tableOf))) this.#followTable(link, table);
+  }
+
+  #followTable(link: LinkId, table: string): void {
+    this.#links.send(link, {
+      kind: 'follow-table',
+      table,
+      on: this.#groupingsOf(table).length > 0,
+    });
+  }
+
+  #groupingsOf(table: string): string[] {
+    return [...this.#groupings].filter((grouping) => tableOf(grouping) === table);
   }
 }

@@ -7,7 +7,7 @@ import { LIMITS } from '../../../base/limits.js';
 import type { WrittenKey } from '../../../wire/history/change.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
-import type { Growth, StateDatabase } from '../../../platform/ports/database.js';
+import type { Growth, StateDatabase, WholeTableRead } from '../../../platform/ports/database.js';
 import type { AnswerBasis } from '../../../replica/interface/effects.js';
 import { mergesForcedWrites, type Service } from '../../../engine/contract/define.js';
 import { failureText } from '../../../base/failure-text.js';
@@ -51,6 +51,8 @@ export interface FrozenState {
 
 export class ServiceState {
   backlog: Backlog = { isCurrent: true, run: () => {} };
+  /** Called when a watched query has read a whole table. */
+  onWholeTable: (operation: string, read: WholeTableRead) => void = () => {};
   /** Change the state only through this class, which keeps the sizes and the hash current. */
   readonly engine: Pick<Engine, 'service' | 'judge' | 'bodies' | 'supervisor'>;
   readonly #engine: Engine;
@@ -251,12 +253,12 @@ export class ServiceState {
     }
   }
 
-  /** Runs a query, and returns what its watchers must know: the tables that it read, unless they are too many. */
-  watched<Result>(run: () => Result): readonly [Result, RunDetails] {
+  /** Runs a query, and returns what its watchers must know: the ranges that it read, unless they are too many. */
+  watched<Result>(operation: string, run: () => Result): readonly [Result, RunDetails] {
     const { tracking } = this.#database;
     if (tracking === undefined) return [run(), {}];
     const read = new Set<string>();
-    const result = tracking.recordReads(read, run);
+    const result = tracking.recordReads(read, run, (table) => this.onWholeTable(operation, table));
     const tables = [...read];
     const fits =
       tables.length <= LIMITS.watchedTables &&

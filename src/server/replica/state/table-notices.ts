@@ -1,10 +1,12 @@
-/** Notifies front ends when a table that they follow has changed. Without a follower, no write is tracked. */
+/** Notifies front ends when a range that they follow has changed (rule A23). Without a follower, no write is tracked. */
 
+import { LIMITS } from '../../../base/limits.js';
+import { groupingOf, inBatches } from '../../../base/range-names.js';
 import type { TableTracking } from '../../../platform/ports/database.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
-import type { Message } from '../../../wire/messages.js';
+import type { MessageOf } from '../../../wire/messages.js';
 import type { DriverPart } from '../parts.js';
 
 /** The first change is reported at once. Further changes within this time share the next notice. */
@@ -12,47 +14,116 @@ const PAUSE_MS = 5;
 
 interface TableNoticesInit {
   readonly scheduler: Scheduler;
-  readonly links: Links;
+  readonly links: Pick<Links, 'send' | 'supports'>;
   readonly tracking: TableTracking | undefined;
   readonly valueTimestamp: () => VectorTimestamp;
 }
 
+interface Follower {
+  readonly link: LinkId;
+  readonly names: Set<string>;
+  /** The serials of the last `follow-ranges` and of the last `ranges-changed`. */
+  received: number;
+  sent: number;
+}
+
+/** A range or a grouping. */
+interface Followed {
+  readonly followers: Set<Follower>;
+  /** A state that covers this timestamp has the last change. Null if no range of that name has changed. */
+  changedAt: VectorTimestamp | null;
+}
+
 export class TableNotices implements DriverPart {
-  readonly kinds = ['follow-table'] as const;
+  readonly kinds = ['follow-ranges', 'follow-table'] as const;
   readonly #init: TableNoticesInit;
-  /** For each table, its followers with the timestamp of their last notice. */
-  readonly #followers = new Map<string, Map<LinkId, VectorTimestamp>>();
+  readonly #followers = new Map<LinkId, Follower>();
+  readonly #followed = new Map<string, Followed>();
+  /** The last changes of ranges without a follower. A range may change between an answer and its `follow-ranges`. */
+  readonly #unfollowed = new Map<string, VectorTimestamp>();
+  /** Covers the changes that `#unfollowed` has dropped. */
+  #droppedAt: VectorTimestamp | null = null;
   #pause: TimerHandle | null = null;
 
   constructor(init: TableNoticesInit) {
     this.#init = init;
   }
 
-  onMessage(link: LinkId, { table, on }: Extract<Message, { kind: 'follow-table' }>): void {
-    this.#follow(link, table, on);
+  onMessage(link: LinkId, message: MessageOf<'follow-ranges' | 'follow-table'>): void {
+    if (this.#init.tracking === undefined) return;
+    const follower = this.#followers.get(link) ?? { link, names: new Set(), received: 0, sent: 0 };
+    this.#followers.set(link, follower);
+    if (message.kind === 'follow-ranges') this.#onFollowRanges(follower, message);
+    else if (message.on) this.#follow(follower, [message.table]);
+    else this.#unfollow(follower, [message.table]);
   }
 
-  #follow(link: LinkId, table: string, on: boolean): void {
-    const { tracking, links, valueTimestamp } = this.#init;
-    if (tracking === undefined) return;
-    const followers = this.#followers.get(table) ?? new Map<LinkId, VectorTimestamp>();
-    if (on) {
-      // The table may have changed since the answer that named it. A known follower gets its last notice again.
-      const timestamp = followers.get(link) ?? valueTimestamp();
-      this.#followers.set(table, followers.set(link, timestamp));
-      links.send(link, { kind: 'table-changed', table, timestamp });
-    } else if (followers.delete(link) && followers.size === 0) this.#followers.delete(table);
-    tracking.recordsChanges = this.#followers.size > 0;
+  #onFollowRanges(follower: Follower, message: MessageOf<'follow-ranges'>): void {
+    const { serial, replaces, add, drop } = message;
+    if (serial <= follower.received) return;
+    const hasLost = serial > follower.received + 1 && !replaces;
+    follower.received = serial;
+    // The front end follows everything again when it misses a serial.
+    if (hasLost) follower.sent++;
+    this.#unfollow(follower, replaces ? follower.names : drop);
+    this.#follow(follower, add);
+    if (hasLost || add.length + drop.length === 0) this.#send(follower, [], null);
+  }
+
+  /** Reports the last change of each name, because the answer that gave the name may be older. */
+  #follow(follower: Follower, names: readonly string[]): void {
+    const now = this.#init.valueTimestamp();
+    // No answer covers a timestamp with an origin that has been closed since.
+    const comparable = (at: VectorTimestamp | null) => (at === null || at.leq(now) ? at : now);
+    this.#droppedAt = comparable(this.#droppedAt);
+    const byChange = new Map<VectorTimestamp, string[]>();
+    for (const name of names) {
+      const followed = this.#followed.get(name) ?? this.#begin(name, now);
+      followed.followers.add(follower);
+      follower.names.add(name);
+      followed.changedAt = comparable(followed.changedAt);
+      if (followed.changedAt !== null) append(byChange, followed.changedAt, name);
+    }
+    for (const [timestamp, changed] of byChange) this.#send(follower, changed, timestamp);
+  }
+
+  #begin(name: string, now: VectorTimestamp): Followed {
+    const isGrouping = groupingOf(name) === name;
+    if (isGrouping) this.#init.tracking?.follow(name, true);
+    // No change was tracked before a grouping had a follower.
+    const changedAt = isGrouping ? now : (this.#unfollowed.get(name) ?? this.#droppedAt);
+    const followed = { followers: new Set<Follower>(), changedAt };
+    this.#followed.set(name, followed);
+    return followed;
+  }
+
+  #unfollow(follower: Follower, names: Iterable<string>): void {
+    for (const name of names) {
+      const followed = this.#followed.get(name);
+      follower.names.delete(name);
+      if (followed?.followers.delete(follower) !== true || followed.followers.size > 0) continue;
+      this.#followed.delete(name);
+      if (groupingOf(name) === name) this.#init.tracking?.follow(name, false);
+      else if (followed.changedAt !== null) this.#remember(name, followed.changedAt);
+    }
+  }
+
+  #remember(name: string, changedAt: VectorTimestamp): void {
+    if (this.#unfollowed.set(name, changedAt).size <= LIMITS.changedRows) return;
+    this.#unfollowed.clear();
+    this.#droppedAt = this.#init.valueTimestamp();
   }
 
   onLinkDown(link: LinkId): void {
-    for (const table of this.#followers.keys()) this.#follow(link, table, false);
+    const follower = this.#followers.get(link);
+    if (follower === undefined) return;
+    this.#unfollow(follower, follower.names);
+    this.#followers.delete(link);
   }
 
   /** Reports the changes of executed updates. Called after each turn. */
   flush(): void {
-    if (this.#followers.size === 0 || this.#pause !== null) return;
-    if (!this.#report(this.#init.valueTimestamp)) return;
+    if (this.#followed.size === 0 || this.#pause !== null || !this.#report(true)) return;
     this.#pause = this.#init.scheduler.after(PAUSE_MS, () => {
       this.#pause = null;
       this.flush();
@@ -61,27 +132,43 @@ export class TableNotices implements DriverPart {
 
   /** `forget` changes tables without advancing the timestamp, so its notices have none. */
   afterForget(): void {
-    this.#report(() => null);
+    this.#report(false);
   }
 
   stop(): void {
     this.#pause?.cancel();
   }
 
-  /** Returns whether a followed table had changed. */
-  #report(timestampOf: () => VectorTimestamp | null): boolean {
-    const { tracking, links } = this.#init;
-    let hasSent = false;
-    for (const table of tracking?.takeChanged() ?? []) {
-      const followers = this.#followers.get(table);
-      if (followers === undefined) continue;
-      const timestamp = timestampOf();
-      for (const link of followers.keys()) {
-        if (timestamp !== null) followers.set(link, timestamp);
-        links.send(link, { kind: 'table-changed', table, timestamp });
-        hasSent = true;
-      }
+  /** Returns whether a followed range had changed. */
+  #report(hasTimestamp: boolean): boolean {
+    const names = this.#init.tracking?.takeChanged() ?? [];
+    if (names.length === 0) return false;
+    const now = this.#init.valueTimestamp();
+    const byFollower = new Map<Follower, string[]>();
+    for (const name of names) {
+      const followed = this.#followed.get(name);
+      if (followed === undefined) this.#remember(name, now);
+      else followed.changedAt = now;
+      for (const follower of followed?.followers ?? []) append(byFollower, follower, name);
     }
-    return hasSent;
+    for (const [follower, changed] of byFollower)
+      this.#send(follower, changed, hasTimestamp ? now : null);
+    return byFollower.size > 0;
   }
+
+  #send(follower: Follower, changed: readonly string[], timestamp: VectorTimestamp | null): void {
+    const { links } = this.#init;
+    const { link } = follower;
+    if (links.supports(link, 'ranges')) {
+      for (const names of inBatches(changed))
+        links.send(link, { kind: 'ranges-changed', serial: ++follower.sent, names, timestamp });
+    } else
+      for (const table of changed) links.send(link, { kind: 'table-changed', table, timestamp });
+  }
+}
+
+function append<Key>(lists: Map<Key, string[]>, key: Key, name: string): void {
+  const list = lists.get(key);
+  if (list === undefined) lists.set(key, [name]);
+  else list.push(name);
 }

@@ -89,7 +89,9 @@ export class QueryRunner {
     const refusal = this.#begin(link, query, query.timeoutMs);
     if (refusal !== null) return this.decline(read, refusal);
     if (query.wantsTables === true) {
-      const [answer, details] = service.watched(() => service.answer(query, basis));
+      const [answer, details] = service.watched(query.operation, () =>
+        service.answer(query, basis),
+      );
       links.send(link, answer.kind === 'answer' ? Object.assign(answer, details) : answer);
     } else links.send(link, service.answer(query, basis));
     this.#end(query);
@@ -120,7 +122,8 @@ export class QueryRunner {
     const refusal = this.#begin(group.read.link, call, timeoutMs);
     if (refusal !== null) return addResult(group, declinedCall(refusal));
     try {
-      if (call.wantsTables === true) addResult(group, ...service.watched(() => service.read(call)));
+      if (call.wantsTables === true)
+        addResult(group, ...service.watched(call.operation, () => service.read(call)));
       else addResult(group, service.read(call));
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;

@@ -1,0 +1,75 @@
+/** Collects the ranges that one run of a query reads. If they are too many, wider ranges replace them. */
+
+import { LIMITS } from '../../../base/limits.js';
+import { groupingName, rangeName } from '../../../base/range-names.js';
+import type { SqlValue, WholeTableRead } from '../../../platform/ports/database.js';
+import type { Footprint } from './footprint.js';
+import type { Table } from './layouts.js';
+import { RangeFinder, type RowBudget } from './range-finder.js';
+import type { SideReader } from './side-reader.js';
+
+interface Grouping {
+  readonly table: string;
+  readonly columns: readonly string[];
+  /** The values of each range, by its name. */
+  readonly ranges: Map<string, readonly SqlValue[]>;
+}
+
+export class ReadRanges {
+  readonly #groupings = new Map<string, Grouping>();
+  /** The groupings that had too many ranges. */
+  readonly #widened = new Set<string>();
+  readonly #wholeTables = new Map<string, WholeTableRead>();
+  readonly #budget: RowBudget = { rows: LIMITS.joinedRows };
+  #rangeCount = 0;
+
+  add(reader: SideReader, footprint: Footprint, params: readonly SqlValue[]): void {
+    const finder = new RangeFinder(reader, params, this.#budget, footprint.writes);
+    const accesses = footprint.reads.filter(({ tree }) => !this.#wholeTables.has(tree.table.name));
+    for (const { tree, values } of finder.rangesOf(accesses)) {
+      const columns = tree.key.slice(0, values.length).map(({ name }) => name);
+      if (values.length > 0) this.#addRange(tree.table.name, columns, values);
+      else this.#addScan(tree.table, footprint);
+    }
+    while (this.#rangeCount > 0 && this.#rangeCount + this.#wholeTables.size > LIMITS.watchedTables)
+      this.#widenLargest();
+  }
+
+  get wholeTables(): Iterable<WholeTableRead> {
+    return this.#wholeTables.values();
+  }
+
+  *names(): Generator<string> {
+    yield* this.#wholeTables.keys();
+    for (const { table, ranges } of this.#groupings.values())
+      if (!this.#wholeTables.has(table)) yield* ranges.keys();
+  }
+
+  #addScan(table: Table, footprint: Footprint): void {
+    const helpfulIndex = (): readonly string[] => footprint.helpfulIndexOn(table);
+    this.#wholeTables.set(table.name, { table: table.name, helpfulIndex });
+  }
+
+  #addRange(table: string, columns: readonly string[], values: readonly SqlValue[]): void {
+    if (this.#wholeTables.has(table)) return;
+    if (columns.length === 0)
+      return void this.#wholeTables.set(table, { table, helpfulIndex: () => [] });
+    const name = groupingName(table, columns);
+    if (this.#widened.has(name))
+      return this.#addRange(table, columns.slice(0, -1), values.slice(0, -1));
+    const grouping = this.#groupings.get(name) ?? { table, columns, ranges: new Map() };
+    this.#groupings.set(name, grouping);
+    this.#rangeCount -= grouping.ranges.size;
+    this.#rangeCount += grouping.ranges.set(rangeName(name, values), values).size;
+  }
+
+  #widenLargest(): void {
+    const [name, { table, columns, ranges }] = [...this.#groupings].reduce((largest, next) =>
+      next[1].ranges.size > largest[1].ranges.size ? next : largest,
+    );
+    this.#groupings.delete(name);
+    this.#widened.add(name);
+    this.#rangeCount -= ranges.size;
+    for (const values of ranges.values()) this.#addRange(table, columns, values);
+  }
+}
