@@ -83,12 +83,25 @@ function versionOf(plain: Service, isNext: boolean): Service {
   const guarded = { about: 'Counts a key, unless another key is marked', args: guardedArgs };
   const service = defineService({
     ...{ ...base, version },
-    schema: { causal: schemaOf('causal'), forced: schemaOf('forced') },
+    schema: {
+      causal: `${schemaOf('causal')}; CREATE INDEX marks_by_count ON causal_marks (n)`,
+      forced: schemaOf('forced'),
+    },
     migrations: { ...base.migrations, ...(isNext ? { [version]: migration.join(';') } : {}) },
     ...(base.visibleState && { visibleState: [...base.visibleState, ...visible] }),
     queries: {
       ...base.queries,
       work: { about: 'Takes time', args, run: (db, given) => work(db, given) ?? null },
+      marked: {
+        about: 'Lists the keys that have so many causal marks, each with its forced marks',
+        args: z.object({ times: z.int() }),
+        run: (db, { times }) =>
+          db.all(
+            `SELECT key, forced.n / ? AS forced FROM causal_marks AS causal LEFT JOIN forced_marks AS forced USING (key)
+             WHERE causal.n = ? ORDER BY key`,
+            [once, times * once],
+          ),
+      },
       marks: {
         about: 'Counts the marks with a prefix',
         args: z.object({ prefix: z.string(), padding: z.int() }),

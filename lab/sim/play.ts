@@ -19,6 +19,7 @@ import { Ledger } from './offline/ledger.js';
 import { OfflineClients } from './offline/offline-clients.js';
 import { drawPlan, type Plan } from './plan.js';
 import { SimulatedPlayer } from './players.js';
+import { RangeWatches } from './range-watches.js';
 import { HistoryRecorder } from './recorder.js';
 import type { ReplicaHost } from './replica-host.js';
 import { SimulatedScene } from './scene.js';
@@ -98,6 +99,7 @@ class Run {
   readonly #ledger = new Ledger();
   #offline: OfflineClients | null = null;
   #tenants: Tenants | null = null;
+  #rangeWatches: RangeWatches | null = null;
   #offlineLosses: readonly Loss[] = [];
   readonly #problems: string[] = [];
   #players: readonly SimulatedPlayer[] = [];
@@ -165,6 +167,7 @@ class Run {
       await this.#sufferFaults(await world.client());
       await world.until(this.#heal());
       await this.#finishWatches(watches);
+      await this.#finishRangeWatches();
       await this.#finishTenants();
       await this.#finishFeed();
       await this.#finishOffline();
@@ -247,6 +250,17 @@ class Run {
     if (watches.changes > 0) this.#world.features.add('watches');
   }
 
+  async #playRangeWatches(): Promise<void> {
+    if (!this.#plan.hasWatches) return;
+    this.#rangeWatches = new RangeWatches(this.#world, this.#random.child('ranges'));
+    await this.#rangeWatches.play(() => this.#isOvertime());
+  }
+
+  async #finishRangeWatches(): Promise<void> {
+    if (this.#rangeWatches === null || this.#problems.length > 0) return;
+    this.#problems.push(...(await this.#world.until(this.#rangeWatches.finish())));
+  }
+
   async #playTenants(): Promise<void> {
     if (!this.#plan.hasTenants) return;
     this.#tenants = new Tenants(this.#world, this.#random.child('tenants'));
@@ -300,6 +314,7 @@ class Run {
       ...this.#players.map((player) => player.play()),
       this.#playOffline(),
       this.#playTenants(),
+      this.#playRangeWatches(),
     ];
     if (this.#feed !== null) load.push(this.#feed.follow(() => this.#isOver()));
     await world.until(Promise.all([...load, this.#strike(scene), this.#watchLogs()]));

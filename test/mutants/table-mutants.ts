@@ -7,6 +7,8 @@ import type * as recent from '../../src/engine/merged/recent-writes.js';
 import type * as row from '../../src/engine/merged/row.js';
 import type * as tables from '../../src/engine/merged/tables.js';
 import type * as schedule from '../../src/engine/merged/write-schedule.js';
+import type * as changed from '../../src/engine/sqlite/ranges/changed-ranges.js';
+import type * as read from '../../src/engine/sqlite/ranges/read-ranges.js';
 import type { Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
 
@@ -14,6 +16,7 @@ const file = 'test/sim/tables-and-watches.test.ts';
 const MODEL = { file, title: 'follows the model' };
 const PREFIXES = { file, title: 'removes rows by prefix' };
 const WATCHES = { file, title: 'gives watches valid answers' };
+const RANGES = { file, title: 'follows ranges through the migration' };
 
 export const TABLE_MUTANTS: readonly Mutant[] = [
   {
@@ -135,6 +138,43 @@ export const TABLE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: WATCHES,
+  },
+  {
+    id: 'old-range-unreported',
+    rule: 'A23',
+    about: 'a row that moves changes only its new range',
+    wrappers: [
+      wrap<typeof changed>('src/engine/sqlite/ranges/changed-ranges.ts', {
+        ChangedRanges: (ChangedRanges) => {
+          const begin = Reflect.get(ChangedRanges.prototype, 'begin');
+          return override(ChangedRanges, {
+            begin(reader, writes, params) {
+              const late = (): ReturnType<typeof begin> => begin.call(this, reader, writes, params);
+              return { finish: (mayRead) => late()?.finish(mayRead) };
+            },
+          });
+        },
+      }),
+    ],
+    test: RANGES,
+  },
+  {
+    id: 'joined-range-unfollowed',
+    rule: 'A23',
+    about: 'a watched query follows only the first table of a join',
+    wrappers: [
+      wrap<typeof read>('src/engine/sqlite/ranges/read-ranges.ts', {
+        ReadRanges: (ReadRanges) => {
+          const add = Reflect.get(ReadRanges.prototype, 'add');
+          return override(ReadRanges, {
+            add(reader, footprint, params) {
+              add.call(this, reader, { ...footprint, reads: footprint.reads.slice(0, 1) }, params);
+            },
+          });
+        },
+      }),
+    ],
+    test: RANGES,
   },
   {
     id: 'watch-not-resumed',

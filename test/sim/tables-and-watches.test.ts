@@ -121,6 +121,17 @@ describe('a simulated cluster', () => {
       'claims',
     ));
 
+  it('follows ranges through the migration of an upgrade', () =>
+    expectRun(
+      1,
+      {
+        ...{ service: 'kv', workloads: [hotKeys], hasWatches: true, sites: null },
+        ...{ clients: 2, loadMs: 500 },
+        faults: serviceFaults.filter(({ name }) => name === 'service upgrade'),
+      },
+      'service upgrade',
+    ));
+
   it('gives watches valid answers, up to the final value', () =>
     expectRun(
       2,
