@@ -1,16 +1,14 @@
 /** A shared log in a folder, with one LevelDB for each user. LevelDB locks it, so one process has it at a time. */
 
 import { createHash } from 'node:crypto';
-import { mkdir } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { HearsayError, thrownText } from '../base/errors.js';
+import { makeDirectory, syncDirectory } from '../platform/files/atomic-file.js';
+import { isOpenInThisProcess, type Level, openLevel } from '../platform/journal/level-database.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
-import { type Level, openLevel } from '../platform/journal/level-database.js';
 
 /** Holds the first position. LevelDB drops damaged blocks silently, so each opening looks for gaps. */
 const FIRST = keyAt(0);
-
-const OPEN_HERE = new Set<string>();
 
 export async function openFolder(storage: string, user: string): Promise<SharedLog> {
   // A user's name may be no valid file name, or differ from another name only in case.
@@ -20,12 +18,12 @@ export async function openFolder(storage: string, user: string): Promise<SharedL
   );
   let level: Level | undefined;
   try {
-    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await makeDirectory(folder, 0o700);
     level = await openLevel(folder, true);
-    return new FolderLog(folder, level, await readAll(level));
+    return new FolderLog(level, await positionsIn(level));
   } catch (cause) {
     await level?.close();
-    const why = OPEN_HERE.has(resolve(folder))
+    const why = isOpenInThisProcess(cause)
       ? `this process has it open for the same user: share that store, or close it first`
       : thrownText(cause);
     const message = `the offline storage cannot be opened: ${why}`;
@@ -33,13 +31,18 @@ export async function openFolder(storage: string, user: string): Promise<SharedL
   }
 }
 
-async function readAll(level: Level): Promise<LogEntry[]> {
+interface Positions {
+  readonly first: number;
+  readonly last: number;
+}
+
+async function positionsIn(level: Level): Promise<Positions> {
   const first = Number((await level.get(FIRST))?.toString() ?? 1);
-  const stored = await level.iterator({ gt: FIRST }).all();
-  const hasGap = stored.some(([key], index) => !key.equals(keyAt(first + index)));
-  if (hasGap || (first > 1 && stored.length === 0))
+  const keys = await level.keys({ gt: FIRST }).all();
+  const hasGap = keys.some((key, index) => !key.equals(keyAt(first + index)));
+  if (hasGap || (first > 1 && keys.length === 0))
     throw new Error(`${level.location} is damaged: save a copy, then delete that folder`);
-  return stored.map(([, text], index) => ({ position: first + index, text: text.toString() }));
+  return { first, last: first + keys.length - 1 };
 }
 
 function keyAt(position: number): Buffer {
@@ -54,50 +57,56 @@ const put = (key: Buffer, text: string): Change => ({ type: 'put', key, value: B
 
 class FolderLog implements SharedLog {
   onAppend = (): void => {};
-  readonly #folder: string;
   readonly #level: Level;
-  /** The entries of earlier runs, until the store has read them. */
-  #unread: LogEntry[];
   #first: number;
   #last: number;
   #failure: HearsayError | null = null;
 
-  constructor(folder: string, level: Level, entries: LogEntry[]) {
-    this.#folder = resolve(folder);
-    OPEN_HERE.add(this.#folder);
+  constructor(level: Level, { first, last }: Positions) {
     this.#level = level;
-    this.#unread = entries;
-    this.#first = entries[0]?.position ?? 1;
-    this.#last = entries.at(-1)?.position ?? 0;
+    this.#first = first;
+    this.#last = last;
   }
 
   async exchange(position: number, added: readonly string[]): Promise<LogEntry[]> {
+    const earlier = position < this.#last ? await this.#readAfter(position) : [];
     const entries = added.map((text, index) => ({ position: this.#last + 1 + index, text }));
     if (added.length > 0)
       await this.#write(entries.map((entry) => put(keyAt(entry.position), entry.text)));
     this.#last += added.length;
-    this.#unread = this.#unread.filter((entry) => entry.position > position);
-    return [...this.#unread, ...entries];
+    return [...earlier, ...entries];
   }
 
   async replace({ position, text }: LogEntry): Promise<void> {
+    if (position < this.#first) return;
     const changes = [put(FIRST, String(position)), put(keyAt(position), text)];
     for (let at = this.#first; at < position; at++) changes.push({ type: 'del', key: keyAt(at) });
     await this.#write(changes);
     this.#first = position;
     // Deleted values otherwise stay in LevelDB's files, also after `erase`.
     await this.#level.compactRange(FIRST, keyAt(position)).catch((cause: unknown) => {
-      throw new HearsayError(
-        'UNAVAILABLE',
-        `cannot compact ${this.#folder}: ${thrownText(cause)}`,
-        { cause },
-      );
+      throw new HearsayError('UNAVAILABLE', this.#describe('compact', cause), { cause });
     });
   }
 
   close(): Promise<void> {
-    OPEN_HERE.delete(this.#folder);
     return this.#level.close();
+  }
+
+  async #readAfter(position: number): Promise<LogEntry[]> {
+    try {
+      const range = { gt: keyAt(position), lte: keyAt(this.#last) };
+      const stored = await this.#level.iterator(range).all();
+      return stored.map(([key, text]) => ({
+        position: key.readUIntBE(0, key.length),
+        text: text.toString(),
+      }));
+    } catch (cause) {
+      throw new HearsayError('UNAVAILABLE', this.#describe('read', cause), {
+        cause,
+        definite: true,
+      });
+    }
   }
 
   /** A failed write may be on the disk, so no later write may reuse its positions. */
@@ -105,11 +114,17 @@ class FolderLog implements SharedLog {
     if (this.#failure !== null) throw this.#failure;
     try {
       await this.#level.batch(changes, { sync: true });
+      // On macOS, LevelDB's sync leaves the data in the drive's cache. Node's sync flushes that cache.
+      if (process.platform === 'darwin') await syncDirectory(this.#level.location);
     } catch (cause) {
-      const message = `cannot write ${this.#folder}: ${thrownText(cause)}; correct that, then open the store again`;
+      const message = `${this.#describe('write', cause)}; correct that, then open the store again`;
       const options = { cause, retriable: false };
       this.#failure = new HearsayError('UNAVAILABLE', message, { ...options, definite: true });
       throw new HearsayError('UNAVAILABLE', message, { ...options, definite: false });
     }
+  }
+
+  #describe(action: string, cause: unknown): string {
+    return `cannot ${action} ${this.#level.location}: ${thrownText(cause)}`;
   }
 }

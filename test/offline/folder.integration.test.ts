@@ -1,10 +1,18 @@
 /** `hearsay/offline` in Node, with a real folder, real sockets and tokens. */
 
-import { spawn } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { open as openFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { expect } from 'chai';
 import { ClassicLevel } from 'classic-level';
 import { drawSecret } from '../../src/platform/access/shared-keys.js';
@@ -14,6 +22,7 @@ import { errorOf } from './scene.js';
 import { OPTIMISTIC, SHOP, type Shop } from './shop.js';
 
 const NOWHERE = 'ws://127.0.0.1:1';
+const LIBRARY = new URL('../../src/library/offline-node.js', import.meta.url);
 
 const until = <Value>(
   readable: Readable<Value>,
@@ -64,7 +73,7 @@ describe('a store in a folder', function () {
 
   it('keeps every stored update when its process is killed while it sends', async () => {
     const program = `
-      import { openStore } from ${JSON.stringify(new URL('../../src/library/offline-node.js', import.meta.url))};
+      import { openStore } from ${JSON.stringify(LIBRARY)};
       const store = await openStore(${JSON.stringify(cluster.frontends)}, ${JSON.stringify({ storage, token: await tokenOf('ann') })});
       for (let count = 1; ; count++) console.log(count, await store.update('sell', { item: 'killed' }));`;
     const child = spawn(process.execPath, ['--input-type=module', '-e', program], {
@@ -150,6 +159,43 @@ describe('a store in a folder', function () {
     expect(await errorOf(open({ storage: keyFile }))).to.match(
       /^UNAVAILABLE: the offline storage cannot be opened/,
     );
+  });
+
+  it('opens a folder once by whatever path, and still keeps other processes out', async () => {
+    const link = `${storage}-link`;
+    symlinkSync(storage, link, 'junction');
+    const paths = [storage, storage, relative('.', storage), link];
+    const errors = await Promise.all(
+      paths.map((path) => errorOf(open({ storage: path }, NOWHERE))),
+    );
+    expect(errors.filter((error) => /this process has it open/.test(error))).to.have.length(3);
+    const program = `
+      import { openStore } from ${JSON.stringify(LIBRARY)};
+      await (await openStore('${NOWHERE}', ${JSON.stringify({ storage, user: 'ann' })})).close();`;
+    const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', program]);
+    expect(String(stderr)).to.include('is in use by another process');
+    await stores.pop()?.close();
+    await open({ storage: link }, NOWHERE);
+  });
+
+  it('flushes the drive on macOS, and says so if an update may be stored', async () => {
+    const store = await open({}, NOWHERE);
+    const file = await openFile(keyFile);
+    const prototype = Object.getPrototypeOf(file) as typeof file;
+    await file.close();
+    const sync = Object.getOwnPropertyDescriptor(prototype, 'sync') ?? {};
+    const platform = Object.getOwnPropertyDescriptor(process, 'platform') ?? {};
+    prototype.sync = () => Promise.reject(new Error('the drive is gone'));
+    Object.defineProperty(process, 'platform', { value: 'darwin' });
+    const sell = () => store.update('sell', { item: 'flushed' }).catch((error: unknown) => error);
+    const [first, second] = [await sell(), await sell()];
+    Object.defineProperty(process, 'platform', platform);
+    Object.defineProperty(prototype, 'sync', sync);
+    expect(String(first)).to.match(/the update may be stored .* the drive is gone/);
+    expect(first).to.include({ definite: false });
+    expect(second).to.include({ definite: true });
+    await store.close();
+    expect((await open({}, NOWHERE)).status.get().pending).to.have.length(1);
   });
 
   it('shares its keys with HTTP', async () => {

@@ -4,7 +4,8 @@
  */
 
 import { readFileSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { realpath } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
 import type { ClassicLevel } from 'classic-level';
 import { isError } from '../../base/any-realm.js';
 import { FatalError } from '../../base/errors.js';
@@ -30,21 +31,48 @@ const READ_AHEAD_BYTES = 1024 * 1024;
 const loadLevel = () => import(/* webpackIgnore: true */ 'classic-level');
 
 /**
+ * The real paths of the databases that this thread has open, in any copy of this package. LevelDB compares only the text
+ * of paths, and releases the whole process's lock when it refuses a second opening.
+ */
+const openHere = (): Set<string> =>
+  ((globalThis as Record<symbol, Set<string>>)[Symbol.for('hearsay.open-levels')] ??= new Set());
+
+const HELD_HERE = 'already held by process';
+
+/**
  * Opens the database in `folder`; `create` makes it when there is none.
- * Throws FatalError when another process has it open, or when it cannot be opened.
+ * Throws FatalError when this or another process has it open, or when it cannot be opened.
  */
 export async function openLevel(folder: string, create: boolean): Promise<Level> {
   const { ClassicLevel } = await loadLevel();
-  const level: Level = new ClassicLevel(folder, { ...OPTIONS, createIfMissing: create });
+  const path = await realPathOf(resolve(folder));
+  if (openHere().has(path)) {
+    const cause = Object.assign(new Error(HELD_HERE), { code: 'LEVEL_LOCKED' });
+    throw lockFailure(dirname(folder), folder, cause);
+  }
+  const level: Level = new ClassicLevel(path, { ...OPTIONS, createIfMissing: create });
+  openHere().add(path);
   try {
     await level.open();
+    level.once('closed', () => openHere().delete(path));
     return level;
   } catch (error) {
+    openHere().delete(path);
     if (isError(error) && hasCode(error.cause, 'LEVEL_LOCKED'))
       throw lockFailure(dirname(folder), folder, error);
     throw new FatalError(`cannot open ${folder}: ${reasonOf(error)}`, { cause: error });
   }
 }
+
+/** Resolves the links in an absolute path, whose last parts need not exist. */
+const realPathOf = (path: string): Promise<string> =>
+  realpath(path).catch(async () =>
+    path === dirname(path) ? path : join(await realPathOf(dirname(path)), basename(path)),
+  );
+
+/** {@link openLevel} failed because this process has the database open. */
+export const isOpenInThisProcess = (error: unknown): boolean =>
+  error instanceof FatalError && bareReasonOf(error.cause).includes(HELD_HERE);
 
 /** System messages for a lock that is taken. LevelDB says `already held` if this process has it. */
 const TAKEN = /temporarily unavailable|Permission denied|already held|LockFile/;
