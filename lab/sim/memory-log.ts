@@ -40,10 +40,8 @@ export class MemoryDevice {
       replace: async (summary) => {
         const step = { kind: 'replace', texts: [summary.text] } as const;
         await hooks.before?.(step);
-        this.#entries = [
-          summary,
-          ...this.#entries.filter(({ position }) => position > summary.position),
-        ];
+        const at = this.#entries.findIndex(({ position }) => position === summary.position);
+        if (at !== -1) this.#entries = [summary, ...this.#entries.slice(at + 1)];
         await hooks.after?.(step);
       },
       close: async () => void this.#tabs.delete(log),

@@ -138,7 +138,10 @@ export interface Store<Known extends Operations = AnyOperations> {
     ...given: Given<Known['queries'][Name]['args'], never>
   ): Readable<QueryState<Known['queries'][Name]['value']>>;
 
-  /** Queues an update, and resolves with its id once the update is stored. Rejects if it could not be stored. */
+  /**
+   * Queues an update, and resolves with its id once the update is stored. If it rejects with `definite: true`, the
+   * update has no effect. With `definite: false`, the update may be stored all the same.
+   */
   update<Name extends keyof Known['updates'] & string>(
     operation: Name,
     ...given: Given<Known['updates'][Name]['args'], QueueOptions>

@@ -21,7 +21,9 @@ interface Summary extends Omit<StoreState, 'past' | 'answers' | 'answerBytes'> {
   readonly answers: readonly (readonly [key: string, answer: Omit<CachedAnswer, 'value'>])[];
 }
 
-export const entryText = (entry: Entry | Summary): string => JSON.stringify([FORMAT, entry]);
+/** Readers ignore `writer`. It lets a tab recognize its own text among equal entries of other tabs. */
+export const entryText = (entry: Entry | Summary, writer = 0): string =>
+  JSON.stringify([FORMAT, entry, writer]);
 
 export function summaryText(state: StoreState): string {
   const { answerBytes: _, ...rest } = state;

@@ -21,7 +21,7 @@ export interface IdbDatabase extends Events {
   close(): void;
 }
 
-interface IdbTransaction extends Events {
+export interface IdbTransaction extends Events {
   readonly error: Error | null;
   objectStore(name: string): IdbObjectStore;
   commit(): void;

@@ -11,6 +11,7 @@ import type {
   IdbKeyRanges,
   IdbObjectStore,
   IdbRequest,
+  IdbTransaction,
 } from './indexed-db-types.js';
 
 declare const indexedDB: { open(name: string): IdbRequest<IdbDatabase> };
@@ -30,19 +31,14 @@ export async function openIndexedDb(storage: string, user: string): Promise<Shar
 }
 
 function openDatabase(name: string): Promise<IdbDatabase> {
-  return new Promise((resolve, reject) => {
-    const request = indexedDB.open(name);
-    request.addEventListener('upgradeneeded', () => {
-      request.result.createObjectStore(ENTRIES, { autoIncrement: true });
-      request.result.createObjectStore(
-        `${IDENTITY}${crypto.getRandomValues(new Uint32Array(2)).join()}`,
-      );
-    });
-    request.addEventListener('success', () => resolve(request.result));
-    request.addEventListener('error', () =>
-      reject(request.error ?? new Error('it cannot be opened')),
+  const request = indexedDB.open(name);
+  request.addEventListener('upgradeneeded', () => {
+    request.result.createObjectStore(ENTRIES, { autoIncrement: true });
+    request.result.createObjectStore(
+      `${IDENTITY}${crypto.getRandomValues(new Uint32Array(2)).join()}`,
     );
   });
+  return resultOf(request);
 }
 
 const identityOf = ({ objectStoreNames }: IdbDatabase): string | undefined =>
@@ -64,26 +60,31 @@ class IndexedDbLog implements SharedLog {
   }
 
   async exchange(position: number, added: readonly string[]): Promise<LogEntry[]> {
-    const [keys, texts] = await this.#transact(added.length > 0, (entries) => {
-      for (const text of added) entries.add(text);
+    const [earlier, positions] = await this.#transact(added.length > 0, (entries) => {
       const later = IDBKeyRange.lowerBound(position, true);
-      return [entries.getAllKeys(later), entries.getAll(later)] as const;
+      const texts = entries.getAll(later);
+      for (const text of added) entries.add(text);
+      return [texts, entries.getAllKeys(later)];
     });
     // oxlint-disable-next-line unicorn/require-post-message-target-origin -- A channel has no target origin.
     if (added.length > 0) this.#channel.postMessage(null);
-    const positions = keys.result;
-    return texts.result.map((text, index) => ({ position: positions[index] as number, text }));
+    const texts = [...earlier, ...added];
+    return texts.map((text, index) => ({ position: positions[index] as number, text }));
   }
 
   async replace({ position, text }: LogEntry): Promise<void> {
-    const replaced = await this.#transact(true, (entries) => {
+    const [replaced] = await this.#transact(true, (entries) => {
       const count = entries.count(position);
       entries.delete(IDBKeyRange.upperBound(position, true));
       entries.put(text, position);
-      return count;
+      return [count];
     });
+    if (replaced > 0) return;
     // Another tab's later summary came first. This summary is then unused, but may hold answers that were erased.
-    if (replaced.result === 0) await this.#transact(true, (entries) => entries.delete(position));
+    await this.#transact(true, (entries) => {
+      entries.delete(position);
+      return [];
+    });
   }
 
   async close(): Promise<void> {
@@ -91,34 +92,23 @@ class IndexedDbLog implements SharedLog {
     this.#disconnect();
   }
 
-  async #transact<Requests>(
+  /** `issue` returns its reads. Resolves with their results, once the transaction is durable. */
+  async #transact<Results extends unknown[] | []>(
     writes: boolean,
-    issue: (entries: IdbObjectStore) => Requests,
-  ): Promise<Requests> {
+    issue: (entries: IdbObjectStore) => Reads<Results>,
+  ): Promise<Results> {
+    let mayHaveWritten = false;
     try {
       const database = this.#database ?? (await this.#reopen());
       const mode = writes ? 'readwrite' : 'readonly';
       const transaction = database.transaction(ENTRIES, mode, { durability: 'strict' });
-      return await new Promise((resolve, reject) => {
-        let requests: Requests;
-        transaction.addEventListener('complete', () => resolve(requests));
-        transaction.addEventListener('error', keepCauseOfAbort);
-        transaction.addEventListener('abort', () =>
-          reject(transaction.error ?? new Error('a write was aborted')),
-        );
-        try {
-          requests = issue(transaction.objectStore(ENTRIES));
-          transaction.commit();
-        } catch (error) {
-          // Otherwise the requests before the error would be committed.
-          transaction.abort();
-          throw error;
-        }
-      });
+      const results = commit(transaction, issue);
+      mayHaveWritten = writes;
+      return await results;
     } catch (error) {
       // Browsers can lose the connection to their storage process. The next transaction opens a new connection.
       this.#disconnect();
-      throw failureOf(error);
+      throw failureOf(error, mayHaveWritten);
     }
   }
 
@@ -143,16 +133,54 @@ class IndexedDbLog implements SharedLog {
   }
 }
 
+type Reads<Results> = { readonly [Index in keyof Results]: IdbRequest<Results[Index]> };
+
+/** Throws at once if nothing was committed. */
+function commit<Results extends unknown[]>(
+  transaction: IdbTransaction,
+  issue: (entries: IdbObjectStore) => Reads<Results>,
+): Promise<Results> {
+  let reads: Reads<Results>;
+  try {
+    reads = issue(transaction.objectStore(ENTRIES));
+    transaction.commit();
+  } catch (error) {
+    // Otherwise the requests before the error would be committed.
+    transaction.abort();
+    throw error;
+  }
+  const results = Promise.all(reads.map(resultOf)) as Promise<Results>;
+  // After an abort, the transaction's error names the cause, and a read may never end.
+  results.catch(() => {});
+  return new Promise((resolve, reject) => {
+    // Chromium keeps a value over 64 KiB in a file, and may still be reading that file at `complete`.
+    transaction.addEventListener('complete', () => resolve(results));
+    transaction.addEventListener('error', keepCauseOfAbort);
+    transaction.addEventListener('abort', () =>
+      reject(transaction.error ?? new Error('a write was aborted')),
+    );
+  });
+}
+
+function resultOf<Result>(request: IdbRequest<Result>): Promise<Result> {
+  return new Promise((resolve, reject) => {
+    request.addEventListener('success', () => resolve(request.result));
+    request.addEventListener('error', () => reject(request.error ?? new Error('a request failed')));
+  });
+}
+
 /** Chromium may fail a read before it reports why it has aborted the transaction. That error would hide the cause. */
 function keepCauseOfAbort(event: IdbEvent): void {
   if (event.target.error?.message === 'Backend aborted error') event.preventDefault();
 }
 
-function failureOf(cause: unknown): HearsayError {
+/** A browser also reports an abort if it loses its storage process during a commit, so only a full quota is certain. */
+function failureOf(cause: unknown, mayHaveWritten = false): HearsayError {
   if (cause instanceof Error && cause.name === 'QuotaExceededError') {
     const message = 'IndexedDB is full, so nothing was stored: free space on this device';
     return new HearsayError('TOO_LARGE', message, { cause });
   }
-  const message = `IndexedDB failed, so nothing was stored: ${thrownText(cause)}`;
-  return new HearsayError('UNAVAILABLE', message, { cause, definite: true });
+  const what = mayHaveWritten ? 'IndexedDB failed' : 'nothing was stored, because IndexedDB failed';
+  const options = { cause, definite: !mayHaveWritten };
+  return new HearsayError('UNAVAILABLE', `${what}: ${thrownText(cause)}`, options);
 }

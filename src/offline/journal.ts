@@ -3,6 +3,7 @@
 import { HearsayError } from '../base/errors.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
 import { keepUnstored, type Predict } from './answers.js';
+import { appendOnce, asDefinite } from './append-once.js';
 import { entryText, readEntry, stateOf, summaryText } from './format.js';
 import { emptyStore, type Entry, type StoreState } from './state.js';
 import { type Applied, stepStore } from './step.js';
@@ -15,6 +16,8 @@ interface Write {
   readonly entry: Entry | null;
   /** The write ends only once a summary has replaced all earlier entries. */
   readonly summarizes: boolean;
+  /** The tab can do without this write, so it must not keep other entries out of a nearly full storage. */
+  readonly isDispensable: boolean;
   readonly resolve: (applied: Applied) => void;
   readonly reject: (error: unknown) => void;
 }
@@ -55,7 +58,7 @@ export class StoreLog {
     return this.#error;
   }
 
-  /** Resolves once the entry is durable and applied. */
+  /** Resolves once the entry is durable and applied. After a definite error, the log does not have the entry. */
   append(entry: Entry): Promise<Applied> {
     return this.#write(entry);
   }
@@ -68,7 +71,7 @@ export class StoreLog {
     entry: Extract<Entry, { kind: 'answer' | 'query-refused' }>,
   ): Promise<Applied> {
     try {
-      return await this.append(entry);
+      return await this.#write(entry, { isDispensable: true });
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       if (entry.kind === 'answer') await this.read();
@@ -93,14 +96,17 @@ export class StoreLog {
   /** After an erasure, a last summary removes the answers that were still being written. */
   async close({ summarizes }: { readonly summarizes: boolean }): Promise<void> {
     // `erase` has reported its own failure.
-    if (summarizes) await this.#write(null, true).catch(() => {});
+    if (summarizes) await this.#write(null, { summarizes: true }).catch(() => {});
     while (this.#running !== null) await this.#running;
     await this.#log.close();
   }
 
-  #write(entry: Entry | null, summarizes = entry?.kind === 'erase'): Promise<Applied> {
+  #write(
+    entry: Entry | null,
+    { summarizes = entry?.kind === 'erase', isDispensable = false } = {},
+  ): Promise<Applied> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ entry, summarizes, resolve, reject });
+      this.#waiting.push({ entry, summarizes, isDispensable, resolve, reject });
       this.#running ??= this.#run();
     });
   }
@@ -110,21 +116,32 @@ export class StoreLog {
     await Promise.resolve();
     while (this.#waiting.length > 0) {
       const writes = this.#waiting.splice(0);
-      try {
-        await this.#exchange(writes);
-      } catch (error) {
-        for (const { reject } of writes) reject(error);
-        if (!(error instanceof HearsayError)) continue;
-        this.#error = error;
-        this.#onChange();
-      }
+      await this.#exchange(writes).then(
+        () => this.#summarizeIfDue(writes),
+        (error: unknown) => this.#onFailed(writes, error),
+      );
     }
     this.#running = null;
   }
 
+  #onFailed(writes: readonly Write[], error: unknown): void {
+    const isFull = error instanceof HearsayError && error.code === 'TOO_LARGE';
+    const mayFitAlone = isFull && writes.some(({ isDispensable }) => isDispensable);
+    const retried = mayFitAlone ? writes.filter(({ isDispensable }) => !isDispensable) : [];
+    this.#waiting = [...retried, ...this.#waiting];
+    for (const { isDispensable, reject } of writes)
+      if (isDispensable || !mayFitAlone) reject(error);
+    if (!(error instanceof HearsayError)) return;
+    this.#error = error;
+    this.#onChange();
+  }
+
   async #exchange(writes: readonly Write[]): Promise<void> {
-    const added = writes.flatMap(({ entry }) => (entry === null ? [] : [entryText(entry)]));
-    const entries = await this.#log.exchange(this.#position, added);
+    const added = writes.flatMap(({ entry }) =>
+      entry === null ? [] : [entryText(entry, this.#ownPosition)],
+    );
+    if (added.length > 0 && this.#error !== null) await this.#catchUp();
+    const entries = await appendOnce(this.#log, this.#position, added);
     const results = entries.map((entry) => this.#apply(entry));
     if (added.length > 0) {
       this.#error = null;
@@ -136,10 +153,15 @@ export class StoreLog {
       const applied = entry === null || (results[at++] as Applied);
       if (!summarizes) resolve(applied);
     }
-    const erasures = writes.filter(({ summarizes }) => summarizes);
-    const hasGrown = this.#grownLength > Math.max(GROWTH_LENGTH, this.#summaryLength);
-    if (erasures.length > 0 || (hasGrown && added.length > 0)) await this.#summarize();
-    for (const { resolve } of erasures) resolve(true);
+  }
+
+  /** Reads before a write. A tab that cannot read the log would otherwise add entries whose effect it never learns. */
+  async #catchUp(): Promise<void> {
+    try {
+      for (const entry of await this.#log.exchange(this.#position, [])) this.#apply(entry);
+    } catch (error) {
+      throw error instanceof HearsayError ? asDefinite(error) : error;
+    }
   }
 
   #apply({ position, text }: LogEntry): Applied {
@@ -155,11 +177,19 @@ export class StoreLog {
     return true;
   }
 
-  /** Replaces the applied entries with the state. */
-  async #summarize(): Promise<void> {
-    const text = summaryText(this.#state);
-    this.#summaryLength = text.length;
-    this.#grownLength = 0;
-    await this.#log.replace({ position: this.#position, text });
+  /** Replaces the applied entries with the state, if the log has grown or a write asks for that. */
+  async #summarizeIfDue(writes: readonly Write[]): Promise<void> {
+    const erasures = writes.filter(({ summarizes }) => summarizes);
+    const hasGrown = this.#grownLength > Math.max(GROWTH_LENGTH, this.#summaryLength);
+    if (erasures.length === 0 && !(hasGrown && writes.some(({ entry }) => entry !== null))) return;
+    try {
+      const text = summaryText(this.#state);
+      this.#summaryLength = text.length;
+      this.#grownLength = 0;
+      await this.#log.replace({ position: this.#position, text });
+      for (const { resolve } of erasures) resolve(true);
+    } catch (error) {
+      this.#onFailed(erasures, error);
+    }
   }
 }

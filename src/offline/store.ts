@@ -4,7 +4,7 @@
  */
 
 import { describeBytes } from '../base/bytes.js';
-import { HearsayError } from '../base/errors.js';
+import { HearsayError, thrownText } from '../base/errors.js';
 import { newSessionId } from '../base/session-owner.js';
 import { LIMITS } from '../base/limits.js';
 import type { ClientOptions } from '../client/api.js';
@@ -185,6 +185,8 @@ export class OfflineStore implements Store {
         timeMs,
         dependsOn,
       })) as string;
+    } catch (error) {
+      throw error instanceof HearsayError && error.definite ? error : mayBeStored(error);
     } finally {
       this.#storing.updates--;
       this.#storing.bytes -= bytes;
@@ -329,4 +331,11 @@ export class OfflineStore implements Store {
     const message = `the outbox is full (${bound}), so this update was not stored: connect to send the pending updates, or dismiss the failed ones`;
     throw new HearsayError('TOO_LARGE', message);
   }
+}
+
+/** A repeat of such an update may take effect twice, so the error is not retriable. */
+function mayBeStored(cause: unknown): HearsayError {
+  const code = cause instanceof HearsayError ? cause.code : 'UNAVAILABLE';
+  const message = `the update may be stored and take effect, so check before you repeat it: ${thrownText(cause)}`;
+  return new HearsayError(code, message, { cause, definite: false, retriable: false });
 }

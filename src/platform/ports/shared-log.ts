@@ -9,11 +9,14 @@ export interface LogEntry {
   readonly text: string;
 }
 
-/** A method rejects with HearsayError if the storage fails. The error is definite if nothing was written. */
+/**
+ * A method rejects with HearsayError if the storage fails. The error is definite only if nothing was written. After an
+ * error that is retriable, a successful read shows whether the entries were written.
+ */
 export interface SharedLog {
   /** Appends `added` durably, and returns all entries after `position`, in one atomic step. The added entries come last. */
   exchange(position: number, added: readonly string[]): Promise<LogEntry[]>;
-  /** Replaces all entries up to `summary.position` with `summary`, in one atomic step. */
+  /** Replaces all entries up to `summary.position` with `summary`, in one atomic step, unless a later summary came first. */
   replace(summary: LogEntry): Promise<void>;
   /** Called when another tab has appended. A notice may be lost. */
   onAppend: () => void;

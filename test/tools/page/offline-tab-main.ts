@@ -1,17 +1,20 @@
 /** Runs offline stores in a tab. It counts the tab's storage and send steps, and can stop at one of them. */
 
 import { openStore, type StoreOf } from '../../../src/offline-browser.js';
+import { openIndexedDb } from '../../../src/offline/indexed-db.js';
 import type {
   IdbDatabase,
   IdbObjectStore,
   IdbRequest,
+  IdbTransaction,
 } from '../../../src/offline/indexed-db-types.js';
 import type { kv } from '../../../src/services/kv/kv.js';
+import { playHistory, type Step, TABS } from '../../offline/storage-history.js';
 import type { Access } from './tab-rig.js';
 
-export { openIndexedDb } from '../../../src/offline/indexed-db.js';
+export { openIndexedDb };
 
-type Transaction = ReturnType<IdbDatabase['transaction']> & { readonly mode: string };
+type Transaction = IdbTransaction & Pick<EventTarget, 'dispatchEvent'> & { readonly mode: string };
 type Database = IdbDatabase & { readonly name: string };
 
 declare const IDBDatabase: { readonly prototype: Database };
@@ -51,11 +54,19 @@ export const tryAdd = (store: KvStore, key: string): Promise<string> =>
     ({ code, message }: { code: string; message: string }) => `${code}: ${message}`,
   );
 
+export const playInIndexedDb = (name: string, steps: readonly Step[]) =>
+  playHistory(
+    () => Promise.all(Array.from({ length: TABS }, () => openIndexedDb(name, 'ann'))),
+    steps,
+  );
+
 export const probe = {
   steps: [] as string[],
   /** The index of the step at which the debugger stops the tab. */
   stopAt: -1,
   abortsWrites: false,
+  /** The next commit reports an abort, as if the browser had lost its storage process. */
+  losesCommit: false,
   database: null as Database | null,
   writes: 0,
   /** The characters that were written or read. */
@@ -95,6 +106,8 @@ wrap(IDBDatabase.prototype, 'transaction', (database, call: () => Transaction) =
 wrap(IDBTransaction.prototype, 'commit', (transaction, call: () => void) => {
   if (transaction.mode !== 'readwrite') return call();
   if (probe.abortsWrites) return transaction.abort();
+  if (probe.losesCommit) queueMicrotask(() => transaction.dispatchEvent(new Event('abort')));
+  probe.losesCommit = false;
   probe.writes++;
   step('writing');
   call();

@@ -226,7 +226,7 @@ describe('an offline store in Chromium', () => {
   });
 
   describe('with a broken IndexedDB', () => {
-    const FAILED = /^UNAVAILABLE: IndexedDB failed, so nothing was stored/;
+    const FAILED = /^UNAVAILABLE: nothing was stored, because IndexedDB failed/;
     let page: Page;
 
     async function openWithOneUpdate(name: string, origin?: string): Promise<StoreHandle> {
@@ -259,6 +259,12 @@ describe('an offline store in Chromium', () => {
       await expectFailure(store, 'abort', FAILED);
       await page.evaluate(() => (tab.probe.abortsWrites = false));
       await expectRecovery(store, 'abort');
+    });
+
+    it('resolves an update whose commit was reported as aborted', async () => {
+      const store = await openWithOneUpdate('lost');
+      await page.evaluate(() => (tab.probe.losesCommit = true));
+      await expectRecovery(store, 'lost');
     });
 
     it('rejects an update on a closed connection, and then reconnects', async () => {

@@ -215,7 +215,7 @@ describe('the React hooks in Chromium', () => {
     });
     await page.click('button');
     await page
-      .getByText('ann: 0, connected, 0 pending, IndexedDB failed, so nothing was stored')
+      .getByText('ann: 0, connected, 0 pending, nothing was stored, because IndexedDB failed')
       .waitFor();
     await restore.evaluate((run) => run());
     const awaited = await page.evaluate(() =>
