@@ -31,7 +31,7 @@ export type OperationsOf<Known extends Service> =
 export interface OptimisticContext<QueryArgs = Args> {
   /** The arguments of the query. */
   readonly query: QueryArgs;
-  /** The update's id, which `apply` gets too. */
+  /** The update's id, which `apply` gets too. Until `update` resolves, a write of another tab can change it. */
   readonly id: string;
   readonly user: string;
   /** When the update was queued, by the local clock. */

@@ -4,6 +4,7 @@ import { HearsayError } from '../base/errors.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
 import { keepUnstored, type Predict } from './answers.js';
 import { appendOnce, asDefinite } from './append-once.js';
+import { Drafts } from './drafts.js';
 import { entryText, readEntry, stateOf, summaryText } from './format.js';
 import { emptyStore, type Entry, type StoreState } from './state.js';
 import { type Applied, stepStore } from './step.js';
@@ -23,6 +24,7 @@ interface Write {
 }
 
 export class StoreLog {
+  readonly drafts = new Drafts();
   readonly #log: SharedLog;
   readonly #predict: Predict;
   readonly #onChange: () => void;
@@ -60,6 +62,7 @@ export class StoreLog {
 
   /** Resolves once the entry is durable and applied. After a definite error, the log does not have the entry. */
   append(entry: Entry): Promise<Applied> {
+    if (entry.kind === 'queue') this.drafts.add(entry);
     return this.#write(entry);
   }
 
@@ -129,10 +132,13 @@ export class StoreLog {
     const mayFitAlone = isFull && writes.some(({ isDispensable }) => isDispensable);
     const retried = mayFitAlone ? writes.filter(({ isDispensable }) => !isDispensable) : [];
     this.#waiting = [...retried, ...this.#waiting];
-    for (const { isDispensable, reject } of writes)
-      if (isDispensable || !mayFitAlone) reject(error);
-    if (!(error instanceof HearsayError)) return;
-    this.#error = error;
+    const failed = mayFitAlone ? writes.filter(({ isDispensable }) => isDispensable) : writes;
+    this.drafts.remove(
+      failed.map(({ entry }) => entry),
+      0,
+    );
+    for (const { reject } of failed) reject(error);
+    if (error instanceof HearsayError) this.#error = error;
     this.#onChange();
   }
 
@@ -146,6 +152,12 @@ export class StoreLog {
     if (added.length > 0) {
       this.#error = null;
       this.#ownPosition ||= this.#position;
+      const ids = new Set(results.slice(-added.length));
+      const latest = this.#state.pending.slice(-added.length);
+      this.drafts.remove(
+        writes.map(({ entry }) => entry),
+        latest.filter(({ update }) => ids.has(update.id)).length,
+      );
     }
     this.#onChange();
     let at = results.length - added.length;

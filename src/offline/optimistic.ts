@@ -6,6 +6,7 @@ import type { OperationDescription } from '../base/operation-description.js';
 import { show } from '../base/phrases.js';
 import type { Predict } from './answers.js';
 import type { Optimistic } from './api.js';
+import type { Drafts } from './drafts.js';
 import type { CachedAnswer, StoreState } from './state.js';
 
 /** The returned function throws HearsayError INVALID if an optimistic function fails. */
@@ -63,10 +64,12 @@ export function misnamedIn(
   return null;
 }
 
-/** A cached answer with the pending updates applied. */
+/** A cached answer with the pending updates and the drafts applied. */
 export interface Projection {
   readonly position: number;
   readonly rollbacks: number;
+  /** What the ids of the applied drafts rest on. Null without a draft. */
+  readonly assumption: string | null;
   /** The number of the last update that was applied. */
   readonly n: number;
   readonly value: unknown;
@@ -76,17 +79,23 @@ export interface Projection {
 
 /** Continues from `earlier` if it can, so that a further update costs one call however long the queue is. */
 export function project(
-  { pending, rollbacks }: StoreState,
+  { state, drafts }: { readonly state: StoreState; readonly drafts: Drafts },
   answer: CachedAnswer,
   earlier: Projection | null,
   predict: Predict,
 ): Projection {
+  const { pending, rollbacks } = state;
   const { position, includes } = answer;
+  const assumed = drafts.assumption(state);
   const isUsable =
-    earlier?.position === position && earlier.rollbacks === rollbacks && earlier.n >= includes;
+    earlier?.position === position &&
+    earlier.rollbacks === rollbacks &&
+    earlier.n >= includes &&
+    (earlier.assumption ?? assumed) === assumed;
   const start = isUsable ? earlier : { ...answer, n: includes, error: null };
   let { value, n, error } = start;
-  for (const next of pending.slice(pending.findLastIndex((each) => each.n <= start.n) + 1)) {
+  const stored = pending.slice(pending.findLastIndex((each) => each.n <= start.n) + 1);
+  for (const next of [...stored, ...drafts.after(start.n, state)]) {
     n = next.n;
     try {
       value = predict(answer, value, next.update);
@@ -96,5 +105,6 @@ export function project(
     }
   }
   const isOptimistic = start.isOptimistic || value !== start.value;
-  return { position, rollbacks, n, value, isOptimistic, error };
+  const assumption = n > state.n ? assumed : null;
+  return { position, rollbacks, assumption, n, value, isOptimistic, error };
 }

@@ -3,7 +3,11 @@
 import type { Readable } from './api.js';
 
 export class Readables {
-  readonly #checks = new Set<() => void>();
+  /** Each check returns whether it has called its listener. */
+  readonly #checks = new Set<() => boolean>();
+  /** The checks whose listeners `notifyWithinCall` has called in this turn. */
+  #called: Set<() => boolean> | null = null;
+  #runningListeners = 0;
 
   /**
    * Returns a readable whose value keeps its identity while its fields do. `onSubscribe` returns the function that
@@ -19,11 +23,14 @@ export class Readables {
     const subscribe = (listener: (value: Value) => void): (() => void) => {
       const end = onSubscribe();
       let reported: Value | null = null;
-      const check = (): void => {
+      const check = (): boolean => {
         const value = get();
-        if (value === reported) return;
+        if (value === reported) return false;
         reported = value;
+        this.#runningListeners++;
         callListener(listener, value);
+        this.#runningListeners--;
+        return true;
       };
       this.#checks.add(check);
       check();
@@ -37,6 +44,23 @@ export class Readables {
   /** Calls the listeners whose value has changed. */
   notify(): void {
     for (const check of this.#checks) check();
+  }
+
+  /**
+   * Like `notify`, for a change that the application makes. A burst of changes calls a listener once now and once at
+   * the end of the turn. No listener is called from within a listener.
+   */
+  notifyWithinCall(): void {
+    if (this.#called === null) {
+      this.#called = new Set();
+      queueMicrotask(() => {
+        this.#called = null;
+        this.notify();
+      });
+    }
+    if (this.#runningListeners > 0) return;
+    for (const check of this.#checks)
+      if (!this.#called.has(check) && check()) this.#called.add(check);
   }
 }
 

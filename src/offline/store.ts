@@ -146,10 +146,11 @@ export class OfflineStore implements Store {
     const key = keyOf(operation, args);
     let projection: Projection | null = null;
     const read = (): QueryState => {
-      const { state } = this.#context.journal;
+      const { journal } = this.#context;
       const watch = this.#watches.get(key)?.watch;
       const answer = ownAnswer(this.#context, key) ?? watch?.evicted;
-      projection = answer === undefined ? null : project(state, answer, projection, this.#predict);
+      projection =
+        answer === undefined ? null : project(journal, answer, projection, this.#predict);
       return {
         value: projection?.value,
         guarantee:
@@ -178,13 +179,10 @@ export class OfflineStore implements Store {
     this.#storing.bytes += bytes;
     try {
       const timeMs = scheduler.wallMs();
-      return (await journal.append({
-        kind: 'queue',
-        operation,
-        args,
-        timeMs,
-        dependsOn,
-      })) as string;
+      const stored = journal.append({ kind: 'queue', operation, args, timeMs, dependsOn });
+      // A controlled input loses its cursor and later keys unless its value changes within the event.
+      this.#readables.notifyWithinCall();
+      return (await stored) as string;
     } catch (error) {
       throw error instanceof HearsayError && error.definite ? error : mayBeStored(error);
     } finally {

@@ -213,7 +213,7 @@ describe('a live query of a store', function () {
       ]);
       await scene.drained(tab);
       const values = changesOf(shown.slice(1).map(({ value }) => `${value?.label} ${value?.sold}`));
-      expect(values).to.deep.equal(['theirs 0', 'mine 1', 'theirs 1']);
+      expect(values).to.deep.equal(['theirs 0', 'mine 0', 'mine 1', 'theirs 1']);
     }));
 
   it('replaces a wrong guess, although the real answer has not changed', () =>

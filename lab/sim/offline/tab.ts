@@ -80,7 +80,9 @@ export class Tab {
   async queue({ operation, args, update, dependsOn }: MarkCall): Promise<string | null> {
     const store = this.#store as Store;
     try {
-      const id = await store.update(operation, args, dependsOn === undefined ? {} : { dependsOn });
+      const stored = store.update(operation, args, dependsOn === undefined ? {} : { dependsOn });
+      this.#expectShown(update, true);
+      const id = await stored;
       this.#note(`has queued ${operation} ${JSON.stringify(args)} as ${id}`);
       update.call = 'resolved';
       this.#screen.onQueued(update);
@@ -90,6 +92,7 @@ export class Tab {
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       update.call = error.definite ? 'rejected' : 'doubtful';
+      if (error.definite) this.#expectShown(update, false);
       return null;
     }
   }
@@ -153,6 +156,15 @@ export class Tab {
     query.subscribe(this.#check);
     status.subscribe(this.#check);
     if (query.get().guarantee === 'cached') ledger.count('opened with a cached answer');
+  }
+
+  /** An update shows from its call on, unless the store rejects the update. */
+  #expectShown({ key }: MarkUpdate, isShown: boolean): void {
+    this.#check();
+    const answer = this.shown?.state.value as MarksAnswer | undefined;
+    if (answer === undefined || !this.isReady || key in answer.marks === isShown) return;
+    const what = isShown ? `no ${key} within its call` : `the rejected ${key}`;
+    this.#device.ledger.suspect(`${this.host.name} shows ${what}`);
   }
 
   #onChange(state: QueryState, status: StoreStatus): void {

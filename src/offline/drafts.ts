@@ -1,0 +1,41 @@
+/**
+ * A tab's updates that are still being stored. Live queries show these drafts at once, with the ids that the log gives
+ * them unless another tab writes first.
+ */
+
+import { type Entry, frozen, type Pending, type StoreState } from './state.js';
+
+type QueueEntry = Extract<Entry, { kind: 'queue' }>;
+
+export class Drafts {
+  #entries: QueueEntry[] = [];
+  #stored = 0;
+  #dropped = 0;
+
+  add(entry: QueueEntry): void {
+    this.#entries.push(entry);
+  }
+
+  /** Removes the drafts among the entries of a write. `pending` of them have joined the queue. */
+  remove(entries: readonly (Entry | null)[], pending: number): void {
+    const ended = new Set(entries);
+    const { length } = this.#entries;
+    this.#entries = this.#entries.filter((entry) => !ended.has(entry));
+    this.#stored += pending;
+    this.#dropped += length - this.#entries.length - pending;
+  }
+
+  /** Stays equal while each draft joins the queue with the id that `after` has given it. */
+  assumption({ session, n }: StoreState): string {
+    return `${session} ${n - this.#stored} ${this.#dropped}`;
+  }
+
+  /** Returns the drafts with a number above `last`. */
+  after(last: number, state: StoreState): Pick<Pending, 'n' | 'update'>[] {
+    const first = Math.max(last, state.n) + 1;
+    return this.#entries.slice(first - state.n - 1).map(({ operation, args, timeMs }, index) => {
+      const n = first + index;
+      return { n, update: frozen({ id: `${state.session}:${n}`, operation, args, timeMs }) };
+    });
+  }
+}
