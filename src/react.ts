@@ -13,7 +13,10 @@ import {
   type ReactNode,
   useCallback,
   useContext,
+  useEffect,
+  useInsertionEffect,
   useMemo,
+  useReducer,
   useSyncExternalStore,
 } from 'react';
 import { HearsayError } from './base/errors.js';
@@ -26,6 +29,8 @@ import type {
   StoreStatus,
   UpdateId,
 } from './offline/api.js';
+import { ArgumentDamper, isAnswered } from './offline/argument-damper.js';
+import { LatestProps } from './offline/latest-props.js';
 import { openChecked, StoreHolder } from './offline/store-holder.js';
 
 export interface ProviderProps {
@@ -103,7 +108,8 @@ const nothing = (): null => null;
 
 /**
  * Returns a provider and hooks with the types of the store that `open` returns. Call it once, outside components.
- * The provider calls `open` for each new user, with its props of that moment, and never on a server.
+ * The provider calls `open` for each new user, and never on a server. A function among the props calls the latest
+ * function of that name, so a token function stays current.
  */
 export function createHooks<Known extends Operations, Props = unknown>(
   open: (user: string, props: Props) => Promise<Store<Known>>,
@@ -117,11 +123,12 @@ export function createHooks<Known extends Operations, Props = unknown>(
   function StoreProvider(props: ProviderProps & Props): ReactElement {
     const { user = null, children } = props;
     // A new user gets a new holder in the same render, so no frame shows the former user's data.
-    const holder = useMemo(
-      () =>
-        new StoreHolder(user === null ? null : () => openChecked(user, () => open(user, props))),
-      [user],
-    );
+    const [holder, latest] = useMemo(() => {
+      const own = new LatestProps(props);
+      const opener = user === null ? null : () => openChecked(user, () => open(user, own.view));
+      return [new StoreHolder(opener), own] as const;
+    }, [user]);
+    useInsertionEffect(() => latest.set(props));
     useStoreOf(holder);
     return createElement(Context.Provider, { value: holder }, children);
   }
@@ -136,11 +143,23 @@ export function createHooks<Known extends Operations, Props = unknown>(
 
   const useStore = (): Store | null => useStoreOf(useHolder());
 
-  function useQuery(operation: string, args: Args | 'skip' = {}): QueryState {
+  function useQuery(operation: string, given: Args | 'skip' = {}): QueryState {
     const store = useStore();
+    const [, renderAgain] = useReducer((renders: number) => renders + 1, 0);
+    const damper = useMemo(
+      () => new ArgumentDamper<typeof given>(operation, renderAgain),
+      [store, operation, given === 'skip'],
+    );
+    const { hasUnshownAnswer } = damper;
+    const args = damper.argumentsFor(given);
     const [key, latest] = queryOf(store, operation, args);
     const query = useMemo(() => latest, [store, key]);
-    return useSyncExternalStore(query.subscribe, query.get, NO_ANSWER.get);
+    const state = useStateOf(query);
+    const standIn = isAnswered(state) ? null : damper.standInFor(args);
+    const standInState = useStateOf(standIn ?? NO_ANSWER);
+    useEffect(() => damper.onCommit({ args, query, state }, hasUnshownAnswer));
+    useEffect(() => () => damper.stop(), [damper]);
+    return standIn === null ? state : standInState;
   }
 
   function useUpdate(
@@ -178,6 +197,9 @@ export function createHooks<Known extends Operations, Props = unknown>(
 /** Returns null during hydration, as on the server, even if the store is already open. */
 const useStoreOf = (holder: StoreHolder): Store | null =>
   useSyncExternalStore(holder.subscribe, () => holder.store, nothing);
+
+const useStateOf = ({ subscribe, get }: Readable<QueryState>): QueryState =>
+  useSyncExternalStore(subscribe, get, NO_ANSWER.get);
 
 /** Returns a live query with a key that is equal for equal arguments. A user's input may be invalid, so it never throws. */
 function queryOf(

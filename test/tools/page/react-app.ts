@@ -2,6 +2,7 @@
 
 import {
   createElement,
+  type FunctionComponent,
   type ReactElement,
   StrictMode,
   Suspense,
@@ -20,6 +21,8 @@ export interface AppProps {
   readonly counter: string | null;
   /** Adds 1 in a layout effect, and 10 in the cleanup of a passive effect. */
   readonly addsInEffects?: boolean;
+  /** Replaces the token of `access`. */
+  readonly getToken?: () => string;
 }
 
 export const seen = {
@@ -33,11 +36,18 @@ export const seen = {
 };
 
 export const { StoreProvider, useQuery, useUpdate, useStatus } = createHooks(
-  async (user, { access: { urls, ...access } }: Pick<AppProps, 'access'>) => {
+  async (
+    user,
+    { access: { urls, ...access }, getToken }: Pick<AppProps, 'access' | 'getToken'>,
+  ) => {
     const store = await openStore<typeof kv>(urls, {
       ...access,
       user,
-      optimistic: { count: { add: (count, { amount }) => count + amount } },
+      token: getToken ?? access.token,
+      optimistic: {
+        count: { add: (count, { amount }) => count + amount },
+        get: { set: (_, { value }) => value as string },
+      },
     });
     seen.stores.push(store);
     return store;
@@ -60,7 +70,28 @@ function Counter({ user, counter, addsInEffects = false }: AppProps): ReactEleme
   return createElement('button', { onClick: () => increase(1) }, text);
 }
 
-export function appOf(props: AppProps): ReactElement {
-  const counter = createElement(Suspense, null, createElement(Counter, props));
+/** An input whose text is the value of a key. */
+export function Field({ counter }: AppProps): ReactElement | null {
+  const key = counter ?? '';
+  const { value } = useQuery('get', { key });
+  const set = useUpdate('set');
+  const onChange = ({ target }: { target: unknown }): void =>
+    void set({ key, value: (target as { value: string }).value });
+  return value === undefined ? null : createElement('input', { value: value ?? '', onChange });
+}
+
+/** Lists the keys with a prefix, with an argument that differs at each render. */
+export function Restless({ counter }: AppProps): ReactElement {
+  const { value } = useQuery('scan', { prefix: counter ?? '', after: String(Math.random()) });
+  const text = `${counter}: ${value?.length ?? 'no'} keys`;
+  seen.renders.push(text);
+  return createElement('button', null, text);
+}
+
+export function appOf(
+  props: AppProps,
+  content: FunctionComponent<AppProps> = Counter,
+): ReactElement {
+  const counter = createElement(Suspense, null, createElement(content, props));
   return createElement(StrictMode, null, createElement(StoreProvider, props, counter));
 }

@@ -2,17 +2,17 @@
 
 import { flushSync } from 'react-dom';
 import { createRoot, hydrateRoot, type Root } from 'react-dom/client';
-import { appOf, type AppProps, seen } from './react-app.js';
+import { appOf, type AppProps, Field, Restless, seen } from './react-app.js';
 
-export { seen };
+export { Field, Restless, seen };
 
 declare const document: { querySelector(selector: string): Element & { innerHTML: string } };
 
 const container = document.querySelector('#app');
 let root: Root | undefined;
 
-export function render(props: AppProps | null): void {
-  flushSync(() => (root ??= createRoot(container)).render(props && appOf(props)));
+export function render(props: AppProps | null, content?: Parameters<typeof appOf>[1]): void {
+  flushSync(() => (root ??= createRoot(container)).render(props && appOf(props, content)));
 }
 
 /** Hydrates the provider at once, and the counter only after `resume`. */

@@ -16,7 +16,9 @@ import type * as ReactTab from './react-tab-main.js';
 import { TabRig } from './tab-rig.js';
 
 declare const tab: typeof ReactTab;
-declare const IDBTransaction: { readonly prototype: Record<'commit' | 'abort', () => void> };
+declare const IDBTransaction: {
+  readonly prototype: Record<'commit' | 'abort', () => void> & { readonly mode: string };
+};
 
 describe('hearsay/react', () => {
   it('renders on a server without opening a store', () => {
@@ -60,7 +62,7 @@ describe('hearsay/react', () => {
       const inputs = Object.keys(metafile.inputs).filter((path) => path !== '<stdin>');
       expect(inputs).to.include(file);
       expect(inputs.filter((path) => !path.startsWith(`dist/src/${folder}/`))).to.deep.equal([]);
-      expect(outputFiles[0]?.text.length).to.be.within(2000, 6000);
+      expect(outputFiles[0]?.text.length).to.be.within(2000, 7000);
     });
   }
 });
@@ -210,7 +212,9 @@ describe('the React hooks in Chromium', () => {
     await untilShown('ann: 0, connected, 0 pending');
     const restore = await page.evaluateHandle(() => {
       const original = Object.getOwnPropertyDescriptors(IDBTransaction.prototype);
-      Object.defineProperty(IDBTransaction.prototype, 'commit', original.abort);
+      IDBTransaction.prototype.commit = function () {
+        original[this.mode === 'readwrite' ? 'abort' : 'commit'].value?.call(this);
+      };
       return () => void Object.defineProperty(IDBTransaction.prototype, 'commit', original.commit);
     });
     await page.click('button');
@@ -225,6 +229,43 @@ describe('the React hooks in Chromium', () => {
     await page.getByText('NaN, which is not JSON').waitFor();
     await page.click('button');
     await untilShown('ann: 1, connected, 0 pending');
+  });
+
+  it('keeps every key and the cursor in an input whose text is a live query', async () => {
+    await page.evaluate((given) => tab.render(given, tab.Field), props);
+    await page.locator('input').pressSequentially('4006381931');
+    for (let left = 3; left > 0; left--) await page.keyboard.press('ArrowLeft');
+    await page.keyboard.type('333');
+    expect(await page.inputValue('input')).to.equal('4006381333931');
+  });
+
+  it('warns about arguments that change at each render, and still shows an answer', async () => {
+    const warnings: string[] = [];
+    page.on('console', (message) => message.type() === 'warning' && warnings.push(message.text()));
+    const show = (counter: string) =>
+      page.evaluate((given) => tab.render(given, tab.Restless), { ...props, counter });
+    await show('one');
+    await untilShown('one: 0 keys');
+    await page.evaluate(() => tab.seen.renders.splice(0));
+    // The hook asks again after a second, and shows the former answer meanwhile.
+    await page.waitForFunction(() => tab.seen.renders.length >= 4);
+    await show('two');
+    await untilShown('two: 0 keys');
+    const renders = await page.evaluate(() => tab.seen.renders);
+    expect([...new Set(renders)]).to.deep.equal(['one: 0 keys', 'two: no keys', 'two: 0 keys']);
+    expect(warnings).to.have.length(1);
+    expect(warnings[0]).to.include("useQuery('scan') change at each render (after)");
+  });
+
+  it('calls the latest token function of the provider', async () => {
+    await page.evaluate((given) => tab.render({ ...given, getToken: () => '' }), props);
+    await page.getByText('unauthorized').waitFor();
+    await page.evaluate(
+      (given) => tab.render({ ...given, getToken: () => given.access.token }),
+      props,
+    );
+    await untilShown('ann: 0, connected, 0 pending');
+    await untilStores('ann connected');
   });
 
   it('shows why the store could not be opened', async () => {
