@@ -7,6 +7,7 @@ import { LIMITS } from '../base/limits.js';
 import { learn } from '../timestamp/past.js';
 import type { Arguments } from '../wire/messages.js';
 import type { QueuedUpdate } from './api.js';
+import { readValue } from './logged-values.js';
 import {
   type CachedAnswer,
   type Done,
@@ -39,7 +40,7 @@ export function cacheAnswer(
   position: number,
   predict: Predict,
 ): boolean {
-  const { key, operation, args, text, guarantee, answeredAtMs, tracked, settled, seen } = entry;
+  const { key, operation, args, guarantee, answeredAtMs, tracked, settled, seen } = entry;
   const { lastClaimed } = state;
   const includes = Math.max(settled, tracked?.n ?? 0);
   const mayHaveUntracked =
@@ -47,12 +48,22 @@ export function cacheAnswer(
   if (entry.era !== state.era || mayHaveUntracked || includes < state.forgotten) return false;
   // Later queries also depend on an ignored answer, because another tab may have used that answer.
   see(state, seen);
-  if (mayBeOlder(entry, state.answers.get(key))) return false;
+  const cached = state.answers.get(key);
+  const given = readValue(entry, cached);
+  if (given === null) return false;
+  const isStored = position > 0;
+  if (mayBeOlder(entry, given.digest, cached)) {
+    // A tab with an unstored answer may judge the entry differently, but all tabs need the same base.
+    if (cached !== undefined && isStored)
+      state.answers.set(key, { ...cached, logged: { ...given, isReadByAll: false } });
+    return false;
+  }
   const answer: CachedAnswer = {
     operation,
     args: frozen(args),
-    text,
-    value: frozen(JSON.parse(text)),
+    digest: given.digest,
+    length: 'text' in entry ? entry.text.length : entry.length,
+    value: given.value,
     isOptimistic: false,
     includes,
     timestamp: seen.prev,
@@ -60,6 +71,7 @@ export function cacheAnswer(
     answeredAtMs,
     claimsDigest: entry.claimsDigest,
     position,
+    logged: isStored ? given : (cached?.logged ?? null),
   };
   replaceAnswer(state, key, answer, predict);
   return true;
@@ -70,14 +82,15 @@ export function cacheAnswer(
  * omit dropped origins (rule D9), so an older answer's timestamp can cover a later answer's.
  */
 function mayBeOlder(
-  { after, readUpTo, text, seen }: Extract<Entry, { kind: 'answer' }>,
+  { after, readUpTo, seen }: Extract<Entry, { kind: 'answer' }>,
+  digest: string,
   cached: CachedAnswer | undefined,
 ): boolean {
   if (after === (cached?.position ?? 0)) return false;
   if (cached === undefined) return true;
   // An unstored answer has no position in the log.
   if (cached.position < 0) return !timestampOf(cached.timestamp).leq(timestampOf(seen.prev));
-  return cached.position > readUpTo && cached.text !== text;
+  return cached.position > readUpTo && cached.digest !== digest;
 }
 
 /** Carries the answers that a tab could not store over to another tab's summary, unless that has later answers. */
@@ -89,7 +102,7 @@ export function keepUnstored(earlier: StoreState, state: StoreState, predict: Pr
     const timestamp = timestampOf(own.timestamp);
     if (timestamp.leq(timestampOf(stored.timestamp))) continue;
     learn(state.past, timestamp);
-    replaceAnswer(state, key, own, predict);
+    replaceAnswer(state, key, { ...own, logged: stored.logged }, predict);
   }
 }
 
@@ -111,7 +124,7 @@ function replaceAnswer(
 export function keepAnswer(state: StoreState, key: string, answer: CachedAnswer): void {
   const { answers } = state;
   answers.set(key, answer);
-  state.answerBytes += key.length + answer.text.length;
+  state.answerBytes += key.length + answer.length;
   for (const oldest of answers.keys()) {
     if (answers.size <= LIMITS.cachedAnswers && state.answerBytes <= LIMITS.cachedBytes) return;
     dropAnswer(state, oldest);
@@ -122,7 +135,7 @@ export function dropAnswer(state: StoreState, key: string): void {
   const answer = state.answers.get(key);
   if (answer === undefined) return;
   state.answers.delete(key);
-  state.answerBytes -= key.length + answer.text.length;
+  state.answerBytes -= key.length + answer.length;
 }
 
 export function dropAnswers(state: StoreState): void {

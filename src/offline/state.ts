@@ -3,9 +3,11 @@
  * all tabs agree on the queue without a lock. Entries are JSON, and their form is a stored format.
  */
 
+import type { Difference } from '../base/difference.js';
 import type { ErrorCode } from '../base/errors.js';
 import type { Origin, SessionId } from '../base/ids.js';
 import type { PlainTimestamp } from '../client/api.js';
+import type { HeldAnswer } from '../client/held-answer.js';
 import type { Past } from '../timestamp/past.js';
 import { laterStamp, type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
@@ -40,11 +42,29 @@ export interface Done {
   readonly copies: number;
 }
 
+/** The latest value of a query that the log has. The log's next difference starts from it. */
+export interface LoggedValue extends HeldAnswer {
+  /** Whether a tab of an earlier release has this value too. */
+  readonly isReadByAll: boolean;
+}
+
+/** The value in an entry: whole as JSON, or as a difference. An earlier release writes no digest. */
+export type WrittenValue =
+  | { readonly text: string; readonly digest?: string }
+  | {
+      readonly base: string;
+      readonly difference: Difference;
+      readonly digest: string;
+      readonly length: number;
+    };
+
 export interface CachedAnswer {
   readonly operation: string;
   readonly args: Arguments;
-  /** The value that the front end returned, as JSON. */
-  readonly text: string;
+  /** Names the value that the front end returned. */
+  readonly digest: string;
+  /** The length of that value as JSON. */
+  readonly length: number;
   /** That value, with the effects of the updates that were acknowledged since. */
   readonly value: unknown;
   readonly isOptimistic: boolean;
@@ -57,6 +77,8 @@ export interface CachedAnswer {
   readonly claimsDigest?: string | undefined;
   /** The position of the answer's entry. It is negative if the storage has failed to take the entry. */
   readonly position: number;
+  /** Null if the next answer must be written whole. */
+  readonly logged: LoggedValue | null;
 }
 
 export interface StoreState {
@@ -158,12 +180,15 @@ export type Entry =
       readonly tracked: Pick<Pending, 'session' | 'n'> | null;
       readonly seen: Seen;
     } & Asked &
-      Pick<
-        CachedAnswer,
-        'operation' | 'args' | 'text' | 'guarantee' | 'answeredAtMs' | 'claimsDigest'
-      >)
+      WrittenValue &
+      Pick<CachedAnswer, 'operation' | 'args' | 'guarantee' | 'answeredAtMs' | 'claimsDigest'>)
   | { readonly kind: 'query-refused'; readonly key: string }
   | { readonly kind: 'erase'; readonly updates: boolean };
+
+export interface Authorship {
+  /** A tab of an earlier release has written the entry. */
+  readonly isFromOlderTab?: true;
+}
 
 export const noPast = (): Past => ({
   prev: VectorTimestamp.zero,

@@ -4,6 +4,7 @@ import { unreachable } from '../base/assert.js';
 import { isContinued } from '../base/ids.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { cacheAnswer, dropAnswer, dropAnswers, includeDone, type Predict } from './answers.js';
+import { onOlderTabWrote } from './logged-values.js';
 import {
   claim,
   dismiss,
@@ -14,17 +15,18 @@ import {
   refuseLookup,
   report,
 } from './outbox.js';
-import { type Entry, noPast, type StoreState } from './state.js';
+import { type Authorship, type Entry, noPast, type StoreState } from './state.js';
 
 /** For `queue`, the update's id. For `claim` and `answer`, whether the entry took effect. */
 export type Applied = string | boolean;
 
 export function stepStore(
   state: StoreState,
-  entry: Entry,
+  entry: Entry & Authorship,
   position: number,
   predict: Predict,
 ): Applied {
+  if (entry.isFromOlderTab === true) onOlderTabWrote(state);
   switch (entry.kind) {
     case 'queue':
       return queue(state, entry);

@@ -1,13 +1,16 @@
 /** Keeps the cached answer of one query current while the tab is connected (rules A23, A29). */
 
+import { digestOf } from '../base/digest.js';
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import type { SessionId } from '../base/ids.js';
+import { type HeldAnswer, heldAfter, NOTHING_HELD } from '../client/held-answer.js';
 import { errorOf } from '../client/link.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { POLL_MS, QueryPace } from '../platform/runtime/query-pace.js';
 import type { Answered, Arguments, Failed } from '../wire/messages.js';
 import { isConnected, ownAnswer, seenIn, type TabContext } from './context.js';
-import { type Asked, type CachedAnswer, type Seen, settledOf } from './state.js';
+import { writtenForm } from './logged-values.js';
+import { type Asked, type CachedAnswer, type Seen, settledOf, type WrittenValue } from './state.js';
 
 /** Replicas may have forgotten whether they executed an update with an older stamp (rules A32, B6). */
 const MEMORY_MS = 24 * 3_600_000;
@@ -23,8 +26,8 @@ interface Reply {
   readonly connection: number;
   readonly atMs: number;
   readonly settled: number;
-  /** The cached value after the reply, as JSON. */
-  readonly text: string | undefined;
+  /** Names the cached value after the reply. */
+  readonly digest: string | undefined;
   readonly error: HearsayError | null;
 }
 
@@ -36,7 +39,9 @@ export class Watch {
   #reply: Reply | null = null;
   #last: { readonly era: number; readonly answer: CachedAnswer } | null = null;
   /** The answer that is being stored, and the position of the answer before it. */
-  #arriving: { readonly text: string; readonly after: number } | null = null;
+  #arriving: { readonly digest: string; readonly after: number } | null = null;
+  /** The value of the latest answer, also if the log has not used that answer. */
+  #held: HeldAnswer | null = null;
   #isStale = false;
   #isAsking = false;
   #isStopped = false;
@@ -55,7 +60,7 @@ export class Watch {
     const cached = this.#context.journal.state.answers.get(this.#query.key);
     const arriving = this.#arriving;
     if (arriving === null || cached === undefined || !this.#canAsk) return false;
-    return cached.position !== arriving.after && cached.text === arriving.text;
+    return cached.position !== arriving.after && cached.digest === arriving.digest;
   }
 
   /** A refusal still holds offline, but a temporary error does not. */
@@ -113,10 +118,13 @@ export class Watch {
     const lacksUpdates =
       (reply.error !== null || cached === undefined) && settledOf(state) > reply.settled;
     if (lacksUpdates || (reply.error === null && cached?.isOptimistic === true)) return 0;
+    // A tab of an earlier release may have removed the answer's differences from the log.
+    if (reply.error === null && cached?.logged === null && cached.position > 0)
+      return reply.atMs + POLL_MS;
     // An evicted answer returns to the cache, unless it could only evict other watched answers.
     const shown = cached ?? ([...state.answers.keys()].every(isWatched) ? this.evicted : undefined);
     // The front end would not announce a return to this tab's value. The pause keeps two tabs from replacing each other's answer without end.
-    return shown?.text === reply.text ? Infinity : reply.atMs + POLL_MS;
+    return shown?.digest === reply.digest ? Infinity : reply.atMs + POLL_MS;
   }
 
   async #ask(): Promise<void> {
@@ -128,6 +136,7 @@ export class Watch {
     const asked = { key, era: state.era, after, readUpTo: journal.position, settled };
     const session = (state.pending[0]?.session ?? state.session) as SessionId;
     const past = { ...state.past };
+    const base = this.#held ?? state.answers.get(key)?.logged ?? NOTHING_HELD;
     const { connections: connection } = link;
     const beganMs = scheduler.monotonicMs();
     const waitedMs = Math.floor(beganMs - (this.#current?.atMs ?? beganMs));
@@ -144,25 +153,32 @@ export class Watch {
       user: options.user,
       timeoutMs: options.timeoutMs,
       ...(options.copies === 1 ? { acceptsOneCopy: true } : {}),
-      watch: { id: this.id, waitedMs },
+      watch: { id: this.id, waitedMs, base: base.digest },
       tracks: session,
     }));
     if (this.#isStopped) return;
     const atMs = scheduler.monotonicMs();
     this.#pace.onRun(beganMs, atMs);
     const fail = (error: HearsayError): void => {
-      const text = (ownAnswer(this.#context, key) ?? this.evicted)?.text;
-      this.#reply = { connection, atMs, settled, text, error };
+      const digest = (ownAnswer(this.#context, key) ?? this.evicted)?.digest;
+      this.#reply = { connection, atMs, settled, digest, error };
     };
     if (reply.kind === 'failed') {
       await this.#onFailed(reply);
       fail(errorOf(reply));
     } else {
-      const text = JSON.stringify(reply.value ?? null);
-      this.#arriving = { text, after };
-      const cached = await this.#cache(asked, session, text, reply, seenIn(reply, past));
+      const { value } = heldAfter(base, reply);
+      const text = JSON.stringify(value);
+      const held = { digest: reply.digest ?? digestOf(text), value };
+      const { digest } = held;
+      const written = writtenForm(held, text, journal.state.answers.get(key));
+      this.#arriving = { digest, after };
+      const cached = await this.#cache(asked, session, written, reply, seenIn(reply, past));
       this.#arriving = null;
-      if (cached === true) this.#reply = { connection, atMs, settled, text, error: null };
+      // Holding the log's copy saves memory, and speeds up the next comparison.
+      const logged = journal.state.answers.get(key)?.logged;
+      this.#held = logged?.digest === digest ? logged : held;
+      if (cached === true) this.#reply = { connection, atMs, settled, digest, error: null };
       else if (cached !== false) fail(cached);
       // Replicas that track no session give no usable answer while an update is open.
       else if (reply.includes === undefined) this.#askLater();
@@ -176,14 +192,14 @@ export class Watch {
   async #cache(
     asked: Asked,
     session: SessionId,
-    text: string,
+    written: WrittenValue,
     { includes, guarantee, claimsDigest }: Answered,
     seen: Seen,
   ): Promise<boolean | HearsayError> {
     const { scheduler, journal } = this.#context;
     const { operation, args } = this.#query;
     const tracked = includes === undefined ? null : { session, n: includes };
-    const answer = { operation, args, text, guarantee, answeredAtMs: scheduler.wallMs() };
+    const answer = { operation, args, ...written, guarantee, answeredAtMs: scheduler.wallMs() };
     const entry = { kind: 'answer', ...asked, ...answer, claimsDigest, tracked, seen } as const;
     try {
       return (await journal.appendAnswer(entry)) === true;
@@ -208,6 +224,7 @@ export class Watch {
       if (journal.state.answers.has(key))
         await journal.appendAnswer({ kind: 'query-refused', key });
       this.#last = null;
+      this.#held = null;
     }
   }
 }

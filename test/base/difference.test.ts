@@ -30,7 +30,7 @@ type Edit = typeof edit extends fc.Arbitrary<infer Value> ? Value : never;
 
 function edited(value: unknown, { kind, picks, ...added }: Edit): unknown {
   const [from = 0, to = 0] = picks;
-  if (typeof value === 'string') return [...value].toSpliced(from % 50, to % 3, '😂').join('');
+  if (typeof value === 'string') return Array.from(value).toSpliced(from % 50, to % 3, '😂').join('');
   if (!isContainer(value)) return added.value;
   const entries = Object.entries(value);
   const taken = kind === 'insert' ? [] : entries.splice(from % entries.length, 1);
@@ -148,9 +148,9 @@ describe('the difference between two JSON values', () => {
 
   it('works as in docs/protocol.md', () => {
     const example = blocks('docs/protocol.md', 'text').find((block) => block.startsWith('base '));
-    const [base, difference, result] = (example?.match(/\[.*/g) ?? []).map((line) =>
-      JSON.parse(line),
+    const [base, difference, result] = (example?.match(/\[.*/g) ?? []).map(
+      (line) => JSON.parse(line) as unknown,
     );
-    expect(applyDifference(base, difference)).to.deep.equal(result);
+    expect(applyDifference(base, difference as Difference)).to.deep.equal(result);
   });
 });

@@ -22,6 +22,15 @@ export const shopOf = (version: number, most: number, edition: 1 | 2 = 2) =>
     },
     schema: { forced: 'CREATE TABLE tickets (number INTEGER PRIMARY KEY) WITHOUT ROWID' },
     queries: {
+      catalogue: {
+        about: 'All items',
+        anonymous: true,
+        args: z.object({}),
+        run: (db) =>
+          db.all<{ item: string; label: string; sold: number }>(
+            'SELECT item, label, sold FROM items ORDER BY item',
+          ),
+      },
       item: {
         about: 'An item, and the number of tickets',
         anonymous: true,

@@ -32,7 +32,7 @@ describe('the differences of a front end', () => {
   it('read a new value once for all watches with one base', () => {
     const held = [1, 2, 3].map((id) => answer(id, rowsOf(1, 2, 3)));
     let reads = 0;
-    const next = new Proxy(rowsOf(1, 3), { get: (...read) => (reads++, Reflect.get(...read)) });
+    const next = new Proxy(rowsOf(1, 3), { get: (...read) => (reads++, Reflect.get(...read) as unknown) });
     const first = answer(1, next, held[0]);
     reads = 0;
     const others = [answer(2, next, held[1]), answer(3, next, held[2])];

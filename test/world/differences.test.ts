@@ -3,7 +3,7 @@
 import { expect } from 'chai';
 import * as z from 'zod';
 import { type Tap, TappedTransport } from '../../lab/sim/tapped-transport.js';
-import type { Client } from '../../src/client/api.js';
+import type { Client, QueryResult } from '../../src/client/api.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import type { Answered, Message } from '../../src/wire/messages.js';
 import { startWorld, type World } from './world.js';
@@ -70,10 +70,13 @@ describe('the answers of a watch', function () {
 
   afterEach(() => world.close());
 
+  const take = async (answers: AsyncIterator<QueryResult, unknown>) =>
+    (await world.until(answers.next())).value as QueryResult;
+
   async function watch(user = 'ann', frontends = ['fe-1']) {
     const client = await world.client(frontends, { user, timeoutMs: 1000 });
     const answers = client.watchQuery('mine');
-    const next = async (): Promise<Row[]> => (await world.until(answers.next())).value.value;
+    const next = async () => (await take(answers)).value as Row[];
     return { client, next, first: await next() };
   }
 
@@ -105,7 +108,7 @@ describe('the answers of a watch', function () {
   it('have only the fields of a query, and are right after the program has changed earlier ones', async () => {
     const client = await world.client(['fe-1'], { user: 'ann' });
     const answers = client.watchQuery('mine');
-    const first = (await world.until(answers.next())).value;
+    const first = await take(answers);
     expect(first).to.have.all.keys('value', 'guarantee', 'timestamp');
     const rows = first.value as Row[];
     Object.assign(rows[0] as Row, { title: 'changed' });
@@ -115,7 +118,7 @@ describe('the answers of a watch', function () {
     Object.setPrototypeOf(rows[3], Map.prototype);
     rows.reverse().splice(0, 10);
     await put(ROWS, 'tea');
-    const second = (await world.until(answers.next())).value.value as Row[];
+    const second = (await take(answers)).value as Row[];
     await expectCurrent(second);
     expect(sharedBy(rows, second)).to.equal(ROWS - 14);
   });

@@ -54,7 +54,7 @@ export class Differences {
   onRequest(link: LinkId, { requestId, watch: asked }: ClientQuery): void {
     if (asked?.base === undefined) return;
     const { id, base: named } = asked;
-    const client = this.#clients.get(link) ?? { watches: new Map(), asking: new Map() };
+    const client: Client = this.#clients.get(link) ?? { watches: new Map(), asking: new Map() };
     const watch = client.watches.get(id) ?? { id, requestId, named, sent: null };
     this.#endRequest(client, watch);
     watch.requestId = requestId;
