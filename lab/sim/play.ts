@@ -7,6 +7,7 @@ import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
 import type { Loss } from '../check/history.js';
 import { Nemesis } from '../faults/nemesis.js';
+import { notingDifferences } from './audit/difference-features.js';
 import { BurstAudit } from './audit/burst-audit.js';
 import { killUnderLoad } from './dead-replica.js';
 import { CONVERGENCE_MS, converge, shrinks } from './liveness.js';
@@ -222,6 +223,7 @@ class Run {
         paddingMax: this.#plan.hasLargeValues ? VALUE_BYTES_MAX : 0,
         // Both choices give up some availability, which the first player and a dead replica's test rely on.
         choosesCopies: this.#plan.sites !== null && number > 1 && !this.#plan.healsInTwoSteps,
+        wrap: this.#plan.hasWatches ? notingDifferences(world.features) : undefined,
         ...{ isCareful, isOver },
       });
     });

@@ -20,6 +20,8 @@ export interface PlayerInit {
   readonly number: number;
   readonly steps: readonly Step[];
   readonly timeoutMs: number;
+  /** Puts something between each client and the network. */
+  readonly wrap?: Parameters<World['newClient']>[3];
   readonly thinkMs: () => number;
   readonly paddingMax: number;
   readonly user: string;
@@ -93,7 +95,7 @@ export class SimulatedPlayer implements Movable {
     this.#lives++;
     const { world, random, user, choosesCopies } = this.#init;
     const choice = choosesCopies ? random.pick(COPY_CHOICES) : {};
-    const host = world.newClient([], { user, ...choice }, this.#label());
+    const host = world.newClient([], { user, ...choice }, this.#label(), this.#init.wrap);
     host.stepClock(drawClockErrorMs(random));
     return host;
   }

@@ -3,6 +3,7 @@
 import { BURST_MUTANTS } from './burst-mutants.js';
 import { GROUP_MUTANTS } from './group-mutants.js';
 import { CHECKPOINT_MUTANTS } from './checkpoint-mutants.js';
+import { DIFFERENCE_MUTANTS } from './difference-mutants.js';
 import { DISTANCE_MUTANTS } from './distance-mutants.js';
 import { EXCHANGE_MUTANTS } from './exchange-mutants.js';
 import { FORCED_MUTANTS } from './forced-mutants.js';
@@ -33,6 +34,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...OFFLINE_MUTANTS,
   ...HISTORY_MUTANTS,
   ...PERMISSION_MUTANTS,
+  ...DIFFERENCE_MUTANTS,
 ];
 
 /** Throws a RangeError where there is none of that name. */

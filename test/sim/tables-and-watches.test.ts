@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import type { TableWrite } from '../../lab/check/boards-model.js';
 import { isolatedReplica } from '../../lab/faults/partitions.js';
 import { makeComponents } from '../../lab/sim/components.js';
+import { FAULT_KINDS } from '../../lab/sim/faults.js';
 import { serviceFaults } from '../../lab/sim/faults/service-code.js';
 import type { MarkedService } from '../../lab/sim/marks.js';
 import type { Plan } from '../../lab/sim/plan.js';
@@ -131,6 +132,25 @@ describe('a simulated cluster', () => {
       },
       'service upgrade',
     ));
+
+  it('sends differences through lost frames, moves and upgrades', async () => {
+    const plan: Partial<Plan> = {
+      ...BUSY,
+      ...{ service: 'boards', workloads: [mergedRows], hasWatches: true, sites: null },
+      ...{ hasTenants: false, devices: 0, clients: 4, thinkMs: 100, loadMs: 3000 },
+      faults: FAULT_KINDS.filter(({ name }) =>
+        /^(lost frames|client moves|service upgrade)$/.test(name),
+      ),
+    };
+    const missing = new Set(['differences', 'bases from another connection', 'service upgrade']);
+    const components = await makeComponents();
+    for (let seed = 1; seed <= 2 || (seed <= 12 && missing.size > 0); seed++) {
+      const { problems, features } = await playSeed(seed, components, { trace: false, plan });
+      expect(problems, `seed ${seed}`).to.deep.equal([]);
+      for (const feature of features) missing.delete(feature);
+    }
+    expect([...missing]).to.deep.equal([]);
+  });
 
   it('gives watches valid answers, up to the final value', () =>
     expectRun(
