@@ -122,6 +122,7 @@ describe('JournalWriter', () => {
     expect([writes(), timers.length]).to.deep.equal([0, 1]);
     isAwaited = true;
     append(record(3));
+    expect(timers, 'a timer would wake the process for nothing').to.deep.equal([]);
     isAwaited = false;
     append(record(4));
     await endWrite();

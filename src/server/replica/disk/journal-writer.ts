@@ -118,15 +118,13 @@ export class JournalWriter {
     if (!this.#canWrite) return;
     const hasForced = this.#transitions > this.#place.transitions;
     if (hasForced || this.#drains.length > 0 || this.#init.isAwaited()) return this.#write();
-    this.#timer ??= this.#init.scheduler.after(LINGER_MS, () => {
-      this.#timer = null;
-      this.#write();
-    });
+    this.#timer ??= this.#init.scheduler.after(LINGER_MS, () => this.#write());
   }
 
   /** Cancels a delayed write. */
   stop(): void {
     this.#timer?.cancel();
+    this.#timer = null;
   }
 
   get #canWrite(): boolean {
@@ -134,6 +132,8 @@ export class JournalWriter {
   }
 
   #write(): void {
+    // This write includes the delayed items, or the end of the running write flushes them.
+    this.stop();
     if (!this.#canWrite) return;
     const items = this.#waiting.splice(0, groupLength(this.#waiting));
     const records: TravellingRecord[] = [];
