@@ -467,6 +467,8 @@ export const MESSAGES = {
     epoch: whole(),
     /** In the order of the sender's log, which is causal. */
     records,
+    /** The sender goes on without `gossip-acknowledged` (rule A11). */
+    needsNoAcknowledgement: since(6, optional(flag)),
   }),
 
   'gossip-acknowledged': message(42, 'replica > replica', {

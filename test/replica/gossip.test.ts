@@ -2,6 +2,7 @@ import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
 import type { Name } from '../../src/base/ids.js';
 import type { ReplicaEffect } from '../../src/replica/interface/effects.js';
+import type { Gossip } from '../../src/wire/messages.js';
 import {
   body,
   connectedReplica,
@@ -131,20 +132,16 @@ describe('eager gossip (A11)', () => {
 describe('the pause after gossip (A11)', () => {
   const PAUSE_MS = 20;
   let replica: TestReplica;
-  const write = (n: number): readonly ReplicaEffect[] => {
-    replica.update(body(n), { holders: ['rm-1', 'rm-2'] as Name[] });
+  const write = (n: number, value = ''): readonly ReplicaEffect[] => {
+    replica.update(body(n, { args: { key: 'k', value } }), { holders: ['rm-1', 'rm-2'] as Name[] });
     return replica.durable();
   };
-  const takeAll = (serial: number): void => {
-    for (const link of [12, 13]) {
-      replica.message(link, { kind: 'gossip-acknowledged', serial, replicaTimestamp: ts({}) });
-    }
-  };
+  const acknowledge = (serial: number): readonly ReplicaEffect[] =>
+    replica.message(13, { kind: 'gossip-acknowledged', serial, replicaTimestamp: ts({}) });
 
   beforeEach(() => {
     replica = new TestReplica({ tuning: { gossipPauseMs: PAUSE_MS } }).peers();
     expect(gossip(write(1))).to.deep.equal(["12: rm-1:1'", '13: rm-1:1']);
-    takeAll(1);
   });
 
   it('batches new records into one message', () => {
@@ -162,6 +159,28 @@ describe('the pause after gossip (A11)', () => {
     const ranges = [{ origin: record('rm-1', 1).origin, from: 1, to: 1 }];
     replica.message(13, { kind: 'fetch', serial: 1, ranges });
     expect(gossip(write(2))).to.deep.equal(['13: rm-1:2']);
+    expect(gossip([...write(3), ...write(4)]), 'acknowledgements set the pace').to.deep.equal([]);
+    expect(gossip(acknowledge(2))).to.deep.equal(['13: rm-1:3 rm-1:4']);
+  });
+
+  it('replaces the acknowledgement, until 16 KiB have been sent', () => {
+    const writeLater = (n: number): number[] =>
+      linksOf([...replica.wait(PAUSE_MS), ...write(n, 'x'.repeat(2000))], 'gossip');
+    // A character counts as three bytes. The peer on link 12 gets only aliases.
+    expect([2, 3, 4, 5].map(writeLater)).to.deep.equal([[12, 13], [12, 13], [12, 13], [12]]);
+    expect(gossip(acknowledge(4))).to.deep.equal(['13: rm-1:5']);
+    expect(writeLater(6)).to.deep.equal([12, 13]);
+  });
+
+  it('spares the receiver the acknowledgement only if the sender says so', () => {
+    replica.wait(PAUSE_MS);
+    const [small] = sends(write(2), 'gossip');
+    replica.wait(PAUSE_MS);
+    const [, large] = sends(write(3, 'x'.repeat(20_000)), 'gossip');
+    const acknowledgementsOf = (message: Gossip | undefined): number =>
+      sends(replica.message(12, { ...(message as Gossip), records: [] }), 'gossip-acknowledged')
+        .length;
+    expect([small, large].map(acknowledgementsOf)).to.deep.equal([0, 1]);
   });
 
   it('ends with the connection', () => {

@@ -336,7 +336,13 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     isLogOverflowing: fc.boolean(),
     absentLaggard: name,
   }),
-  gossip: of('gossip', { serial: whole, replicaTimestamp: aTimestamp, epoch: whole, records }),
+  gossip: of('gossip', {
+    serial: whole,
+    replicaTimestamp: aTimestamp,
+    epoch: whole,
+    records,
+    needsNoAcknowledgement: maybe(fc.boolean()),
+  }),
   'gossip-acknowledged': of('gossip-acknowledged', { serial: whole, replicaTimestamp: aTimestamp }),
   fetch: of('fetch', { serial: whole, ranges: fc.array(aRange, { maxLength: 5 }) }),
   fetched: of('fetched', {

@@ -1,7 +1,7 @@
 /**
  * Gossip (Ladin et al., section 2.4; rule A11) has two modes:
- * - Eager: a replica sends the records of its own start as soon as they are durable. It sends a near peer one message
- *   at a time and then pauses, so that bursts are batched. A distant peer gets a stream of messages.
+ * - Eager: a replica sends the records of its own start as soon as they are durable. It pauses after each message to
+ *   a near peer, so that bursts are batched. A distant peer gets a stream of messages.
  * - Anti-entropy: periodically and after each hello, a replica sends all that the peer is known to lack, of any
  *   origin.
  *
@@ -22,6 +22,9 @@ import { howMany, messageId, send, type Turn, wakeBy } from './turn.js';
 
 /** A gossip message that is not acknowledged after this long counts as lost. */
 const ACKNOWLEDGEMENT_TIMEOUT_MS = 1000;
+
+/** A near peer acknowledges only after this much gossip, because each acknowledgement wakes the sender. */
+const UNACKNOWLEDGED_BYTES = 16 * 1024;
 
 /** The pause between messages to a distant peer. A fresh read at that peer's site may wait this long (rule A20). */
 const STREAM_PAUSE_MS = 4;
@@ -63,7 +66,8 @@ function hasRoom(peer: Peer): boolean {
 function gossipTo(turn: Turn, peer: Peer): void {
   const { state, nowMs } = turn;
   if (peer.link === null || !hasRoom(peer)) return;
-  if (nowMs < peer.gossipAtMs && (nowMs >= peer.hurriesUntilMs || isDistant(peer))) {
+  const isHurried = nowMs < peer.hurriesUntilMs && !isDistant(peer);
+  if (nowMs < peer.gossipAtMs && !isHurried) {
     if (peer.sentUpTo < state.durableLength) wakeBy(turn, peer.gossipAtMs);
     return;
   }
@@ -86,11 +90,18 @@ function gossipTo(turn: Turn, peer: Peer): void {
   peer.sentUpTo = position;
   if (records.length === 0) return;
   const serial = peer.nextSerial++;
-  peer.inFlight.push({ serial, sentAtMs: nowMs, bytes });
   // A pause after a full message would gather nothing, and the peer would fall behind a stream of large values.
   const isFull = position < state.durableLength;
   const pauseMs = isDistant(peer) ? STREAM_PAUSE_MS : state.tuning.gossipPauseMs;
   peer.gossipAtMs = isFull ? nowMs : nowMs + pauseMs;
+  peer.unacknowledgedBytes += bytes;
+  // Without the pause, only the acknowledgement paces the messages.
+  const isPaused = peer.gossipAtMs > nowMs && !isHurried && !isDistant(peer);
+  const needsNoAcknowledgement = isPaused && peer.unacknowledgedBytes < UNACKNOWLEDGED_BYTES;
+  if (!needsNoAcknowledgement) {
+    peer.inFlight.push({ serial, sentAtMs: nowMs, bytes });
+    peer.unacknowledgedBytes = 0;
+  }
   trace(turn, () => ({
     event: 'gossip sent',
     id: messageId(state.self.origin, serial),
@@ -104,6 +115,7 @@ function gossipTo(turn: Turn, peer: Peer): void {
     replicaTimestamp: state.durable.value(),
     epoch: toldEpoch(state),
     records,
+    needsNoAcknowledgement,
   });
   // An owed acknowledgement shares the frame.
   if (peer.owedSerial !== null) peer.acknowledgeAtMs = nowMs;
@@ -143,7 +155,7 @@ export function onGossip(turn: Turn, peer: Peer, message: Gossip): void {
     after: state.received.value(),
     detail: `${describeRecords(message.records)}, ${state.log.length - lengthBefore} stored`,
   }));
-  peer.owedSerial = message.serial;
+  if (message.needsNoAcknowledgement !== true) peer.owedSerial = message.serial;
 }
 
 /** Acknowledges a peer's gossip so that the peer sends more, unless too many records wait here. */

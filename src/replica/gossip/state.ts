@@ -65,8 +65,10 @@ export interface Peer {
   sentUpTo: number;
   /** Below this position everything it may lack is sent, above only records of this start. */
   completeUpTo: number;
-  /** The gossip messages that it has not acknowledged, oldest first. */
+  /** The gossip messages that await its acknowledgement, oldest first. */
   inFlight: { readonly serial: number; readonly sentAtMs: number; readonly bytes: number }[];
+  /** The size of the gossip since the last message that needed an acknowledgement. */
+  unacknowledgedBytes: number;
   /** The earliest time for the next gossip message. The pause batches records. */
   gossipAtMs: number;
   /** Until this time the peer gets gossip without pauses, because it fetched recently. */
@@ -375,6 +377,7 @@ export const unknownPeer = (name: Name, address: string): Peer => ({
   sentUpTo: 0,
   completeUpTo: 0,
   inFlight: [],
+  unacknowledgedBytes: 0,
   gossipAtMs: 0,
   hurriesUntilMs: 0,
   nextSerial: 1,
