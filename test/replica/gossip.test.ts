@@ -136,6 +136,12 @@ describe('the pause after gossip (A11)', () => {
     replica.update(body(n, { args: { key: 'k', value } }), { holders: ['rm-1', 'rm-2'] as Name[] });
     return replica.durable();
   };
+  const fetch = (to: number): readonly ReplicaEffect[] =>
+    replica.message(13, {
+      kind: 'fetch',
+      serial: 1,
+      ranges: [{ origin: origin('rm-1'), from: 1, to }],
+    });
   const acknowledge = (serial: number): readonly ReplicaEffect[] =>
     replica.message(13, { kind: 'gossip-acknowledged', serial, replicaTimestamp: ts({}) });
 
@@ -155,12 +161,17 @@ describe('the pause after gossip (A11)', () => {
     expect(gossip(write(2))).to.deep.equal(["12: rm-1:2'", '13: rm-1:2']);
   });
 
-  it('is skipped for a peer that fetches records', () => {
-    const ranges = [{ origin: record('rm-1', 1).origin, from: 1, to: 1 }];
-    replica.message(13, { kind: 'fetch', serial: 1, ranges });
-    expect(gossip(write(2))).to.deep.equal(['13: rm-1:2']);
-    expect(gossip([...write(3), ...write(4)]), 'acknowledgements set the pace').to.deep.equal([]);
-    expect(gossip(acknowledge(2))).to.deep.equal(['13: rm-1:3 rm-1:4']);
+  it('is skipped for a peer that fetches a record which the pause holds back', () => {
+    write(2);
+    fetch(2);
+    expect(gossip(write(3))).to.deep.equal(['13: rm-1:2 rm-1:3']);
+    expect(gossip([...write(4), ...write(5)]), 'acknowledgements set the pace').to.deep.equal([]);
+    expect(gossip(acknowledge(2))).to.deep.equal(['13: rm-1:4 rm-1:5']);
+  });
+
+  it('stays for a peer that fetches a record which was already sent', () => {
+    expect(sent(fetch(1), 'fetched').records).to.have.length(1);
+    expect(gossip(write(2))).to.deep.equal([]);
   });
 
   it('replaces the acknowledgement, until 16 KiB have been sent', () => {

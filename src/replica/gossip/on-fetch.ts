@@ -5,7 +5,7 @@ import { LIMITS } from '../../base/limits.js';
 import type { ForcedEntry } from '../../log/forced-log.js';
 import type { LogRecord } from '../../log/record.js';
 import { weightOfPast } from '../../log/update-log.js';
-import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Fetch, Fetched } from '../../wire/messages.js';
 import { onCompacted } from './compaction.js';
 import { goOnFetching } from './fetch.js';
@@ -33,8 +33,10 @@ export function onFetch(
 ): void {
   const { state } = turn;
   if (peer.link === null) return;
-  peer.hurriesUntilMs = turn.nowMs + HURRY_MS;
   const { ranges } = message;
+  // A peer also fetches an alias whose body is late. Earlier aliases would only make it wait and fetch more often.
+  if (!ranges.every((range) => wasGossiped(turn, peer, range)))
+    peer.hurriesUntilMs = turn.nowMs + HURRY_MS;
   const records: LogRecord[] = [];
   let bytes = 0;
   for (const record of state.log.inRanges(ranges, state.durableLength, LIMITS.gossipRecords)) {
@@ -57,6 +59,13 @@ export function onFetch(
     records,
     entries,
   });
+}
+
+/** Whether eager gossip has already sent a range to the peer. A local record is always the first of its update. */
+function wasGossiped({ state }: Turn, peer: Peer, { origin, to }: MissingRange): boolean {
+  if (origin !== state.self.origin || !state.log.contains(origin, to)) return false;
+  const [position] = state.log.heldBy(origin, to).positions;
+  return position !== undefined && position < peer.sentUpTo;
 }
 
 /** What was here before a peer's answer came. */
