@@ -1,7 +1,6 @@
 /** Schedules the next check of each open request. A tick costs time only for the requests that are due. */
 
-import { contentAtMs } from './on-query.js';
-import { isStuck, QUORUM_READ_AGAIN_MS } from './quorum-read.js';
+import { contentAtMs, isStuck, QUORUM_READ_AGAIN_MS } from './quorum-read.js';
 import { hasCandidate, silenceAtMs } from './routing.js';
 import type { Pending, PendingQuery, PendingUpdate } from './state.js';
 import { isOver, type Turn, wakeBy } from './turn.js';
@@ -62,9 +61,9 @@ function recountDueMs({ state, nowMs }: Turn, pending: PendingUpdate): number {
 
 /** Returns when `auto` falls back to a causal answer, or a quorum read restarts because a member is silent. */
 function quorumReadDueMs(turn: Turn, pending: PendingQuery): number {
-  const { level, roundStartedAtMs, answers } = pending;
-  const contentMs =
-    level !== 'fresh' && answers.size > 0 ? contentAtMs(pending) : Number.POSITIVE_INFINITY;
+  const { level, round, roundStartedAtMs, answers } = pending;
+  const mayFallBack = level !== 'fresh' && (answers.size > 0 || round === 2);
+  const contentMs = mayFallBack ? contentAtMs(pending) : Number.POSITIVE_INFINITY;
   if (level === 'causal') return contentMs;
   const againMs = roundStartedAtMs + QUORUM_READ_AGAIN_MS;
   const stuckMs = isStuck(turn, pending)

@@ -8,6 +8,7 @@ import { orderedIn } from '../log/forced-log.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { Query } from '../wire/messages.js';
 import { isWatched } from './query-groups.js';
+import { AUTO_PATIENCE_MS, isContent } from './quorum-read.js';
 import { isReliable } from './routing.js';
 import { type FrontendState, type PendingQuery, type Replica, readQuorum } from './state.js';
 import { isPassedOver } from './tiers.js';
@@ -32,7 +33,7 @@ export function castOf(
 ): Cast {
   const [first, second] = replicas;
   // If one answer is enough, the second replica is asked only to be faster than the first.
-  const isRace = pending.level === 'causal' || readQuorum(turn.state) === 1;
+  const isRace = isContent(turn, pending) || readQuorum(turn.state) === 1;
   if (first === undefined || second === undefined || isRace)
     return replicas.map((replica) => [replica, 'runs']);
   if (pending.round === 2) return castOfSecondRound(turn.state, pending, first, second, query);
@@ -55,11 +56,13 @@ const isOwn = ({ self }: FrontendState, { name }: Replica): boolean => name === 
  */
 function expectsSecondRound(
   { state, nowMs }: Turn,
-  { calls }: PendingQuery,
+  { calls, level, deadlineMs }: PendingQuery,
   replicas: readonly Replica[],
 ): boolean {
   const [first, second] = replicas as readonly [Replica, Replica];
   if (!isNear(first) || !isNear(second) || replicas.length < readQuorum(state)) return false;
+  // `auto` needs time to ask for a causal answer if the target proves out of reach.
+  if (level === 'auto' && deadlineMs - nowMs < 2 * AUTO_PATIENCE_MS) return false;
   const isWorthIt =
     calls.every(isWatched) ||
     (state.areReplicasApart && (isOwn(state, first) || !replicas.every(isNear)));

@@ -17,7 +17,13 @@ import type { ClientUpdateEvent } from './events.js';
 import { isRunning } from './long-queries.js';
 import { detailsOf, groupsOfReads, mayShareGroup, outcomeOf } from './query-groups.js';
 import { deliver, failRead, type Guarantee, whyExpired } from './query-result.js';
-import { addReport, freshAnswers, isStuck, QUORUM_READ_AGAIN_MS } from './quorum-read.js';
+import {
+  addReport,
+  contentAtMs,
+  freshAnswers,
+  isStuck,
+  QUORUM_READ_AGAIN_MS,
+} from './quorum-read.js';
 import { awaited, candidates, forgiveDeclined, isSilent } from './routing.js';
 import {
   ASKED_AT_ONCE,
@@ -38,9 +44,6 @@ import {
   readQuorum,
 } from './state.js';
 import { currentId, noteAnswer, openCall, stopAsking, type Turn } from './turn.js';
-
-/** After this long, or half of its timeout if that is less, `auto` accepts a causal answer. */
-const AUTO_PATIENCE_MS = 1000;
 
 export function startQuery(turn: Turn, client: LinkId, request: ClientQuery): void {
   start(turn, {
@@ -265,11 +268,6 @@ function failQuery(turn: Turn, pending: PendingQuery, code: ErrorCode, message: 
     if (isShared && turn.nowMs < call.deadlineMs) advanceQuery(turn, openQuery(turn, [call]));
     else failRead(turn, call, idInRound(pending, currentId(pending), index), code, message);
   }
-}
-
-/** Returns the time from which `auto` and `causal` accept any answer. */
-export function contentAtMs({ calls: [{ startedAtMs }], deadlineMs }: PendingQuery): number {
-  return startedAtMs + Math.min(AUTO_PATIENCE_MS, (deadlineMs - startedAtMs) / 2);
 }
 
 /** Handles a query's timers: asks more replicas, restarts the quorum read, or lets `auto` fall back. */

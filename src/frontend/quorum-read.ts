@@ -15,6 +15,18 @@ import { currentId, type Turn } from './turn.js';
 /** A quorum read that found too few members in sync restarts after this long. */
 export const QUORUM_READ_AGAIN_MS = 300;
 
+/** After this long, or half of its timeout if that is less, `auto` accepts a causal answer. */
+export const AUTO_PATIENCE_MS = 1000;
+
+/** Returns the time from which `auto` and `causal` accept any answer. */
+export function contentAtMs({ calls: [{ startedAtMs }], deadlineMs }: PendingQuery): number {
+  return startedAtMs + Math.min(AUTO_PATIENCE_MS, (deadlineMs - startedAtMs) / 2);
+}
+
+/** Whether any answer is good enough by now. */
+export const isContent = ({ nowMs }: Turn, pending: PendingQuery): boolean =>
+  pending.level === 'causal' || (pending.level === 'auto' && nowMs >= contentAtMs(pending));
+
 /** Adds a member's report to the quorum read, if the report counts and belongs to the current round. */
 export function addReport(
   turn: Turn,
@@ -54,10 +66,14 @@ function learnClosed({ state: { known } }: Turn, { valueTimestamp }: Answer): vo
   if (known !== null && known.cut !== null) known.cut = closedSince(known.cut, valueTimestamp);
 }
 
-/** Whether a quorum read found too few members in sync, or waits for records that only a silent member holds. */
+/**
+ * Whether a quorum read found too few members in sync, waits for records that only a silent member holds, or leaves
+ * `auto` without an answer to fall back on.
+ */
 export function isStuck(turn: Turn, pending: PendingQuery): boolean {
   if (pending.level === 'causal' || mayBlockReplicas(turn, pending)) return false;
   if (pending.target === null) return awaited(turn.state, pending, turn.nowMs) === 0;
+  if (pending.round === 2 && pending.answers.size === 0 && isContent(turn, pending)) return true;
   for (const replica of turn.state.replicas.values()) {
     if (replica.memberId !== null && pending.reports.has(replica.memberId)) {
       if (replica.link === null || isSilent(replica, turn.nowMs)) return true;

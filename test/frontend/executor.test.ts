@@ -153,6 +153,19 @@ describe('a fresh query that expects a second round', () => {
     expect(reply(frontend.answers(first), 'answered').guarantee).to.equal('fresh');
   });
 
+  it('still falls back at the level auto if no replica can reach the target', () => {
+    const { frontend, first, second } = frontendAt();
+    frontend.query({ ...WATCHED, consistency: 'auto' });
+    frontend.standsBy(first, ts({ [first]: 1 }));
+    frontend.standsBy(second, ts({ [second]: 1 }));
+    frontend.wait(950);
+    expect(roles(frontend.wait(100))).to.include.members([`${first} runs`, `${second} runs`]);
+    frontend.answers(first, { valueTimestamp: ts({ [first]: 1 }) });
+    expect(reply(frontend.wait(60), 'answered').guarantee).to.equal('causal');
+    const hurried = frontend.query({ ...WATCHED, consistency: 'auto', timeoutMs: 600 });
+    expect(roles(hurried)[0]).to.equal(`${first} runs`);
+  });
+
   it('is no watched query whose pair is distant, or that may lack a quorum', () => {
     expect(roles(frontendAt([1, 80, 80]).frontend.query(WATCHED))[0]).to.equal('1 runs');
     const { frontend, first, second } = frontendAt([1, 1, 1, 1]);

@@ -132,6 +132,18 @@ describe('a fresh read in a cluster', function () {
     }
   });
 
+  it('falls back for a watch while the replicas cannot reach each other', async () => {
+    await start(ONE_SITE);
+    for (const from of world.replicas) {
+      for (const to of world.replicas)
+        if (from !== to) world.network.cut(from.name, to.name, { breakAfterMs: null });
+    }
+    await world.until(writer.update('add', {}));
+    const watch = reader.watchQuery('count', {}, { consistency: 'auto' });
+    const first = () => watch[Symbol.asyncIterator]().next();
+    expect(await world.until(world.timeMs(first))).to.be.below(2000);
+  });
+
   for (const older of ['rm-1', 'rm-', 'fe-']) {
     it(`works while ${older}* speaks protocol 5`, async () => {
       const change: Tap['change'] = (message) =>
