@@ -3,7 +3,6 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { thrownText } from '../../src/base/errors.js';
-import { LIMITS } from '../../src/base/limits.js';
 import { Bed, type BedInit } from '../bed.js';
 import type { BenchInit } from '../measure.js';
 import { memoryOf } from '../memory.js';
@@ -42,8 +41,8 @@ export interface GrowthInit extends BenchInit {
 
 const LOAD: Run = { workload: 'updates', shape: 'pipelined', inFlight: 64 };
 
-/** Of the sessions of one machine that a front end would take: some may get in elsewhere than they were sent. */
-const PLACES_USED = 0.9;
+/** The sessions are spread over front ends, as in a deployment. */
+const SESSIONS_A_FRONTEND = 1800;
 const SESSIONS_PATIENCE_MS = 30_000;
 
 /** One that fails is told and left out. Leaves no process behind, however it ends. */
@@ -99,7 +98,7 @@ const GROW: Readonly<Record<AxisName, (init: AxisInit) => Promise<void>>> = {
 
   sessions: (init) => {
     const values = valuesOf('sessions', init.options.most);
-    const frontends = Math.ceil(Math.max(...values) / (PLACES_USED * LIMITS.addressConnections));
+    const frontends = Math.ceil(Math.max(...values) / SESSIONS_A_FRONTEND);
     return withBed({ ...init, frontends }, 'sessions', async (bed) => {
       await bed.fill(KEYS);
       await bed.warmUp(LOAD);

@@ -138,9 +138,13 @@ export const LIMITS = {
   /** Lookups of one client connection. A lookup takes seconds, and an update needs only one. */
   connectionLookups: 8,
   /** Connections of a listener. At the limit, the oldest connection without a hello is closed first. */
-  connections: 4096,
-  /** Accepted connections from one address, so that one machine cannot lock other machines out. */
-  addressConnections: 2048,
+  connections: 16_384,
+  /** Accepted connections from one address. A proxy needs many, but one machine must not lock other machines out. */
+  addressConnections: 12_288,
+  /** Lanes of one WebSocket. Released peers close a WebSocket with more. */
+  socketLanes: 2048,
+  /** Connections of a listener that owe their hello, and likewise their TLS handshake. Beyond, the oldest is closed. */
+  handshakes: 4096,
   /** A connection without hello is closed after this long. */
   helloMs: 5000,
   /** Slots reserved for health checks and for connections that have not sent a hello yet. */

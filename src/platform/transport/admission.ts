@@ -9,6 +9,8 @@ export interface AdmissionInit {
   readonly reserve: number;
   /** The most accepted guests from one address. @default no limit */
   readonly fromOnePlace?: number;
+  /** The most newcomers at a time. @default `capacity` */
+  readonly mostNewcomers?: number;
   /** A guest that is still a newcomer after this many milliseconds is overdue. */
   readonly patienceMs: number;
 }
@@ -63,7 +65,7 @@ export class Admission<Guest> {
 
   /** Adds a newcomer. Returns the guest to evict for it, or null. */
   arrive(guest: Guest, nowMs: number): Guest | null {
-    const oldest = this.size < this.#init.capacity ? null : this.#nextToEvict();
+    const oldest = this.#nextToEvict();
     if (oldest !== null) this.leave(oldest);
     const line = this.#newcomers;
     const ticket = { guest, line, sinceMs: nowMs, place: '', previous: null, next: null };
@@ -149,6 +151,9 @@ export class Admission<Guest> {
   }
 
   #nextToEvict(): Guest | null {
+    const { capacity, mostNewcomers = capacity } = this.#init;
+    if (this.#newcomers.size >= mostNewcomers) return this.#newcomers.first?.guest ?? null;
+    if (this.size < capacity) return null;
     // Idle guests must not squeeze newcomers out of the reserve.
     const isReserveFree = this.#newcomers.size + this.#waiting.size < this.#init.reserve;
     const idle = isReserveFree ? this.#idle.first : null;

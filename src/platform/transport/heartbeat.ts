@@ -24,10 +24,15 @@ interface Monitor {
   silentRounds: number;
 }
 
+/** A round pauses after this many pings. Thousands of them, and then their pongs, would delay all requests. */
+const PINGS_AT_ONCE = 128;
+const PAUSE_MS = 10;
+
 export class Heartbeat {
   readonly #init: HeartbeatInit;
   readonly #monitors = new Map<Pulse, Monitor>();
   #timer: NodeJS.Timeout | null = null;
+  #isPausing = false;
 
   constructor(init: HeartbeatInit) {
     this.#init = init;
@@ -49,12 +54,20 @@ export class Heartbeat {
 
   /** One round; the timer calls it. */
   round(): void {
-    for (const [pulse, monitor] of this.#monitors) {
+    if (!this.#isPausing) this.#check(this.#monitors.entries());
+  }
+
+  #check(rest: IterableIterator<[Pulse, Monitor]>): void {
+    let pings = 0;
+    for (const [pulse, monitor] of rest) {
       const { receivedBytes } = pulse;
       monitor.silentRounds = receivedBytes === monitor.receivedBytes ? monitor.silentRounds + 1 : 0;
       monitor.receivedBytes = receivedBytes;
       if (monitor.silentRounds >= this.#init.silentRounds) pulse.presumeDead();
       else if (monitor.silentRounds > 0) pulse.ping();
+      if (monitor.silentRounds > 0 && ++pings === PINGS_AT_ONCE) break;
     }
+    this.#isPausing = pings === PINGS_AT_ONCE;
+    if (this.#isPausing) setTimeout(() => this.#check(rest), PAUSE_MS).unref();
   }
 }

@@ -11,6 +11,8 @@ export interface TransportLimits {
   readonly bufferedBytes: number;
   readonly connections: number;
   readonly addressConnections: number;
+  readonly socketLanes: number;
+  readonly handshakes: number;
   readonly newcomers: number;
   readonly helloMs: number;
   readonly helloBytes: number;

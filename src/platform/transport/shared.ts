@@ -39,7 +39,7 @@ export class SharedTransport implements Transport {
         ? new Lanes({
             cable: connection,
             frameBytes: this.#inner.limits.frameBytes,
-            most: this.#inner.limits.addressConnections,
+            most: this.#inner.limits.socketLanes,
             // Each session sends in a callback of its own in this phase of the event loop.
             later: setImmediate,
             onEnded: () => this.#forget(address, shared),

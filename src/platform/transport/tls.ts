@@ -78,10 +78,10 @@ export function createTlsServer({ server, tls, limits, report }: TlsServerInit):
     // The TLS socket reports a hang-up after this event.
     socket.once('close', () => setImmediate(() => waiting.delete(socket)));
     const [oldest] = waiting;
-    if (oldest === undefined || waiting.size <= limits.newcomers) return;
+    if (oldest === undefined || waiting.size <= limits.handshakes) return;
     report(
       'evicted',
-      `${limits.newcomers} TLS handshakes are open: ${oldest[1].remote}, the oldest, was closed`,
+      `${limits.handshakes} TLS handshakes are open: ${oldest[1].remote}, the oldest, was closed`,
     );
     drop(oldest[0]);
   });

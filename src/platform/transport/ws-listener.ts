@@ -118,6 +118,7 @@ export class WebSocketListener implements Listener {
       capacity: limits.connections,
       reserve: limits.newcomers,
       fromOnePlace: limits.addressConnections,
+      mostNewcomers: limits.handshakes,
       patienceMs: limits.helloMs,
     });
     this.#webSocketServer = new WebSocketServer(serverOptions(limits));
@@ -273,7 +274,7 @@ export class WebSocketListener implements Listener {
     if (evicted === null) return;
     this.#report(
       'evicted',
-      `${this.#limits.connections} connections: ${evicted.remote}, the oldest without hello, was closed`,
+      `${this.#admission.size} connections: ${evicted.remote}, the oldest without hello, was closed`,
     );
     refuse(evicted, 'too many connections, and this one was the oldest without hello');
   }
@@ -339,26 +340,34 @@ export class WebSocketListener implements Listener {
     });
   }
 
-  /** Each lane counts as a connection. The underlying connection also counts, from its first hello. */
+  /** The underlying connection counts from its first hello. One lane shares that slot, and each further lane takes its own. */
   #serveLanes(below: Guest, cable: WebSocketConnection): Lanes {
-    const { frameBytes, addressConnections, helloBytes } = this.#limits;
+    const { frameBytes, socketLanes, helloBytes } = this.#limits;
+    let inCableSlot: Lane | null = null;
     const onLane = (lane: Lane): void => {
       const guest: Guest = { ...below, connection: lane };
       lane.admit = () => {
         cable.accepted();
-        return cable.isOpen && this.#admission.accept(guest, guest.host);
+        if (!cable.isOpen) return false;
+        if (inCableSlot !== null) return this.#admission.accept(guest, guest.host);
+        inCableSlot = lane;
+        this.#admission.leave(guest);
+        return true;
       };
       let earlyBytes = 0;
       lane.onEarly = (bytes) => {
         earlyBytes += bytes;
         if (earlyBytes > helloBytes) this.#refuseLong(guest, lane);
       };
-      lane.onEnded = () => this.#admission.leave(guest);
+      lane.onEnded = () => {
+        if (inCableSlot === lane) inCableSlot = null;
+        this.#admission.leave(guest);
+      };
       this.#arrive(guest);
       this.#init.onConnection(lane);
     };
     const later = (run: () => void): void => process.nextTick(run);
-    const lanes = new Lanes({ cable, frameBytes, most: addressConnections, later });
+    const lanes = new Lanes({ cable, frameBytes, most: socketLanes, later });
     lanes.serve(onLane);
     return lanes;
   }

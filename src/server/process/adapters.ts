@@ -33,6 +33,7 @@ import { expectNodeForServers } from '../../platform/transport/bun.js';
 import { reportingDials } from '../../platform/transport/dial-reports.js';
 import { keepConnected } from '../../platform/transport/dialer.js';
 import { DisturbedTransport } from '../../platform/transport/disturbed.js';
+import { connectionLimitsFor, openFilesAllowed } from '../../platform/transport/open-files.js';
 import { WebSocketTransport } from '../../platform/transport/ws-transport.js';
 import type { MemberAddress } from '../../wire/messages.js';
 import type { Address } from '../flags.js';
@@ -102,7 +103,7 @@ function openNetwork(
   const certificates = tlsFiles?.certificates ?? (() => []);
   const sharedName = dnsNameIn(options.discover ?? '');
   const access = tlsFiles && { identity: tlsFiles.identity, isMutual: guards, sharedName };
-  const webSockets = new WebSocketTransport({}, access);
+  const webSockets = new WebSocketTransport(connectionLimitsFor(openFilesAllowed()), access);
   const trusted = access === null ? webSockets : checkingAuthorities(webSockets, access, scheduler);
   const inner = disturbable(options, scheduler, reportingDials(trusted, scheduler, sink));
   const keys = clusterKey === null ? null : openKeys(clusterKey, onTrouble);

@@ -43,6 +43,14 @@ describe('Admission', () => {
     expect(admission.isFullFor('here')).to.equal(true);
   });
 
+  it('bounds the newcomers of a listener that has room', () => {
+    const init = { capacity: 10, reserve: 1, patienceMs: 100, mostNewcomers: 2 };
+    const admission = new Admission<string>(init);
+    for (const guest of ['a', 'b']) admission.arrive(guest, 0);
+    admission.accept('a');
+    expect(['c', 'd'].map((guest) => admission.arrive(guest, 0))).to.deep.equal([null, 'b']);
+  });
+
   it('accepts nobody who is not there', () => {
     expect(open().accept('nobody')).to.equal(false);
   });

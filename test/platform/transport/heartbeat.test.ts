@@ -1,5 +1,6 @@
 import { expect } from 'chai';
 import { Heartbeat, type Pulse } from '../../../src/platform/transport/heartbeat.js';
+import { eventually } from './support.js';
 
 /** A connection whose peer answers pings or does not. */
 class FakePulse implements Pulse {
@@ -62,6 +63,17 @@ describe('Heartbeat', () => {
     }
     expect(pulse.pings).to.equal(0);
     heartbeat.remove(pulse);
+  });
+
+  it('spreads the pings of a crowd, and counts each round once', async () => {
+    const crowd = Array.from({ length: 1000 }, () => new FakePulse(false));
+    const pinged = (): number => crowd.filter(({ pings }) => pings > 0).length;
+    for (const pulse of crowd) heartbeat.add(pulse);
+    rounds(3);
+    expect(pinged()).to.be.within(1, 200);
+    await eventually(() => pinged() === crowd.length, 'all are pinged');
+    expect(crowd.filter(({ pings, isDead }) => pings > 1 || isDead)).to.deep.equal([]);
+    for (const pulse of crowd) heartbeat.remove(pulse);
   });
 
   it('leaves a removed connection alone, also when it goes during a round', () => {

@@ -143,15 +143,24 @@ describe('Lanes', () => {
 
   it('are refused where there is no room, each for itself', async () => {
     await listen({ connections: 8, newcomers: 4 });
-    // One place is the WebSocket's own.
-    for (let i = 0; i < 3; i++) await connect();
+    for (let i = 0; i < 4; i++) await connect();
     const late = await transport.dial(listener.address);
     const words: (string | null)[] = [];
     late.onClose = (error) => words.push(error);
     late.send(bytes('hello'));
-    await eventually(() => words.length > 0, 'the fourth one is refused');
+    await eventually(() => words.length > 0, 'the fifth one is refused');
     expect(words[0]).to.contain('no room for another connection');
     expect(ends).to.have.length(1);
+  });
+
+  it('count once if each has a WebSocket of its own', async () => {
+    await listen({ addressConnections: 3 });
+    for (let i = 0; i < 3; i++) {
+      transport = sharing();
+      await connect();
+    }
+    expect([places().size, ends]).to.deep.equal([3, []]);
+    expect(await sharing().dial(listener.address).catch(String)).to.contain('has no room');
   });
 
   it('may not send much before they are accepted', async () => {
@@ -199,7 +208,7 @@ describe('Lanes', () => {
   };
   for (const [words, pieces] of Object.entries(BROKEN)) {
     it(`end with the WebSocket when it is broken: ${words}`, async () => {
-      await listen({ addressConnections: 3 });
+      await listen({ socketLanes: 3 });
       const asked = { [LANES_HEADER]: LANES_VERSION };
       const dialled = await new WebSocketTransport().dialWith(listener.address, asked);
       const { connection, headers } = dialled;

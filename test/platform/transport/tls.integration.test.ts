@@ -155,6 +155,20 @@ describe('a port with TLS', () => {
     expect(nuisances[0]).to.match(/^127\.0\.0\.1:\d+ .* probably rejects the certificate/);
   });
 
+  it('lets a crowd be in its handshakes together, and closes the oldest beyond the limit', async () => {
+    await listener.close();
+    listener = await withTls(() => own, { handshakes: 100, helloMs: 60_000 }).listen({
+      address: '127.0.0.1:0',
+      onConnection: () => {},
+      onNuisance: (what) => nuisances.push(what),
+    });
+    const crowd: RawPeer[] = [];
+    for (let n = 0; n <= 100; n++) crowd.push(await RawPeer.connect(listener.address));
+    await eventually(() => crowd[0]?.isClosed === true, 'the end of the oldest');
+    expect(crowd.filter(({ isClosed }) => isClosed)).to.have.length(1);
+    expect(nuisances[0]).to.contain('100 TLS handshakes are open');
+  });
+
   it('checks its files while no connection arrives', async () => {
     const before = reads;
     await eventually(() => reads > before, 'a check of the files');
