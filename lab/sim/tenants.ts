@@ -1,6 +1,6 @@
 /**
- * Callers of one user whose tokens have different claims (rule A9). No answer may show another caller's claims, no
- * forbidden update may take effect, and a watch must follow a renewed token.
+ * Callers whose tokens have different users and claims (rules A9, A23). No answer may show another caller's user or
+ * claims, no forbidden request may succeed, and a watch must follow a renewed token.
  */
 
 import { z } from 'zod';
@@ -8,6 +8,7 @@ import type { Claims } from '../../src/base/claims.js';
 import { HearsayError, mayRetryRequest } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
+import type { Database } from '../../src/platform/ports/database.js';
 import type { Connection, Transport } from '../../src/platform/ports/transport.js';
 import { refuse } from '../../src/base/refusal.js';
 import { defineQuery } from '../../src/engine/contract/contract.js';
@@ -18,13 +19,25 @@ import { marksAt } from './marks.js';
 import { TappedTransport } from './tapped-transport.js';
 import type { World } from './world.js';
 
-/** Adds claims, a rule and the query `tenant`. The rule guards the marks of tenants, and allows all other requests. */
+type Bulletin = { marks: number; reader: string | null };
+
+const marksIn = (db: Database): number =>
+  db.all("SELECT 1 FROM causal_marks WHERE key GLOB 'tenant-*'").length;
+
+/** As the marks grow, the bulletin begins and ceases to read its caller, and one user loses and regains the right to it. */
+const isPersonal = (marks: number): boolean => marks % 3 === 2;
+const isBarred = (user: string, marks: number): boolean => user === BARRED_USER && marks % 2 === 1;
+const BARRED_USER = '3';
+
+/** Adds claims, a rule and two queries. The rule guards those and the marks of tenants, and allows all other requests. */
 export function withTenants(plain: Service): Service {
   const base = inputOfService(plain);
   return defineService({
     ...base,
     claims: z.object({ tenant: z.string().optional(), mayWrite: z.boolean().default(false) }),
-    authorize(_db, { operation, args: { key }, claims: { tenant, mayWrite } }) {
+    authorize(db, { operation, user, args: { key }, claims: { tenant, mayWrite } }) {
+      if (operation === 'bulletin')
+        return isBarred(user, marksIn(db)) ? refuse('barred') : undefined;
       if (operation === 'tenant') return tenant === undefined ? refuse('no tenant') : undefined;
       if (typeof key !== 'string' || !key.startsWith('tenant-')) return undefined;
       return mayWrite && key.startsWith(`tenant-${tenant}-`) ? undefined : refuse('not your mark');
@@ -36,8 +49,16 @@ export function withTenants(plain: Service): Service {
         args: z.object({}),
         run: (db, _, { claims }) => ({
           tenant: String(claims['tenant']),
-          marks: db.all("SELECT 1 FROM causal_marks WHERE key GLOB 'tenant-*'").length,
+          marks: marksIn(db),
         }),
+      }),
+      bulletin: defineQuery({
+        about: "The count of the tenants' marks, and at times the caller",
+        args: z.object({}),
+        run(db, _, caller): Bulletin {
+          const marks = marksIn(db);
+          return { marks, reader: isPersonal(marks) ? caller.user : null };
+        },
       }),
     },
   });
@@ -54,6 +75,9 @@ const GRANTS: readonly Grant[] = [
   { tenant: 'b', mayWrite: true },
   {},
 ];
+
+/** The users who watch the bulletin. Their watches can share runs. */
+const READERS = ['1', '2', BARRED_USER];
 
 const UPDATES = ['mark', 'forcedMark', 'lookedUpMark'];
 const ROUND_MS = 600;
@@ -75,6 +99,9 @@ export class Tenants {
   readonly #world: World;
   readonly #random: Random;
   readonly #callers: readonly Caller[];
+  readonly #readers: Map<string, Client>;
+  /** The count in each reader's latest bulletin. */
+  readonly #bulletins = new Map<string, number>();
   readonly #problems: string[] = [];
   #updates = 0;
 
@@ -101,11 +128,19 @@ export class Tenants {
       const { client } = world.newClient(frontends, { user: '1' }, name, remembering);
       return { name, client, grant, tenants: new Set([grant.tenant]), connection: () => latest };
     });
+    this.#readers = new Map(
+      READERS.map((user) => {
+        const name = `reader-${user}`;
+        world.tokens.set(name, { user, claims: {} });
+        return [user, world.newClient(frontends, { user }, name).client];
+      }),
+    );
   }
 
   /** All callers ask at the same moment, so that their requests meet in one turn of the front end. */
   async play(isOver: () => boolean): Promise<void> {
     for (const caller of this.#callers) void this.#watch(caller);
+    for (const [user, client] of this.#readers) void this.#watchBulletin(user, client);
     const requests: Promise<void>[] = [];
     while (!isOver()) {
       await this.#world.pause(this.#random.below(ROUND_MS));
@@ -122,6 +157,7 @@ export class Tenants {
       this.#problems.push(`forbidden updates took effect: ${forbidden.join(', ')}`);
     const members = this.#callers.filter(({ grant }) => grant.tenant !== undefined);
     await Promise.all(members.map((caller) => this.#renew(caller)));
+    await this.#expectFinalBulletins();
     for (const { client } of this.#callers) await client.close();
     this.#world.features.add('claims');
     return this.#problems;
@@ -157,6 +193,41 @@ export class Tenants {
         if (!this.#judgeError(caller, error, caller.grant.tenant !== undefined)) return;
         await this.#world.pause(POLL_MS);
       }
+    }
+  }
+
+  /** Watches again after each refusal, so that the barred user is there when the right ends next. */
+  async #watchBulletin(user: string, client: Client): Promise<void> {
+    while (this.#readers.has(user)) {
+      try {
+        for await (const { value } of client.watchQuery('bulletin')) {
+          const { marks, reader } = value as Bulletin;
+          if (isBarred(user, marks) || reader !== (isPersonal(marks) ? user : null))
+            this.#problems.push(`claims: user ${user} got the bulletin ${JSON.stringify(value)}`);
+          this.#bulletins.set(user, marks);
+        }
+        return;
+      } catch (error) {
+        const code = error instanceof HearsayError ? error.code : 'INVALID';
+        if (!mayRetryRequest(code) && (code !== 'UNAUTHORIZED' || user !== BARRED_USER))
+          return void this.#problems.push(`claims: user ${user} got no bulletin: ${String(error)}`);
+        await this.#world.pause(POLL_MS);
+      }
+    }
+  }
+
+  async #expectFinalBulletins(): Promise<void> {
+    let marks: number | undefined;
+    for (const [user, client] of this.#readers) {
+      const fresh = { consistency: 'fresh' } as const;
+      marks ??= ((await client.query('bulletin', {}, fresh)).value as Bulletin).marks;
+      const final = marks;
+      const lags = (): boolean => !isBarred(user, final) && this.#bulletins.get(user) !== final;
+      for (let waitedMs = 0; lags() && waitedMs < CATCH_UP_MS; waitedMs += POLL_MS)
+        await this.#world.pause(POLL_MS);
+      if (lags()) this.#problems.push(`claims: user ${user} lacks the bulletin of ${final} marks`);
+      this.#readers.delete(user);
+      await client.close();
     }
   }
 

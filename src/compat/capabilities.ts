@@ -32,6 +32,7 @@ const CAPABILITIES = {
     history: '3ff2e899',
     eventRelay: '3ff2e899',
     ranges: 'next', // A23
+    postponedRuns: 'next', // A23
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {

@@ -11,6 +11,7 @@ import type { Outcome, QueryCall } from '../wire/messages.js';
 import type { Service } from './contract/define.js';
 import type { FailedUpdates } from './execution/failed-updates.js';
 import { QueryReader } from './execution/query-reader.js';
+import type { SharedRuns } from './execution/shared-runs.js';
 import { UpdateBodies } from './execution/update-bodies.js';
 import { UpdateRunner } from './execution/update-runner.js';
 import { type Supervision, Supervisor } from './limits/supervisor.js';
@@ -53,6 +54,11 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   /** The causal updates whose `apply` failed on this database. */
   get failed(): Pick<FailedUpdates, 'count' | 'errorOf' | 'isListed' | 'page'> {
     return this.#writer.failed;
+  }
+
+  /** The runs that further watches may share. Whoever records reads must clear them before each write. */
+  get sharedRuns(): Pick<SharedRuns, 'has' | 'clear'> {
+    return this.#reader.shared;
   }
 
   /** How often `apply` or `forget` has failed in this engine. */

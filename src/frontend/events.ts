@@ -90,12 +90,15 @@ export type ClientUpdateEvent = Extract<FrontendEvent, { kind: 'client-update' }
 /** For a watched query, the driver also gets the tables that it read. They are not sent to the client. */
 export type TrackedAnswer = Answered & { readonly tables?: readonly string[] };
 
+/** A replica had no time for a watched query, and has time again after `restMs` (rule A23). */
+export type Postponed = Failed & { readonly restMs: number };
+
 export type FrontendEffect =
   | { readonly kind: 'send'; readonly link: LinkId; readonly message: FrontendToReplica }
   | {
       readonly kind: 'reply';
       readonly client: LinkId;
-      readonly message: Updated | TrackedAnswer | Failed | Restamp;
+      readonly message: Updated | TrackedAnswer | Failed | Postponed | Restamp;
     }
   | { readonly kind: 'wake'; readonly atMs: number }
   | { readonly kind: 'trace'; readonly trace: Trace };

@@ -15,6 +15,7 @@ import type { Answer, ClientQuery, Collected, Declined } from '../wire/messages.
 import { cancelOutstanding } from './cancels.js';
 import type { ClientUpdateEvent } from './events.js';
 import { isRunning } from './long-queries.js';
+import { awaitsRun, mostRunFirst } from './postponed.js';
 import { detailsOf, groupsOfReads, mayShareGroup, outcomeOf } from './query-groups.js';
 import { deliver, failRead, type Guarantee, whyExpired } from './query-result.js';
 import {
@@ -143,7 +144,8 @@ function answerFrom(
   answers: Iterable<Given>,
   guarantee: Guarantee,
 ): boolean {
-  const picked = pickAnswer(turn, pending, answers);
+  if (awaitsRun(turn, pending)) return true;
+  const picked = pickAnswer(turn, pending, mostRunFirst(pending, answers));
   if (picked !== null && picked !== 'wait') finish(turn, pending, picked, guarantee);
   return picked !== null;
 }
@@ -273,7 +275,7 @@ function failQuery(turn: Turn, pending: PendingQuery, code: ErrorCode, message: 
 /** Handles a query's timers: asks more replicas, restarts the quorum read, or lets `auto` fall back. */
 export function tickQuery(turn: Turn, pending: PendingQuery): void {
   const { nowMs } = turn;
-  if (pending.level !== 'fresh' && nowMs >= contentAtMs(pending)) {
+  if (pending.level !== 'fresh' && nowMs >= contentAtMs(pending) && !awaitsRun(turn, pending)) {
     const given = pickAnswerNow(turn, pending);
     if (given !== null) return finish(turn, pending, given, 'causal');
   }

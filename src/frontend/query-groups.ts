@@ -7,9 +7,12 @@ import { LIMITS } from '../base/limits.js';
 import type { Answer, CallOutcome, QueryCall, RunDetails } from '../wire/messages.js';
 import type { PendingQuery, ReadCall, ReadGroup } from './state.js';
 
-/** The check of a retry often finds the update executed, and only a lone check learns its digest. */
-export const mayShareGroup = ({ level, isCheck, request }: ReadCall): boolean =>
-  level !== 'causal' && (!isCheck || request.attempt === 1);
+/**
+ * The check of a retry often finds the update executed, and only a lone check learns its digest. A causal query needs no
+ * quorum read, but a group carries the value of a shared run only once (rule A23).
+ */
+export const mayShareGroup = (call: ReadCall): boolean =>
+  call.level === 'causal' ? isWatched(call) : !call.isCheck || call.request.attempt === 1;
 
 export const isWatched = ({ isCheck, request }: ReadCall): boolean =>
   !isCheck && request.watch !== undefined;
@@ -35,8 +38,8 @@ export function groupsOfReads(calls: readonly ReadCall[]): ReadGroup[] {
 
 /** Queries with equal keys accept the same answers, and their timeouts differ by less than a factor of two. */
 const keyOf = ({ level, acceptsOneCopy, isCheck, request }: ReadCall): number =>
-  8 * Math.clz32(request.timeoutMs) +
-  (level === 'fresh' ? 4 : 0) +
+  16 * Math.clz32(request.timeoutMs) +
+  (level === 'fresh' ? 4 : level === 'causal' ? 8 : 0) +
   (acceptsOneCopy ? 2 : 0) +
   (isCheck ? 1 : 0);
 
@@ -70,7 +73,7 @@ export function outcomeOf(
     // An older replica reports details only for a lone query.
     return null;
   }
-  return outcomes?.[index] ?? null;
+  return outcomes?.[details?.[index]?.sameAs ?? index] ?? null;
 }
 
 /** Returns what the answer reports about the run of one of the group's queries. */

@@ -16,6 +16,13 @@ export type Guarantee = 'causal' | 'fresh';
 /** The error for each outcome that ends a request. */
 const CODES = { refused: 'REFUSED', denied: 'UNAUTHORIZED' } as const;
 
+const POSTPONED = {
+  kind: 'failed',
+  code: 'OVERLOADED',
+  message: 'the replica has postponed this watched query',
+  definite: true,
+} as const;
+
 export function deliver(
   turn: Turn,
   call: ReadCall,
@@ -28,6 +35,11 @@ export function deliver(
   if ('message' in outcome) return failRead(turn, call, id, CODES[outcome.kind], outcome.message);
   const { client, isCheck, request, startedAtMs } = call;
   closeCall(turn, call);
+  if (outcome.kind === 'postponed') {
+    const { requestId } = request;
+    const message = { ...POSTPONED, requestId, restMs: outcome.value };
+    return void turn.effects.push({ kind: 'reply', client, message });
+  }
   traceRequest(turn, id, () => ({
     event: `${nameOfRead(call)} done`,
     id: String(id),

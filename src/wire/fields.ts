@@ -248,22 +248,31 @@ export function fields<Value extends object>(
   };
 }
 
-type OutcomeOf<Bare extends string, Worded extends string> =
+type OutcomeOf<Bare extends string, Worded extends string, Counted extends string> =
   | { readonly kind: 'value'; readonly value: unknown }
   | { readonly kind: 'refused'; readonly message: string }
   | (Worded extends unknown ? { readonly kind: Worded; readonly message: string } : never)
+  | (Counted extends unknown ? { readonly kind: Counted; readonly value: number } : never)
   | (Bare extends unknown ? { readonly kind: Bare } : never);
 
-/** `[kind, content]`: a value, a refusal, a `worded` kind with its message, or a `bare` kind, whose content is ignored. */
-export function outcome<const Bare extends string, const Worded extends string = never>(
+/**
+ * `[kind, content]`: a value, a refusal, a `worded` kind with its message, a `counted` kind with a whole number, or a
+ * `bare` kind, whose content is ignored.
+ */
+export function outcome<
+  const Bare extends string,
+  const Worded extends string = never,
+  const Counted extends string = never,
+>(
   bare: readonly Bare[],
   worded: readonly Worded[] = [],
-): Field<OutcomeOf<Bare, NoInfer<Worded>>> {
+  counted: readonly Counted[] = [],
+): Field<OutcomeOf<Bare, NoInfer<Worded>, NoInfer<Counted>>> {
   return {
     encode: encodeOutcome,
     read: (from) => {
       from.fields(2);
-      return readOutcome(from, from.value(), bare, worded);
+      return readOutcome(from, from.value(), bare, worded, counted);
     },
   };
 }
@@ -273,18 +282,21 @@ const encodeOutcome = (value: { kind: string; value?: unknown; message?: string 
   value.message ?? value.value,
 ];
 
-function readOutcome<Bare extends string, Worded extends string>(
+function readOutcome<Bare extends string, Worded extends string, Counted extends string>(
   from: FrameReader,
   kind: unknown,
   bare: readonly Bare[],
   worded: readonly Worded[],
-): OutcomeOf<Bare, Worded> {
+  counted: readonly Counted[],
+): OutcomeOf<Bare, Worded, Counted> {
   if (kind === 'value') return { kind, value: from.value() };
   if (kind === 'refused' || worded.includes(kind as Worded))
-    return { kind, message: longText.read(from) } as OutcomeOf<Bare, Worded>;
+    return { kind, message: longText.read(from) } as OutcomeOf<Bare, Worded, Counted>;
+  if (counted.includes(kind as Counted))
+    return { kind, value: natural.read(from) } as OutcomeOf<Bare, Worded, Counted>;
   if (!bare.includes(kind as Bare)) reject('a kind of outcome', kind);
   from.value();
-  return { kind } as OutcomeOf<Bare, Worded>;
+  return { kind } as OutcomeOf<Bare, Worded, Counted>;
 }
 
 const decline = fields({ code, message: longText }, 'declined') as Field<{
@@ -294,17 +306,24 @@ const decline = fields({ code, message: longText }, 'declined') as Field<{
 }>;
 
 /** Like `outcome`, or `['declined', [code, message]]`. */
-export function outcomeOrDecline<const Bare extends string, const Worded extends string>(
+export function outcomeOrDecline<
+  const Bare extends string,
+  const Worded extends string,
+  const Counted extends string,
+>(
   bare: readonly Bare[],
   worded: readonly Worded[],
-): Field<OutcomeOf<Bare, Worded> | ValueOf<typeof decline>> {
+  counted: readonly Counted[],
+): Field<OutcomeOf<Bare, Worded, Counted> | ValueOf<typeof decline>> {
   return {
     encode: (value, to) =>
       'code' in value ? [value.kind, decline.encode(value, to)] : encodeOutcome(value),
     read: (from) => {
       from.fields(2);
       const kind = from.value();
-      return kind === 'declined' ? decline.read(from) : readOutcome(from, kind, bare, worded);
+      return kind === 'declined'
+        ? decline.read(from)
+        : readOutcome(from, kind, bare, worded, counted);
     },
   };
 }

@@ -81,7 +81,12 @@ const groupedCall = {
 const rangeNames = list(text(), LIMITS.watchedTables);
 const tables = optional(rangeNames);
 /** What an `answer` reports about the run of a lone query, for one call of a group. */
-const runDetails = { tables, includes: optional(whole()) };
+const runDetails = {
+  tables,
+  includes: optional(whole()),
+  /** The index of an earlier call, whose outcome replaces this call's (rule A23). */
+  sameAs: optional(whole()),
+};
 const records = list(record, LIMITS.gossipRecords);
 
 /** What a front end has verified about the caller of a query or check. */
@@ -384,8 +389,11 @@ export const MESSAGES = {
     /** The last view whose no-op the replica has executed. */
     executedView: ballot,
     latest: stamp,
-    /** A precondition `holds`, or was skipped because the update is already `executed`. Only a `caller` is `denied`. */
-    outcome: outcome(['holds', 'executed'], ['denied']),
+    /**
+     * A precondition `holds`, or was skipped because the update is already `executed`. Only a `caller` is `denied`.
+     * A watched query may be `postponed` by so many ms (rule A23).
+     */
+    outcome: outcome(['holds', 'executed'], ['denied'], ['postponed']),
     /** Entries of `valueTimestamp` that no other member is known to hold (rule A16). */
     unshared: since(4, optional(timestamp)),
     /** With the outcome `executed`: the digest of that update. */
@@ -397,7 +405,12 @@ export const MESSAGES = {
     /** The outcomes of the query's `calls`, in their order. The list may end early. */
     outcomes: since(
       5,
-      optional(list(outcomeOrDecline(['holds', 'executed'], ['denied']), LIMITS.groupQueries)),
+      optional(
+        list(
+          outcomeOrDecline(['holds', 'executed'], ['denied'], ['postponed']),
+          LIMITS.groupQueries,
+        ),
+      ),
     ),
     /** As in `answered`. */
     includes: since(5, optional(whole())),

@@ -58,7 +58,11 @@ const args = z.record(z.string(), z.json());
 const ballot = z.union([tuple(z.literal(0), z.null()), tuple(count, memberId)]);
 const outcome = (...bare: string[]): z.ZodType =>
   z.union([tuple(z.enum(['value', ...bare]), z.unknown()), tuple(z.literal('refused'), longText)]);
-const answered = z.union([outcome('holds', 'executed'), tuple(z.literal('denied'), longText)]);
+const answered = z.union([
+  outcome('holds', 'executed'),
+  tuple(z.literal('denied'), longText),
+  tuple(z.literal('postponed'), whole),
+]);
 const caller = tuple(textOf(LIMITS.claimsBytes), z.boolean().nullable());
 const call = [tuple(session, count).nullable(), text, args, text] as const;
 const result = outcome('repeated', 'expired');
@@ -142,7 +146,11 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
     tuple(...call, caller.nullable(), flag.nullable()),
     tuple(...call, caller.nullable(), flag.nullable(), session.nullable()),
   ]),
-  details: tuple(z.array(text).max(LIMITS.watchedTables).nullable(), whole.nullable()),
+  details: tuple(
+    z.array(text).max(LIMITS.watchedTables).nullable(),
+    whole.nullable(),
+    whole.nullable(),
+  ),
   ending: z.union([answered, tuple(z.literal('declined'), tuple(code, longText))]),
   reply: z.union([tuple(result, whole, whole, stamp), tuple(code, longText)]),
   mark: tuple(session, count, digest, whole),

@@ -82,10 +82,10 @@ const NAMED: Readonly<Record<string, Samples>> = {
   },
   details: {
     good: [
-      [null, null],
-      [['items'], 3],
+      [null, null, null],
+      [['items'], 3, 0],
     ],
-    bad: [[null], ['items', null], [null, -1], null],
+    bad: [[null], ['items', null, null], [null, -1, null], [null, null, -1], null],
   },
   ending: {
     good: [
@@ -101,9 +101,10 @@ const NAMED: Readonly<Record<string, Samples>> = {
       ['holds', null],
       ['executed', null],
       ['denied', 'no'],
+      ['postponed', 20],
       ['refused', 'no'],
     ],
-    bad: [['value'], ['other', null], ['refused', null], null],
+    bad: [['value'], ['other', null], ['refused', null], ['postponed', null], null],
   },
   result: {
     good: [

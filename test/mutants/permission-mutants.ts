@@ -1,10 +1,14 @@
-/** Bugs in claims and in a service's rule (rule A9). */
+/** Bugs in claims and in a service's rule (rules A9, A23). */
 
 import type * as groups from '../../src/frontend/query-groups.js';
 import type * as live from '../../src/server/frontend/live/live-queries.js';
 import type * as operations from '../../src/engine/contract/operations.js';
+import type * as shared from '../../src/engine/execution/shared-runs.js';
+import type { Json } from '../../src/engine/contract/contract.js';
 import type { Mutant } from './mutant.js';
 import { override, wrap } from './wrappers.js';
+
+type Answering = Parameters<shared.SharedRuns['answer']>;
 
 const test = { file: 'test/sim/tables-and-watches.test.ts', title: 'keeps callers' };
 
@@ -47,6 +51,42 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
     wrappers: [
       wrap<typeof live>('src/server/frontend/live/live-queries.ts', {
         LiveQueries: (LiveQueries) => override(LiveQueries, { onClaimsChanged() {} }),
+      }),
+    ],
+    test,
+  },
+  {
+    id: 'personal-run-is-shared',
+    rule: 'A23',
+    about: 'users share a run that has read its caller',
+    wrappers: [
+      wrap<typeof shared>('src/engine/execution/shared-runs.ts', {
+        SharedRuns: (SharedRuns) =>
+          class extends SharedRuns {
+            override answer(...[call, tracking, query, check]: Answering): Json {
+              const unobserved: typeof query = (around) =>
+                query((run, args, caller) => around(() => run(caller), args, caller));
+              return super.answer(call, tracking, unobserved, check);
+            }
+          },
+      }),
+    ],
+    test,
+  },
+  {
+    id: 'shared-run-skips-rule',
+    rule: 'A23',
+    about: 'the rule judges only the first user of a shared run',
+    wrappers: [
+      wrap<typeof shared>('src/engine/execution/shared-runs.ts', {
+        SharedRuns: (SharedRuns) =>
+          class extends SharedRuns {
+            #firstQuery: Answering[2] | undefined;
+            override answer(...[call, tracking, query, check]: Answering): Json {
+              if (!this.has(call) || call.operation !== 'bulletin') this.#firstQuery = undefined;
+              return super.answer(call, tracking, (this.#firstQuery ??= query), check);
+            }
+          },
       }),
     ],
     test,

@@ -33,6 +33,8 @@ class Pair {
     tracking: {
       follow: (grouping, on) => void this.#groupings[on ? 'add' : 'delete'](grouping),
       recordReads: (_, work) => work(),
+      recordsReads: false,
+      addReads() {},
       takeChanged: () => this.#changed.splice(0),
     },
   });

@@ -42,6 +42,7 @@ const requestId = whole;
 const anOutcome: fc.Arbitrary<Outcome> = fc.oneof(
   fc.record({ kind: fc.constant('value' as const), value: json }),
   fc.record({ kind: fc.constantFrom('holds' as const, 'executed' as const) }),
+  fc.record({ kind: fc.constant('postponed' as const), value: whole }),
   fc.record({ kind: fc.constantFrom('refused' as const, 'denied' as const), message: text }),
 );
 
@@ -287,7 +288,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     details: maybe(
       fc.array(
         fc.record(
-          { tables: fc.array(text, { maxLength: 3 }), includes: whole },
+          { tables: fc.array(text, { maxLength: 3 }), includes: whole, sameAs: whole },
           { requiredKeys: [] },
         ),
         { maxLength: 3 },

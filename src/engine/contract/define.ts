@@ -78,6 +78,13 @@ export type Decision =
       readonly needsRollback?: true;
     };
 
+/** Decides whether and how a query's `run` executes, once the caller is admitted. */
+export type AroundRun = (
+  run: (context: CallerContext) => Json,
+  args: Arguments,
+  context: CallerContext,
+) => Json;
+
 /** A service as the rest of the system uses it. A new member needs a default in `src/compat/service.ts`. */
 export interface Service {
   readonly name: string;
@@ -139,9 +146,17 @@ export interface Service {
   ): Refusal | undefined;
   /**
    * Runs a query. Throws HearsayError REFUSED if the query refuses. A service with `permissions` needs the token's
-   * `claims`, and throws HearsayError UNAUTHORIZED if it rejects them or its rule refuses.
+   * `claims`, and throws HearsayError UNAUTHORIZED if it rejects them or its rule refuses. A service from an
+   * older copy of the package ignores `around`.
    */
-  query(db: Database, operation: string, args: Arguments, user: string, claims?: Claims): Json;
+  query(
+    db: Database,
+    operation: string,
+    args: Arguments,
+    user: string,
+    claims?: Claims,
+    around?: AroundRun,
+  ): Json;
   /** Like `check`, with only the permissions and the client's own arguments. */
   authorizeLookup(
     db: Database,
@@ -285,6 +300,19 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     return { user, claims: permissions.admit(readable, { operation, kind, args, user }, claims) };
   }
 
+  function answerOf(
+    db: Database,
+    { definition: query, description: { name: operation } }: Operation<Query>,
+    args: Arguments,
+    context: CallerContext,
+  ): Json {
+    const answer = query.run(guard.open(db, 'read', operation), args, context);
+    expectSynchronous(operation, answer);
+    if (isRefusal(answer)) throw new HearsayError('REFUSED', answer.refused);
+    if (isJson(answer)) return answer;
+    throw new HearsayError('INVALID', `${operation} of ${name} returned a value that is not JSON`);
+  }
+
   const service: Service = {
     name,
     version,
@@ -353,17 +381,11 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       return refusal;
     },
 
-    query(db, operation, args, user, claims) {
-      const { definition: query, description } = known(queries, operation);
-      const context = admitted(db, description, args, user, claims);
-      const answer = query.run(guard.open(db, 'read', operation), args, context);
-      expectSynchronous(operation, answer);
-      if (isRefusal(answer)) throw new HearsayError('REFUSED', answer.refused);
-      if (!isJson(answer)) {
-        const message = `${operation} of ${name} returned a value that is not JSON`;
-        throw new HearsayError('INVALID', message);
-      }
-      return answer;
+    query(db, operation, args, user, claims, around) {
+      const query = known(queries, operation);
+      const context = admitted(db, query.description, args, user, claims);
+      if (around === undefined) return answerOf(db, query, args, context);
+      return around((caller) => answerOf(db, query, args, caller), args, context);
     },
 
     apply(db, operation, args, context) {

@@ -63,8 +63,10 @@ export function containLeftovers(
       complete(withRule('check'), operation, () =>
         service.check(db, operation, args, user, claims),
       ),
-    query: (db, operation, args, user, claims) =>
-      complete(withRule('run'), operation, () => service.query(db, operation, args, user, claims)),
+    query: (db, operation, args, user, claims, around) =>
+      complete(withRule('run'), operation, () =>
+        service.query(db, operation, args, user, claims, around),
+      ),
     apply: (db, operation, args, context) =>
       complete('apply', operation, () => service.apply(db, operation, args, context)),
     applyForced: (db, operation, args, context) =>

@@ -9,17 +9,20 @@ import { SQL } from '../../base/sql-query.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Outcome, QueryCall } from '../../wire/messages.js';
-import type { Service } from '../contract/define.js';
+import type { Json } from '../contract/contract.js';
+import type { AroundRun, Service } from '../contract/define.js';
 import { failureText } from '../../base/failure-text.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { answerSql } from '../sql/read-only-sql.js';
 import { RoundedIntegers } from './rounded-integers.js';
+import { SharedRuns } from './shared-runs.js';
 import type { UpdateBodies } from './update-bodies.js';
 
 /** An answer that takes this much memory cannot fit into a message, even if it has only empty objects. */
 const ANSWER_BYTES_MAX = 64 * LIMITS.messageBytes;
 
 export class QueryReader {
+  readonly shared = new SharedRuns();
   readonly #service: Service;
   readonly #database: StateDatabase;
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
@@ -80,23 +83,34 @@ export class QueryReader {
       this.#service.authorizeLookup(this.#database, operation, args, user, claims);
       return { kind: 'holds' };
     }
-    if (precondition === null) {
-      const parsed = this.#service.parse('query', operation, args, user);
-      const value = this.#rounded.exactAnswerOf(() =>
-        this.#service.query(this.#database, operation, parsed, user, claims),
-      );
-      // An answer may repeat one value so often that encoding it would exhaust the memory.
-      if (bytesOf(value) <= ANSWER_BYTES_MAX) return { kind: 'value', value };
-      const most = `the ${LIMITS.messageBytes} bytes of a message`;
-      throw new HearsayError(
-        'TOO_LARGE',
-        `the answer of ${operation} exceeds ${most}; ask for less at a time`,
-      );
-    }
+    if (precondition === null) return { kind: 'value', value: this.#answer(query, claims) };
     const parsed = this.#bodies.argumentsOfCheck(query, precondition);
     const refusal = this.#service.check(this.#database, operation, parsed, user, claims);
     return refusal === undefined
       ? { kind: 'holds' }
       : { kind: 'refused', message: failureText(refusal.refused) };
   }
+
+  /** Only a watched query shares runs. The reads of no other query are recorded. */
+  #answer(call: QueryCall, claims: Claims | undefined): Json {
+    const { operation, user } = call;
+    const { tracking } = this.#database;
+    const args = this.#service.parse('query', operation, call.args, user);
+    const query = (around?: AroundRun): Json =>
+      this.#rounded.exactAnswerOf(() =>
+        this.#service.query(this.#database, operation, args, user, claims, around),
+      );
+    if (tracking?.recordsReads !== true) return fitting(operation, query());
+    return this.shared.answer(call, tracking, query, (value) => fitting(operation, value));
+  }
+}
+
+/** Throws HearsayError TOO_LARGE. An answer may repeat one value so often that encoding it would exhaust the memory. */
+function fitting(operation: string, value: Json): Json {
+  if (bytesOf(value) <= ANSWER_BYTES_MAX) return value;
+  const most = `the ${LIMITS.messageBytes} bytes of a message`;
+  throw new HearsayError(
+    'TOO_LARGE',
+    `the answer of ${operation} exceeds ${most}; ask for less at a time`,
+  );
 }

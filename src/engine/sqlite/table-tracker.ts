@@ -8,6 +8,12 @@ import { ReadRanges } from './ranges/read-ranges.js';
 import { SideReader } from './ranges/side-reader.js';
 import { isEngineFailure, type SqlConnection, type SqlStatement } from './sql-engine.js';
 
+interface Recording {
+  readonly ranges: ReadRanges;
+  readonly into: Set<string>;
+  readonly onWholeTable: ((read: WholeTableRead) => void) | undefined;
+}
+
 export class TableTracker implements TableTracking {
   /** False without followers, so that writes cost nothing extra. */
   recordsChanges = false;
@@ -17,7 +23,7 @@ export class TableTracker implements TableTracking {
   readonly #footprints = new WeakMap<SqlStatement, Footprint>();
   #layouts = new WeakMap<SideReader, Layouts>();
   readonly #changed = new ChangedRanges();
-  #read: ReadRanges | null = null;
+  #read: Recording | null = null;
 
   constructor(connection: () => SqlConnection) {
     this.#connection = connection;
@@ -31,18 +37,27 @@ export class TableTracker implements TableTracking {
   recordReads<Result>(
     into: Set<string>,
     work: () => Result,
-    onWholeTable?: (read: WholeTableRead) => void,
+    onWholeTable = this.#read?.onWholeTable,
   ): Result {
-    const read = new ReadRanges();
-    this.#read = read;
+    const outer = this.#read;
+    const ranges = new ReadRanges();
+    this.#read = { ranges, into, onWholeTable };
     try {
       const result = work();
-      for (const table of read.wholeTables) onWholeTable?.(table);
+      for (const table of ranges.wholeTables) onWholeTable?.(table);
       return result;
     } finally {
-      this.#read = null;
-      for (const name of read.names()) into.add(name);
+      this.#read = outer;
+      for (const name of ranges.names()) into.add(name);
     }
+  }
+
+  get recordsReads(): boolean {
+    return this.#read !== null;
+  }
+
+  addReads(names: ReadonlySet<string>): void {
+    for (const name of names) this.#read?.into.add(name);
   }
 
   /** Ends a `recordReads` that was interrupted. */
@@ -55,7 +70,7 @@ export class TableTracker implements TableTracking {
   }
 
   onRead(statement: SqlStatement, params: readonly SqlValue[]): void {
-    this.#read?.add(this.#reader, this.#footprintOf(statement), params);
+    this.#read?.ranges.add(this.#reader, this.#footprintOf(statement), params);
   }
 
   /** Runs a writing statement. A write that is rolled back later still counts, which only costs a needless query. */

@@ -111,6 +111,10 @@ export interface TableTracking {
     work: () => Result,
     onWholeTable?: (read: WholeTableRead) => void,
   ): Result;
+  /** Whether a `recordReads` is under way. Another one inside it hides its reads from the outer one. */
+  readonly recordsReads: boolean;
+  /** Adds the names of ranges to the `recordReads` that is under way. */
+  addReads(names: ReadonlySet<string>): void;
   /** Returns the ranges that may have changed since the last call. A grouping stands for all its ranges. */
   takeChanged(): readonly string[];
 }

@@ -1,8 +1,9 @@
-/** The watches at a front end. Equal queries of one user with equal claims share their runs, which wait in queues. */
+/** The watches at a front end. Equal queries of one user with equal claims share their answers. */
 
 import { assert } from '../../../base/assert.js';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
+import type { Postponed } from '../../../frontend/events.js';
 import type { WithCaller } from '../../../frontend/state.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
@@ -10,6 +11,8 @@ import type { ClientQuery } from '../../../wire/messages.js';
 import { type ClientAnswer, refusalOf } from '../admission.js';
 import type { Callers } from '../callers.js';
 import { FollowedTables } from './followed-tables.js';
+import { KeptValues } from './kept-values.js';
+import { RunQueue } from './run-queue.js';
 import { type Run, SharedQuery, type SharedQueryHost, type Watcher } from './shared-query.js';
 
 /** A socket owns its watches. HTTP watches outlive their requests, so they share one owner. */
@@ -20,6 +23,12 @@ const WEIGHT_LENGTH = 2048;
 
 /** Notices have no acknowledgement, so they are repeated this often. */
 const REPEAT_MS = 5000;
+
+/** A session leaves a front end that is silent for 3 s, but retries after an error. */
+const SESSION_PATIENCE_MS = 2000;
+
+/** How often the requests in a queue are checked for the end of their patience. */
+const EXPIRY_MS = 250;
 
 interface LiveQueriesInit extends Pick<SharedQueryHost, 'moves' | 'answer'> {
   readonly scheduler: Scheduler;
@@ -39,11 +48,6 @@ interface Owner {
   weight: number;
 }
 
-interface RunQueue {
-  readonly waiting: Set<SharedQuery>;
-  running: number;
-}
-
 export class LiveQueries {
   readonly tables: FollowedTables;
   readonly #init: LiveQueriesInit;
@@ -52,13 +56,17 @@ export class LiveQueries {
   readonly #queries = new Map<string, SharedQuery>();
   /** Watches that have not asked since the claims of their client changed. */
   readonly #outdated = new Set<Watch>();
+  /** The queries that may have a watcher to remind, so that quiet watches cost no time. */
+  readonly #toRemind = new Set<SharedQuery>();
   readonly #localListeners = new Map<number, () => void>();
   /** Without a quorum, `fresh` runs last until their deadline. They must not hold up the others. */
-  readonly #freshQueue: RunQueue = { waiting: new Set(), running: 0 };
-  readonly #otherQueue: RunQueue = { waiting: new Set(), running: 0 };
+  readonly #freshQueue = new RunQueue<SharedQuery>();
+  readonly #otherQueue = new RunQueue<SharedQuery>();
   #weight = 0;
   #answeredBytes = 0;
   #willAdvance = false;
+  #expiredAtMs = -Infinity;
+  #wake: TimerHandle | null = null;
   #repeat: TimerHandle | null = null;
 
   constructor(init: LiveQueriesInit) {
@@ -67,12 +75,13 @@ export class LiveQueries {
     this.#host = {
       ...init,
       tables: this.tables,
-      keptBytes: 0,
+      kept: new KeptValues(),
       runAlone: init.run,
-      enqueue: (query) => {
-        this.#queueOf(query).waiting.add(query);
+      enqueue: (query, isUrgent) => {
+        this.#queueOf(query).add(query, isUrgent);
         this.#advanceSoon();
       },
+      offer: (query) => this.#queueOf(query).offer(query),
       mayAnswer: (bytes) => {
         this.#answeredBytes += bytes;
         this.#advanceSoon();
@@ -94,11 +103,11 @@ export class LiveQueries {
     if (watch instanceof HearsayError)
       return this.#init.answer(client, refusalOf(request.requestId, watch));
     this.#outdated.delete(watch);
-    watch.query.ask(watch, {
-      client,
-      request,
-      sinceMs: this.#init.scheduler.monotonicMs() - waitedMs,
-    });
+    const nowMs = this.#init.scheduler.monotonicMs();
+    const isSession = ownerId !== 'http' && request.tracks === undefined;
+    const patienceMs = Math.min(request.timeoutMs, isSession ? SESSION_PATIENCE_MS : Infinity);
+    const sinceMs = nowMs - waitedMs;
+    watch.query.ask(watch, { client, request, sinceMs, patientUntilMs: nowMs + patienceMs });
   }
 
   /** Sets the listener of an HTTP watch. Returns a function that ends the watch. */
@@ -123,7 +132,8 @@ export class LiveQueries {
     query.remove(watch);
     if (query.isWatched) return;
     this.#queries.delete(key);
-    this.#queueOf(query).waiting.delete(query);
+    this.#toRemind.delete(query);
+    this.#queueOf(query).delete(query);
   }
 
   /** Makes a client repeat its watches. Each then joins the shared query of the new claims. */
@@ -146,17 +156,24 @@ export class LiveQueries {
 
   #onRunEnded(query: SharedQuery, run: Run, outcome: ClientAnswer): void {
     assert(outcome.kind === 'answered' || outcome.kind === 'failed', 'a shared run is a query');
+    const { restMs }: Partial<Postponed> = outcome.kind === 'failed' ? outcome : {};
     // The core is in the middle of a step, and the end of a run can start further queries.
     this.#init.scheduler.soon(() => {
       const queue = this.#queueOf(query);
-      queue.running--;
-      query.end(run, outcome);
-      if (queue.waiting.size > 0) this.#advanceSoon();
+      queue.onEnded(query);
+      this.#advanceSoon();
+      if (restMs === undefined || !query.isWatched) {
+        queue.delete(query);
+        return query.end(run, outcome);
+      }
+      queue.add(query, false);
+      queue.rest(query, this.#init.scheduler.monotonicMs() + restMs);
     });
   }
 
   close(): void {
     for (const ownerId of this.#owners.keys()) this.onClientDown(ownerId);
+    this.#wake?.cancel();
     this.#repeat?.cancel();
   }
 
@@ -165,7 +182,7 @@ export class LiveQueries {
     this.#repeat ??= this.#init.scheduler.after(REPEAT_MS, () => {
       this.#repeat = null;
       this.tables.followAgain();
-      for (const query of this.#queries.values()) query.remind();
+      for (const query of this.#toRemind) if (!query.remind()) this.#toRemind.delete(query);
       for (const watch of this.#outdated) watch.notify();
       if (this.#queries.size > 0) this.#repeatLater();
     });
@@ -187,12 +204,13 @@ export class LiveQueries {
         `this front end has ${LIMITS.frontendWatches} watches: add front ends`,
       );
     }
-    const query = this.#queries.get(key) ?? new SharedQuery(this.#host, request);
-    const notify = (): void =>
-      ownerId === 'http'
-        ? this.#localListeners.get(id)?.()
-        : this.#init.links.send(ownerId, { kind: 'answer-changed', id });
-    const watch = { key, query, notify };
+    const query = this.#queries.get(key) ?? new SharedQuery(this.#host, request, topicOf(request));
+    const notify = (): void => {
+      this.#toRemind.add(query);
+      if (ownerId === 'http') this.#localListeners.get(id)?.();
+      else this.#init.links.send(ownerId, { kind: 'answer-changed', id });
+    };
+    const watch = { key, query, notify, hasAnswer: false };
     this.#queries.set(key, query);
     this.#owners.set(ownerId, owner);
     owner.watches.set(id, watch);
@@ -209,24 +227,34 @@ export class LiveQueries {
     this.#init.scheduler.soon(() => {
       this.#willAdvance = false;
       this.#answeredBytes = 0;
-      this.#advance(this.#freshQueue);
-      this.#advance(this.#otherQueue);
+      this.#advance();
     });
   }
 
-  #queueOf(query: SharedQuery): RunQueue {
+  #queueOf(query: SharedQuery): RunQueue<SharedQuery> {
     return query.needsQuorum ? this.#freshQueue : this.#otherQueue;
   }
 
-  #advance(queue: RunQueue): void {
-    for (const query of queue.waiting) {
-      if (queue.running >= LIMITS.watchRuns) return;
-      queue.waiting.delete(query);
-      queue.running++;
-      const run = query.begin();
-      const answer = (outcome: ClientAnswer): void => this.#onRunEnded(query, run, outcome);
-      this.#init.run(this.#init.callers.add({ kind: 'shared-run', answer }), run.request);
+  #advance(): void {
+    const { scheduler } = this.#init;
+    const nowMs = scheduler.monotonicMs();
+    const isExpiryDue = nowMs >= this.#expiredAtMs + EXPIRY_MS;
+    if (isExpiryDue) this.#expiredAtMs = nowMs;
+    let wakeAtMs = Infinity;
+    for (const queue of [this.#freshQueue, this.#otherQueue]) {
+      if (isExpiryDue) for (const query of queue.queued()) query.expire(nowMs);
+      for (const query of queue.take(nowMs)) this.#begin(query);
+      if (queue.hasQueued)
+        wakeAtMs = Math.min(wakeAtMs, nowMs + EXPIRY_MS, queue.restEndsAtMs(nowMs));
     }
+    this.#wake?.cancel();
+    if (wakeAtMs < Infinity) this.#wake = scheduler.after(wakeAtMs - nowMs, () => this.#advance());
+  }
+
+  #begin(query: SharedQuery): void {
+    const run = query.begin();
+    const answer = (outcome: ClientAnswer): void => this.#onRunEnded(query, run, outcome);
+    this.#init.run(this.#init.callers.add({ kind: 'shared-run', answer }), run.request);
   }
 }
 
@@ -241,5 +269,7 @@ const keyOf = ({
   args,
 }: WithCaller<ClientQuery>): string =>
   JSON.stringify([user, caller?.claims, operation, consistency, acceptsOneCopy, tracks, args]);
+
+const topicOf = ({ operation, args }: ClientQuery): string => JSON.stringify([operation, args]);
 
 const weightOf = (key: string): number => Math.ceil(key.length / WEIGHT_LENGTH);

@@ -3,7 +3,6 @@
  * notifies the watchers that have another value. Those then ask for the answer.
  */
 
-import { digestOf } from '../../../base/digest.js';
 import { ERROR_CODES } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { TrackedAnswer } from '../../../frontend/events.js';
@@ -12,7 +11,9 @@ import type { LinkId } from '../../../platform/runtime/links.js';
 import { POLL_MS, QueryPace } from '../../../platform/runtime/query-pace.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { Answered, ClientQuery, Failed } from '../../../wire/messages.js';
+import { answerDigestOf } from './answer-digest.js';
 import type { FollowedTables, Notice } from './followed-tables.js';
+import type { KeptValues } from './kept-values.js';
 import type { Moves } from './moves.js';
 
 /** The deadline of a run for which no request waits. */
@@ -24,6 +25,7 @@ const LAG_PATIENCE_MS = 60_000;
 
 export interface Watcher {
   readonly notify: () => void;
+  hasAnswer: boolean;
 }
 
 export interface WatchRequest {
@@ -31,6 +33,8 @@ export interface WatchRequest {
   readonly request: ClientQuery;
   /** The reader has waited since this time, so any run that began later is fresh enough. */
   readonly sinceMs: number;
+  /** The request fails if it still waits for a run to start at this time. */
+  readonly patientUntilMs: number;
 }
 
 /** What all shared queries of a front end have in common. */
@@ -38,10 +42,11 @@ export interface SharedQueryHost {
   readonly scheduler: Scheduler;
   readonly tables: FollowedTables;
   readonly moves: Pick<Moves, 'follow'>;
-  /** The size of all kept answers. */
-  keptBytes: number;
-  /** Calls the query's `begin` when there is room, and `end` with the result. */
-  enqueue(query: SharedQuery): void;
+  readonly kept: KeptValues;
+  /** Calls the query's `begin` when there is room, and `end` with the result. A postponed run begins again. */
+  enqueue(query: SharedQuery, isUrgent: boolean): void;
+  /** Like `enqueue`, but only if an equal query of another user runs. */
+  offer(query: SharedQuery): void;
   /** Returns false if too many bytes were answered in this turn. */
   mayAnswer(bytes: number): boolean;
   answer(client: LinkId, message: Answered | Failed): void;
@@ -65,9 +70,9 @@ export interface Run {
   readonly waiting: ReadonlySet<WatchRequest>;
 }
 
-const encoder = new TextEncoder();
-
 export class SharedQuery {
+  readonly operation: string;
+  readonly topic: string;
   readonly #host: SharedQueryHost;
   readonly #request: ClientQuery;
   readonly #pace = new QueryPace();
@@ -86,8 +91,10 @@ export class SharedQuery {
   /** Since when the answers lack a reported change, without the watchers having asked for themselves. */
   #lagsSinceMs: number | null = null;
 
-  constructor(host: SharedQueryHost, first: ClientQuery) {
+  constructor(host: SharedQueryHost, first: ClientQuery, topic: string) {
     const { alternative: _, ...request } = first;
+    this.operation = first.operation;
+    this.topic = topic;
     this.#host = host;
     // With one session's dependencies, a lost update of that session could stall all watchers.
     this.#request = { ...request, prev: VectorTimestamp.zero };
@@ -104,10 +111,12 @@ export class SharedQuery {
   ask(watcher: Watcher, asked: WatchRequest): void {
     // A watcher that listens keeps listening: its request may be a duplicate, whose answer the client ignores.
     this.#watchers.add(watcher);
-    if (this.#kept !== null && this.#kept.beganMs > asked.sinceMs)
+    if (this.#kept !== null && serves(this.#kept, asked)) {
       this.#serve(watcher, asked, this.#kept);
-    else this.#waiting.set(watcher, asked);
-    this.#plan();
+      return this.#plan();
+    }
+    this.#waiting.set(watcher, asked);
+    this.#start(!watcher.hasAnswer);
   }
 
   remove(watcher: Watcher): void {
@@ -115,28 +124,43 @@ export class SharedQuery {
     this.#watchers.delete(watcher);
     this.#waiting.delete(watcher);
     this.#listening.delete(watcher);
-    if (asked !== undefined) {
-      // A client leaves a front end that owes it an answer.
-      const { requestId } = asked.request;
-      this.#host.answer(asked.client, {
-        kind: 'failed',
-        requestId,
-        code: 'UNAVAILABLE',
-        message: 'the watch has ended',
-        definite: true,
-      });
-    }
+    // A client leaves a front end that owes it an answer.
+    if (asked !== undefined) this.#refuse(asked, 'the watch has ended');
     if (this.isWatched) return;
     this.#timer?.cancel();
     this.#keep(null);
     this.#follow([]);
   }
 
-  /** Notifies the watchers again that have not asked since their notice. */
-  remind(): void {
+  /** Notifies the watchers again that have not asked since their notice. Returns false if all watchers listen. */
+  remind(): boolean {
+    if (this.#listening.size === this.#watchers.size) return false;
     for (const watcher of this.#watchers) {
       if (!this.#listening.has(watcher) && !this.#waiting.has(watcher)) watcher.notify();
     }
+    return true;
+  }
+
+  /** Fails the requests that have waited too long in the queue. The query keeps its position for their retries. */
+  expire(nowMs: number): void {
+    for (const [watcher, asked] of this.#waiting) {
+      if (nowMs < asked.patientUntilMs) continue;
+      this.#waiting.delete(watcher);
+      const cause = `too many watches of ${this.operation} wait for the replicas`;
+      this.#refuse(asked, `${cause}; check their status, add an index, or try again`);
+    }
+  }
+
+  /** After OVERLOADED, a session would hold back its other queries too. */
+  #refuse({ client, request }: WatchRequest, message: string): void {
+    const { requestId } = request;
+    this.#host.answer(client, {
+      kind: 'failed',
+      requestId,
+      code: 'UNAVAILABLE',
+      message,
+      definite: true,
+    });
   }
 
   /** Drops the answer and runs again, whatever the tables did. */
@@ -150,6 +174,8 @@ export class SharedQuery {
     const waiting = new Set(this.#waiting.values());
     let timeoutMs: number = waiting.size === 0 ? RUN_TIMEOUT_MS : LIMITS.timeoutMs;
     for (const { request } of waiting) timeoutMs = Math.min(timeoutMs, request.timeoutMs);
+    this.#timer?.cancel();
+    this.#isBusy = true;
     this.#dueAtMs = Infinity;
     return {
       request: { ...this.#request, timeoutMs },
@@ -163,7 +189,9 @@ export class SharedQuery {
     if (!this.isWatched) return;
     const nowMs = this.#host.scheduler.monotonicMs();
     const served = [...this.#waiting].filter(
-      ([, asked]) => run.waiting.has(asked) || run.beganMs > asked.sinceMs,
+      ([, asked]) =>
+        run.waiting.has(asked) ||
+        (outcome.kind === 'answered' && serves({ answer: outcome, beganMs: run.beganMs }, asked)),
     );
     if (outcome.kind === 'failed' && ERROR_CODES[outcome.code].retriable) {
       this.#pace.onTrouble(nowMs);
@@ -214,6 +242,7 @@ export class SharedQuery {
   #serve(watcher: Watcher, { client, request }: WatchRequest, result: Result | null): void {
     const isShared =
       result !== null && covers(result.answer, request) && this.#host.mayAnswer(result.bytes);
+    watcher.hasAnswer = true;
     this.#waiting.delete(watcher);
     this.#listening.set(watcher, isShared ? result.digest : null);
     if (isShared) this.#host.answer(client, { ...result.answer, requestId: request.requestId });
@@ -258,28 +287,29 @@ export class SharedQuery {
   }
 
   #keep(result: Result | null): void {
-    const host = this.#host;
-    host.keptBytes -= this.#kept?.bytes ?? 0;
-    this.#kept =
-      result !== null && host.keptBytes + result.bytes <= LIMITS.watchedBytes ? result : null;
-    host.keptBytes += this.#kept?.bytes ?? 0;
+    const { kept } = this.#host;
+    if (this.#kept !== null) kept.release(this.#kept.answer.value, this.#kept.bytes);
+    this.#kept = result !== null && kept.hold(result.answer.value, result.bytes) ? result : null;
   }
 
   /** Runs at once for a request, and at the query's pace for a change. Slow readers cause no runs. */
   #plan(): void {
     if (this.#isBusy) return;
     this.#timer?.cancel();
-    if (this.#waiting.size > 0) return this.#start();
+    if (this.#waiting.size > 0)
+      return this.#start([...this.#waiting.keys()].some(({ hasAnswer }) => !hasAnswer));
     if (this.#listening.size === 0 || this.#dueAtMs === Infinity) return;
     const { scheduler } = this.#host;
     const waitMs = Math.max(this.#dueAtMs, this.#pace.notBeforeMs) - scheduler.monotonicMs();
-    if (waitMs <= 0) this.#start();
-    else this.#timer = scheduler.after(waitMs, () => this.#start());
+    if (waitMs <= 0) return this.#start();
+    this.#timer = scheduler.after(waitMs, () => this.#start());
+    if (this.#dueAtMs === -Infinity) this.#host.offer(this);
   }
 
-  #start(): void {
+  #start(isUrgent = false): void {
+    this.#timer?.cancel();
     this.#isBusy = true;
-    this.#host.enqueue(this);
+    this.#host.enqueue(this, isUrgent);
   }
 }
 
@@ -287,9 +317,15 @@ const isAwaited = ({ timestamp, atMs }: Notice, nowMs: number): boolean =>
   timestamp !== null && nowMs - atMs < LAG_PATIENCE_MS;
 
 function resultOf(answer: Answered, { beganMs }: Run): Result {
-  const json = encoder.encode(JSON.stringify(answer.value));
-  return { answer, beganMs, digest: digestOf(json), bytes: json.length };
+  const { digest, bytes } = answerDigestOf(answer.value);
+  return { answer, beganMs, digest, bytes };
 }
+
+/** Whether a run from before a request may answer it. Otherwise the request joins the next run, and not one of its own. */
+const serves = (
+  { answer, beganMs }: Pick<Result, 'answer' | 'beganMs'>,
+  { request, sinceMs }: WatchRequest,
+): boolean => beganMs > sinceMs && covers(answer, request);
 
 /** Whether the answer shows all that the request's session has seen or written. */
 const covers = ({ timestamp }: Answered, { prev, alternative }: ClientQuery): boolean =>

@@ -4,6 +4,7 @@ import type { HeldBytes } from '../../../base/byte-source.js';
 import { FatalError, HearsayError } from '../../../base/errors.js';
 import { freeBytes } from '../../../base/free-bytes.js';
 import { LIMITS } from '../../../base/limits.js';
+import { tableOf } from '../../../base/range-names.js';
 import type { WrittenKey } from '../../../wire/history/change.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { ForcedResult } from '../../../log/results-table.js';
@@ -54,7 +55,7 @@ export class ServiceState {
   /** Called when a watched query has read a whole table. */
   onWholeTable: (operation: string, read: WholeTableRead) => void = () => {};
   /** Change the state only through this class, which keeps the sizes and the hash current. */
-  readonly engine: Pick<Engine, 'service' | 'judge' | 'bodies' | 'supervisor'>;
+  readonly engine: Pick<Engine, 'service' | 'judge' | 'bodies' | 'supervisor' | 'sharedRuns'>;
   readonly #engine: Engine;
   readonly #database: StateDatabase;
   /** Hash of the state as it is, once all of it was read. */
@@ -208,12 +209,14 @@ export class ServiceState {
 
   /** Deletes tombstones older than this time. No query sees a difference. */
   forget(beforeMs: number): void {
+    this.#engine.sharedRuns.clear();
     this.#usedBytes = null;
     this.#stopHashing();
     this.#engine.forget(stampTextFrom(beforeMs));
   }
 
   #begin(): void {
+    this.#engine.sharedRuns.clear();
     this.#forgetKeys();
     this.#usedBytes = null;
     this.#sparseShare = null;
@@ -259,7 +262,8 @@ export class ServiceState {
     if (tracking === undefined) return [run(), {}];
     const read = new Set<string>();
     const result = tracking.recordReads(read, run, (table) => this.onWholeTable(operation, table));
-    const tables = [...read];
+    // The rule and the run each stay within the limit, but together they may exceed it.
+    const tables = [...(read.size > LIMITS.watchedTables ? new Set([...read].map(tableOf)) : read)];
     const fits =
       tables.length <= LIMITS.watchedTables &&
       tables.every(({ length }) => length <= LIMITS.stringLength);

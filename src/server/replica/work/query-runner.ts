@@ -9,16 +9,19 @@ import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import { failureText } from '../../../base/failure-text.js';
 import { queryMsWithin } from '../../../base/service-limits.js';
-import type { CallOutcome, QueryCall, RunDetails } from '../../../wire/messages.js';
+import type { CallOutcome, Outcome, QueryCall, RunDetails } from '../../../wire/messages.js';
 import type { Service } from '../../../engine/contract/define.js';
 import { declined, type ServiceState } from '../state/service-state.js';
 import { Probation, retryIn } from '../../shared/probation.js';
 import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
 import type { Supervisor } from '../../../engine/limits/supervisor.js';
+import { WatchBudget } from './watch-budget.js';
 
 type Read = Extract<ReplicaEffect, { kind: 'read' }>;
 
 const EXECUTED: CallOutcome = { kind: 'executed' };
+
+const NO_VALUE: CallOutcome = { kind: 'value', value: null };
 
 const NO_DETAILS: RunDetails = {};
 
@@ -34,12 +37,14 @@ interface RunningGroup {
   readonly outcomes: CallOutcome[];
   /** Null unless a call is watched, or tracks a session. */
   readonly details: RunDetails[] | null;
+  /** The index of the first watched call with each value. Null until there is such a call. */
+  indexes: Map<unknown, number> | null;
   bytes: number;
 }
 
 function startGroup(read: Read, calls: readonly QueryCall[]): RunningGroup {
   const wantsDetails = read.includes !== undefined || calls.some(({ wantsTables }) => wantsTables);
-  return { read, outcomes: [], details: wantsDetails ? [] : null, bytes: 0 };
+  return { read, outcomes: [], details: wantsDetails ? [] : null, indexes: null, bytes: 0 };
 }
 
 function addResult(group: RunningGroup, outcome: CallOutcome, details = NO_DETAILS): void {
@@ -49,12 +54,23 @@ function addResult(group: RunningGroup, outcome: CallOutcome, details = NO_DETAI
   group.bytes += bytesOf(outcome) + (details === NO_DETAILS ? 0 : bytesOf(details));
 }
 
+/** Sends the value of a shared run only once. */
+function addWatched(group: RunningGroup, outcome: Outcome, details: RunDetails): void {
+  if (outcome.kind === 'value') {
+    group.indexes ??= new Map();
+    const sameAs = group.indexes.get(outcome.value);
+    if (sameAs !== undefined) return addResult(group, NO_VALUE, { sameAs, ...details });
+    group.indexes.set(outcome.value, group.outcomes.length);
+  }
+  addResult(group, outcome, details);
+}
+
 export interface QueryRunnerInit {
   readonly name: string;
-  readonly service: Pick<ServiceState, 'answer' | 'watched' | 'read'>;
+  readonly service: Pick<ServiceState, 'answer' | 'watched' | 'read' | 'engine'>;
   readonly limitsOf: Service['limitsOf'];
   readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
-  readonly links: Pick<Links, 'send' | 'isCongested'>;
+  readonly links: Pick<Links, 'send' | 'isCongested' | 'supports'>;
   readonly supervisor: Pick<Supervisor, 'allowQuery'>;
   readonly operations: SlowOperations;
 }
@@ -63,6 +79,9 @@ export class QueryRunner {
   readonly #init: QueryRunnerInit;
   /** An overrun says nothing about a call that gets twice the time, so each power of two has its own probation. */
   readonly #probations = new Map<number, Probation>();
+  readonly #budget = new WatchBudget();
+  /** Whether the running watched query is expected to share an earlier run. */
+  #isShared = false;
   /** The time of the running call, unless it is on probation. */
   #fullMs = 0;
   #isOnProbation = false;
@@ -86,6 +105,9 @@ export class QueryRunner {
     const { service, links } = this.#init;
     const { link, query, basis } = read;
     if (query.calls !== undefined) return this.#runGroup(read, query.calls);
+    const outcome = this.#postponementOf(link, query);
+    if (outcome !== null)
+      return links.send(link, { kind: 'answer', requestId: query.requestId, outcome, ...basis });
     const refusal = this.#begin(link, query, query.timeoutMs);
     if (refusal !== null) return this.decline(read, refusal);
     if (query.wantsTables === true) {
@@ -94,7 +116,7 @@ export class QueryRunner {
       );
       links.send(link, answer.kind === 'answer' ? Object.assign(answer, details) : answer);
     } else links.send(link, service.answer(query, basis));
-    this.#end(query);
+    this.#end(link, query);
   }
 
   /** Runs each query of a group within its own limits. After an overrun, continues with the next query. */
@@ -119,17 +141,31 @@ export class QueryRunner {
 
   #call(group: RunningGroup, call: QueryCall, timeoutMs: number): void {
     const { service } = this.#init;
-    const refusal = this.#begin(group.read.link, call, timeoutMs);
+    const { link } = group.read;
+    const postponement = this.#postponementOf(link, call);
+    if (postponement !== null) return addResult(group, postponement);
+    const refusal = this.#begin(link, call, timeoutMs);
     if (refusal !== null) return addResult(group, declinedCall(refusal));
     try {
       if (call.wantsTables === true)
-        addResult(group, ...service.watched(call.operation, () => service.read(call)));
+        addWatched(group, ...service.watched(call.operation, () => service.read(call)));
       else addResult(group, service.read(call));
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       addResult(group, declinedCall(error));
     }
-    this.#end(call);
+    this.#end(link, call);
+  }
+
+  /** Returns the outcome of a watched query that must wait, or null. An older front end cannot wait (rule A23). */
+  #postponementOf(link: LinkId, call: QueryCall): Outcome | null {
+    if (call.wantsTables !== true) return null;
+    const { service, scheduler, links } = this.#init;
+    this.#isShared = service.engine.sharedRuns.has(call);
+    const nowMs = scheduler.monotonicMs();
+    const restMs = this.#budget.restMsOf(link, call.operation, this.#isShared, nowMs);
+    const mustWait = restMs > 0 && links.supports(link, 'postponedRuns');
+    return mustWait ? { kind: 'postponed', value: restMs } : null;
   }
 
   /** Sets the allowance of a call, or returns the reason not to run it. */
@@ -148,10 +184,12 @@ export class QueryRunner {
     return null;
   }
 
-  #end(call: QueryCall): void {
+  #end(link: LinkId, call: QueryCall): void {
     const { scheduler, operations } = this.#init;
-    if (operations.onRun(call.operation, scheduler.monotonicMs() - this.#beganMs))
-      this.#slow.push(call);
+    const nowMs = scheduler.monotonicMs();
+    if (operations.onRun(call.operation, nowMs - this.#beganMs)) this.#slow.push(call);
+    if (call.wantsTables === true)
+      this.#budget.charge(link, call.operation, this.#isShared, this.#beganMs, nowMs);
   }
 
   #refusalOf(link: LinkId, query: QueryCall, nowMs: number): HearsayError | null {
@@ -200,7 +238,9 @@ export class QueryRunner {
     this.#init.links.send(link, declined(query.requestId, error));
   }
 
+  /** A shared run serves only the requests that had arrived when it began, like a run of their own. */
   onQueueRun(): void {
+    this.#init.service.engine.sharedRuns.clear();
     if (this.#slow.length > 0) this.#slow = [];
   }
 }
