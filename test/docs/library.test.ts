@@ -47,7 +47,12 @@ describe(PAGE, () => {
   });
 
   // The public files come first, because internal interfaces reuse names such as Query.
-  const source = ['src/client/api.ts', 'src/engine/contract/contract.ts', ...filesIn('src', '.ts')]
+  const source = [
+    'src/client/api.ts',
+    'src/engine/contract/contract.ts',
+    'src/platform/ports/source.ts',
+    ...filesIn('src', '.ts'),
+  ]
     .map(read)
     .join('\n');
 
