@@ -7,6 +7,7 @@ import type * as differences from '../../src/server/frontend/live/differences.js
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
 
+const WORLD = 'test/world/differences.test.ts';
 const SIMULATED = { file: 'test/sim/tables-and-watches.test.ts', title: 'sends differences' };
 
 export const DIFFERENCE_MUTANTS: readonly Mutant[] = [
@@ -54,7 +55,7 @@ export const DIFFERENCE_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: SIMULATED,
+    test: { file: WORLD, title: 'after a lost answer' },
   },
   {
     id: 'program-changes-base',
@@ -68,7 +69,7 @@ export const DIFFERENCE_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file: 'test/world/differences.test.ts', title: 'the program has changed' },
+    test: { file: WORLD, title: 'the program has changed' },
   },
   {
     id: 'stored-difference-lacks-step',
@@ -85,6 +86,6 @@ export const DIFFERENCE_MUTANTS: readonly Mutant[] = [
           },
       }),
     ],
-    test: { file: 'test/sim/offline.test.ts', title: 'give each update one effect' },
+    test: { file: 'test/offline/differences.test.ts', title: 'are differences' },
   },
 ];
