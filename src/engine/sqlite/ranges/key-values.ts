@@ -21,6 +21,8 @@ export function isExact(value: unknown): value is SqlValue {
 export function converted(given: unknown, affinity: Affinity): SqlValue[] | null {
   const value = typeof given === 'boolean' ? Number(given) : given;
   if (!isExact(value)) return null;
+  // The service may reuse its bytes, and a Buffer would print differently in a range's name.
+  if (isBytes(value)) return [new Uint8Array(value)];
   if (affinity === 'numeric' && typeof value === 'string' && MAY_BE_NUMBER.test(value))
     return SHORT_INTEGER.test(value) ? [Number(value)] : null;
   if (affinity !== 'text' || typeof value !== 'number') return [value];

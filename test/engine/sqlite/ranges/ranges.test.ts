@@ -158,6 +158,12 @@ for (const [engine, open] of Object.entries(ENGINES)) {
       expect(tracking.takeChanged()).to.deep.equal([name]);
     });
 
+    it('have one name for equal bytes, also from a Buffer', () => {
+      const read = readBy(() => db.all('SELECT * FROM tasks WHERE owner = ?', [Buffer.from('ab')]));
+      db.run("INSERT INTO tasks VALUES (3, 1, x'6162', '')");
+      expect(tracking.takeChanged()).to.include.members(read);
+    });
+
     it('widen by one column if a query reads too many', () => {
       const ranges = readBy(() => {
         for (let id = 0; id < 1000; id++)

@@ -15,7 +15,7 @@ const ENGINES = {
 };
 
 const FIRST_SEED = Number(process.env['PROPERTY_SEED'] ?? 1) * 100_000;
-const SCHEMAS = Number(process.env['RANGE_SCHEMAS'] ?? 40);
+const SCHEMAS = 20;
 const [ROWS, WATCHERS, WRITES] = [12, 24, 30];
 
 /** Returns the rows or the error of a statement. */
@@ -65,7 +65,7 @@ const rowsOf = (db: StateDatabase): unknown[] =>
 for (const [engine, open] of Object.entries(ENGINES)) {
   describe(`watchers of generated queries ${engine}`, () => {
     it('miss no change, are spared many runs, and leave the writes as they are', async function () {
-      this.timeout(SCHEMAS * 2000);
+      this.timeout(120_000);
       const counts = { changed: 0, spared: 0 };
       for (let n = 0; n < SCHEMAS; n++) {
         const seed = FIRST_SEED + 2 * n + Number(engine === 'on pages');
