@@ -15,6 +15,8 @@ const MARKS_PER_KEY = 4;
 const ROUND_MS = 600;
 const CATCH_UP_MS = 10_000;
 const POLL_MS = 250;
+/** A query may run again a second after a change, which would hide a missing notice of the next change. */
+const REST_MS = 2500;
 
 export class RangeWatches {
   readonly #world: World;
@@ -48,6 +50,7 @@ export class RangeWatches {
     const { client } = this.#world.newClient([], { user: '1' }, 'range-checker');
     await this.#expectCurrent(client, 'the repairs');
     for (const operation of ['mark', 'forcedMark', 'mark']) {
+      await this.#world.pause(REST_MS);
       await client.update(operation, { key: 'range-last', ms: 0 });
       await this.#expectCurrent(client, `a last ${operation}`);
     }
