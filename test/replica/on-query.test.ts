@@ -70,6 +70,16 @@ describe('answering a query (A10)', () => {
       expect(runs({ executor })).to.equal(true);
       expect(runs({ reportsOnly: true })).to.equal(false);
       replica.message(12, { kind: 'gossip-acknowledged', serial: 1, replicaTimestamp: ts({}) });
+      replica.wait(10);
+      expect(runs({ executor })).to.equal(false);
+    });
+
+    it('runs it too just after gossip that needs no acknowledgement', () => {
+      replica = new TestReplica({ tuning: { gossipPauseMs: 20 } }).peers();
+      replica.frontend(1);
+      acceptUpdate();
+      expect(runs({ executor })).to.equal(true);
+      replica.wait(10);
       expect(runs({ executor })).to.equal(false);
     });
 

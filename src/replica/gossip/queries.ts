@@ -15,10 +15,13 @@ import type { AnswerBasis } from '../interface/effects.js';
 import type { LinkId } from '../interface/events.js';
 import { isCountedNow, toldEpoch } from './label.js';
 import { executedDigest } from './repeats.js';
-import { type GossipState, isDistant, type Peer } from './state.js';
+import { isDistant, type Peer } from './state.js';
 import { unsharedRecords } from './timestamp-table.js';
 import { send, type Turn } from './turn.js';
 import { coveredPast, reachesTip, waitFor } from './waiting.js';
+
+/** About how long a peer takes to execute gossip that has arrived. */
+const GOSSIP_HANDLING_MS = 1;
 
 /** Handles a new query. A `collect` is answered at once, whatever the state. */
 export function onQueryArrival(turn: Turn, link: LinkId, query: Query): void {
@@ -46,7 +49,7 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
     ({ precondition }) => precondition !== null && executedDigest(state, precondition) !== null,
   );
   // The executor may not know yet that an update has executed, and its check could then refuse it (rule A9).
-  const isStandby = standsBy(state, query) && areExecuted?.includes(true) !== true;
+  const isStandby = standsBy(turn, query) && areExecuted?.includes(true) !== true;
   if (state.tuning.trace) {
     for (const [at, call] of (calls ?? [query]).entries()) {
       const id = calls === undefined ? query.requestId : idOfCall(query, at);
@@ -68,19 +71,23 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
 }
 
 /** Whether this replica leaves the query to the executor. */
-function standsBy(state: GossipState, { executor, reportsOnly }: Query): boolean {
+function standsBy(turn: Turn, { executor, reportsOnly }: Query): boolean {
   if (reportsOnly === true) return true;
-  const peer = executor === undefined ? undefined : state.peers.get(executor);
-  return peer !== undefined && !mayLackUpdates(state, peer);
+  const peer = executor === undefined ? undefined : turn.state.peers.get(executor);
+  return peer !== undefined && !mayLackUpdates(turn, peer);
 }
 
 /**
  * Guesses whether a peer lacked some of this state when the same query reached it. A wrong guess costs a needless run
  * or a second round. A near peer gets the records of other origins when this replica does.
  */
-function mayLackUpdates({ value, durableLength, forced }: GossipState, peer: Peer): boolean {
+function mayLackUpdates({ state, nowMs }: Turn, peer: Peer): boolean {
+  const { value, durableLength, forced, tuning } = state;
   if (peer.link === null || isDistant(peer)) return !value.value().leq(peer.timestamp);
   if (peer.inFlight.length > 0 || peer.sentUpTo < durableLength) return true;
+  // Small gossip messages get no acknowledgement.
+  const gossipedAtMs = peer.gossipAtMs - tuning.gossipPauseMs;
+  if (nowMs < gossipedAtMs + (peer.roundTripMs ?? 0) + GOSSIP_HANDLING_MS) return true;
   return forced.role === 'primary' && orderedIn(value.value()) > orderedIn(peer.timestamp);
 }
 
