@@ -32,13 +32,23 @@ describe('the differences of a front end', () => {
   it('read a new value once for all watches with one base', () => {
     const held = [1, 2, 3].map((id) => answer(id, rowsOf(1, 2, 3)));
     let reads = 0;
-    const next = new Proxy(rowsOf(1, 3), { get: (...read) => (reads++, Reflect.get(...read) as unknown) });
+    const next = new Proxy(rowsOf(1, 3), {
+      get: (...read) => (reads++, Reflect.get(...read) as unknown),
+    });
     const first = answer(1, next, held[0]);
     reads = 0;
     const others = [answer(2, next, held[1]), answer(3, next, held[2])];
     expect(reads).to.equal(0);
     for (const each of [first, ...others])
       expect(each).to.include({ value: null, difference: '[[0,1],[2,1]]' });
+  });
+
+  it('count with their own size, so that many watchers of a long list share one turn', () => {
+    const next = rowsOf(1, 3);
+    ask(1, answer(1, rowsOf(1, 2, 3)).digest);
+    expect(differences.sizeFor(LINK, requestId, next)).to.equal('[[0,1],[2,1]]'.length);
+    ask(2);
+    expect(differences.sizeFor(LINK, requestId, next)).to.equal(JSON.stringify(next).length);
   });
 
   it('are not sent if the whole answer is shorter', () => {

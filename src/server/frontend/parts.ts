@@ -128,7 +128,7 @@ export function partsOf(components: FrontendComponents, init: FrontendInit, core
     clients: new ClientAccess(init.clientRate),
     eventLog: new EventLog({ ...context, host: init.name }),
     lookups: new FrontendLookups({ ...context, send: answer }),
-    live: new LiveQueries({ ...context, moves }),
+    live: new LiveQueries({ ...context, differences, moves }),
     changes: new ChangeRelay(context),
     operators: new OperatorRequests({ ...context, versionsOf, zone, control }),
   };

@@ -76,6 +76,12 @@ export class Differences {
     return message;
   }
 
+  /** How much this value adds to the answer of a request. */
+  sizeFor(link: LinkId, requestId: number, value: unknown): number {
+    const watch = this.#clients.get(link)?.asking.get(requestId);
+    return (watch && this.#differenceFor(watch, value))?.length ?? answerDigestOf(value).bytes;
+  }
+
   unwatch(link: LinkId, id: number): void {
     const client = this.#clients.get(link);
     const watch = client?.watches.get(id);
@@ -90,7 +96,7 @@ export class Differences {
   #answer(watch: Watch, answer: Answered): Answered {
     const { requestId, guarantee, timestamp, latest, value, includes, claimsDigest } = answer;
     const { digest } = answerDigestOf(value);
-    const difference = watch.named === digest ? UNCHANGED_TEXT : this.#differenceFor(watch, value);
+    const difference = this.#differenceFor(watch, value);
     this.#hold(watch, digest, value);
     return {
       kind: 'answered',
@@ -107,10 +113,11 @@ export class Differences {
   }
 
   #differenceFor({ named, sent }: Watch, value: unknown): string | undefined {
+    const { digest, bytes } = answerDigestOf(value);
+    if (named === digest) return UNCHANGED_TEXT;
     // A difference from any other base would reveal that another user has such an answer.
     const base = named === sent ? this.#bases.get(named) : undefined;
     if (base === undefined) return undefined;
-    const { digest, bytes } = answerDigestOf(value);
     if (base.next?.digest === digest) return base.next.difference;
     const steps = findDifference(base.value, value);
     const text = steps === null ? undefined : JSON.stringify(steps);

@@ -10,6 +10,7 @@ import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import type { ClientQuery } from '../../../wire/messages.js';
 import { type ClientAnswer, refusalOf } from '../admission.js';
 import type { Callers } from '../callers.js';
+import type { Differences } from './differences.js';
 import { FollowedTables } from './followed-tables.js';
 import { KeptValues } from './kept-values.js';
 import { RunQueue } from './run-queue.js';
@@ -34,6 +35,7 @@ interface LiveQueriesInit extends Pick<SharedQueryHost, 'moves' | 'answer'> {
   readonly scheduler: Scheduler;
   readonly callers: Pick<Callers, 'add' | 'get'>;
   readonly links: Pick<Links, 'send'>;
+  readonly differences: Pick<Differences, 'sizeFor'>;
   /** Passes a query to the core. */
   readonly run: (client: LinkId, request: ClientQuery) => void;
 }
@@ -82,8 +84,8 @@ export class LiveQueries {
         this.#advanceSoon();
       },
       offer: (query) => this.#queueOf(query).offer(query),
-      mayAnswer: (bytes) => {
-        this.#answeredBytes += bytes;
+      mayAnswer: (client, { requestId }, value) => {
+        this.#answeredBytes += init.differences.sizeFor(client, requestId, value);
         this.#advanceSoon();
         return this.#answeredBytes <= LIMITS.queueBytes;
       },

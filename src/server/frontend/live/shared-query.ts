@@ -48,7 +48,7 @@ export interface SharedQueryHost {
   /** Like `enqueue`, but only if an equal query of another user runs. */
   offer(query: SharedQuery): void;
   /** Returns false if too many bytes were answered in this turn. */
-  mayAnswer(bytes: number): boolean;
+  mayAnswer(client: LinkId, request: ClientQuery, value: unknown): boolean;
   answer(client: LinkId, message: Answered | Failed): void;
   /** Runs a request like any other query. */
   runAlone(client: LinkId, request: ClientQuery): void;
@@ -241,7 +241,9 @@ export class SharedQuery {
 
   #serve(watcher: Watcher, { client, request }: WatchRequest, result: Result | null): void {
     const isShared =
-      result !== null && covers(result.answer, request) && this.#host.mayAnswer(result.bytes);
+      result !== null &&
+      covers(result.answer, request) &&
+      this.#host.mayAnswer(client, request, result.answer.value);
     watcher.hasAnswer = true;
     this.#waiting.delete(watcher);
     this.#listening.set(watcher, isShared ? result.digest : null);
