@@ -102,5 +102,5 @@ async function main(): Promise<void> {
 
 // If the event loop drains before the command finishes, the command has failed.
 process.exitCode = 13;
-// No top-level await: the bundle is a synchronous function (launch/quick-main.ts).
+// No top-level await: the bundle is a synchronous function (tools/cli/quick-main.ts).
 main().catch(die);

@@ -28,8 +28,8 @@ export interface Resource {
 
 /** These resources end with their first callback. Timers, sockets and the rest count until they are collected. */
 const CALLS_BACK_ONCE = /^(?:TickObject|Immediate|Microtask|(?:WRITE|SHUTDOWN)WRAP)$|REQ/;
-/** All listeners of a signal share one resource, and a file handle has no callback. */
-const OF_NO_CALL: ReadonlySet<string> = new Set(['SIGNALWRAP', 'FILEHANDLE']);
+/** All listeners of a signal share one resource. A file handle has no callback, nor has the resolver of `node:dns`. */
+const OF_NO_CALL: ReadonlySet<string> = new Set(['SIGNALWRAP', 'FILEHANDLE', 'DNSCHANNEL']);
 
 /** The call on the stack. Null while that call runs hearsay's own code, and undefined if there is no call. */
 let running: ServiceCall | null | undefined;

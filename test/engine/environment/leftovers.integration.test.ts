@@ -181,4 +181,23 @@ describe('a process whose service leaves work behind', () => {
       process.exit();`);
     expect(stdout, stderr).to.equal('false\ntrue\nfalse\n');
   });
+
+  it('stops tracking promises once a service file has imported hearsay', () => {
+    const loader = new URL('../../../src/engine/environment/leftover-log.js', import.meta.url);
+    const program = `
+      import { executionAsyncId } from 'node:async_hooks';
+      import { setImmediate as nextTurn } from 'node:timers/promises';
+      import { asServiceFile } from '${loader.href}';
+      await asServiceFile(() => import('./desk.mjs'));
+      for (let isTracking = true; isTracking; ) {
+        await nextTurn();
+        const id = executionAsyncId();
+        await null;
+        isTracking = executionAsyncId() !== id;
+      }`;
+    const words = ['--input-type=module', '--eval', program];
+    const options = { cwd: folder, encoding: 'utf8', timeout: 30_000 } as const;
+    const { status, stderr } = spawnSync(process.execPath, words, options);
+    expect(status, stderr).to.equal(0);
+  });
 });
