@@ -26,7 +26,7 @@ class Pair {
   readonly #scheduler = new VirtualScheduler();
   readonly #groupings = new Set<string>();
   readonly #changed: string[] = [];
-  readonly #replica = new TableNotices({
+  readonly replica = new TableNotices({
     scheduler: this.#scheduler,
     links: { send: (_, message) => void this.inFlight.push(message), supports: () => true },
     valueTimestamp: () => this.now,
@@ -46,12 +46,12 @@ class Pair {
   change(ranges: readonly string[]): void {
     this.now = this.now.with(FIRST, this.now.get(FIRST) + 1);
     this.#changed.push(...ranges.filter((range) => this.#groupings.has(groupingOf(range))));
-    this.#replica.flush();
+    this.replica.flush();
     this.#scheduler.runUntil(this.#scheduler.monotonicMs() + 10);
   }
 
   deliver(message: Message | undefined): void {
-    if (message?.kind === 'follow-ranges') this.#replica.onMessage(LINK, message);
+    if (message?.kind === 'follow-ranges') this.replica.onMessage(LINK, message);
     if (message?.kind === 'ranges-changed') this.frontend.onChanged(LINK, message, 0);
   }
 
@@ -124,6 +124,17 @@ describe('followed ranges', () => {
     pair.change(['t/a/0']);
     pair.now = VectorTimestamp.of([[SECOND, 1]]);
     pair.follow(['t/a/0']);
+    expect(pair.isOutdated('t/a/0', pair.now)).to.equal(false);
+  });
+
+  it('replace earlier reports when their origin is closed', () => {
+    const pair = new Pair();
+    pair.change([]);
+    pair.follow(['t/a/0']);
+    pair.now = VectorTimestamp.of([[SECOND, 1]]);
+    expect(pair.isOutdated('t/a/0', pair.now)).to.equal(true);
+    pair.replica.eachSecond();
+    pair.deliverAll();
     expect(pair.isOutdated('t/a/0', pair.now)).to.equal(false);
   });
 

@@ -5,7 +5,7 @@ import { groupingOf, inBatches } from '../../../base/range-names.js';
 import type { TableTracking } from '../../../platform/ports/database.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
-import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { MessageOf } from '../../../wire/messages.js';
 import type { DriverPart } from '../parts.js';
 
@@ -43,6 +43,8 @@ export class TableNotices implements DriverPart {
   readonly #unfollowed = new Map<string, VectorTimestamp>();
   /** Covers the changes that `#unfollowed` has dropped. */
   #droppedAt: VectorTimestamp | null = null;
+  /** Has the origins of the reports so far, unless they were closed before the last check. */
+  #checkedAt = VectorTimestamp.zero;
   #pause: TimerHandle | null = null;
 
   constructor(init: TableNoticesInit) {
@@ -73,15 +75,14 @@ export class TableNotices implements DriverPart {
   /** Reports the last change of each name, because the answer that gave the name may be older. */
   #follow(follower: Follower, names: readonly string[]): void {
     const now = this.#init.valueTimestamp();
-    // No answer covers a timestamp with an origin that has been closed since.
-    const comparable = (at: VectorTimestamp | null) => (at === null || at.leq(now) ? at : now);
-    this.#droppedAt = comparable(this.#droppedAt);
+    this.#checkedAt = this.#checkedAt.merge(now);
+    this.#droppedAt = withoutClosedOrigins(this.#droppedAt, now);
     const byChange = new Map<VectorTimestamp, string[]>();
     for (const name of names) {
       const followed = this.#followed.get(name) ?? this.#begin(name, now);
       followed.followers.add(follower);
       follower.names.add(name);
-      followed.changedAt = comparable(followed.changedAt);
+      followed.changedAt = withoutClosedOrigins(followed.changedAt, now);
       if (followed.changedAt !== null) append(byChange, followed.changedAt, name);
     }
     for (const [timestamp, changed] of byChange) this.#send(follower, changed, timestamp);
@@ -112,6 +113,15 @@ export class TableNotices implements DriverPart {
     if (this.#unfollowed.set(name, changedAt).size <= LIMITS.changedRows) return;
     this.#unfollowed.clear();
     this.#droppedAt = this.#init.valueTimestamp();
+  }
+
+  /** Repeats all reports once an origin is closed. Front ends would otherwise poll for answers that cover them. */
+  eachSecond(): void {
+    if (this.#followed.size === 0) return;
+    const now = this.#init.valueTimestamp();
+    if (!this.#checkedAt.leq(now))
+      for (const follower of this.#followers.values()) this.#follow(follower, [...follower.names]);
+    this.#checkedAt = now;
   }
 
   onLinkDown(link: LinkId): void {
@@ -165,6 +175,15 @@ export class TableNotices implements DriverPart {
     } else
       for (const table of changed) links.send(link, { kind: 'table-changed', table, timestamp });
   }
+}
+
+/** A closed origin leaves all timestamps, so no later answer would cover it. */
+function withoutClosedOrigins(
+  at: VectorTimestamp | null,
+  now: VectorTimestamp,
+): VectorTimestamp | null {
+  if (at === null || at.leq(now)) return at;
+  return VectorTimestamp.of([...at.entries()].filter(([origin]) => now.get(origin) > 0));
 }
 
 function append<Key>(lists: Map<Key, string[]>, key: Key, name: string): void {
