@@ -81,6 +81,7 @@ async function measure({ frontends: [url = ''], processes }: BenchCluster, count
       `${seconds.toFixed(1)} s`,
       `${rounded(waitMs)} ms`,
     ]);
+    print(rows.at(-1)?.join(', ') ?? '');
   }
 
   const filler = await connect(url, { timeoutMs: 60_000 });
