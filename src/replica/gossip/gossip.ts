@@ -97,7 +97,10 @@ function gossipTo(turn: Turn, peer: Peer): void {
   peer.unacknowledgedBytes += bytes;
   // Without the pause, only the acknowledgement paces the messages.
   const isPaused = peer.gossipAtMs > nowMs && !isHurried && !isDistant(peer);
-  const needsNoAcknowledgement = isPaused && peer.unacknowledgedBytes < UNACKNOWLEDGED_BYTES;
+  // Compaction waits for the peer's timestamp, which the acknowledgement carries.
+  const isLogShort = state.log.sizeFrom(state.log.base) < state.tuning.logLimit / 2;
+  const needsNoAcknowledgement =
+    isPaused && isLogShort && peer.unacknowledgedBytes < UNACKNOWLEDGED_BYTES;
   if (!needsNoAcknowledgement) {
     peer.inFlight.push({ serial, sentAtMs: nowMs, bytes });
     peer.unacknowledgedBytes = 0;
