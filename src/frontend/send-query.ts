@@ -126,6 +126,18 @@ function send(turn: Turn, pending: PendingQuery, cast: Cast, message: Unsent): v
 
 const wantsReports = ({ level, round }: PendingQuery): boolean => level !== 'causal' && round === 1;
 
+/** A replica checks deadlines only every 50 ms, and its error then has to travel. */
+const ERROR_MS = 75;
+
+/** Lets a late round end early too, so that the client gets the replica's error, which names the missing records. */
+function roundTimeoutMs({ nowMs }: Turn, { deadlineMs, calls }: PendingQuery): number {
+  const timeoutMs = replicaTimeoutMs(deadlineMs, nowMs);
+  const isLate = nowMs - calls[0].startedAtMs > deadlineMs - nowMs;
+  return isLate
+    ? Math.max(1, Math.min(timeoutMs, Math.floor(deadlineMs - nowMs - ERROR_MS)))
+    : timeoutMs;
+}
+
 /** A query that can still get its executor. */
 type Unsent = Query & { executor?: Name };
 
@@ -142,7 +154,7 @@ export function messageOf(turn: Turn, pending: PendingQuery): Unsent {
     prev: withTarget(lone?.request.prev ?? VectorTimestamp.zero),
     collect: wantsReports(pending),
     ...(lone === null ? EMPTY_CALL : callOf(lone)),
-    timeoutMs: replicaTimeoutMs(pending.deadlineMs, turn.nowMs),
+    timeoutMs: roundTimeoutMs(turn, pending),
     ...(alternative === undefined ? {} : { alternative: withTarget(alternative) }),
     ...(target === null ? {} : { tip: target.tip }),
     ...(lone === null ? { calls: calls.map(callOf) } : {}),
