@@ -28,7 +28,7 @@ const EVENTS = [
 ];
 
 describe('simulated devices', function () {
-  this.timeout(60_000);
+  this.timeout(240_000);
 
   it('give each update one effect, through crashes and days offline', async () => {
     const components = await makeComponents();

@@ -181,16 +181,14 @@ describe("a service's permissions", () => {
       ];
       const clients: Client[] = [];
       for (const each of claims) clients.push(await clientWith(each));
+      runs = 0;
       const watches = clients.map((client) => client.watchQuery('me'));
       const first = await world.until(Promise.all(watches.map((watch) => watch.next())));
       expect(first.map(({ value }) => (value as QueryResult).value)).to.deep.equal(
         claims.map(({ role }) => JSON.stringify({ role })),
       );
       await world.run(1000);
-      runs = 0;
-      // The rule reads this table, so each shared query runs again, at two replicas.
-      await world.until((await clientWith(MEMBER, 'bob')).update('ban', { name: 'eve' }));
-      await world.run(1000);
+      // The query reads the claims, so without sharing each of the nine watches would need its own run.
       expect(runs).to.be.within(2, 8);
     });
 

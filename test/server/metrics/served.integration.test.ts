@@ -104,10 +104,10 @@ describe('metrics of real processes', () => {
   });
 
   it('have a value each, of all that are declared', async () => {
-    const [frontend = '', replica = ''] = await texts();
+    const [frontend = '', ...replicas] = await texts();
     for (const [text, metrics] of [
       [frontend, FRONTEND_METRICS],
-      [replica, REPLICA_METRICS],
+      [replicas.join(''), REPLICA_METRICS],
     ] as const) {
       const served = servedIn(text).map((name) => name.replace(/_(bucket|sum|count)$/, ''));
       expect(served).to.include.members(metrics.map(({ name }) => name));
@@ -168,6 +168,10 @@ async function useAll(client: Client): Promise<void> {
   await client.update('set', { key: 'a', value: 'b' });
   await client.update('put', { key: 'a', value: 'b' });
   await client.query('get', { key: 'a' }, { consistency: 'fresh' });
+  // A scan follows its whole table. Only the replica that runs it counts that.
+  const scan = client.watchQuery('scan', { prefix: '' });
+  await scan.next();
+  await scan.return?.();
   // More than JSON can say.
   for (let n = 0; n < 2; n++) await client.update('add', { key: 'a', amount: MOST });
   const refusal = await client.query('count', { key: 'a' }).catch((error: unknown) => error);
