@@ -126,16 +126,14 @@ function send(turn: Turn, pending: PendingQuery, cast: Cast, message: Unsent): v
 
 const wantsReports = ({ level, round }: PendingQuery): boolean => level !== 'causal' && round === 1;
 
-/** A replica checks deadlines only every 50 ms, and its error then has to travel. */
-const ERROR_MS = 75;
-
-/** Lets a late round end early too, so that the client gets the replica's error, which names the missing records. */
+/**
+ * Gives later rounds the deadline of the first, while that lies ahead. A share of the remaining time could be too short
+ * for the replica's error to arrive, and only that error names the missing records.
+ */
 function roundTimeoutMs({ nowMs }: Turn, { deadlineMs, calls }: PendingQuery): number {
-  const timeoutMs = replicaTimeoutMs(deadlineMs, nowMs);
-  const isLate = nowMs - calls[0].startedAtMs > deadlineMs - nowMs;
-  return isLate
-    ? Math.max(1, Math.min(timeoutMs, Math.floor(deadlineMs - nowMs - ERROR_MS)))
-    : timeoutMs;
+  const { startedAtMs } = calls[0];
+  const leftMs = Math.floor(replicaTimeoutMs(deadlineMs, startedAtMs) - (nowMs - startedAtMs));
+  return leftMs > 0 ? leftMs : replicaTimeoutMs(deadlineMs, nowMs);
 }
 
 /** A query that can still get its executor. */
