@@ -78,8 +78,11 @@ export type Decision =
       readonly needsRollback?: true;
     };
 
-/** Decides whether and how a query's `run` executes, once the caller is admitted. */
-export type AroundRun = (
+/**
+ * Decides whether and how a query's `run` executes, once the caller is admitted. The compiler can write out an
+ * unexported alias in an application's declarations.
+ */
+type AroundRun = (
   run: (context: CallerContext) => Json,
   args: Arguments,
   context: CallerContext,

@@ -10,12 +10,12 @@ import type { StateDatabase } from '../../platform/ports/database.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Outcome, QueryCall } from '../../wire/messages.js';
 import type { Json } from '../contract/contract.js';
-import type { AroundRun, Service } from '../contract/define.js';
+import type { Service } from '../contract/define.js';
 import { failureText } from '../../base/failure-text.js';
 import type { Supervisor } from '../limits/supervisor.js';
 import { answerSql } from '../sql/read-only-sql.js';
 import { RoundedIntegers } from './rounded-integers.js';
-import { SharedRuns } from './shared-runs.js';
+import { type AroundRun, SharedRuns } from './shared-runs.js';
 import type { UpdateBodies } from './update-bodies.js';
 
 /** An answer that takes this much memory cannot fit into a message, even if it has only empty objects. */

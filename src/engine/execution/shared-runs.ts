@@ -7,7 +7,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { TableTracking } from '../../platform/ports/database.js';
 import type { QueryCall } from '../../wire/messages.js';
 import type { Arguments, CallerContext, Json } from '../contract/contract.js';
-import type { AroundRun } from '../contract/define.js';
+import type { Service } from '../contract/define.js';
+
+export type AroundRun = NonNullable<Parameters<Service['query']>[5]>;
 
 interface Run {
   /** A rule may change the arguments, for example to add the caller's tenant. */
