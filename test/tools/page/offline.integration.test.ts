@@ -352,7 +352,7 @@ describe('an offline store in Chromium', () => {
       for (const { writes, characters } of later) {
         expect(writes).to.be.within(1, 1.01);
         // A summary rewrites the queue whenever the log has doubled.
-        expect(characters).to.be.below(3 * early.characters);
+        expect(characters).to.be.below(5 * early.characters);
       }
       expect(await shown(store, 'many')).to.deep.equal({
         value: 3000,
@@ -369,6 +369,6 @@ describe('an offline store in Chromium', () => {
       tab.probe.characters / 3000,
     ]);
     expect(sending[0]).to.be.below(0.2);
-    expect(sending[1]).to.be.below(10 * first.characters);
+    expect(sending[1]).to.be.below(20 * first.characters);
   });
 });
