@@ -30,7 +30,10 @@ type Edit = typeof edit extends fc.Arbitrary<infer Value> ? Value : never;
 
 function edited(value: unknown, { kind, picks, ...added }: Edit): unknown {
   const [from = 0, to = 0] = picks;
-  if (typeof value === 'string') return Array.from(value).toSpliced(from % 50, to % 3, '😂').join('');
+  if (typeof value === 'string')
+    return Array.from(value)
+      .toSpliced(from % 50, to % 3, '😂')
+      .join('');
   if (!isContainer(value)) return added.value;
   const entries = Object.entries(value);
   const taken = kind === 'insert' ? [] : entries.splice(from % entries.length, 1);
