@@ -105,10 +105,11 @@ function versionOf(plain: Service, isNext: boolean): Service {
       marks: {
         about: 'Counts the marks with a prefix',
         args: z.object({ prefix: z.string(), padding: z.int() }),
-        run: (db, { prefix, padding }): MarksAnswer => ({
-          marks: marksIn(db, prefix, once),
-          padding: '.'.repeat(padding),
-        }),
+        run(db, { prefix, padding }): MarksAnswer {
+          const marks = marksIn(db, prefix, once);
+          // The text changes with the marks. Otherwise differences would keep a device's log too short for a summary.
+          return { marks, padding: String(Object.keys(marks).length % 10).repeat(padding) };
+        },
       },
     },
     updates: {
