@@ -7,7 +7,7 @@ const onPage = (change) => (page, args, context) =>
   args.board === context.query.board ? { ...page, tasks: change(page.tasks, args, context) } : page;
 
 const onTask = (change) =>
-  onPage((tasks, args) => tasks.map((task) => (task.id === args.id ? { ...task, ...change(task, args) } : task)));
+  onPage((tasks, args) => tasks.map((task) => (task.id === args.id ? { ...task, ...change(task, args), isPending: true } : task)));
 
 export const optimistic = {
   boards: {
@@ -19,7 +19,7 @@ export const optimistic = {
   tasks: {
     // A new task is the newest, so it belongs to the first page.
     addTask: onPage((tasks, task, { query, id, user }) =>
-      query.before ? tasks : [{ ...task, id, author: user, done: false, likes: 0 }, ...tasks],
+      query.before ? tasks : [{ ...task, id, author: user, done: false, likes: 0, isNew: true }, ...tasks],
     ),
     editTask: onTask((_, changes) => changes),
     likeTask: onTask(({ likes }) => ({ likes: likes + 1 })),

@@ -202,15 +202,13 @@ function TaskPage({ range, onMore }) {
 }
 
 /** An unchanged task keeps its identity from answer to answer, so `memo` skips it. */
-const Task = memo(function Task({ task: { board, id, title, done, author, likes } }) {
-  const { pending } = useStatus();
+const Task = memo(function Task({ task: { board, id, title, done, author, likes, isNew, isPending } }) {
   const [edit, like, remove] = [useUpdate('editTask'), useUpdate('likeTask'), useUpdate('removeTask')];
   // While the user types, the draft hides other users' changes of the title.
   const [draft, setDraft] = useState(null);
-  // A task has the id of the update that added it. If that update fails, the task's edits fail too.
-  const isUnsent = pending.some((update) => update.id === id);
   // Each control sends only its own field, so concurrent edits of other fields survive.
-  const send = (update, changes) => update({ board, id, ...changes }, isUnsent ? { dependsOn: id } : {});
+  // A task has the id of the update that added it. If that update fails, the task's edits fail too.
+  const send = (update, changes) => update({ board, id, ...changes }, isNew ? { dependsOn: id } : {});
   const rename = () => draft !== null && send(edit, { title: draft }).then(() => setDraft(null), () => {});
   return (
     <li id={id}>
@@ -223,7 +221,7 @@ const Task = memo(function Task({ task: { board, id, title, done, author, likes 
         onKeyDown={({ key, target }) => key === 'Enter' && target.blur()}
         onBlur={rename}
       />
-      {(isUnsent || pending.some(({ args }) => args.id === id)) && <Pending />}
+      {(isNew || isPending) && <Pending />}
       <small className="author">{author}</small>
       <button title="Like" onClick={() => send(like)}>♥ {likes}</button>
       <button aria-label="Remove" onClick={() => send(remove)}>×</button>

@@ -35,7 +35,7 @@ async function untilShown(pages: readonly Page[], tasks: readonly string[]): Pro
     await until('the tasks', async () => {
       shown = await page.evaluate<string[]>(TASKS);
       return shown.toSorted().join() === tasks.toSorted().join() || null;
-    }).finally(() => expect(shown).to.have.members(tasks));
+    }).finally(() => expect(shown, shown.join('; ')).to.have.members(tasks));
   }
 }
 
