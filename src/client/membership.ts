@@ -11,6 +11,8 @@ import { majorityNotes } from './member-notes.js';
 /** Long enough to copy a large state. */
 const REBUILD_MS = 600_000;
 const POLL_MS = 300;
+/** A copy of the history that has made no progress for this long no longer delays a change. */
+const STALLED_MS = 10_000;
 
 export interface ClusterAccess {
   readonly scheduler: Scheduler;
@@ -32,6 +34,7 @@ export async function rebuildReplica(
   const { scheduler } = cluster;
   const before = await cluster.status();
   expectCopyable(reachableMember(before, name), reachableMember(before, from));
+  await historyHandedOver(name, cluster);
   const { id } = await cluster.ask<{ id: string }>((requestId) => ({
     kind: 'rebuild',
     name,
@@ -56,6 +59,26 @@ export async function rebuildReplica(
     'TIMEOUT',
     `${name} is not back yet. The rebuild continues; /readyz of ${name} shows what it waits for`,
   );
+}
+
+/** Waits while other members copy history, because the replica that leaves may have the only copy (rule A30). */
+async function historyHandedOver(name: Name, { scheduler, status }: ClusterAccess): Promise<void> {
+  let progress = { copies: '', atMs: 0 };
+  for (;;) {
+    // Without a status, the change itself reports what is wrong.
+    const { members } = await status().catch(() => ({ members: [] }));
+    const hasHistory = members.some((member) => member.name === name && member.history);
+    // The front end may not have reached a new member yet.
+    const copies = members
+      .filter((member) => member.name !== name && (member.id === null || member.history?.isCopying))
+      .map(({ id, history }) => `${id} ${history?.sinceMs}`)
+      .join();
+    if (!hasHistory || copies === '') return;
+    const nowMs = scheduler.monotonicMs();
+    if (copies !== progress.copies) progress = { copies, atMs: nowMs };
+    else if (nowMs - progress.atMs >= STALLED_MS) return;
+    await pause(scheduler, POLL_MS);
+  }
 }
 
 function reachableMember({ members }: ClusterStatus, name: Name): MemberStatus {
@@ -111,6 +134,7 @@ export async function retireReplica(
   const { scheduler, ask, mayGoOn } = cluster;
   const change = { kind: 'change-members', action: 'retire', name, force } as const;
   const make = (requestId: number): ClientToFrontend => ({ ...change, requestId });
+  if (!force) await historyHandedOver(name, cluster);
   const untilMs = scheduler.monotonicMs() + RETIRE_PATIENCE_MS;
   for (;;) {
     try {

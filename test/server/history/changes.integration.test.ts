@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { expect } from 'chai';
-import { until } from '../../../lab/processes/until.js';
 import {
   type Change,
   type ChangesOptions,
@@ -149,9 +148,6 @@ describe('the change feed', () => {
     await expectRest();
     for (const name of ['rm-1', 'rm-2']) {
       await cluster.addReplica();
-      await until('the history is copied', async () =>
-        (await client.status()).members.every(({ history }) => history?.isCopying === false),
-      );
       await cluster.retire(name);
     }
     await expectRest();

@@ -75,6 +75,22 @@ describe('the change feed of a simulated cluster', function () {
       expect(rest.at(-1)?.cursor.length).to.be.below(300);
     }));
 
+  it('keeps the last holder of the history until a new replica has copied it', () =>
+    inWorlds([1], { keepHistoryMs: HOUR_MS, snapshotEvery: 2, replicas: 1 }, async (world) => {
+      const client = await world.client();
+      // Each snapshot closes a segment, and the new replica asks for one segment at a time.
+      const keys = Array.from({ length: 400 }, (_, index) => `key ${index}`);
+      await write(world, client, keys);
+      const [first] = await read(world, client);
+      const newcomer = world.addReplica();
+      await world.until(newcomer.start());
+      await world.until(world.becomes('a second member', 20_000, () => newcomer.isMember));
+      expect(newcomer.driver?.report(false)['history']).to.include({ isCopying: true });
+      await world.until(client.retire('rm-1'));
+      await world.until(world.becomes('rm-1 to exit', 20_000, () => world.replicas.length === 1));
+      expect(keysOf(await read(world, client, first?.cursor))).to.deep.equal(keys.slice(1));
+    }));
+
   it('expires an old cursor, but not the cursor of the last update', () =>
     inWorlds([1], { keepHistoryMs: 10_000, replicas: 1 }, async (world) => {
       const client = await world.client();
