@@ -105,6 +105,8 @@ export const LIMITS = {
   outboxBytes: 16 * 1024 * 1024,
   /** Updates that a store sends at once. An outage of over a day can leave so many with an unknown outcome. */
   outboxBatch: 64,
+  /** Updates of which one query can ask whether its answer includes them (rule A28). */
+  soughtUpdates: 256,
   /** Answers that a store keeps, and their size as JSON; beyond, it drops the oldest. */
   cachedAnswers: 1000,
   cachedBytes: 32 * 1024 * 1024,

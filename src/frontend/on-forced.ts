@@ -79,16 +79,28 @@ function askMore(turn: Turn, pending: PendingForced, count: number): void {
 
 /** Returns the primary of the latest view that a replica reports, if that primary can be asked. */
 export function primaryOf(state: FrontendState, nowMs: number): Replica | null {
-  let latest: Replica['primary'] = null;
-  for (const { link, primary, lastHeardMs } of state.replicas.values()) {
-    if (link === null || primary === null || nowMs - lastHeardMs > HINT_MS) continue;
-    if (latest === null || isLater(primary.view, latest.view)) latest = primary;
-  }
+  const latest = reportedPrimary(state, nowMs);
   const replica = latest === null ? undefined : state.replicas.get(latest.name);
   if (replica === undefined || replica.link === null || isSilent(replica, nowMs)) return null;
   if (!isMember(state, replica)) return null;
   return replica.status.value === 'OFFLINE' ? null : replica;
 }
+
+function reportedPrimary(state: FrontendState, nowMs: number): Replica['primary'] {
+  let latest: Replica['primary'] = null;
+  for (const { link, primary, lastHeardMs } of state.replicas.values()) {
+    if (link === null || primary === null || nowMs - lastHeardMs > HINT_MS) continue;
+    if (latest === null || isLater(primary.view, latest.view)) latest = primary;
+  }
+  return latest;
+}
+
+/** Explains why a forced update would have to wait, or returns null if a replica reports a primary. */
+export const whyNoPrimary = (state: FrontendState, nowMs: number): string | null =>
+  reportedPrimary(state, nowMs) === null ? describeNeed({ state, nowMs }) : null;
+
+const describeNeed = (turn: Pick<Turn, 'state' | 'nowMs'>): string =>
+  `a forced operation needs ${majorityWords(turn.state)} that reach each other; ${describeReach(turn)}`;
 
 /** How long a replica's report of the primary stays valid. */
 const HINT_MS = 2000;
@@ -198,16 +210,12 @@ export function tickForced(turn: Turn, pending: PendingForced): void {
 }
 
 function expire(turn: Turn, pending: PendingForced): void {
-  const { state } = turn;
   if (pending.unconfirmed !== null) {
     const message = `committed, but not known to be durable in 2 zones; ${describeReach(turn)}`;
     return fail(turn, pending, 'UNAVAILABLE', message);
   }
   const told = [...pending.declined.values()].find(({ code }) => code !== 'UNAVAILABLE');
   if (told !== undefined) return fail(turn, pending, told.code, told.message, false);
-  const message =
-    `a forced operation needs ${majorityWords(state)} that reach each other; ` +
-    describeReach(turn);
   const neverSent = !pending.wasSent && !pending.unknown && pending.request.attempt === 1;
-  fail(turn, pending, 'UNAVAILABLE', message, neverSent);
+  fail(turn, pending, 'UNAVAILABLE', describeNeed(turn), neverSent);
 }

@@ -4,7 +4,7 @@
  */
 
 import { LIMITS } from '../base/limits.js';
-import type { Answer, CallOutcome, QueryCall, RunDetails } from '../wire/messages.js';
+import type { Answer, CallOutcome, Query, QueryCall, RunDetails } from '../wire/messages.js';
 import type { PendingQuery, ReadCall, ReadGroup } from './state.js';
 
 /**
@@ -12,7 +12,12 @@ import type { PendingQuery, ReadCall, ReadGroup } from './state.js';
  * quorum read, but a group carries the value of a shared run only once (rule A23).
  */
 export const mayShareGroup = (call: ReadCall): boolean =>
-  call.level === 'causal' ? isWatched(call) : !call.isCheck || call.request.attempt === 1;
+  soughtBy(call) === undefined &&
+  (call.level === 'causal' ? isWatched(call) : !call.isCheck || call.request.attempt === 1);
+
+/** Only a lone query can seek updates (rule A28). */
+export const soughtBy = ({ isCheck, request }: ReadCall): Query['seeks'] =>
+  isCheck ? undefined : request.seeks;
 
 export const isWatched = ({ isCheck, request }: ReadCall): boolean =>
   !isCheck && request.watch !== undefined;

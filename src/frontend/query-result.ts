@@ -65,6 +65,7 @@ export function deliver(
       latest: answer.latest,
       value: outcome.kind === 'value' ? outcome.value : null,
       ...(includes === undefined ? {} : { includes }),
+      ...(answer.found === undefined ? {} : { found: answer.found }),
       ...(request.tracks === undefined || request.caller === undefined
         ? {}
         : { claimsDigest: digestOf(request.caller.claims) }),

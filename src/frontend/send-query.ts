@@ -11,7 +11,7 @@ import { cancelOutstanding } from './cancels.js';
 import { type Cast, castOf } from './executor.js';
 import { mayBlockExecutors, mayBlockReplicas } from './long-queries.js';
 import { primaryOf } from './on-forced.js';
-import { callOf } from './query-groups.js';
+import { callOf, soughtBy } from './query-groups.js';
 import { candidates } from './routing.js';
 import { replicaTimeoutMs } from './send-update.js';
 import { EMPTY_CALL } from './sharing.js';
@@ -146,6 +146,7 @@ export function messageOf(turn: Turn, pending: PendingQuery): Unsent {
   const withTarget = (past: VectorTimestamp): VectorTimestamp =>
     target === null ? past : past.merge(target.timestamp);
   const alternative = lone?.request.alternative;
+  const seeks = lone === null ? undefined : soughtBy(lone);
   return {
     kind: 'query',
     requestId: currentId(pending),
@@ -155,6 +156,7 @@ export function messageOf(turn: Turn, pending: PendingQuery): Unsent {
     timeoutMs: roundTimeoutMs(turn, pending),
     ...(alternative === undefined ? {} : { alternative: withTarget(alternative) }),
     ...(target === null ? {} : { tip: target.tip }),
+    ...(seeks === undefined ? {} : { seeks }),
     ...(lone === null ? { calls: calls.map(callOf) } : {}),
   };
 }

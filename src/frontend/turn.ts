@@ -233,7 +233,7 @@ export function hedgeAfterMs(state: FrontendState): number {
 }
 
 /** Names the unreachable and silent replicas, for error messages. */
-export function describeReach({ state, nowMs }: Turn): string {
+export function describeReach({ state, nowMs }: Pick<Turn, 'state' | 'nowMs'>): string {
   if (state.known === null) return 'no replica has reported the members yet';
   const all = [...state.replicas.values()].filter((replica) => isListed(state, replica));
   all.sort((one, other) => compareNames(one.name, other.name));

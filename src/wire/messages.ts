@@ -78,6 +78,8 @@ const groupedCall = {
   wantsTables: since(6, optional(flag)),
   tracks: since(6, optional(session)),
 };
+const seeks = since(6, optional(list(fields({ session, n: whole(1) }), LIMITS.soughtUpdates)));
+const found = since(6, optional(list(flag, LIMITS.soughtUpdates)));
 const rangeNames = list(text(), LIMITS.watchedTables);
 const tables = optional(rangeNames);
 /** What an `answer` reports about the run of a lone query, for one call of a group. */
@@ -193,6 +195,8 @@ export const MESSAGES = {
     watch: since(4, optional(watchOfQuery)),
     /** Asks how far the answer includes this session's updates (rule A28). */
     tracks: since(5, optional(session)),
+    /** Asks which of these updates the answer includes (rule A28). */
+    seeks,
   }),
 
   answered: message(13, 'frontend > client', {
@@ -209,6 +213,8 @@ export const MESSAGES = {
     digest: since(6, optional(digest)),
     /** Replaces `value`: its difference from the request's base, as JSON. */
     difference: since(6, optional(text(LIMITS.messageBytes))),
+    /** For each update that the query seeks, whether the answer includes the update. */
+    found,
   }),
 
   failed: message(14, 'frontend > client', {
@@ -241,7 +247,17 @@ export const MESSAGES = {
   }),
 
   /** Asks for the time from which a client stamps an update that it stores (rule A28). */
-  'get-time': message(86, 'client > frontend', { requestId, user: text() }, { since: 5 }),
+  'get-time': message(
+    86,
+    'client > frontend',
+    {
+      requestId,
+      user: text(),
+      /** The update is forced, so the front end refuses while it knows no primary. */
+      isForced: since(6, optional(flag)),
+    },
+    { since: 5 },
+  ),
 
   /** The fields are those of `restamp`. */
   time: message(
@@ -373,6 +389,8 @@ export const MESSAGES = {
     executor: since(6, optional(name)),
     /** The receiver stands by, whatever it holds. */
     reportsOnly: since(6, optional(flag)),
+    /** As in `client-query`. Such a query is in no group. */
+    seeks,
   }),
 
   answer: message(33, 'replica > frontend', {
@@ -421,6 +439,8 @@ export const MESSAGES = {
         list(fields(runDetails) as Field<Readonly<BodyOf<typeof runDetails>>>, LIMITS.groupQueries),
       ),
     ),
+    /** As in `answered`. */
+    found,
   }),
 
   /** A report without an answer, from a replica that has to wait, or that stands by. */

@@ -219,14 +219,16 @@ export const UNROLLED: {
         to.version >= 4 && shape.acceptsOneCopy.encode(message.acceptsOneCopy, to),
         to.version >= 4 && shape.watch.encode(message.watch, to),
         to.version >= 5 && shape.tracks.encode(message.tracks, to),
+        to.version >= 6 && shape.seeks.encode(message.seeks, to),
       ];
+      if (to.version < 6) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 4) encoded.pop();
       if (to.version < 4) encoded.pop();
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(9, 12);
+      const count = from.fieldsBetween(9, 13);
       const requestId = shape.requestId.read(from);
       const session = shape.session.read(from);
       const prev = shape.prev.read(from);
@@ -239,6 +241,7 @@ export const UNROLLED: {
       const acceptsOneCopy = count > 9 ? shape.acceptsOneCopy.read(from) : undefined;
       const watch = count > 10 ? shape.watch.read(from) : undefined;
       const tracks = count > 11 ? shape.tracks.read(from) : undefined;
+      const seeks = count > 12 ? shape.seeks.read(from) : undefined;
       const message: Writable<MessageOf<'client-query'>> = {
         kind: 'client-query',
         requestId,
@@ -254,6 +257,7 @@ export const UNROLLED: {
       if (acceptsOneCopy !== undefined) message.acceptsOneCopy = acceptsOneCopy;
       if (watch !== undefined) message.watch = watch;
       if (tracks !== undefined) message.tracks = tracks;
+      if (seeks !== undefined) message.seeks = seeks;
       return message;
     },
   }),
@@ -276,7 +280,9 @@ export const UNROLLED: {
         to.version >= 5 && shape.caller.encode(message.caller, to),
         to.version >= 6 && shape.executor.encode(message.executor, to),
         to.version >= 6 && shape.reportsOnly.encode(message.reportsOnly, to),
+        to.version >= 6 && shape.seeks.encode(message.seeks, to),
       ];
+      if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 5) encoded.pop();
@@ -286,7 +292,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(10, 16);
+      const count = from.fieldsBetween(10, 17);
       const requestId = shape.requestId.read(from);
       const prev = shape.prev.read(from);
       const alternative = shape.alternative.read(from);
@@ -303,6 +309,7 @@ export const UNROLLED: {
       const caller = count > 13 ? shape.caller.read(from) : undefined;
       const executor = count > 14 ? shape.executor.read(from) : undefined;
       const reportsOnly = count > 15 ? shape.reportsOnly.read(from) : undefined;
+      const seeks = count > 16 ? shape.seeks.read(from) : undefined;
       const message: Writable<MessageOf<'query'>> = {
         kind: 'query',
         requestId,
@@ -322,6 +329,7 @@ export const UNROLLED: {
       if (caller !== undefined) message.caller = caller;
       if (executor !== undefined) message.executor = executor;
       if (reportsOnly !== undefined) message.reportsOnly = reportsOnly;
+      if (seeks !== undefined) message.seeks = seeks;
       return message;
     },
   }),
@@ -344,7 +352,9 @@ export const UNROLLED: {
         to.version >= 5 && shape.outcomes.encode(message.outcomes, to),
         to.version >= 5 && shape.includes.encode(message.includes, to),
         to.version >= 6 && shape.details.encode(message.details, to),
+        to.version >= 6 && shape.found.encode(message.found, to),
       ];
+      if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 5) encoded.pop();
       if (to.version < 5) encoded.pop();
@@ -355,7 +365,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(9, 16);
+      const count = from.fieldsBetween(9, 17);
       const requestId = shape.requestId.read(from);
       const valueTimestamp = shape.valueTimestamp.read(from);
       const replicaTimestamp = shape.replicaTimestamp.read(from);
@@ -372,6 +382,7 @@ export const UNROLLED: {
       const outcomes = count > 13 ? shape.outcomes.read(from) : undefined;
       const includes = count > 14 ? shape.includes.read(from) : undefined;
       const details = count > 15 ? shape.details.read(from) : undefined;
+      const found = count > 16 ? shape.found.read(from) : undefined;
       const message: Writable<MessageOf<'answer'>> = {
         kind: 'answer',
         requestId,
@@ -391,6 +402,7 @@ export const UNROLLED: {
       if (outcomes !== undefined) message.outcomes = outcomes;
       if (includes !== undefined) message.includes = includes;
       if (details !== undefined) message.details = details;
+      if (found !== undefined) message.found = found;
       return message;
     },
   }),
@@ -443,7 +455,9 @@ export const UNROLLED: {
         to.version >= 5 && shape.claimsDigest.encode(message.claimsDigest, to),
         to.version >= 6 && shape.digest.encode(message.digest, to),
         to.version >= 6 && shape.difference.encode(message.difference, to),
+        to.version >= 6 && shape.found.encode(message.found, to),
       ];
+      if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 5) encoded.pop();
@@ -451,7 +465,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(5, 9);
+      const count = from.fieldsBetween(5, 10);
       const requestId = shape.requestId.read(from);
       const guarantee = shape.guarantee.read(from);
       const timestamp = shape.timestamp.read(from);
@@ -461,6 +475,7 @@ export const UNROLLED: {
       const claimsDigest = count > 6 ? shape.claimsDigest.read(from) : undefined;
       const digest = count > 7 ? shape.digest.read(from) : undefined;
       const difference = count > 8 ? shape.difference.read(from) : undefined;
+      const found = count > 9 ? shape.found.read(from) : undefined;
       const message: Writable<MessageOf<'answered'>> = {
         kind: 'answered',
         requestId,
@@ -473,6 +488,7 @@ export const UNROLLED: {
       if (claimsDigest !== undefined) message.claimsDigest = claimsDigest;
       if (digest !== undefined) message.digest = digest;
       if (difference !== undefined) message.difference = difference;
+      if (found !== undefined) message.found = found;
       return message;
     },
   }),

@@ -132,6 +132,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
       ),
     ),
     tracks: maybe(session),
+    seeks: maybe(fc.array(fc.record({ session, n: positive }), { maxLength: 3 })),
   }),
   updated: of('updated', {
     requestId,
@@ -152,6 +153,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     claimsDigest: maybe(fc.string()),
     digest: maybe(fc.stringMatching(/^[0-9a-f]{32}$/)),
     difference: maybe(fc.string()),
+    found: maybe(fc.array(fc.boolean(), { maxLength: 3 })),
   }),
   failed: of('failed', {
     requestId,
@@ -174,7 +176,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     latest: aStamp,
     clockMs: maybe(whole),
   }),
-  'get-time': of('get-time', { requestId, user: text }),
+  'get-time': of('get-time', { requestId, user: text, isForced: maybe(fc.boolean()) }),
   time: of('time', { requestId, latest: aStamp, clockMs: whole }),
   applied: of('applied', { latest: aStamp }),
   'status-request': of('status-request', { requestId, hash: fc.boolean() }),
@@ -252,6 +254,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     reportsOnly: maybe(fc.boolean()),
     caller: maybe(someClaims),
     tracks: maybe(session),
+    seeks: maybe(fc.array(fc.record({ session, n: positive }), { maxLength: 3 })),
     calls: maybe(
       fc.array(
         fc.record(
@@ -271,6 +274,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     ),
   }),
   answer: of('answer', {
+    found: maybe(fc.array(fc.boolean(), { maxLength: 3 })),
     includes: maybe(whole),
     requestId,
     valueTimestamp: aTimestamp,

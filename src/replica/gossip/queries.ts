@@ -105,8 +105,12 @@ function reportOf(turn: Turn, { requestId }: Query, standsByAt?: VectorTimestamp
   };
 }
 
-const basisFor = (turn: Turn, { tracks }: Query): AnswerBasis =>
-  tracks === undefined ? basis(turn) : { includes: lastIncluded(turn, tracks), ...basis(turn) };
+function basisFor(turn: Turn, { tracks, seeks }: Query): AnswerBasis {
+  const known =
+    tracks === undefined ? basis(turn) : { includes: lastIncluded(turn, tracks), ...basis(turn) };
+  if (seeks === undefined) return known;
+  return { found: seeks.map((id) => executedDigest(turn.state, id) !== null), ...known };
+}
 
 /** Returns how far the state includes the updates of a session that a query tracks (rule A28). */
 const lastIncluded = ({ state: { executed, forced } }: Turn, session: SessionId): number =>

@@ -92,6 +92,9 @@ export class ClientAccess {
   expectOwnIds(link: LinkId, request: ClientRequest): void {
     const client = this.#connections.get(link);
     if (!client?.visitor || request.kind === 'client-lookup') return;
+    if (request.kind === 'client-query')
+      for (const sought of request.seeks ?? [])
+        expectOwnSession(sought.session, client.visitor.user);
     const session = request.kind === 'client-update' ? request.session : request.tracks;
     if (session === undefined || session === client.ownSession) return;
     expectOwnSession(session, client.visitor.user);

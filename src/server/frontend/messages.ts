@@ -2,6 +2,7 @@
 
 import { assert, unreachable } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
+import { whyNoPrimary } from '../../frontend/on-forced.js';
 import { clusterClockMs } from '../../frontend/stamps.js';
 import { LOG_REFUSED } from '../../platform/observe/trace.js';
 import type { LinkId } from '../../platform/runtime/links.js';
@@ -70,8 +71,12 @@ function timeFor(parts: FrontendParts, link: LinkId, request: MessageOf<'get-tim
     expectOwnName(request, parts.clients.senderAt(link).visitor);
     const { conflict } = parts.cluster;
     const clockMs = conflict === null ? clusterClockMs(parts.state, parts.loop.nowMs()) : null;
-    if (clockMs !== null) return { kind: 'time', requestId, latest: parts.state.latest, clockMs };
-    throw new HearsayError('UNAVAILABLE', conflict ?? `${parts.init.name} reaches no replica`);
+    if (clockMs === null)
+      throw new HearsayError('UNAVAILABLE', conflict ?? `${parts.init.name} reaches no replica`);
+    const obstacle =
+      request.isForced === true ? whyNoPrimary(parts.state, parts.loop.nowMs()) : null;
+    if (obstacle !== null) throw new HearsayError('UNAVAILABLE', obstacle);
+    return { kind: 'time', requestId, latest: parts.state.latest, clockMs };
   } catch (error) {
     if (!(error instanceof HearsayError)) throw error;
     return refusalOf(requestId, error);

@@ -282,8 +282,10 @@ describe("the guard of operators' requests", function () {
       const { frontend, origin, token } = reach(caller);
       for (const owner of ['admin', 'ann']) {
         const tracks = newSessionId(new SeededRandom(1), owner);
-        const messages = [clientHello(token), { ...query('get'), tracks }];
-        expect(await admits(frontend, origin, messages), owner).to.equal(owner === 'admin');
+        for (const asks of [{ tracks }, { seeks: [{ session: tracks, n: 1 }] }]) {
+          const messages = [clientHello(token), { ...query('get'), ...asks }];
+          expect(await admits(frontend, origin, messages), owner).to.equal(owner === 'admin');
+        }
       }
     }
   });

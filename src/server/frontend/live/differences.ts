@@ -108,6 +108,7 @@ export class Differences {
       digest,
       ...(difference === undefined ? null : { difference }),
       ...(includes === undefined ? null : { includes }),
+      ...(answer.found === undefined ? null : { found: answer.found }),
       ...(claimsDigest === undefined ? null : { claimsDigest }),
     };
   }

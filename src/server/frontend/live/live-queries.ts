@@ -268,9 +268,19 @@ const keyOf = ({
   consistency,
   acceptsOneCopy,
   tracks,
+  seeks,
   args,
 }: WithCaller<ClientQuery>): string =>
-  JSON.stringify([user, caller?.claims, operation, consistency, acceptsOneCopy, tracks, args]);
+  JSON.stringify([
+    user,
+    caller?.claims,
+    operation,
+    consistency,
+    acceptsOneCopy,
+    tracks,
+    seeks,
+    args,
+  ]);
 
 const topicOf = ({ operation, args }: ClientQuery): string => JSON.stringify([operation, args]);
 

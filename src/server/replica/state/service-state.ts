@@ -249,6 +249,7 @@ export class ServiceState {
         ...(basis.unshared === undefined ? {} : { unshared: basis.unshared }),
         ...(basis.committed === undefined ? {} : { committed: basis.committed }),
         ...(basis.includes === undefined ? {} : { includes: basis.includes }),
+        ...(basis.found === undefined ? {} : { found: basis.found }),
       };
     } catch (error) {
       if (error instanceof HearsayError) return declined(requestId, error);
