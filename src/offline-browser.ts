@@ -5,9 +5,11 @@
  */
 
 import { networkFor } from './client/browser-connect.js';
-import type { OperationsOf, StoreOf, StoreOptions } from './offline/api.js';
-import { openIndexedDb } from './offline/indexed-db.js';
+import type { OperationsOf, StoreOf, StoreOptions, Unsent, UnsentOptions } from './offline/api.js';
+import { listIndexedDbs, openIndexedDb } from './offline/indexed-db.js';
+import { expectUnsentOptions } from './offline/input.js';
 import { OfflineStore } from './offline/store.js';
+import { countIn } from './offline/unsent.js';
 import type { Service } from './engine/contract/define.js';
 
 export * from './offline/exports.js';
@@ -25,4 +27,14 @@ export async function openStore<Known extends Service = Service>(
   const network = networkFor(where);
   const store: unknown = await OfflineStore.open(network, openIndexedDb, options);
   return store as StoreOf<Known>;
+}
+
+/**
+ * Counts the updates that the users of a storage have left on this device. It needs no network and no token.
+ *
+ * @throws HearsayError INVALID for wrong options, and UNAVAILABLE if IndexedDB cannot be used.
+ */
+export async function countUnsent(options: UnsentOptions): Promise<Unsent> {
+  expectUnsentOptions(options);
+  return countIn(await listIndexedDbs(options));
 }

@@ -77,7 +77,7 @@ export interface Hooks<Known extends Operations, Props = unknown> {
 
   readonly useStatus: () => Status<Known>;
 
-  /** Returns the store, for `outcome`, `dismiss` and `erase`. Null until the store is open. */
+  /** Returns the store, for `outcome`, `withdraw`, `retry`, `dismiss` and `erase`. Null until the store is open. */
   readonly useStore: () => Store<Known> | null;
 }
 
@@ -100,6 +100,7 @@ const NO_STATUS = constant<StoreStatus>({
   connection: 'closed',
   offlineReason: null,
   pending: [],
+  waiting: [],
   failed: [],
   error: null,
 });

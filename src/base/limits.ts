@@ -105,6 +105,9 @@ export const LIMITS = {
   outboxBytes: 16 * 1024 * 1024,
   /** Updates that a store sends at once. An outage of over a day can leave so many with an unknown outcome. */
   outboxBatch: 64,
+  /** Done updates that a store keeps for a day. A restore may list them all as failed, so they fill half an outbox. */
+  doneUpdates: 5000,
+  doneBytes: 8 * 1024 * 1024,
   /** Updates of which one query can ask whether its answer includes them (rule A28). */
   soughtUpdates: 256,
   /** Answers that a store keeps, and their size as JSON; beyond, it drops the oldest. */

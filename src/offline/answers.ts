@@ -7,6 +7,8 @@ import { LIMITS } from '../base/limits.js';
 import { learn } from '../timestamp/past.js';
 import type { Arguments } from '../wire/messages.js';
 import type { QueuedUpdate } from './api.js';
+import { doneAfter, serialOf } from './done.js';
+import { aheadIn } from './inclusion.js';
 import { readValue } from './logged-values.js';
 import {
   type CachedAnswer,
@@ -20,17 +22,25 @@ import {
 
 /** Returns a query's value after an update. It is the same object if the update has no optimistic function. */
 export type Predict = (
-  query: Pick<CachedAnswer, 'operation' | 'args'>,
+  query: Pick<CachedAnswer, 'operation' | 'args' | 'version'>,
   value: unknown,
   update: QueuedUpdate,
 ) => unknown;
 
-/** Equal queries have equal keys, whatever the order of their arguments. */
-export const keyOf = (operation: string, args: Arguments): string =>
-  JSON.stringify([operation, args], (_, value: unknown) =>
-    typeof value !== 'object' || value === null || Array.isArray(value)
-      ? value
-      : Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1))),
+/** Equal queries have equal keys, whatever the order of their arguments. Each version of a page has its own keys. */
+export const keyOf = (
+  operation: string,
+  args: Arguments,
+  version: CachedAnswer['version'],
+): string =>
+  JSON.stringify(
+    version === undefined ? [operation, args] : [operation, args, version],
+    (_, value: unknown) =>
+      typeof value !== 'object' || value === null || Array.isArray(value)
+        ? value
+        : Object.fromEntries(
+            Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1)),
+          ),
   );
 
 /** Returns false if the answer cannot be used, so that the tab has to ask again. */
@@ -40,12 +50,9 @@ export function cacheAnswer(
   position: number,
   predict: Predict,
 ): boolean {
-  const { key, operation, args, guarantee, answeredAtMs, tracked, settled, seen } = entry;
-  const { lastClaimed } = state;
-  const includes = Math.max(settled, tracked?.n ?? 0);
-  const mayHaveUntracked =
-    lastClaimed !== null && lastClaimed.n > settled && lastClaimed.session !== tracked?.session;
-  if (entry.era !== state.era || mayHaveUntracked || includes < state.forgotten) return false;
+  const { key, operation, args, guarantee, answeredAtMs, version, isKept, seen } = entry;
+  const ahead = entry.era === state.era ? aheadIn(state, entry) : null;
+  if (ahead === null) return false;
   // Later queries also depend on an ignored answer, because another tab may have used that answer.
   see(state, seen);
   const cached = state.answers.get(key);
@@ -65,7 +72,10 @@ export function cacheAnswer(
     length: 'text' in entry ? entry.text.length : entry.length,
     value: given.value,
     isOptimistic: false,
-    includes,
+    includes: entry.settled,
+    ahead,
+    version,
+    isKept,
     timestamp: seen.prev,
     guarantee,
     answeredAtMs,
@@ -113,7 +123,7 @@ function replaceAnswer(
   predict: Predict,
 ): void {
   let answer = given;
-  for (const done of state.done) answer = withDone(answer, done, predict);
+  for (const done of doneAfter(state, given.includes)) answer = withDone(answer, done, predict);
   dropAnswer(state, key);
   // The cache holds the answers of one set of claims, so that an earlier tenant's data never show offline.
   const [oldest] = state.answers.values();
@@ -125,9 +135,14 @@ export function keepAnswer(state: StoreState, key: string, answer: CachedAnswer)
   const { answers } = state;
   answers.set(key, answer);
   state.answerBytes += key.length + answer.length;
-  for (const oldest of answers.keys()) {
-    if (answers.size <= LIMITS.cachedAnswers && state.answerBytes <= LIMITS.cachedBytes) return;
-    dropAnswer(state, oldest);
+  const hasRoom = (): boolean =>
+    answers.size <= LIMITS.cachedAnswers && state.answerBytes <= LIMITS.cachedBytes;
+  for (const sparesKept of [true, false]) {
+    for (const [oldest, { isKept, version }] of answers) {
+      if (hasRoom()) return;
+      const isSpared = oldest === key || (isKept === true && version === answer.version);
+      if (!sparesKept || !isSpared) dropAnswer(state, oldest);
+    }
   }
 }
 
@@ -151,14 +166,22 @@ export function includeDone(state: StoreState, done: Done, predict: Predict): vo
   }
 }
 
-function withDone(answer: CachedAnswer, { update, n }: Done, predict: Predict): CachedAnswer {
-  if (n <= answer.includes) return answer;
+/** Notes that no answer includes an update that has failed, because the update returns to the queue. */
+export function exclude({ answers }: StoreState, n: number): void {
+  for (const [key, answer] of answers)
+    if (answer.ahead.includes(n))
+      answers.set(key, { ...answer, ahead: answer.ahead.filter((each) => each !== n) });
+}
+
+function withDone(answer: CachedAnswer, done: Done, predict: Predict): CachedAnswer {
+  const includes = serialOf(done);
+  if (includes <= answer.includes || answer.ahead.includes(done.n)) return answer;
   let value: unknown;
   try {
-    value = predict(answer, answer.value, update);
+    value = predict(answer, answer.value, done.update);
   } catch {
     // A live query has reported the error while the update was pending.
     return answer;
   }
-  return value === answer.value ? answer : { ...answer, value, includes: n, isOptimistic: true };
+  return value === answer.value ? answer : { ...answer, value, includes, isOptimistic: true };
 }

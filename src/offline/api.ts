@@ -56,7 +56,30 @@ export interface StoreOptions<Known extends Operations = AnyOperations>
   /** Required, unless `token` is text or all operations are anonymous. @default the token's user, or '' */
   readonly user?: string;
   readonly optimistic?: Optimistic<Known>;
+  /**
+   * What an update that must wait holds back: all later updates of the queue, or only those that name it in `dependsOn`.
+   * @default 'queue'
+   */
+  readonly order?: 'queue' | 'dependencies';
+  /** Change it when the shape of an answer changes. The store shows no answer that was cached with another value. */
+  readonly cacheVersion?: string | number;
+  /** The queries whose answers a full cache drops last. */
+  readonly keep?: readonly (keyof Known['queries'] & string)[];
   readonly reconnect?: Omit<ReconnectOptions, 'giveUpMs'>;
+}
+
+export interface UnsentOptions {
+  /** As for `openStore`. */
+  readonly storage: string;
+  /** The user to leave out, whose store may be open. */
+  readonly except?: string | undefined;
+}
+
+export interface Unsent {
+  /** How many users have pending or failed updates. */
+  readonly users: number;
+  readonly pending: number;
+  readonly failed: number;
 }
 
 /** A value that changes. It fits React's `useSyncExternalStore` and Svelte's stores. */
@@ -96,7 +119,13 @@ export interface Failure {
   readonly outcome: 'refused' | 'unknown';
   readonly code: ErrorCode;
   readonly message: string;
+  /** The update was done, and then the cluster was restored from a backup that lacks it, or may lack it. */
+  readonly isLost?: true;
 }
+
+/** A pending update that has met an obstacle. The store keeps trying, and sends other updates meanwhile. */
+export type WaitingUpdate<Known extends Operations = AnyOperations> = QueuedUpdate<Known> &
+  Pick<Failure, 'code' | 'message'>;
 
 export type FailedUpdate<Known extends Operations = AnyOperations> = QueuedUpdate<Known> & Failure;
 
@@ -111,14 +140,16 @@ export interface StoreStatus<Known extends Operations = AnyOperations> {
   readonly offlineReason: string | null;
   /** The updates that wait or are being sent, oldest first. */
   readonly pending: readonly QueuedUpdate<Known>[];
-  /** The refused and unknown updates, until the application dismisses them. */
+  /** The pending updates that later updates may overtake, each with its reason. Empty with `order: 'queue'`. */
+  readonly waiting: readonly WaitingUpdate<Known>[];
+  /** The refused and unknown updates, until the application dismisses or retries them. */
   readonly failed: readonly FailedUpdate<Known>[];
   /** Why the storage fails or the queue pauses. Being offline is no error. */
   readonly error: HearsayError | null;
 }
 
 export interface QueueOptions {
-  /** The id of an earlier update. If that update fails, this update is listed as refused and never sent. */
+  /** The id of an earlier update, which must be done first. If that update fails, this update is listed as refused and never sent. */
   readonly dependsOn?: string;
 }
 
@@ -150,6 +181,18 @@ export interface Store<Known extends Operations = AnyOperations> {
   /** Resolves when the update is no longer pending, whichever tab has sent it. Rejects if the store closes first. */
   outcome<Result>(id: UpdateId<Result>): Promise<Outcome<Result>>;
 
+  /**
+   * Removes a pending update that has certainly had no effect, and lists its dependants as refused. Resolves with false,
+   * and changes nothing, if the update has ended or an attempt may have reached the cluster.
+   */
+  withdraw(id: string): Promise<boolean>;
+
+  /**
+   * Moves an update from the list `failed` back to the queue, once however many tabs call this. Resolves with the
+   * update's id, which may be new, or with null if the update is not listed.
+   */
+  retry<Result>(id: UpdateId<Result>): Promise<UpdateId<Result> | null>;
+
   /** Removes an update from the list `failed`. */
   dismiss(id: string): Promise<void>;
 
@@ -159,8 +202,11 @@ export interface Store<Known extends Operations = AnyOperations> {
    */
   erase(options?: { readonly updates?: boolean }): Promise<void>;
 
-  /** Ends the connection. Pending updates stay stored. */
-  close(): Promise<void>;
+  /**
+   * Ends the connection. Pending updates stay stored. With `refresh`, a store that is online first renews the answers
+   * that the page has read from an earlier visit.
+   */
+  close(options?: { readonly refresh?: boolean }): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }
 

@@ -17,5 +17,8 @@ export type {
   StoreOf,
   StoreOptions,
   StoreStatus,
+  Unsent,
+  UnsentOptions,
   UpdateId,
+  WaitingUpdate,
 } from './api.js';

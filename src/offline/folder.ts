@@ -1,21 +1,39 @@
 /** A shared log in a folder, with one LevelDB for each user. LevelDB locks it, so one process has it at a time. */
 
 import { createHash } from 'node:crypto';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { HearsayError, thrownText } from '../base/errors.js';
 import { makeDirectory, syncDirectory } from '../platform/files/atomic-file.js';
 import { isOpenInThisProcess, type Level, openLevel } from '../platform/journal/level-database.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
+import type { UnsentOptions } from './api.js';
+import type { OpenUserLog } from './unsent.js';
 
 /** Holds the first position. LevelDB drops damaged blocks silently, so each opening looks for gaps. */
 const FIRST = keyAt(0);
 
-export async function openFolder(storage: string, user: string): Promise<SharedLog> {
-  // A user's name may be no valid file name, or differ from another name only in case.
-  const folder = join(
-    storage,
-    `user-${createHash('sha256').update(user).digest('hex').slice(0, 32)}`,
-  );
+/** A user's name may be no valid file name, or differ from another name only in case. */
+const folderOf = (user: string): string =>
+  `user-${createHash('sha256').update(user).digest('hex').slice(0, 32)}`;
+
+export const openFolder = (storage: string, user: string): Promise<SharedLog> =>
+  openAt(join(storage, folderOf(user)));
+
+/** Lists the logs of all users but one. */
+export async function listFolders({ storage, except }: UnsentOptions): Promise<OpenUserLog[]> {
+  const names = await readdir(storage).catch((cause: NodeJS.ErrnoException) => {
+    if (cause.code === 'ENOENT') return [];
+    const message = `the offline storage cannot be listed: ${thrownText(cause)}`;
+    throw new HearsayError('UNAVAILABLE', message, { cause, definite: true, retriable: false });
+  });
+  const own = except === undefined ? null : folderOf(except);
+  return names
+    .filter((name) => /^user-[\da-f]{32}$/.test(name) && name !== own)
+    .map((name) => () => openAt(join(storage, name)));
+}
+
+async function openAt(folder: string): Promise<SharedLog> {
   let level: Level | undefined;
   try {
     await makeDirectory(folder, 0o700);

@@ -6,18 +6,40 @@ import { keepAnswer } from './answers.js';
 import { restored, summarized, type SummarizedAnswer } from './logged-values.js';
 import {
   type Authorship,
+  type CachedAnswer,
+  claimedOf,
+  emptyStore,
   type Entry,
   frozen,
   pastOf,
   type PlainPast,
   plainPast,
+  type Reason,
+  type Repeat,
+  settledOf,
   type StoreState,
 } from './state.js';
 
-const FORMAT = 1;
+const NEWEST_FORMAT = 2;
 
-interface Summary extends Omit<StoreState, 'past' | 'answers' | 'answerBytes'> {
+/** Release 3ff2e899 reads format 1. Its tabs keep working until an entry needs format 2, and then ask for a reload. */
+export function formatOf(entry: Entry | Summary): StoreState['format'] {
+  if (entry.kind === 'summary') return entry.format ?? 1;
+  if (entry.kind === 'queue') return entry.mayOvertake === true ? 2 : 1;
+  return ['wait', 'withdraw', 'retry', 'lost'].includes(entry.kind) ? 2 : 1;
+}
+
+/** The fields that an earlier release omits. */
+type LaterField = 'format' | 'isRestored' | 'withdrawn' | 'settled';
+
+interface Summary
+  extends Omit<StoreState, 'past' | 'answers' | 'answerBytes' | 'waiting' | 'repeats' | LaterField>,
+    Partial<Pick<StoreState, LaterField>> {
   readonly kind: 'summary';
+  readonly waiting?: readonly (readonly [n: number, reason: Reason])[];
+  readonly repeats?: readonly (readonly [id: string, repeat: Repeat])[];
+  /** The first update has an unreported claim. An earlier release knows no other claims. */
+  readonly isClaimed: boolean;
   readonly past: PlainPast;
   readonly answers: readonly (readonly [key: string, answer: SummarizedAnswer])[];
 }
@@ -29,20 +51,37 @@ type StoredItems = [format: unknown, entry: Entry | Summary, writer?: number, di
  * the first two items, so a difference follows as the fourth.
  */
 export function entryText(entry: Entry | Summary, writer = 0): string {
-  if (entry.kind !== 'answer' || 'text' in entry) return JSON.stringify([FORMAT, entry, writer]);
+  if (entry.kind !== 'answer' || 'text' in entry)
+    return JSON.stringify([formatOf(entry), entry, writer]);
   // This report concerns no claim and no update. It only adds the answer's timestamp to the older tab's session.
   const attempts = [{ kind: 'unsent', n: 0, seen: entry.seen }];
   const standIn = { kind: 'report', era: entry.era, claim: -1, attempts };
-  return JSON.stringify([FORMAT, standIn, writer, entry]);
+  return JSON.stringify([1, standIn, writer, entry]);
 }
 
 export function summaryText(state: StoreState): string {
   const { answerBytes: _, ...rest } = state;
   const answers = [...state.answers].flatMap(([key, answer]) => {
     const text = jsonOf(answer.value);
-    return text === undefined ? [] : [[key, summarized(answer, text)] as const];
+    return text === undefined ? [] : [[key, summarized(inFormat(state, answer), text)] as const];
   });
-  return entryText({ ...rest, kind: 'summary', past: plainPast(state.past), answers });
+  return entryText({
+    ...{ ...rest, kind: 'summary', past: plainPast(state.past), answers },
+    ...{ waiting: [...state.waiting], repeats: [...state.repeats] },
+    isClaimed: state.pending[0]?.claim !== undefined,
+  });
+}
+
+/** In format 1, updates keep their order, and `includes` alone names the last update that an answer reflects. */
+const inFormat = ({ format }: StoreState, answer: CachedAnswer): CachedAnswer =>
+  format === 1
+    ? { ...answer, includes: Math.max(answer.includes, ...answer.ahead), ahead: [] }
+    : answer;
+
+function fromFormat(state: StoreState, answer: CachedAnswer): CachedAnswer {
+  if (state.format !== 1) return answer;
+  const ahead = claimedOf(state).flatMap(({ n }) => (n <= answer.includes ? [n] : []));
+  return { ...answer, includes: Math.min(answer.includes, settledOf(state)), ahead };
 }
 
 /** An optimistic function may return a value that is not JSON. Only that answer is then lost. */
@@ -61,19 +100,22 @@ export function readEntry(text: string): (Entry | Summary) & Authorship {
     const message = 'the offline storage is damaged: save a copy, then delete the storage';
     throw new HearsayError('UNAVAILABLE', message, { cause, retriable: false });
   }
-  if (format === FORMAT) {
+  if (format === 1 || format === NEWEST_FORMAT) {
     const isFromOlderTab = writer === undefined && entry.kind !== 'summary';
     return isFromOlderTab ? { ...entry, isFromOlderTab } : (difference ?? entry);
   }
-  const message = `the offline storage has format ${String(format)}, and this release of hearsay reads format ${FORMAT}: reload or upgrade the application`;
+  const message = `the offline storage has format ${String(format)}, and this release of hearsay reads formats up to ${NEWEST_FORMAT}: reload or upgrade the application`;
   throw new HearsayError('VERSION', message, { definite: false });
 }
 
 export function stateOf(summary: Summary): StoreState {
-  const { kind: _, past, answers, ...rest } = summary;
-  const state: StoreState = { ...rest, past: pastOf(past), answers: new Map(), answerBytes: 0 };
+  const { kind: _, past, answers, waiting, repeats, isClaimed, ...rest } = summary;
+  const maps = { waiting: new Map(waiting), repeats: new Map(repeats) };
+  const state: StoreState = { ...emptyStore(), ...rest, ...maps, past: pastOf(past) };
+  if (state.format === 1)
+    for (const pending of claimedOf(state)) pending.claim = isClaimed ? state.claims : undefined;
   for (const { update } of state.pending) frozen(update);
   for (const settled of [...state.failed, ...state.done]) frozen(settled);
-  for (const [key, answer] of answers) keepAnswer(state, key, restored(answer));
+  for (const [key, answer] of answers) keepAnswer(state, key, fromFormat(state, restored(answer)));
   return state;
 }

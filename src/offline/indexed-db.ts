@@ -5,6 +5,7 @@
 
 import { HearsayError, thrownText } from '../base/errors.js';
 import type { LogEntry, SharedLog } from '../platform/ports/shared-log.js';
+import type { UnsentOptions } from './api.js';
 import type {
   IdbDatabase,
   IdbEvent,
@@ -13,16 +14,42 @@ import type {
   IdbRequest,
   IdbTransaction,
 } from './indexed-db-types.js';
+import type { OpenUserLog } from './unsent.js';
 
-declare const indexedDB: { open(name: string): IdbRequest<IdbDatabase> };
+declare const indexedDB: {
+  open(name: string): IdbRequest<IdbDatabase>;
+  databases(): Promise<{ readonly name: string }[]>;
+};
 declare const IDBKeyRange: IdbKeyRanges;
 
 const ENTRIES = 'entries';
 /** An empty object store with this prefix names the database. That name changes if the database is created again. */
 const IDENTITY = 'id ';
 
-export async function openIndexedDb(storage: string, user: string): Promise<SharedLog> {
-  const name = `hearsay ${JSON.stringify([storage, user])}`;
+const nameOf = (storage: string, user: string): string =>
+  `hearsay ${JSON.stringify([storage, user])}`;
+
+export const openIndexedDb = (storage: string, user: string): Promise<SharedLog> =>
+  openNamed(nameOf(storage, user));
+
+/** Lists the logs of all users but one. */
+export async function listIndexedDbs({ storage, except }: UnsentOptions): Promise<OpenUserLog[]> {
+  const prefix = nameOf(storage, '').slice(0, -'"]'.length);
+  const own = except === undefined ? null : nameOf(storage, except);
+  try {
+    return (await indexedDB.databases())
+      .filter(({ name }) => name.startsWith(prefix) && name !== own)
+      .map(
+        ({ name }) =>
+          () =>
+            openNamed(name),
+      );
+  } catch (error) {
+    throw failureOf(error);
+  }
+}
+
+async function openNamed(name: string): Promise<SharedLog> {
   try {
     return new IndexedDbLog(name, await openDatabase(name));
   } catch (error) {

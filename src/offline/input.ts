@@ -10,30 +10,50 @@ import { userOf } from '../client/login.js';
 import { alternatives, show } from '../base/phrases.js';
 import { type Arguments, copyArguments } from '../wire/arguments.js';
 import { pack } from '../wire/msgpack.js';
-import type { StoreOptions } from './api.js';
+import type { StoreOptions, UnsentOptions } from './api.js';
 
 const OPTIONS = [
-  ...['storage', 'user', 'optimistic', 'reconnect', 'token', 'ca'],
+  ...['storage', 'user', 'optimistic', 'order', 'cacheVersion', 'keep', 'reconnect', 'token', 'ca'],
   ...['consistency', 'timeoutMs', 'minCopies', 'minZones', 'copies'],
 ];
 
-function expectKnown(given: object, names: readonly string[]): void {
-  const wrong = Object.keys(given).find((name) => !names.includes(name));
-  if (wrong === undefined) return;
+function expectKnown(call: string, given: object, names: readonly string[]): void {
+  const odd = Object.keys(given).find((name) => !names.includes(name));
+  if (odd === undefined) return;
   throw new HearsayError(
     'INVALID',
-    `openStore has no option ${show(wrong)}; ${alternatives(wrong, names)}`,
+    `${call} has no option ${show(odd)}; ${alternatives(odd, names)}`,
   );
+}
+
+function expectStorage(call: string, storage: unknown): void {
+  if (typeof storage === 'string' && storage !== '') return;
+  const message = `${call} needs the option storage: a name in a browser, or a folder in Node`;
+  throw new HearsayError('INVALID', message);
+}
+
+const wrong = (option: string, expected: string, given: unknown): HearsayError =>
+  new HearsayError('INVALID', `${option} must be ${expected}, not ${show(given)}`);
+
+export function expectUnsentOptions(options: UnsentOptions): void {
+  expectStorage('countUnsent', options?.storage);
+  expectKnown('countUnsent', options, ['storage', 'except']);
+  const { except = '' } = options;
+  if (typeof (except as unknown) !== 'string') throw wrong('except', 'the name of a user', except);
 }
 
 /** Throws HearsayError INVALID for a wrong option. */
 export function settingsOf(options: StoreOptions): Required<ClientOptions> {
-  if (typeof (options?.storage as unknown) !== 'string' || options.storage === '') {
-    const message = 'openStore needs the option storage: a name in a browser, or a folder in Node';
-    throw new HearsayError('INVALID', message);
-  }
-  expectKnown(options, OPTIONS);
-  expectKnown(options.reconnect ?? {}, ['firstPauseMs', 'longestPauseMs']);
+  expectStorage('openStore', options?.storage);
+  expectKnown('openStore', options, OPTIONS);
+  const { order = 'queue', cacheVersion = '', keep = [] } = options;
+  if (!['queue', 'dependencies'].includes(order))
+    throw wrong('order', "'queue' or 'dependencies'", order);
+  if (typeof cacheVersion !== 'string' && !Number.isFinite(cacheVersion))
+    throw wrong('cacheVersion', 'a text or a number', cacheVersion);
+  if (!Array.isArray(keep) || keep.some((name) => typeof name !== 'string'))
+    throw wrong('keep', 'a list with the names of queries', keep);
+  expectKnown('openStore', options.reconnect ?? {}, ['firstPauseMs', 'longestPauseMs']);
   reconnectOf(options.reconnect);
   const { token = '' } = options;
   const settings = withDefaults({ ...options, token: typeof token === 'function' ? '' : token });

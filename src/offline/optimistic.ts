@@ -5,18 +5,21 @@ import { HearsayError, thrownText } from '../base/errors.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import { show } from '../base/phrases.js';
 import type { Predict } from './answers.js';
-import type { Optimistic } from './api.js';
+import type { Optimistic, StoreOptions } from './api.js';
 import type { Drafts } from './drafts.js';
 import type { CachedAnswer, StoreState } from './state.js';
 
 /** The returned function throws HearsayError INVALID if an optimistic function fails. */
-export function predictorOf(optimistic: Optimistic, user: string): Predict {
+export function predictorOf(
+  { optimistic = {}, cacheVersion }: StoreOptions,
+  user: string,
+): Predict {
   const functions = new Map(
     Object.entries(optimistic).map(([query, updates]) => [query, functionsOf(query, updates)]),
   );
   return (query, value, { operation, args, id, timeMs }) => {
     const apply = functions.get(query.operation)?.get(operation);
-    if (apply === undefined) return value;
+    if (apply === undefined || query.version !== cacheVersion) return value;
     try {
       const next = apply(value, args, { query: query.args, id, user, timeMs });
       if (next === undefined) throw new Error('it returned nothing');
@@ -45,9 +48,9 @@ function functionsOf(
   throw new HearsayError('INVALID', message);
 }
 
-/** Returns an error if an optimistic function can never run, because the service lacks its query or update. */
+/** Returns an error if an option has no effect, because the service lacks the query or update that it names. */
 export function misnamedIn(
-  optimistic: Optimistic,
+  { optimistic = {}, keep = [] }: StoreOptions,
   operations: readonly OperationDescription[],
 ): HearsayError | null {
   const has = (kind: string, name: string): boolean =>
@@ -61,7 +64,12 @@ export function misnamedIn(
       `the service has no ${missing}: name each function optimistic.QUERY.UPDATE`,
     );
   }
-  return null;
+  const kept = keep.find((name) => !has('query', name));
+  if (kept === undefined) return null;
+  return new HearsayError(
+    'INVALID',
+    `the service has no query ${show(kept)}: correct the option keep`,
+  );
 }
 
 /** A cached answer with the pending updates and the drafts applied. */
@@ -70,7 +78,7 @@ export interface Projection {
   readonly rollbacks: number;
   /** What the ids of the applied drafts rest on. Null without a draft. */
   readonly assumption: string | null;
-  /** The number of the last update that was applied. */
+  /** The highest number that was queued or drafted. */
   readonly n: number;
   readonly value: unknown;
   readonly isOptimistic: boolean;
@@ -85,18 +93,20 @@ export function project(
   predict: Predict,
 ): Projection {
   const { pending, rollbacks } = state;
-  const { position, includes } = answer;
+  const { position, ahead } = answer;
   const assumed = drafts.assumption(state);
   const isUsable =
     earlier?.position === position &&
     earlier.rollbacks === rollbacks &&
-    earlier.n >= includes &&
+    earlier.n >= (state.done.at(-1)?.n ?? state.forgotten) &&
     (earlier.assumption ?? assumed) === assumed;
-  const start = isUsable ? earlier : { ...answer, n: includes, error: null };
-  let { value, n, error } = start;
+  const start = isUsable ? earlier : { ...answer, n: 0, error: null };
+  let { value, error } = start;
   const stored = pending.slice(pending.findLastIndex((each) => each.n <= start.n) + 1);
-  for (const next of [...stored, ...drafts.after(start.n, state)]) {
-    n = next.n;
+  const drafted = drafts.after(start.n, state);
+  const included = new Set(ahead);
+  for (const next of [...stored, ...drafted]) {
+    if (included.has(next.n)) continue;
     try {
       value = predict(answer, value, next.update);
     } catch (thrown) {
@@ -105,6 +115,7 @@ export function project(
     }
   }
   const isOptimistic = start.isOptimistic || value !== start.value;
+  const n = drafted.at(-1)?.n ?? Math.max(start.n, state.n);
   const assumption = n > state.n ? assumed : null;
   return { position, rollbacks, assumption, n, value, isOptimistic, error };
 }

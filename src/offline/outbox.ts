@@ -1,78 +1,69 @@
-/** Applies the entries that concern the queue of updates. Updates leave the queue in order (rule A29). */
+/** Applies the entries that queue and send updates (rule A29). */
 
 import { assert } from '../base/assert.js';
-import { bytesOf } from '../base/bytes.js';
 import { laterStamp } from '../timestamp/stamp.js';
-import type { Failure, QueuedUpdate } from './api.js';
-import { numberIn } from './outcomes.js';
+import type { QueuedUpdate } from './api.js';
+import { remember } from './done.js';
+import { describeIfFailed, fail, failureOfDependant, list } from './failures.js';
 import {
   type Attempt,
   type Body,
+  claimedOf,
   type Done,
-  type Entry,
+  type EntryOf,
   frozen,
   type Pending,
+  pendingWith,
   see,
+  sizeOf,
   type StoreState,
 } from './state.js';
 
-type EntryOf<Kind> = Extract<Entry, { kind: Kind }>;
-
-/** Acknowledged updates are remembered within these bounds. An answer that lacks a forgotten update is ignored. */
-const DONE_UPDATES = 256;
-const DONE_BYTES = 4 * 1024 * 1024;
-
-export const sizeOf = ({ args }: Pick<QueuedUpdate, 'args'>): number => JSON.stringify(args).length;
-
 /** Returns the id of the new update. */
 export function queue(state: StoreState, entry: EntryOf<'queue'>): string {
-  const { operation, args, timeMs, dependsOn } = entry;
+  const { operation, args, timeMs, dependsOn, mayOvertake } = entry;
   const { session } = state;
   assert(session !== null, 'an update was queued before its store was opened');
   const n = ++state.n;
-  const update = frozen({ id: `${session}:${n}`, operation, args, timeMs });
+  const update: QueuedUpdate = frozen({ id: `${session}:${n}`, operation, args, timeMs });
   state.bytes += sizeOf(update);
   state.changes++;
-  const cause = dependsOn === null ? null : describeIfFailed(state, dependsOn);
-  if (cause === null)
-    state.pending.push({ update, session, n, dependsOn, body: null, attempts: 0, doubts: 0 });
-  else state.failed.push(frozen({ ...update, ...failureOfDependant(cause) }));
+  const cause = describeIfFailed(state, dependsOn);
+  if (cause !== null) list(state, update, failureOfDependant(cause), { dependsOn, keepsId: true });
+  else state.pending.push({ update, session, n, dependsOn, mayOvertake, ...UNSENT });
   return update.id;
 }
 
-/** An update that is neither pending nor done has failed, even if it was dismissed since. */
-function describeIfFailed(
-  { pending, failed, done, forgotten }: StoreState,
-  id: string,
-): string | null {
-  const isNamed = ({ update }: Pending | Done): boolean => update.id === id;
-  if (pending.findLast(isNamed) ?? done.findLast(isNamed)) return null;
-  const listed = failed.find((update) => update.id === id);
-  if (listed !== undefined) return describe(listed);
-  return numberIn(id) > forgotten ? id : null;
-}
+export const UNSENT = { body: null, attempts: 0, doubts: 0 } as const;
 
-const describe = ({ operation, id }: QueuedUpdate): string => `${operation} (${id})`;
-
-/** Returns whether the claim holds. A claim that another tab has overtaken changes nothing. */
+/** Returns whether the claim holds. A claim that another claim has overtaken changes nothing. */
 export function claim(
   state: StoreState,
   { era, claim: serial, updates }: EntryOf<'claim'>,
 ): boolean {
   if (era !== state.era || serial !== state.claims + 1) return false;
-  const fits = ({ n, body }: (typeof updates)[number], index: number): boolean =>
-    state.pending[index]?.n === n && (state.pending[index].body ?? body) !== null;
-  if (!updates.every(fits)) return false;
+  const claimed = updates.flatMap(({ n, body }, index) => {
+    const pending = pendingWith(state, n);
+    if (pending === undefined || (pending.body ?? body) === null) return [];
+    return pending.mayOvertake === true || pending === state.pending[index] ? [pending] : [];
+  });
+  const last = claimed.at(-1);
+  if (last === undefined || claimed.length < updates.length) return false;
   state.claims = serial;
-  state.isClaimed = true;
-  for (const [index, { body }] of updates.entries()) {
-    const pending = state.pending[index] as Pending;
-    pending.body ??= body as Body;
+  if (last.n > (state.lastClaimed?.n ?? 0))
+    state.lastClaimed = { session: last.session, n: last.n };
+  const takenOver = claimed[0]?.claim;
+  const batch = new Set(claimed);
+  for (const other of claimedOf(state)) {
+    if (other.claim === takenOver) other.claim = undefined;
+    if (other.n < last.n && !batch.has(other)) other.isOvertaken = true;
+  }
+  for (const [index, pending] of claimed.entries()) {
+    pending.body ??= updates[index]?.body as Body;
+    pending.claim = serial;
     pending.attempts++;
     pending.doubts++;
     state.stamp = laterStamp(state.stamp, pending.body.stamp);
-    if (pending.n > (state.lastClaimed?.n ?? 0))
-      state.lastClaimed = { session: pending.session, n: pending.n };
   }
   return true;
 }
@@ -83,59 +74,34 @@ export function report(
   { era, claim: serial, attempts }: EntryOf<'report'>,
   onDone: (done: Done) => void,
 ): void {
-  if (serial === state.claims) state.isClaimed = false;
+  for (const pending of claimedOf(state)) if (pending.claim === serial) pending.claim = undefined;
   if (era !== state.era) return;
+  let isBehind = false;
   for (const attempt of attempts) {
+    const pending = pendingWith(state, attempt.n);
     if (attempt.seen !== undefined) see(state, attempt.seen);
-    const pending = state.pending.find(({ n }) => n >= attempt.n);
-    if (pending?.n !== attempt.n) continue;
-    if (attempt.kind === 'unsent') {
+    if (pending === undefined) continue;
+    if (attempt.kind === 'unsent' || ('hadNoEffect' in attempt && attempt.hadNoEffect))
       pending.doubts--;
-      // No replica can have this stamp, and the stamp would expire.
-      if (--pending.attempts === 0) pending.body = null;
-      continue;
-    }
-    if ('hadNoEffect' in attempt && attempt.hadNoEffect) pending.doubts--;
+    // No replica can have this stamp, and the stamp would expire.
+    if (attempt.kind === 'unsent' && --pending.attempts === 0) pending.body = null;
     // An update behind an unsettled update is sent again. The replicas then repeat their answer.
-    if (pending === state.pending[0]) settle(state, pending, attempt, onDone);
+    const isInTurn = pending.mayOvertake === true ? !isBehind : pending === state.pending[0];
+    if (!isInTurn || attempt.kind === 'unsent' || attempt.kind === 'interrupted') isBehind = true;
+    else if (attempt.kind === 'done') onDone(remember(state, pending, attempt));
+    else refuse(state, pending, attempt);
   }
 }
 
-function settle(
+function refuse(
   state: StoreState,
   pending: Pending,
-  attempt: Exclude<Attempt, { kind: 'unsent' }>,
-  onDone: (done: Done) => void,
+  { kind, code, message }: Extract<Attempt, { message: string }>,
 ): void {
-  if (attempt.kind === 'interrupted') return;
-  if (attempt.kind === 'done') {
-    const { update, n } = pending;
-    const done = frozen({ update, n, result: attempt.result, copies: attempt.copies });
-    state.pending.shift();
-    state.bytes -= sizeOf(update);
-    state.changes++;
-    remember(state, done);
-    return onDone(done);
-  }
-  const { code, message } = attempt;
-  const hadNoEffect = attempt.kind === 'ordered-refusal' || pending.doubts === 0;
-  fail(state, pending, { outcome: hadNoEffect ? 'refused' : 'unknown', code, message });
-}
-
-function remember(state: StoreState, done: Done): void {
-  state.done.push(done);
-  state.doneBytes += bytesOf(done);
-  while (state.done.length > DONE_UPDATES || state.doneBytes > DONE_BYTES) {
-    const oldest = state.done.shift() as Done;
-    state.doneBytes -= bytesOf(oldest);
-    state.forgotten = oldest.n;
-  }
-}
-
-export function forgetDone(state: StoreState): void {
-  state.forgotten = state.done.at(-1)?.n ?? state.forgotten;
-  state.done = [];
-  state.doneBytes = 0;
+  const isRefused = kind === 'ordered-refusal' || pending.doubts === 0;
+  const failure = { outcome: isRefused ? 'refused' : 'unknown', code, message } as const;
+  // The id of a forced update keeps its refusal as its result.
+  fail(state, pending, failure, kind !== 'ordered-refusal' && isRefused);
 }
 
 /** Another tab's lookup may have succeeded meanwhile. That tab's attempt then decides. */
@@ -143,52 +109,23 @@ export function refuseLookup(
   state: StoreState,
   { n, code, message }: EntryOf<'lookup-refused'>,
 ): void {
-  const [first] = state.pending;
-  if (first?.n === n && first.body === null)
-    fail(state, first, { outcome: 'refused', code, message });
+  const pending = pendingWith(state, n);
+  if (pending?.body === null && (pending.mayOvertake === true || pending === state.pending[0]))
+    fail(state, pending, { outcome: 'refused', code, message }, true);
 }
 
-/** Moves an update to the failed updates, with all updates that depend on it. Those were never sent. */
-function fail(state: StoreState, failed: Pending, failure: Failure): void {
-  const causes = new Map<string | null, string>();
-  state.pending = state.pending.filter((pending) => {
-    const cause = causes.get(pending.dependsOn);
-    if (pending !== failed && cause === undefined) return true;
-    const { update } = pending;
-    causes.set(update.id, describe(update));
-    state.failed.push(frozen({ ...update, ...(cause ? failureOfDependant(cause) : failure) }));
-    return false;
-  });
-  state.changes++;
-  state.rollbacks++;
-}
-
-const failureOfDependant = (cause: string): Failure => ({
-  outcome: 'refused',
-  code: 'REFUSED',
-  message: `the update was not sent, because it depends on the failed update ${cause}`,
-});
-
-/** Lists all pending updates as failed. They depend on a state that the new cluster never had. */
-export function failAll(state: StoreState, message: string): void {
-  for (const { update, doubts } of state.pending.splice(0)) {
-    const outcome = doubts === 0 ? 'refused' : 'unknown';
-    state.failed.push(frozen({ ...update, outcome, code: 'UNAVAILABLE', message }));
-  }
-  state.changes++;
-  state.rollbacks++;
-}
-
-export function dismiss(state: StoreState, id: string): void {
-  const at = state.failed.findIndex((update) => update.id === id);
-  if (at === -1) return;
-  for (const update of state.failed.splice(at, 1)) state.bytes -= sizeOf(update);
+/** Lets later updates overtake these updates. */
+export function setAside(state: StoreState, { updates }: EntryOf<'wait'>): void {
+  for (const { n, code, message } of updates)
+    if (pendingWith(state, n) !== undefined) state.waiting.set(n, { code, message });
   state.changes++;
 }
 
 export function eraseUpdates(state: StoreState): void {
   state.pending = [];
+  state.waiting.clear();
   state.failed = [];
+  state.repeats.clear();
   state.bytes = 0;
   state.changes++;
   state.rollbacks++;

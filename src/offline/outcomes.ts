@@ -1,9 +1,8 @@
 /** The callers that wait for the outcomes of queued updates. */
 
-import { countBelow } from '../base/count-below.js';
 import { HearsayError } from '../base/errors.js';
 import type { Failure, Outcome } from './api.js';
-import type { StoreState } from './state.js';
+import { pendingWithId, type StoreState } from './state.js';
 
 interface Waiter {
   readonly id: string;
@@ -15,10 +14,14 @@ const FORGOTTEN: Failure = {
   outcome: 'unknown',
   code: 'EXPIRED',
   message:
-    'the store does not remember this update: it was dismissed or erased, or many later updates are done',
+    'the store does not remember this update: it was dismissed, erased or retried under a new id, or many later updates are done',
 };
 
-export const numberIn = (id: string): number => Number(id.slice(id.lastIndexOf(':') + 1));
+const WITHDRAWN: Failure = {
+  outcome: 'refused',
+  code: 'REFUSED',
+  message: 'the update was withdrawn',
+};
 
 export class Outcomes {
   readonly #waiters = new Set<Waiter>();
@@ -48,14 +51,15 @@ export class Outcomes {
   }
 }
 
-/** Searches by halves, because thousands of callers may wait. */
-const isPending = ({ pending }: StoreState, id: string): boolean =>
-  pending[countBelow(pending, numberIn(id), ({ n }) => n)]?.update.id === id;
+const isPending = (state: StoreState, id: string): boolean =>
+  pendingWithId(state, id) !== undefined;
 
-function outcomeOf({ done, failed }: StoreState, id: string): Outcome {
+function outcomeOf({ done, failed, withdrawn }: StoreState, id: string): Outcome {
   const success = done.findLast(({ update }) => update.id === id);
   if (success !== undefined)
     return { outcome: 'done', result: success.result, copies: success.copies };
-  const { outcome, code, message } = failed.findLast((update) => update.id === id) ?? FORGOTTEN;
-  return { outcome, code, message };
+  const { outcome, code, message, isLost } =
+    failed.findLast((update) => update.id === id) ??
+    (withdrawn.includes(id) ? WITHDRAWN : FORGOTTEN);
+  return { outcome, code, message, ...(isLost === true ? { isLost } : {}) };
 }

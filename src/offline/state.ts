@@ -3,6 +3,7 @@
  * all tabs agree on the queue without a lock. Entries are JSON, and their form is a stored format.
  */
 
+import { countBelow } from '../base/count-below.js';
 import type { Difference } from '../base/difference.js';
 import type { ErrorCode } from '../base/errors.js';
 import type { Origin, SessionId } from '../base/ids.js';
@@ -14,6 +15,9 @@ import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { learnFrom } from '../wire/client-update.js';
 import type { Answered, Arguments } from '../wire/messages.js';
 import type { FailedUpdate, QueuedUpdate } from './api.js';
+
+/** Replicas may have forgotten whether they executed an update with an older stamp (rules A32, B6). */
+export const MEMORY_MS = 24 * 3_600_000;
 
 /** What makes every attempt of an update equal. It is stored before the first attempt. */
 export interface Body {
@@ -27,6 +31,14 @@ export interface Pending {
   readonly session: SessionId;
   readonly n: number;
   readonly dependsOn: string | null;
+  /** The update may be sent while earlier updates wait. */
+  readonly mayOvertake?: true | undefined;
+  /** The arguments with which a lost update once took effect. */
+  readonly completed?: Arguments | undefined;
+  /** The latest claim of the update, until its tab has reported. */
+  claim?: number | undefined;
+  /** A later update may have executed without this update. */
+  isOvertaken?: true;
   /** Null until a tab claims the update. */
   body: Body | null;
   /** The attempts that may have left their tab. */
@@ -40,6 +52,20 @@ export interface Done {
   readonly n: number;
   readonly result: unknown;
   readonly copies: number;
+  /** Ascends in the order of the acknowledgements. Absent if it equals `n`. */
+  readonly serial?: number;
+  /** The time of the update's stamp. An earlier release omits it. */
+  readonly stampMs?: number;
+  readonly dependsOn?: string;
+  /** The arguments that a lookup has completed. */
+  readonly completed?: Arguments;
+  readonly isOvertaken?: true;
+}
+
+/** How `retry` returns a failed update to the queue. */
+export interface Repeat extends Pick<Pending, 'dependsOn' | 'completed'> {
+  /** No replica knows the id. The update then keeps it, because it may be the key of a row. */
+  readonly keepsId: boolean;
 }
 
 /** The latest value of a query that the log has. The log's next difference starts from it. */
@@ -68,8 +94,14 @@ export interface CachedAnswer {
   /** That value, with the effects of the updates that were acknowledged since. */
   readonly value: unknown;
   readonly isOptimistic: boolean;
-  /** The number of the last update that `value` reflects. */
+  /** `value` reflects the done updates up to this serial. */
   readonly includes: number;
+  /** The numbers of further updates that `value` reflects. */
+  readonly ahead: readonly number[];
+  /** The option `cacheVersion` of the tab that has asked. */
+  readonly version?: string | number | undefined;
+  /** A full cache drops other answers first. */
+  readonly isKept?: true | undefined;
   readonly timestamp: PlainTimestamp;
   readonly guarantee: Answered['guarantee'];
   readonly answeredAtMs: number;
@@ -82,29 +114,41 @@ export interface CachedAnswer {
 }
 
 export interface StoreState {
+  /** The highest format among the entries so far. */
+  format: 1 | 2;
   clusterId: string | null;
   /** Counts changes of the cluster. Replies from an earlier cluster are ignored. */
   era: number;
+  /** The cluster was restored from a backup, and no tab has asked yet which done updates it has. */
+  isRestored: boolean;
   erasures: number;
   /** The session of new updates. Numbers continue across sessions. */
   session: SessionId | null;
   n: number;
+  /** Ordered by number. */
   pending: Pending[];
+  /** Why pending updates wait, by their numbers. */
+  waiting: Map<number, Reason>;
   failed: FailedUpdate[];
+  /** By the ids of failed updates. */
+  repeats: Map<string, Repeat>;
+  /** The ids of the latest withdrawn updates. */
+  withdrawn: string[];
   /** The size of the arguments in `pending` and `failed`. */
   bytes: number;
-  /** Counts the changes of `pending` and `failed`. */
+  /** Counts the changes of `pending`, `waiting` and `failed`. */
   changes: number;
-  /** Counts the updates that have left `pending` without success. */
+  /** Counts the changes of `pending`, except new updates and the success of the first update. */
   rollbacks: number;
-  /** The latest acknowledged updates, for their results and for answers that lack them. */
+  /** The latest acknowledged updates, in the order of their serials. */
   done: Done[];
   doneBytes: number;
-  /** The number of the last update that has left `done`. */
+  /** A lower bound of `settledOf`, which must never fall. */
+  settled: number;
+  /** The serial of the last update that has left `done` for its age. */
   forgotten: number;
   claims: number;
-  /** The tab of the latest claim has not reported yet. */
-  isClaimed: boolean;
+  /** The highest update that was ever claimed. */
   lastClaimed: Pick<Pending, 'session' | 'n'> | null;
   past: Past;
   /** The greatest stamp that was seen or given. */
@@ -131,10 +175,15 @@ export interface Reason {
   readonly message: string;
 }
 
+/** Why an update has to wait. */
+export interface Obstacle extends Reason {
+  readonly n: number;
+}
+
 /** How one attempt has ended. */
 export type Attempt = { readonly n: number; readonly seen?: Seen } & (
   | { readonly kind: 'done'; readonly result: unknown; readonly copies: number }
-  /** The attempt has not left its tab. */
+  /** The attempt has not left its tab, or was turned away for now without any effect. */
   | { readonly kind: 'unsent' }
   /** A refusal in the order of forced updates is the result of all attempts. */
   | ({ readonly kind: 'ordered-refusal' } & Reason)
@@ -150,7 +199,7 @@ export interface Asked {
   readonly after: number;
   /** The query's dependencies cover the log's answers up to this position. */
   readonly readUpTo: number;
-  /** The query's dependencies cover all updates up to this number that take effect. */
+  /** The query's dependencies cover the done updates up to this serial. */
   readonly settled: number;
 }
 
@@ -158,7 +207,8 @@ export type Entry =
   /** Each start uses a new session, so a copy of the storage gives no two updates one id. */
   | { readonly kind: 'open'; readonly session: SessionId }
   | { readonly kind: 'cluster'; readonly clusterId: string }
-  | ({ readonly kind: 'queue'; readonly dependsOn: string | null } & Omit<QueuedUpdate, 'id'>)
+  | ({ readonly kind: 'queue' } & Pick<Pending, 'dependsOn' | 'mayOvertake'> &
+      Omit<QueuedUpdate, 'id'>)
   /** A tab may send these updates once, if no other claim came first. */
   | {
       readonly kind: 'claim';
@@ -173,17 +223,32 @@ export type Entry =
       readonly attempts: readonly Attempt[];
     }
   | ({ readonly kind: 'lookup-refused'; readonly n: number } & Reason)
+  | { readonly kind: 'wait'; readonly updates: readonly Obstacle[] }
   | { readonly kind: 'dismiss'; readonly id: string }
+  | { readonly kind: 'withdraw'; readonly id: string }
+  | ({ readonly kind: 'retry'; readonly id: string } & Pick<Pending, 'mayOvertake'>)
+  /** The numbers of the done updates that a restored cluster lacks, and of those that it may lack. */
+  | {
+      readonly kind: 'lost';
+      readonly era: number;
+      readonly lost: readonly number[];
+      readonly doubtful: readonly number[];
+    }
   | ({
       readonly kind: 'answer';
       /** The tracked session and its last included update. Null if the replica did not report that. */
       readonly tracked: Pick<Pending, 'session' | 'n'> | null;
+      /** Whether the answer includes the updates that the query has sought, by their numbers. */
+      readonly found?: Readonly<Record<number, boolean>>;
       readonly seen: Seen;
     } & Asked &
       WrittenValue &
-      Pick<CachedAnswer, 'operation' | 'args' | 'guarantee' | 'answeredAtMs' | 'claimsDigest'>)
+      Pick<CachedAnswer, 'operation' | 'args' | 'guarantee' | 'answeredAtMs' | 'claimsDigest'> &
+      Pick<CachedAnswer, 'version' | 'isKept'>)
   | { readonly kind: 'query-refused'; readonly key: string }
   | { readonly kind: 'erase'; readonly updates: boolean };
+
+export type EntryOf<Kind> = Extract<Entry, { kind: Kind }>;
 
 export interface Authorship {
   /** A tab of an earlier release has written the entry. */
@@ -196,21 +261,26 @@ export const noPast = (): Past => ({
 });
 
 export const emptyStore = (): StoreState => ({
+  format: 1,
   clusterId: null,
   era: 0,
+  isRestored: false,
   erasures: 0,
   session: null,
   n: 0,
   pending: [],
+  waiting: new Map(),
   failed: [],
+  repeats: new Map(),
+  withdrawn: [],
   bytes: 0,
   changes: 0,
   rollbacks: 0,
   done: [],
   doneBytes: 0,
+  settled: 0,
   forgotten: 0,
   claims: 0,
-  isClaimed: false,
   lastClaimed: null,
   past: noPast(),
   stamp: ZERO_STAMP,
@@ -218,8 +288,36 @@ export const emptyStore = (): StoreState => ({
   answerBytes: 0,
 });
 
-/** All updates up to this number have left the queue. */
-export const settledOf = ({ pending, n }: StoreState): number => (pending[0]?.n ?? n + 1) - 1;
+/** No done update has a higher serial, and each further one will. While updates keep their order, serials are numbers. */
+export const settledOf = ({ settled, pending, n }: StoreState): number =>
+  Math.max(settled, (pending[0]?.n ?? n + 1) - 1);
+
+export const numberIn = (id: string): number => Number(id.slice(id.lastIndexOf(':') + 1));
+
+export const sessionIn = (id: string): SessionId => id.slice(0, id.lastIndexOf(':')) as SessionId;
+
+export const sizeOf = ({ args }: Pick<QueuedUpdate, 'args'>): number => JSON.stringify(args).length;
+
+export function pendingWith({ pending }: StoreState, n: number): Pending | undefined {
+  const found = pending[countBelow(pending, n, (each) => each.n)];
+  return found?.n === n ? found : undefined;
+}
+
+export function pendingWithId(state: StoreState, id: string): Pending | undefined {
+  const found = pendingWith(state, numberIn(id));
+  return found?.update.id === id ? found : undefined;
+}
+
+/** Returns the start of the queue, up to the last update that may have been claimed. */
+export const claimedOf = ({ pending, lastClaimed }: StoreState): Pending[] =>
+  pending.slice(
+    0,
+    countBelow(pending, (lastClaimed?.n ?? 0) + 1, ({ n }) => n),
+  );
+
+/** Returns the pending updates that may have taken effect. */
+export const inDoubt = (state: StoreState): Pending[] =>
+  claimedOf(state).filter(({ doubts }) => doubts > 0);
 
 export const timestampOf = (plain: PlainTimestamp): VectorTimestamp =>
   VectorTimestamp.of(Object.entries(plain) as [Origin, number][]);

@@ -3,21 +3,23 @@
 import { unreachable } from '../base/assert.js';
 import { isContinued } from '../base/ids.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
-import { cacheAnswer, dropAnswer, dropAnswers, includeDone, type Predict } from './answers.js';
-import { onOlderTabWrote } from './logged-values.js';
 import {
-  claim,
-  dismiss,
-  eraseUpdates,
-  failAll,
-  forgetDone,
-  queue,
-  refuseLookup,
-  report,
-} from './outbox.js';
-import { type Authorship, type Entry, noPast, type StoreState } from './state.js';
+  cacheAnswer,
+  dropAnswer,
+  dropAnswers,
+  exclude,
+  includeDone,
+  type Predict,
+} from './answers.js';
+import { forgetDone, listLost } from './done.js';
+import { dismiss, failAll, withdraw } from './failures.js';
+import { formatOf } from './format.js';
+import { onOlderTabWrote } from './logged-values.js';
+import { claim, eraseUpdates, queue, refuseLookup, report, setAside } from './outbox.js';
+import { retry } from './retry.js';
+import { type Authorship, type Entry, noPast, numberIn, type StoreState } from './state.js';
 
-/** For `queue`, the update's id. For `claim` and `answer`, whether the entry took effect. */
+/** For `queue` and `retry`, the update's id. For `claim`, `withdraw` and `answer`, whether the entry took effect. */
 export type Applied = string | boolean;
 
 export function stepStore(
@@ -27,6 +29,7 @@ export function stepStore(
   predict: Predict,
 ): Applied {
   if (entry.isFromOlderTab === true) onOlderTabWrote(state);
+  if (formatOf(entry) === 2) state.format = 2;
   switch (entry.kind) {
     case 'queue':
       return queue(state, entry);
@@ -34,6 +37,19 @@ export function stepStore(
       return claim(state, entry);
     case 'answer':
       return cacheAnswer(state, entry, position, predict);
+    case 'withdraw':
+      return withdraw(state, entry.id);
+    case 'retry': {
+      const id = retry(state, entry);
+      if (id === entry.id) exclude(state, numberIn(id));
+      return id;
+    }
+    case 'wait':
+      setAside(state, entry);
+      break;
+    case 'lost':
+      listLost(state, entry);
+      break;
     case 'open':
       state.session = entry.session;
       break;
@@ -75,7 +91,13 @@ function changeCluster(state: StoreState, clusterId: string): void {
   state.era++;
   state.past = noPast();
   dropAnswers(state);
-  if (isContinued(earlier, clusterId)) return;
+  if (!isContinued(earlier, clusterId)) replaceCluster(state, earlier);
+  state.isRestored = state.done.length > 0;
+}
+
+function replaceCluster(state: StoreState, earlier: string): void {
+  const { clusterId } = state;
+  forgetDone(state);
   state.stamp = ZERO_STAMP;
   failAll(state, `the update was queued for cluster ${earlier}, which ${clusterId} has replaced`);
 }

@@ -73,7 +73,8 @@ export class StoreHolder {
   #releaseIfUnused(): void {
     if (this.#listeners.size > 0) return;
     void this.#opening?.then(
-      (store) => store.close(),
+      // A cached answer may have crashed the page. It must not crash the next visit too.
+      (store) => store.close({ refresh: true }),
       () => {},
     );
     this.#opening = null;

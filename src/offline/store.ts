@@ -28,11 +28,13 @@ import { StoreLog } from './journal.js';
 import { StoreLink } from './link.js';
 import { misnamedIn, predictorOf, project, type Projection } from './optimistic.js';
 import { argumentsOf, expectId, settingsOf } from './input.js';
-import { sizeOf } from './outbox.js';
-import { numberIn, Outcomes } from './outcomes.js';
+import { Outcomes } from './outcomes.js';
 import { Readables } from './readables.js';
+import { RestoreCheck } from './restore-check.js';
 import { Sender } from './sender.js';
-import { Watch, type WatchedQuery } from './watch.js';
+import { numberIn, type Pending, sizeOf } from './state.js';
+import { UpdateLists } from './update-lists.js';
+import { Watches } from './watches.js';
 
 /** A tab reads the log this often, because another tab may die before it has announced an entry. */
 const REFRESH_MS = 5000;
@@ -56,20 +58,20 @@ export class OfflineStore implements Store {
   readonly status: Readable<StoreStatus>;
   readonly #context: TabContext;
   readonly #predict: Predict;
+  readonly #options: StoreOptions;
   readonly #sender: Sender;
+  readonly #waitingSender: Sender;
+  readonly #restoreCheck: RestoreCheck;
   readonly #readables = new Readables();
   readonly #outcomes = new Outcomes();
-  readonly #watches = new Map<string, { readonly watch: Watch; subscribers: number }>();
-  #nextWatchId = 1;
+  readonly #watches: Watches;
+  readonly #lists = new UpdateLists();
   /** The updates that are being stored. They count towards the limits. */
   readonly #storing = { updates: 0, bytes: 0 };
-  #lists: Pick<StoreStatus, 'pending' | 'failed'> & { readonly changes: number } = {
-    changes: 0,
-    pending: [],
-    failed: [],
-  };
   /** The erasures before this tab opened the store; null until then. */
   #erasures: number | null = null;
+  /** The answers before this position of the log come from an earlier visit. */
+  #openedAt = 0;
   /** The latest connection whose cluster the log has named. */
   #adopted = 0;
   #isAdopting = false;
@@ -86,7 +88,7 @@ export class OfflineStore implements Store {
     let store: OfflineStore | undefined;
     try {
       const settings = settingsOf(options);
-      const predict = predictorOf(options.optimistic ?? {}, settings.user);
+      const predict = predictorOf(options, settings.user);
       const log = await openLog(options.storage, settings.user);
       store = new OfflineStore({ ...network, log, options, settings, predict });
       await store.#start(network.components);
@@ -105,17 +107,14 @@ export class OfflineStore implements Store {
       addresses,
       options: { ...options, user: settings.user, timeoutMs: settings.timeoutMs },
       ownClusterId: () => journal.state.clusterId,
-      onHello: ({ operations }) =>
-        (this.#misnamed = misnamedIn(options.optimistic ?? {}, operations)),
+      onHello: ({ operations }) => (this.#misnamed = misnamedIn(options, operations)),
       onChange,
-      onAnswerChanged: (id) => {
-        for (const { watch } of this.#watches.values())
-          if (watch.id === id) watch.onAnswerChanged();
-      },
+      onAnswerChanged: (id) => this.#watches.onAnswerChanged(id),
     });
     this.user = settings.user;
     this.#predict = predict;
-    const isWatched = (key: string): boolean => this.#watches.has(key);
+    this.#options = options;
+    const isWatched = (key: string): boolean => this.#watches.get(key) !== undefined;
     this.#context = {
       isWatched,
       scheduler: components.scheduler,
@@ -124,7 +123,10 @@ export class OfflineStore implements Store {
       options: settings,
       onChange,
     };
-    this.#sender = new Sender(this.#context);
+    this.#watches = new Watches(this.#context);
+    this.#sender = new Sender(this.#context, 'queue');
+    this.#waitingSender = new Sender(this.#context, 'waiting');
+    this.#restoreCheck = new RestoreCheck(this.#context);
     this.status = this.#readables.of(() => this.#readStatus());
     log.onAppend = () => {
       if (this.#closing === null) journal.refresh();
@@ -137,18 +139,23 @@ export class OfflineStore implements Store {
     await journal.read();
     await journal.append({ kind: 'open', session: newSessionId(random, this.user) });
     this.#erasures = journal.state.erasures;
+    this.#openedAt = journal.position;
     this.#refreshLater();
     void link.start();
   }
 
   query(operation: string, given: Arguments = {}): Readable<QueryState> {
     const args = argumentsOf(operation, given);
-    const key = keyOf(operation, args);
+    const { cacheVersion: version, keep } = this.#options;
+    const key = keyOf(operation, args, version);
+    const query = { key, operation, args, version, isKept: keep?.includes(operation) || undefined };
     let projection: Projection | null = null;
     const read = (): QueryState => {
       const { journal } = this.#context;
-      const watch = this.#watches.get(key)?.watch;
+      const watch = this.#watches.get(key);
       const answer = ownAnswer(this.#context, key) ?? watch?.evicted;
+      if (answer !== undefined && answer.position > 0 && answer.position < this.#openedAt)
+        this.#watches.refresh(query);
       projection =
         answer === undefined ? null : project(journal, answer, projection, this.#predict);
       return {
@@ -160,7 +167,7 @@ export class OfflineStore implements Store {
         error: watch?.error ?? projection?.error ?? null,
       };
     };
-    return this.#readables.of(read, () => this.#watch({ key, operation, args }));
+    return this.#readables.of(read, () => this.#watches.subscribe(query));
   }
 
   async update(
@@ -179,7 +186,14 @@ export class OfflineStore implements Store {
     this.#storing.bytes += bytes;
     try {
       const timeMs = scheduler.wallMs();
-      const stored = journal.append({ kind: 'queue', operation, args, timeMs, dependsOn });
+      const stored = journal.append({
+        kind: 'queue',
+        operation,
+        args,
+        timeMs,
+        dependsOn,
+        ...this.#order,
+      });
       // A controlled input loses its cursor and later keys unless its value changes within the event.
       this.#readables.notifyWithinCall();
       return (await stored) as string;
@@ -201,6 +215,19 @@ export class OfflineStore implements Store {
     return this.#outcomes.of(id, journal.state) as Promise<Outcome<Result>>;
   }
 
+  async withdraw(id: string): Promise<boolean> {
+    expectId('withdraw', id);
+    this.#expectOpen();
+    return (await this.#context.journal.append({ kind: 'withdraw', id })) === true;
+  }
+
+  async retry<Result>(id: UpdateId<Result>): Promise<UpdateId<Result> | null> {
+    expectId('retry', id);
+    this.#expectOpen();
+    const applied = await this.#context.journal.append({ kind: 'retry', id, ...this.#order });
+    return typeof applied === 'string' ? applied : null;
+  }
+
   async dismiss(id: string): Promise<void> {
     expectId('dismiss', id);
     this.#expectOpen();
@@ -213,7 +240,9 @@ export class OfflineStore implements Store {
     await this.close();
   }
 
-  close(): Promise<void> {
+  close({ refresh = false }: { readonly refresh?: boolean } = {}): Promise<void> {
+    const refreshing = refresh ? this.#watches.whenRefreshed() : null;
+    if (refreshing !== null) return refreshing.then(() => this.close());
     this.#closing ??= this.#close();
     return this.#closing;
   }
@@ -225,9 +254,9 @@ export class OfflineStore implements Store {
   async #close(): Promise<void> {
     const { journal, link } = this.#context;
     this.#refreshTimer?.cancel();
-    for (const { watch } of this.#watches.values()) watch.stop();
-    this.#watches.clear();
-    await Promise.all([link.close(), this.#sender.close()]);
+    this.#watches.close();
+    const parts = [link, this.#sender, this.#waitingSender, this.#restoreCheck];
+    await Promise.all(parts.map((part) => part.close()));
     await journal.close({
       summarizes: this.#erasures !== null && journal.state.erasures !== this.#erasures,
     });
@@ -240,8 +269,10 @@ export class OfflineStore implements Store {
     if (this.#erasures === null || this.#closing !== null) return;
     if (state.erasures !== this.#erasures) return void this.close();
     this.#adoptCluster();
+    this.#restoreCheck.advance();
     this.#sender.advance();
-    for (const { watch } of this.#watches.values()) watch.advance();
+    this.#waitingSender.advance();
+    this.#watches.advance();
     this.#outcomes.settle(state);
     this.#readables.notify();
   }
@@ -264,37 +295,22 @@ export class OfflineStore implements Store {
     }
   }
 
-  #watch(query: WatchedQuery): () => void {
-    if (this.#closing !== null) return () => {};
-    const watched = this.#watches.get(query.key) ?? {
-      watch: new Watch(this.#context, this.#nextWatchId++, query),
-      subscribers: 0,
-    };
-    this.#watches.set(query.key, watched);
-    watched.subscribers++;
-    watched.watch.advance();
-    return () => {
-      if (--watched.subscribers === 0 && this.#watches.delete(query.key)) watched.watch.stop();
-    };
+  get #order(): Pick<Pending, 'mayOvertake'> {
+    return this.#options.order === 'dependencies' ? { mayOvertake: true } : {};
   }
 
   #readStatus(): StoreStatus {
     const { journal, link } = this.#context;
-    const { changes, pending, failed } = journal.state;
-    if (changes !== this.#lists.changes) {
-      const updates = pending.map(({ update }) => update);
-      this.#lists = {
-        changes,
-        pending: Object.freeze(updates),
-        failed: Object.freeze([...failed]),
-      };
-    }
     return {
       connection: this.#connection,
-      pending: this.#lists.pending,
-      failed: this.#lists.failed,
+      ...this.#lists.of(journal.state),
       offlineReason: link.frontend === null && this.#closing === null ? link.trouble : null,
-      error: journal.error ?? link.error ?? this.#sender.error ?? this.#misnamed,
+      error:
+        journal.error ??
+        link.error ??
+        this.#restoreCheck.error ??
+        this.#sender.error ??
+        this.#misnamed,
     };
   }
 

@@ -2,23 +2,27 @@
 
 import { digestOf } from '../base/digest.js';
 import { HearsayError, mayRetryRequest } from '../base/errors.js';
-import type { SessionId } from '../base/ids.js';
 import { type HeldAnswer, heldAfter, NOTHING_HELD } from '../client/held-answer.js';
 import { errorOf } from '../client/link.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { POLL_MS, QueryPace } from '../platform/runtime/query-pace.js';
-import type { Answered, Arguments, Failed } from '../wire/messages.js';
+import type { Answered, Failed } from '../wire/messages.js';
 import { isConnected, ownAnswer, seenIn, type TabContext } from './context.js';
+import { type Question, questionOf } from './inclusion.js';
 import { writtenForm } from './logged-values.js';
-import { type Asked, type CachedAnswer, type Seen, settledOf, type WrittenValue } from './state.js';
+import {
+  type Asked,
+  type CachedAnswer,
+  claimedOf,
+  MEMORY_MS,
+  type Seen,
+  settledOf,
+  type WrittenValue,
+} from './state.js';
 
-/** Replicas may have forgotten whether they executed an update with an older stamp (rules A32, B6). */
-const MEMORY_MS = 24 * 3_600_000;
-
-export interface WatchedQuery {
+export interface WatchedQuery
+  extends Pick<CachedAnswer, 'operation' | 'args' | 'version' | 'isKept'> {
   readonly key: string;
-  readonly operation: string;
-  readonly args: Arguments;
 }
 
 /** The latest reply. The front end announces changes only for the connection and the value of that reply. */
@@ -61,6 +65,11 @@ export class Watch {
     const arriving = this.#arriving;
     if (arriving === null || cached === undefined || !this.#canAsk) return false;
     return cached.position !== arriving.after && cached.digest === arriving.digest;
+  }
+
+  /** Whether the query has had an answer or a lasting error. */
+  get hasEnded(): boolean {
+    return this.#reply !== null && this.#reply.error?.retriable !== true;
   }
 
   /** A refusal still holds offline, but a temporary error does not. */
@@ -121,8 +130,10 @@ export class Watch {
     // A tab of an earlier release may have removed the answer's differences from the log.
     if (reply.error === null && cached?.logged === null && cached.position > 0)
       return reply.atMs + POLL_MS;
-    // An evicted answer returns to the cache, unless it could only evict other watched answers.
-    const shown = cached ?? ([...state.answers.keys()].every(isWatched) ? this.evicted : undefined);
+    // An evicted answer returns to the cache, unless it could only evict other watched or kept answers.
+    const isNeeded = ([key, { isKept }]: [string, CachedAnswer]): boolean =>
+      isKept ?? isWatched(key);
+    const shown = cached ?? ([...state.answers].every(isNeeded) ? this.evicted : undefined);
     // The front end would not announce a return to this tab's value. The pause keeps two tabs from replacing each other's answer without end.
     return shown?.digest === reply.digest ? Infinity : reply.atMs + POLL_MS;
   }
@@ -134,7 +145,8 @@ export class Watch {
     const after = state.answers.get(key)?.position ?? 0;
     const settled = settledOf(state);
     const asked = { key, era: state.era, after, readUpTo: journal.position, settled };
-    const session = (state.pending[0]?.session ?? state.session) as SessionId;
+    const question = questionOf(state);
+    const { tracks, seeks } = question;
     const past = { ...state.past };
     const base = this.#held ?? state.answers.get(key)?.logged ?? NOTHING_HELD;
     const { connections: connection } = link;
@@ -145,7 +157,7 @@ export class Watch {
     const reply = await link.ask<Answered>((requestId) => ({
       kind: 'client-query',
       requestId,
-      session,
+      session: tracks,
       ...past,
       consistency: options.consistency,
       operation,
@@ -154,7 +166,8 @@ export class Watch {
       timeoutMs: options.timeoutMs,
       ...(options.copies === 1 ? { acceptsOneCopy: true } : {}),
       watch: { id: this.id, waitedMs, base: base.digest },
-      tracks: session,
+      tracks,
+      ...(seeks.length === 0 ? {} : { seeks }),
     }));
     if (this.#isStopped) return;
     const atMs = scheduler.monotonicMs();
@@ -173,15 +186,15 @@ export class Watch {
       const { digest } = held;
       const written = writtenForm(held, text, journal.state.answers.get(key));
       this.#arriving = { digest, after };
-      const cached = await this.#cache(asked, session, written, reply, seenIn(reply, past));
+      const cached = await this.#cache(asked, question, written, reply, seenIn(reply, past));
       this.#arriving = null;
       // Holding the log's copy saves memory, and speeds up the next comparison.
       const logged = journal.state.answers.get(key)?.logged;
       this.#held = logged?.digest === digest ? logged : held;
       if (cached === true) this.#reply = { connection, atMs, settled, digest, error: null };
       else if (cached !== false) fail(cached);
-      // Replicas that track no session give no usable answer while an update is open.
-      else if (reply.includes === undefined) this.#askLater();
+      // Replicas of earlier releases give no usable answer while an update is open.
+      else if ((seeks.length === 0 ? reply.includes : reply.found) === undefined) this.#askLater();
       else this.#isStale = true;
     }
     this.#isAsking = false;
@@ -191,16 +204,26 @@ export class Watch {
   /** Returns whether the log has used the answer, or the error of a storage that cannot be read. */
   async #cache(
     asked: Asked,
-    session: SessionId,
+    { tracks, seeks }: Question,
     written: WrittenValue,
-    { includes, guarantee, claimsDigest }: Answered,
+    { includes, found, guarantee, claimsDigest }: Answered,
     seen: Seen,
   ): Promise<boolean | HearsayError> {
     const { scheduler, journal } = this.#context;
-    const { operation, args } = this.#query;
-    const tracked = includes === undefined ? null : { session, n: includes };
-    const answer = { operation, args, ...written, guarantee, answeredAtMs: scheduler.wallMs() };
-    const entry = { kind: 'answer', ...asked, ...answer, claimsDigest, tracked, seen } as const;
+    const tracked = includes === undefined ? null : { session: tracks, n: includes };
+    const sought = found && {
+      found: Object.fromEntries(seeks.map(({ n }, at) => [n, found[at] === true])),
+    };
+    const answer = { ...this.#query, ...written, guarantee, answeredAtMs: scheduler.wallMs() };
+    const entry = {
+      kind: 'answer',
+      ...asked,
+      ...answer,
+      claimsDigest,
+      tracked,
+      ...sought,
+      seen,
+    } as const;
     try {
       return (await journal.appendAnswer(entry)) === true;
     } catch (error) {
@@ -230,10 +253,12 @@ export class Watch {
 }
 
 /**
- * Whether the oldest pending update was stamped so long ago that no answer can report whether it includes the update.
+ * Whether a pending update was stamped so long ago that no answer can report whether it includes the update.
  * The update may still take effect, so queries wait for its outcome.
  */
 function hasOldUpdate({ journal, link, scheduler }: TabContext): boolean {
-  const stamp = journal.state.pending[0]?.body?.stamp;
-  return stamp !== undefined && stamp.physicalMs < (link.clockMs ?? scheduler.wallMs()) - MEMORY_MS;
+  const forgottenMs = (link.clockMs ?? scheduler.wallMs()) - MEMORY_MS;
+  return claimedOf(journal.state).some(
+    ({ body }) => body !== null && body.stamp.physicalMs < forgottenMs,
+  );
 }

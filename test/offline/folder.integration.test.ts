@@ -17,7 +17,13 @@ import { expect } from 'chai';
 import { ClassicLevel } from 'classic-level';
 import { drawSecret } from '../../src/platform/access/shared-keys.js';
 import { type Cluster, connect, createToken, startCluster } from '../../src/index.js';
-import { openStore, type Readable, type Store, type StoreOptions } from '../../src/offline-node.js';
+import {
+  countUnsent,
+  openStore,
+  type Readable,
+  type Store,
+  type StoreOptions,
+} from '../../src/offline-node.js';
 import { errorOf } from './scene.js';
 import { OPTIMISTIC, SHOP, type Shop } from './shop.js';
 
@@ -69,6 +75,24 @@ describe('a store in a folder', function () {
   after(async () => {
     await cluster.close();
     rmSync(root, { recursive: true, force: true });
+  });
+
+  it('counts the unsent updates of the other users', async () => {
+    expect(await countUnsent({ storage })).to.deep.equal({ users: 0, pending: 0, failed: 0 });
+    for (const [user, count] of Object.entries({ ann: 1, bob: 2, cy: 0, di: 3000 })) {
+      const store = await open({ user }, NOWHERE);
+      const sales = Array.from({ length: count }, () => store.update('sell', { item: 'tea' }));
+      const [first = ''] = await Promise.all(sales);
+      if (user === 'bob') {
+        await store.update('ticket', {}, { dependsOn: first });
+        await store.withdraw(first);
+      }
+      if (user !== 'ann') await store.close();
+    }
+    const others = await countUnsent({ storage, except: 'ann' });
+    expect(others).to.deep.equal({ users: 2, pending: 3001, failed: 1 });
+    expect(await errorOf(countUnsent({ storage }))).to.match(/^UNAVAILABLE: .* has it open/);
+    expect(await errorOf(countUnsent(storage as never))).to.match(/^INVALID: countUnsent needs/);
   });
 
   it('keeps every stored update when its process is killed while it sends', async () => {

@@ -526,6 +526,11 @@ describe('the outbox', function () {
           /^INVALID: .* did you mean optimistic/,
         ],
         [store.update('sell', { item: new Date() as never }), /^INVALID: .* the class Date/],
+        [scene.open({ options: { order: 'any' as never } }), /^INVALID: order must be 'queue' or/],
+        [scene.open({ options: { keep: 'item' as never } }), /^INVALID: keep must be a list/],
+        [scene.open({ options: { cacheVersion: {} as never } }), /^INVALID: cacheVersion must be/],
+        [store.withdraw(unawaited), /^INVALID: withdraw takes the id/],
+        [store.retry(unawaited), /^INVALID: retry takes the id/],
         [store.outcome('7'), /^INVALID: outcome takes the id/],
       ].map(
         ([promise, pattern]) => [errorOf(promise as Promise<unknown>), pattern as RegExp] as const,
@@ -539,8 +544,8 @@ describe('the outbox', function () {
 
   it('refuses a storage of a newer format by name, and leaves it unchanged', () =>
     Scene.play(async (scene) => {
-      await scene.device.open().exchange(0, ['[2,{}]']);
-      expect(await errorOf(scene.open())).to.match(/^VERSION: the offline storage has format 2/);
+      await scene.device.open().exchange(0, ['[3,{}]']);
+      expect(await errorOf(scene.open())).to.match(/^VERSION: the offline storage has format 3/);
       expect(scene.device.entries).to.have.length(1);
     }));
 });

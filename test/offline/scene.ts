@@ -13,6 +13,8 @@ import { OPTIMISTIC, SHOP, type Shop } from './shop.js';
 
 export const DAY_MS = 86_400_000;
 
+export type Step = number | ((scene: Scene) => Promise<unknown>);
+
 interface TabInit {
   readonly device?: MemoryDevice;
   readonly hooks?: StorageHooks;
@@ -94,11 +96,15 @@ export class Scene {
     this.world = world;
   }
 
-  /** Runs a test while virtual time passes. */
-  static async play(test: (scene: Scene) => Promise<void>, init: Partial<WorldInit> = {}) {
-    const scene = new Scene(await startWorld({ service: SHOP, ...init }));
+  /** Runs a test while virtual time passes. A number among its steps lets so many ms pass at once. */
+  static async play(test: Step | readonly Step[], init: Partial<WorldInit> = {}) {
+    const scene = await Scene.start(init);
+    const { world } = scene;
     try {
-      await scene.world.until(test(scene));
+      for (const step of [test].flat()) {
+        if (typeof step === 'number') world.scheduler.skip(step);
+        await world.until(typeof step === 'number' ? world.pause(130_000) : step(scene));
+      }
     } finally {
       await scene.close();
     }

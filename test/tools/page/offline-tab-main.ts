@@ -1,6 +1,6 @@
 /** Runs offline stores in a tab. It counts the tab's storage and send steps, and can stop at one of them. */
 
-import { openStore, type StoreOf } from '../../../src/offline-browser.js';
+import { countUnsent, openStore, type StoreOf } from '../../../src/offline-browser.js';
 import { openIndexedDb } from '../../../src/offline/indexed-db.js';
 import type {
   IdbDatabase,
@@ -12,7 +12,7 @@ import type { kv } from '../../../src/services/kv/kv.js';
 import { playHistory, type Step, TABS } from '../../offline/storage-history.js';
 import type { Access } from './tab-rig.js';
 
-export { openIndexedDb };
+export { countUnsent, openIndexedDb };
 
 type Transaction = IdbTransaction & Pick<EventTarget, 'dispatchEvent'> & { readonly mode: string };
 type Database = IdbDatabase & { readonly name: string };

@@ -99,6 +99,28 @@ describe('an offline store in Chromium', () => {
     expect(steps).to.deep.equal(STEPS.map((step) => step.split(' ')[0]));
   });
 
+  it('counts the unsent updates of the other users of one storage', async () => {
+    const page = await rig.newTab();
+    await rig.offline(async () => {
+      for (const [name, user] of [
+        ['till', 'ann'],
+        ['till', 'bob'],
+        ['till 2', 'bob'],
+      ] as const)
+        await add(await open(page, name, user), name);
+      const counts = await page.evaluate(() =>
+        Promise.all([
+          tab.countUnsent({ storage: 'till' }),
+          tab.countUnsent({ storage: 'till', except: 'ann' }),
+        ]),
+      );
+      expect(counts).to.deep.equal(
+        [2, 1].map((count) => ({ users: count, pending: count, failed: 0 })),
+      );
+      await page.close();
+    });
+  });
+
   it('executes an update once if its tab is killed at any step', async () => {
     const survivor = await rig.newTab();
     const stores = new Map<string, StoreHandle>();

@@ -88,6 +88,13 @@ export function Restless({ counter }: AppProps): ReactElement {
   return createElement('button', null, text);
 }
 
+/** Crashes on the value 0, as a page does on an answer of an earlier shape. */
+export function Brittle({ counter }: AppProps): ReactElement {
+  const { value } = useQuery('count', { key: counter ?? '' });
+  if (value === 0) throw new Error('an old answer');
+  return createElement('button', null, `value ${value}`);
+}
+
 export function appOf(
   props: AppProps,
   content: FunctionComponent<AppProps> = Counter,

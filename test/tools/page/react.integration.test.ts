@@ -268,6 +268,23 @@ describe('the React hooks in Chromium', () => {
     await untilStores('ann connected');
   });
 
+  it('replaces a cached answer that crashes the page, for the next visit', async () => {
+    await render();
+    await untilShown('ann: 0, connected, 0 pending');
+    await render(null);
+    const elsewhere = await rig.access(`other ${props.counter}`);
+    await render({ access: elsewhere });
+    await untilShown('ann: 0, connected, 0 pending');
+    await page.click('button');
+    await untilShown('ann: 1, connected, 0 pending');
+    await render(null);
+    await page.evaluate((given) => tab.render(given, tab.Brittle), props);
+    await untilStores('ann closed', 'ann closed', 'ann closed');
+    expect(rig.exceptions.splice(0).join()).to.contain('an old answer');
+    await page.evaluate((given) => tab.render(given, tab.Brittle), props);
+    await untilShown('value 1');
+  });
+
   it('shows why the store could not be opened', async () => {
     await page.evaluate(() => Reflect.deleteProperty(globalThis, 'indexedDB'));
     await render({ addsInEffects: true });

@@ -5,6 +5,7 @@
 
 import { describeBytes } from '../../../base/bytes.js';
 import { HearsayError } from '../../../base/errors.js';
+import { lackOfRoom } from '../../../base/lack-of-room.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { Growth } from '../../../platform/ports/database.js';
@@ -68,7 +69,7 @@ export class Quota {
     if (shortage === null) this.#tombstoneBytes = 0;
     if (shortage === null || this.#grant(service.growthBy(body), service.usedBytes))
       return undefined;
-    return { code: 'TOO_LARGE', message: `${body.operation} would add data, and ${shortage}` };
+    return lackOfRoom(body.operation, shortage);
   }
 
   /** Describes the state's size if it has reached the quota; null otherwise. */

@@ -1,0 +1,262 @@
+/** Sends one batch (rule A29). The tab stamps the batch, stores its claim, sends each update once, and stores the replies. */
+
+import { HearsayError, mayRetryRequest } from '../base/errors.js';
+import { isLackOfRoom } from '../base/lack-of-room.js';
+import type { OperationDescription } from '../base/operation-description.js';
+import { errorOf } from '../client/link.js';
+import { stampAfter } from '../platform/runtime/update-issuer.js';
+import { ZERO_STAMP } from '../timestamp/stamp.js';
+import { durabilityOf, updateMessage } from '../wire/client-update.js';
+import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';
+import { seenIn, type TabContext } from './context.js';
+import {
+  type Attempt,
+  type Body,
+  claimedOf,
+  numberIn,
+  type Obstacle,
+  type Pending,
+  pendingWith,
+  plainPast,
+  type StoreState,
+} from './state.js';
+
+/** Why the batch's first update has to be sent again later. */
+export interface Setback {
+  readonly error: HearsayError;
+  /** The update is listed as waiting, so later updates can go first. */
+  readonly isSetAside: boolean;
+}
+
+export const operationOf = (
+  { link }: TabContext,
+  { update }: Pending,
+): OperationDescription | undefined =>
+  link.frontend?.operations.find(({ name }) => name === update.operation);
+
+export class Delivery {
+  readonly #context: TabContext;
+  /** The updates as they were when the tab chose them. */
+  readonly #batch: readonly Pending[];
+  readonly #first: Pending;
+  readonly #era: number;
+  readonly #connection: number;
+
+  constructor(context: TabContext, batch: readonly Pending[]) {
+    this.#context = context;
+    this.#batch = batch.map((pending) => ({ ...pending }));
+    this.#first = this.#batch[0] as Pending;
+    this.#era = context.journal.state.era;
+    this.#connection = context.link.connections;
+  }
+
+  /** Whether the connection has lasted. Otherwise an error says nothing about the update. */
+  get isConnected(): boolean {
+    const { link } = this.#context;
+    return link.frontend !== null && link.connections === this.#connection;
+  }
+
+  /** Throws HearsayError for a trouble that concerns every update. */
+  async run(): Promise<Setback | null> {
+    const isRetry = this.#first.body !== null;
+    const lookups = isRetry ? [] : await Promise.all(this.#batch.map((each) => this.#lookUp(each)));
+    const [lookup] = lookups;
+    if (lookup?.kind === 'failed') return this.#onLookupFailed(lookup);
+    const isForced = operationOf(this.#context, this.#first)?.ordering === 'forced';
+    const time = await this.#askTime(isForced);
+    if (time.kind === 'failed') {
+      if (isForced && time.code === 'UNAVAILABLE') return this.#wait(time);
+      throw errorOf(time);
+    }
+    return this.#claimAndSend(
+      isRetry ? this.#batch.map(() => null) : this.#bodiesOf(lookups, time),
+    );
+  }
+
+  async #lookUp(pending: Pending): Promise<Pick<LookedUp, 'kind' | 'args'> | Failed | null> {
+    const { link, options } = this.#context;
+    const { user, timeoutMs } = options;
+    const { update, completed } = pending;
+    if (completed !== undefined) return { kind: 'looked-up', args: completed };
+    if (operationOf(this.#context, pending)?.hasLookup !== true) return null;
+    const { operation, args } = update;
+    const lookup = { kind: 'client-lookup', operation, args, user, timeoutMs } as const;
+    return link.ask<LookedUp>((requestId) => ({ ...lookup, requestId }));
+  }
+
+  async #onLookupFailed(failed: Failed): Promise<Setback | null> {
+    const { code, message } = failed;
+    if (mayRetryRequest(code)) return this.#wait(failed);
+    // The refusal counts only if the token is this user's.
+    const time = await this.#askTime(false);
+    if (time.kind === 'failed') throw errorOf(time);
+    await this.#context.journal.append({ kind: 'lookup-refused', n: this.#first.n, code, message });
+    return null;
+  }
+
+  /** A reply also shows that an update could get through now, and that the token is this user's. */
+  async #askTime(isForced: boolean): Promise<MessageOf<'time'> | Failed> {
+    const { scheduler, link, options } = this.#context;
+    const { user, timeoutMs } = options;
+    const askedAtMs = scheduler.wallMs();
+    const reply = await link.ask<MessageOf<'time'>>((requestId) => ({
+      kind: 'get-time',
+      requestId,
+      user,
+      ...(isForced ? { isForced } : {}),
+    }));
+    // Timers stand still while a machine sleeps, so the reply may be days old.
+    if (reply.kind === 'failed' || scheduler.wallMs() - askedAtMs <= timeoutMs) return reply;
+    throw new HearsayError('TIMEOUT', `no answer within ${timeoutMs} ms`);
+  }
+
+  /** Returns the bodies of the updates before the first failed lookup. */
+  #bodiesOf(
+    lookups: readonly (Pick<LookedUp, 'kind' | 'args'> | Failed | null)[],
+    time: MessageOf<'time'>,
+  ): Body[] {
+    const bodies: Body[] = [];
+    let { stamp } = this.#context.journal.state;
+    for (const lookup of lookups) {
+      if (lookup?.kind === 'failed') break;
+      stamp = stampAfter(stamp, time);
+      bodies.push(lookup === null ? { stamp } : { stamp, args: lookup.args });
+    }
+    return bodies;
+  }
+
+  /** A body is null for an update that has one. */
+  async #claimAndSend(bodies: readonly (Body | null)[]): Promise<Setback | null> {
+    const { journal } = this.#context;
+    const era = this.#era;
+    const batch = this.#batch.slice(0, bodies.length);
+    const isUntouched = ({ n, claim, attempts }: Pending): boolean => {
+      const current = pendingWith(journal.state, n);
+      return current?.attempts === attempts && current.claim === claim;
+    };
+    if (!batch.every(isUntouched)) return null;
+    const claim = journal.state.claims + 1;
+    const updates = batch.map(({ n }, index) => ({ n, body: bodies[index] ?? null }));
+    if (!(await journal.append({ kind: 'claim', era, claim, updates }))) return null;
+    const claimed = batch.flatMap(({ n }) => pendingWith(journal.state, n) ?? []);
+    // During the write, the connection may have ended, or another tab may have settled an update.
+    const isUnchanged =
+      this.isConnected && journal.state.era === era && claimed.length === batch.length;
+    const answered = answeredOf(journal.state);
+    const replies: Attempt[] = isUnchanged
+      ? await Promise.all(
+          claimed.map((pending, index) => this.#attempt(pending, claimed[index - 1], answered)),
+        )
+      : batch.map(({ n }) => ({ kind: 'unsent', n }));
+    const obstacles = obstaclesIn(replies);
+    const isSetAside = this.#setsAside(obstacles);
+    const attempts = withoutStamps(journal.state, replies, isSetAside ? obstacles : []);
+    await Promise.all([
+      isSetAside && this.#listAsWaiting(obstacles),
+      journal.append({ kind: 'report', era, claim, attempts }),
+    ]);
+    const [first] = obstacles;
+    if (first === undefined) return null;
+    return { error: new HearsayError(first.code, first.message), isSetAside };
+  }
+
+  async #attempt(
+    pending: Pending,
+    predecessor: Pending | undefined,
+    answered: number,
+  ): Promise<Attempt> {
+    const { journal, link, options } = this.#context;
+    const { session, n, update, doubts } = pending;
+    const { stamp, args = update.args } = pending.body as Body;
+    const past = { ...journal.state.past };
+    const { user, minCopies, timeoutMs } = options;
+    const body = { session, n, stamp, operation: update.operation, args, user };
+    const copies = { minCopies, durability: durabilityOf(options) };
+    const how = {
+      attempt: Math.max(1, doubts),
+      timeoutMs,
+      follows: predecessor?.n,
+      isStored: true,
+    };
+    const reply = await link.ask<Updated>((requestId) =>
+      updateMessage(body, past, copies, { requestId, answered, ...how }),
+    );
+    if (reply.kind === 'failed') return failedAttempt(n, reply);
+    const seen = seenIn(reply, doubts === 1 && reply.repeated !== true ? past : null);
+    return { kind: 'done', n, result: reply.result ?? null, copies: reply.copies, seen };
+  }
+
+  async #wait(failed: Failed): Promise<Setback> {
+    const { code, message } = failed;
+    const obstacles = [{ n: this.#first.n, code, message }];
+    const isSetAside = this.#setsAside(obstacles);
+    if (isSetAside) await this.#listAsWaiting(obstacles);
+    return { error: errorOf(failed), isSetAside };
+  }
+
+  /** Unless some update may overtake, an obstacle pauses the whole queue. */
+  #setsAside(obstacles: readonly Obstacle[]): boolean {
+    const { pending } = this.#context.journal.state;
+    return obstacles.length > 0 && this.isConnected && pending.some((each) => each.mayOvertake);
+  }
+
+  async #listAsWaiting(obstacles: readonly Obstacle[]): Promise<void> {
+    const { journal } = this.#context;
+    const { waiting } = journal.state;
+    const updates = obstacles.filter(({ n, message }) => waiting.get(n)?.message !== message);
+    if (updates.length > 0) await journal.append({ kind: 'wait', updates });
+  }
+}
+
+/** Replicas may free the results up to this number (rule B6). A failed update may still be sent with its number. */
+function answeredOf({ pending, repeats }: StoreState): number {
+  let lowest = pending[0]?.n ?? 1;
+  for (const [id, { keepsId }] of repeats) if (keepsId) lowest = Math.min(lowest, numberIn(id));
+  return lowest - 1;
+}
+
+function failedAttempt(n: number, failed: Failed): Attempt {
+  const { code, message, definite, timestamp } = failed;
+  if (timestamp === undefined) {
+    const kind = mayRetryRequest(code) || isLackOfRoom(failed) ? 'interrupted' : 'rejected';
+    return { kind, n, code, message, hadNoEffect: definite };
+  }
+  const seen = { ...plainPast({ prev: timestamp, alternative: timestamp }), latest: ZERO_STAMP };
+  return { kind: 'ordered-refusal', n, code, message, seen };
+}
+
+/** Returns the leading updates that have to wait. The indefinite error of a follower may only concern its predecessor. */
+function obstaclesIn(attempts: readonly Attempt[]): Obstacle[] {
+  const obstacles: Obstacle[] = [];
+  for (const attempt of attempts) {
+    if (attempt.kind !== 'interrupted' || (obstacles.length > 0 && !attempt.hadNoEffect)) break;
+    const { n, code, message } = attempt;
+    obstacles.push({ n, code, message });
+  }
+  return obstacles;
+}
+
+/**
+ * Reports attempts without any effect as unsent, so that their updates can wait for days without expiring. An update
+ * keeps its stamp if a later update has one and must stay behind, because the stamps must then ascend.
+ */
+function withoutStamps(
+  state: StoreState,
+  attempts: readonly Attempt[],
+  waiting: readonly Obstacle[],
+): Attempt[] {
+  const harmless = new Set(
+    attempts.flatMap((each) => (each.kind === 'interrupted' && each.hadNoEffect ? [each.n] : [])),
+  );
+  const setAside = new Set(waiting.map(({ n }) => n));
+  const unsent = new Set<number>();
+  const later = { isStamped: false, staysBehind: false };
+  for (const { n, body, mayOvertake } of claimedOf(state).reverse()) {
+    if (harmless.has(n) && !(setAside.has(n) ? later.staysBehind : later.isStamped)) unsent.add(n);
+    else if (body !== null) {
+      later.isStamped = true;
+      later.staysBehind ||= mayOvertake !== true;
+    }
+  }
+  return attempts.map((each) => (unsent.has(each.n) ? { kind: 'unsent', n: each.n } : each));
+}

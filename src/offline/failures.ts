@@ -1,0 +1,105 @@
+/** Takes updates out of the queue without success: into the list `failed`, or for good (rule A29). */
+
+import type { Failure, QueuedUpdate } from './api.js';
+import {
+  type Done,
+  frozen,
+  numberIn,
+  type Pending,
+  pendingWithId,
+  type Repeat,
+  sizeOf,
+  type StoreState,
+} from './state.js';
+
+/** `outcome` knows of so many withdrawn updates. */
+const WITHDRAWN_UPDATES = 256;
+
+export const describe = ({ operation, id }: QueuedUpdate): string => `${operation} (${id})`;
+
+/** An update that is neither pending nor done has failed, even if it was dismissed since. */
+export function describeIfFailed(state: StoreState, id: string | null): string | null {
+  const isNamed = ({ update }: Done): boolean => update.id === id;
+  if (id === null || (pendingWithId(state, id) ?? state.done.findLast(isNamed))) return null;
+  const listed = state.failed.find((update) => update.id === id);
+  if (listed !== undefined) return describe(listed);
+  return numberIn(id) > state.forgotten || state.withdrawn.includes(id) ? id : null;
+}
+
+export const failureOfDependant = (cause: string): Failure => ({
+  outcome: 'refused',
+  code: 'REFUSED',
+  message: `the update was not sent, because it depends on the failed update ${cause}`,
+});
+
+/** Adds an update to the list `failed`. */
+export function list(
+  state: StoreState,
+  update: QueuedUpdate,
+  failure: Failure,
+  repeat: Repeat,
+): void {
+  state.failed.push(frozen({ ...update, ...failure }));
+  state.repeats.set(update.id, repeat);
+}
+
+/** Moves a pending update to the failed updates, with all updates that depend on it. */
+export function fail(state: StoreState, failed: Pending, failure: Failure, keepsId: boolean): void {
+  const { update, dependsOn, completed } = failed;
+  list(state, update, failure, { dependsOn, completed, keepsId });
+  removeWithDependants(state, [update]);
+}
+
+/** Removes these updates from the queue, and lists the updates that depend on them as failed. */
+export function removeWithDependants(state: StoreState, removed: readonly QueuedUpdate[]): void {
+  const causes = new Map<string | null, QueuedUpdate>(removed.map((each) => [each.id, each]));
+  state.pending = state.pending.filter(({ update, n, dependsOn, completed, doubts }) => {
+    const cause = causes.get(dependsOn);
+    if (cause === undefined && !causes.has(update.id)) return true;
+    state.waiting.delete(n);
+    if (cause === undefined) return false;
+    causes.set(update.id, update);
+    const failure = doubts === 0 ? failureOfDependant(describe(cause)) : sentBefore(cause);
+    list(state, update, failure, { dependsOn, completed, keepsId: doubts === 0 });
+    return false;
+  });
+  state.changes++;
+  state.rollbacks++;
+}
+
+/** Only a restore can fail an update after its dependant was sent. */
+const sentBefore = (cause: QueuedUpdate): Failure => ({
+  outcome: 'unknown',
+  code: 'UNAVAILABLE',
+  message: `the update was sent before a restore, and depends on the failed update ${describe(cause)}`,
+});
+
+/** Lists all pending updates as failed. They depend on a state that the new cluster never had. */
+export function failAll(state: StoreState, message: string): void {
+  for (const { update, dependsOn, doubts } of state.pending.splice(0)) {
+    const outcome = doubts === 0 ? 'refused' : 'unknown';
+    const failure = { outcome, code: 'UNAVAILABLE', message } as const;
+    list(state, update, failure, { dependsOn, keepsId: doubts === 0 });
+  }
+  state.waiting.clear();
+  state.changes++;
+  state.rollbacks++;
+}
+
+export function dismiss(state: StoreState, id: string): void {
+  const at = state.failed.findIndex((update) => update.id === id);
+  if (at === -1) return;
+  for (const update of state.failed.splice(at, 1)) state.bytes -= sizeOf(update);
+  state.repeats.delete(id);
+  state.changes++;
+}
+
+/** Returns whether the update is withdrawn. A claim adds a doubt, so the log decides a race with a tab that sends. */
+export function withdraw(state: StoreState, id: string): boolean {
+  const pending = pendingWithId(state, id);
+  if (pending === undefined || pending.doubts > 0) return state.withdrawn.includes(id);
+  state.bytes -= sizeOf(pending.update);
+  state.withdrawn = [...state.withdrawn, id].slice(-WITHDRAWN_UPDATES);
+  removeWithDependants(state, [pending.update]);
+  return true;
+}

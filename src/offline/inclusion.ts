@@ -1,0 +1,44 @@
+/** Determines which of a store's own updates an answer includes, so that each update shows once (rules A28, A29). */
+
+import type { SessionId } from '../base/ids.js';
+import { LIMITS } from '../base/limits.js';
+import { doneAfter } from './done.js';
+import { type EntryOf, inDoubt, type Pending, sessionIn, type StoreState } from './state.js';
+
+export interface Question {
+  readonly tracks: SessionId;
+  readonly seeks: readonly Pick<Pending, 'session' | 'n'>[];
+}
+
+/** A query tracks the session that is being sent. It seeks the updates about which that session's number says nothing. */
+export function questionOf(state: StoreState): Question {
+  const next = state.pending.find(({ n }) => !state.waiting.has(n));
+  const tracks = (next?.session ?? state.session) as SessionId;
+  const seeks = inDoubt(state)
+    .filter(({ session, n, isOvertaken }) => {
+      return session !== tracks || isOvertaken === true || state.waiting.has(n);
+    })
+    .slice(0, LIMITS.soughtUpdates)
+    .map(({ session, n }) => ({ session, n }));
+  return { tracks, seeks };
+}
+
+/**
+ * Returns the numbers of the updates that the answer includes, although they were not acknowledged before the query.
+ * Returns null if that is unknown for some update.
+ */
+export function aheadIn(
+  state: StoreState,
+  { settled, tracked, found = {} }: EntryOf<'answer'>,
+): number[] | null {
+  if (settled < state.forgotten) return null;
+  const ahead: number[] = [];
+  for (const { update, n, isOvertaken } of [...doneAfter(state, settled), ...inDoubt(state)]) {
+    const isTracked =
+      tracked?.session === sessionIn(update.id) && (n >= tracked.n || isOvertaken !== true);
+    const isIncluded = found[n] ?? (isTracked ? n <= tracked.n : null);
+    if (isIncluded === null) return null;
+    if (isIncluded) ahead.push(n);
+  }
+  return ahead;
+}

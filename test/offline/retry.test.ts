@@ -1,0 +1,182 @@
+/** A failed update can be repeated with one effect, also if a restore has lost it (rule A29). */
+
+import { expect } from 'chai';
+import type { MemoryDevice } from '../../lab/sim/memory-log.js';
+import { type Backup, backUp } from '../../lab/sim/offline/restore.js';
+import { LIMITS } from '../../src/base/limits.js';
+import { DAY_MS, Scene, type Step, type Tab } from './scene.js';
+import { shopOf } from './shop.js';
+
+const TEA = { item: 'tea' };
+
+const retryAll = ({ store }: Tab) =>
+  Promise.all(store.status.get().failed.map(({ id }) => store.retry(id)));
+
+const lostIn = ({ store }: Tab): string[] =>
+  store.status.get().failed.flatMap(({ id, isLost }) => (isLost === true ? [id] : []));
+
+const SMALL = { replicas: 1, frontends: 1 };
+
+let backup: Backup;
+
+const takeBackup = async ({ world }: Scene) => (backup = await backUp(world));
+
+/** `before` takes a backup. `after` runs with the same device, in a cluster that was restored from that backup. */
+async function acrossRestore(
+  before: readonly Step[],
+  after: (scene: Scene, device: MemoryDevice) => Promise<void>,
+  laterMs = 0,
+): Promise<void> {
+  let device: MemoryDevice;
+  let wallStartMs = laterMs;
+  const leave = async (scene: Scene): Promise<void> => {
+    device = scene.device;
+    wallStartMs += scene.world.scheduler.wallMs();
+  };
+  await Scene.play([...before, leave], SMALL);
+  await Scene.play((scene) => after(scene, device), { ...backup, wallStartMs, seed: 2 });
+}
+
+describe('a retry of a failed update', function () {
+  this.timeout(60_000);
+
+  it('has one effect however many tabs call it, keeps the id, and shows at once', () =>
+    Scene.play(async (scene) => {
+      const { world } = scene;
+      const tabs = [await scene.open(), await scene.open(), await scene.open()] as const;
+      const { store } = tabs[0];
+      const shown = tabs[0].watch();
+      const sale = await store.update('sell', { ...TEA, count: 200 });
+      const label = await store.update('label', { ...TEA, label: 'sold' }, { dependsOn: sale });
+      await store.outcome(await store.update('sell', TEA));
+      expect(await store.retry(label)).to.equal(label);
+      expect(tabs[0].failed).to.deep.equal(['sell refused INVALID', 'label refused REFUSED']);
+      for (const host of [...world.replicas, ...world.frontends]) {
+        await host.crash();
+        host.service = shopOf(2, 1000);
+        await host.start();
+        await world.pause(3000);
+      }
+      const since = shown.length;
+      const results = await Promise.all(tabs.map(retryAll));
+      expect(results.flat().filter((id) => id !== null)).to.deep.equal([sale, label]);
+      expect(shown.at(-1)?.value).to.include({ sold: 201, label: 'sold' });
+      expect(await store.outcome(label)).to.include({ outcome: 'done' });
+      await world.pause(1000);
+      expect(new Set(shown.slice(since).map(({ value }) => value?.sold))).to.deep.equal(
+        new Set([201]),
+      );
+      expect([await scene.item(), await store.retry(sale)]).to.deep.equal([
+        { sold: 201, label: 'sold', tickets: 0 },
+        null,
+      ]);
+    }));
+
+  it('gives a new id to a forced update that was refused in the order, and its dependants follow', () =>
+    Scene.play(async (scene) => {
+      const tab = await scene.open();
+      const { store } = tab;
+      for (let left = 2; left > 0; left--) await store.update('ticket');
+      const ticket = await store.update('ticket');
+      const sale = await store.update('sell', TEA, { dependsOn: ticket });
+      await scene.drained(tab);
+      const ids = await retryAll(tab);
+      expect(new Set([ticket, sale, ...ids]).size).to.equal(4);
+      await scene.drained(tab);
+      expect(tab.sentUpdates.map(({ n }) => n)).to.deep.equal([1, 2, 3, 5]);
+      expect(store.status.get().failed.map(({ id }) => id)).to.deep.equal(ids);
+    }));
+});
+
+describe('a store whose cluster was restored', function () {
+  this.timeout(60_000);
+
+  it('lists the done updates that the backup lacks, and sends them again as they were', async () => {
+    const lost: string[] = [];
+    let receipt = '';
+    await acrossRestore(
+      [
+        async (scene) => {
+          const tab = await scene.open();
+          const { store } = tab;
+          const sell = (count: number) =>
+            Promise.all(Array.from({ length: count }, () => store.update('sell', TEA)));
+          await sell(300);
+          await store.outcome(await store.update('ticket'));
+          await takeBackup(scene);
+          lost.push(...(await sell(1000)), await store.update('ticket'));
+          await store.close();
+          const reloaded = await scene.open();
+          const scan = await reloaded.store.update('scan', TEA);
+          lost.push(scan);
+          await scene.drained(reloaded);
+          receipt = (await scene.item()).label;
+          reloaded.goOffline();
+          await scene.world.pause(100);
+          await reloaded.store.update('sell', TEA, { dependsOn: scan });
+          await reloaded.store.update('sell', { item: 'milk' });
+        },
+      ],
+      async (scene, device) => {
+        const tabs = [await scene.open({ device }), await scene.open({ device })] as const;
+        const [tab] = tabs;
+        await scene.drained(tab);
+        expect(lostIn(tab)).to.deep.equal(lost);
+        expect(tab.failed.at(-1)).to.equal('sell refused REFUSED');
+        expect(await tab.store.outcome(lost[0] as string)).to.include({
+          outcome: 'refused',
+          isLost: true,
+        });
+        expect([(await scene.item()).sold, (await scene.item('milk')).sold]).to.deep.equal([
+          300, 1,
+        ]);
+        const ids = (await Promise.all(tabs.map(retryAll))).flat();
+        expect(ids).to.include.members(lost);
+        await scene.drained(tab);
+        expect(await scene.item()).to.deep.equal({ label: receipt, sold: 1302, tickets: 2 });
+        expect(tab.failed).to.deep.equal([]);
+      },
+    );
+  });
+
+  it('lists an update as unknown if the cluster may have forgotten it, unless a later update is there', async () => {
+    async function sell(scene: Scene): Promise<void> {
+      const { store } = await scene.open();
+      await store.outcome(await store.update('sell', TEA));
+      await store.close();
+    }
+    for (const [laterMs, failed] of [
+      [0, ['sell refused UNAVAILABLE']],
+      [2 * DAY_MS, ['sell unknown EXPIRED']],
+    ] as const) {
+      await acrossRestore(
+        [sell, 2 * DAY_MS, sell, takeBackup, sell],
+        async (scene, device) => {
+          const tab = await scene.open({ device });
+          await scene.becomes('the list', () => tab.failed.length > 0);
+          expect(tab.failed).to.deep.equal(failed);
+        },
+        laterMs,
+      );
+    }
+  });
+
+  it('keeps a bounded number of done updates, for a day', () => {
+    let store: Tab['store'];
+    let ids: string[];
+    const outcomesAt = (...indexes: number[]) =>
+      Promise.all(indexes.map(async (at) => (await store.outcome(ids.at(at) as string)).outcome));
+    async function sellMany(scene: Scene): Promise<void> {
+      ({ store } = await scene.open());
+      const length = LIMITS.doneUpdates + 1;
+      ids = await Promise.all(Array.from({ length }, () => store.update('sell', TEA)));
+      await outcomesAt(-1);
+      expect(await outcomesAt(0, 1)).to.deep.equal(['unknown', 'done']);
+    }
+    async function sellOne(): Promise<void> {
+      await store.outcome(await store.update('sell', TEA));
+      expect(await outcomesAt(-256, -255)).to.deep.equal(['unknown', 'done']);
+    }
+    return Scene.play([sellMany, DAY_MS, sellOne], SMALL);
+  });
+});
