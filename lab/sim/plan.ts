@@ -56,6 +56,8 @@ export interface Plan {
   readonly devices: number;
   /** After the faults, the devices stay offline for so many days. */
   readonly awayDays: number;
+  /** At last, the devices meet a cluster that was restored from a backup. */
+  readonly hasRestore: boolean;
   readonly network: MemoryNetworkInit;
   /** Null for one site without zones. */
   readonly sites: Sites | null;
@@ -135,6 +137,7 @@ export function drawPlan(seed: number): Plan {
     hasTenants: random.child('tenants-3').chance(1, 6),
     devices,
     awayDays: devices > 0 ? offline.pick([0, 0, 2, 30]) : 0,
+    hasRestore: devices > 0 && offline.chance(1, 3),
     // Small bounds on counts would hide a missing bound on bytes.
     ...(hasLargeValues ? { snapshotEvery: 50_000, logLimit: null } : {}),
     network: { minDelayMs, maxDelayMs: minDelayMs + random.pick([0, 2, 15]) },
@@ -183,7 +186,10 @@ export function describePlan(plan: Plan): string {
   const sites = plan.sites === null ? '' : ` at ${plan.sites.length} sites`;
   const zones = plan.minZones === 2 ? ' with --min-zones 2' : '';
   const away = plan.awayDays === 0 ? '' : ` that stay away for ${plan.awayDays} days`;
-  const devices = plan.devices === 0 ? '' : `, ${plan.devices} devices${away}`;
+  const devices =
+    plan.devices === 0
+      ? ''
+      : `, ${plan.devices} devices${away}${plan.hasRestore ? ', a restore' : ''}`;
   const hosts = `${plan.serves ? ' under serve' : ''}${plan.hasPages ? ' on pages' : ''}`;
   return (
     `${replicas} replicas (${members})${sites}, ${frontends} front ends${zones}, ${clients} clients of ${service}${plan.edition === 1 ? ' in edition 1' : ''}${values}: ` +

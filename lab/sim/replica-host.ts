@@ -26,6 +26,7 @@ import type { Scheduler } from '../../src/platform/ports/scheduler.js';
 import type { Beginning, Residence } from '../../src/platform/ports/replica-place.js';
 import { DEFAULT_TUNING, type ReplicaTuning } from '../../src/replica/state.js';
 import { MemoryDisk } from '../../src/platform/journal/memory-journal.js';
+import type { Restored } from '../../src/server/storage/initial-state.js';
 import { MemoryPlace, type MemoryResidence } from '../../src/server/storage/memory-place.js';
 import type { LogAudit } from './audit/log-audit.js';
 import { copyPages, openFormerPages, openPages } from './disk-pages.js';
@@ -47,6 +48,7 @@ export interface ReplicaHostInit {
   ) => Promise<StateDatabase>;
   readonly tuning: Partial<ReplicaTuning>;
   readonly initialState: Uint8Array | null;
+  readonly restored: Restored | undefined;
   readonly snapshotEvery: number | undefined;
   readonly keepHistoryMs: number | undefined;
   readonly serves: boolean;
@@ -355,9 +357,10 @@ export class ReplicaHost extends Host {
     return { listed: [], founds, seeds, replaces: true, clusterId: null };
   }
 
-  async #initial(): Promise<{ readonly stateHash: string; readonly database: Uint8Array }> {
-    const { initialState } = this.#init;
-    if (initialState !== null) return { stateHash: 'simulated', database: initialState };
+  async #initial(): Promise<{ stateHash: string; database: Uint8Array; restored?: Restored }> {
+    const { initialState, restored } = this.#init;
+    if (initialState !== null)
+      return { stateHash: 'simulated', database: initialState, ...(restored && { restored }) };
     const initial = await this.#init.openDatabase(undefined, this.service.edition);
     this.service.createTables(initial);
     const database = initial.export();

@@ -27,6 +27,7 @@ import { MemoryDisk } from '../../src/platform/journal/memory-journal.js';
 import type { MemoryResidence } from '../../src/server/storage/memory-place.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
 import type { InvariantBook, MembershipCounts } from '../invariants/book.js';
+import type { Restored } from '../../src/server/storage/initial-state.js';
 import { LogAudit } from './audit/log-audit.js';
 import { WireAudit } from './audit/wire-audit.js';
 import { openPages } from './disk-pages.js';
@@ -58,6 +59,8 @@ export interface WorldInit {
   readonly tuning?: Partial<ReplicaTuning>;
   /** The state that all replicas begin with, as exported; empty tables when there is none. */
   readonly initialState?: Uint8Array;
+  /** `initialState` is a backup of this cluster. */
+  readonly restored?: Restored;
   /** Updates executed between two snapshots. @default that of production */
   readonly snapshotEvery?: number;
   /** The `--keep-history` of all replicas. @default none */
@@ -333,6 +336,11 @@ export class World {
     return host;
   }
 
+  /** Returns another world with its own machines, whose time begins at this world's present. */
+  successor(init: WorldInit): World {
+    return new World({ ...init, wallStartMs: this.scheduler.wallMs() }, this.#components);
+  }
+
   /** Adds a machine of another kind. The caller ends its process. */
   newHost<Kind extends Host>(make: (surroundings: Surroundings) => Kind): Kind {
     return make(this.#surroundings);
@@ -453,6 +461,7 @@ export class World {
       openDatabase: (member, edition) => this.#components.openDatabase(machine, member, edition),
       tuning: init.tuning ?? {},
       initialState: init.initialState ?? null,
+      restored: init.restored,
       snapshotEvery: init.snapshotEvery,
       keepHistoryMs: init.keepHistoryMs,
       serves: init.serves ?? false,

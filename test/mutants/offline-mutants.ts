@@ -1,8 +1,14 @@
 /** Bugs in the outbox and the cached answers of an offline store (rule A29). */
 
 import type * as answers from '../../src/offline/answers.js';
+import type * as batches from '../../src/offline/batches.js';
+import type * as done from '../../src/offline/done.js';
+import type * as failures from '../../src/offline/failures.js';
 import type * as format from '../../src/offline/format.js';
+import type * as inclusion from '../../src/offline/inclusion.js';
 import type * as outbox from '../../src/offline/outbox.js';
+import type * as retry from '../../src/offline/retry.js';
+import type * as lackOfRoom from '../../src/base/lack-of-room.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
 
@@ -101,5 +107,94 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test: SIMULATED,
+  },
+  {
+    id: 'waiting-update-blocks-queue',
+    rule: 'A29',
+    about: 'an update that must wait holds back all later updates',
+    wrappers: [
+      wrap<typeof outbox>('src/offline/outbox.ts', {
+        queue: (real) => (state, entry) => real(state, { ...entry, mayOvertake: undefined }),
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'dependant-overtakes',
+    rule: 'A29',
+    about: 'an update overtakes the waiting update that it depends on',
+    wrappers: [
+      wrap<typeof batches>('src/offline/batches.ts', {
+        nextBatch: (real) => (state, choice) =>
+          real({ ...state, pending: state.pending.filter(choice.accepts) }, choice),
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'overtaken-update-counts-as-included',
+    rule: 'A29',
+    about: 'an answer counts as including every update below the highest executed number',
+    wrappers: [
+      wrap<typeof inclusion>('src/offline/inclusion.ts', {
+        aheadIn: (real) => (state, entry) => {
+          for (const pending of state.pending) delete pending.isOvertaken;
+          return real(state, { ...entry, found: {} });
+        },
+      }),
+    ],
+    test: { file: 'test/offline/waiting.test.ts', title: 'shows once if it has not executed' },
+  },
+  {
+    id: 'withdrawal-in-doubt',
+    rule: 'A29',
+    about: 'an update is withdrawn although an attempt may have had an effect',
+    wrappers: [
+      wrap<typeof failures>('src/offline/failures.ts', {
+        withdraw: (real) => (state, id) => {
+          for (const pending of state.pending) if (pending.update.id === id) pending.doubts = 0;
+          return real(state, id);
+        },
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'retry-stays-listed',
+    rule: 'A29',
+    about: 'a retried update stays in the list of failed updates, so each tab repeats it',
+    wrappers: [
+      wrap<typeof retry>('src/offline/retry.ts', {
+        retry: (real) => (state, entry) => {
+          const failed = [...state.failed];
+          const id = real(state, entry);
+          state.failed = failed;
+          return id;
+        },
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'restore-loses-silently',
+    rule: 'A29',
+    about: 'a store does not list the done updates that a restored cluster lacks',
+    wrappers: [
+      wrap<typeof done>('src/offline/done.ts', {
+        listLost: (real) => (state, entry) => real(state, { ...entry, lost: [] }),
+      }),
+    ],
+    test: SIMULATED,
+  },
+  {
+    id: 'quota-refuses-update',
+    rule: 'A29',
+    about: 'a full quota refuses a queued update',
+    wrappers: [
+      wrap<typeof lackOfRoom>('src/base/lack-of-room.ts', {
+        isLackOfRoom: () => () => false,
+      }),
+    ],
+    test: { file: 'test/offline/waiting.test.ts', title: 'in the order of the queue' },
   },
 ];

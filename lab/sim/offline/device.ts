@@ -8,7 +8,8 @@ import { MemoryDevice } from '../memory-log.js';
 import { TappedTransport } from '../tapped-transport.js';
 import type { World } from '../world.js';
 import type { Ledger, MarkUpdate } from './ledger.js';
-import { type StoredEntry, Tab, type TabDevice } from './tab.js';
+import { LogReader, type StoredEntry } from './log-reader.js';
+import { Tab, type TabDevice } from './tab.js';
 
 /** Bounds the cost of a run with a long overtime. */
 const UPDATES_A_PLAY = 24;
@@ -22,12 +23,15 @@ const OPERATIONS = [
 
 export class Device implements TabDevice {
   readonly name: string;
-  readonly world: World;
+  world: World;
   readonly ledger: Ledger;
   readonly storage = new MemoryDevice();
   readonly padding: number;
-  readonly queue: MarkUpdate[] = [];
+  readonly order: 'queue' | 'dependencies';
   confirmed: Set<MarkUpdate> | null = null;
+  readonly #log: LogReader;
+  /** The cluster that was lost, until the log names the restored cluster. */
+  #lostClusterId: string | null = null;
   readonly #random: Random;
   readonly #tabs: (Tab | null)[];
   readonly #faultOneIn: number;
@@ -47,6 +51,27 @@ export class Device implements TabDevice {
     this.#tabs = Array.from({ length: 1 + random.below(3) }, () => null);
     this.#faultOneIn = random.pick([6, 15, 40]);
     this.padding = random.pick([0, 0, 30_000]);
+    this.order = random.pick(['queue', 'dependencies', 'dependencies']);
+    this.#log = new LogReader(ledger);
+  }
+
+  get queue(): readonly MarkUpdate[] {
+    return this.#log.queue;
+  }
+
+  get isAheadOfCluster(): boolean {
+    const { clusterId, isRestored } = this.#log.state;
+    return isRestored || (clusterId !== null && clusterId === this.#lostClusterId);
+  }
+
+  /** Closes the tabs. Later tabs open in a world whose cluster was restored from a backup. */
+  moveTo(world: World): void {
+    for (const { host } of this.tabs) host.crash();
+    this.world = world;
+    this.confirmed = null;
+    this.#lostClusterId = this.#log.state.clusterId;
+    this.#network = 'online';
+    this.#fullUntilMs = 0;
   }
 
   get tabs(): Tab[] {
@@ -107,17 +132,7 @@ export class Device implements TabDevice {
   readonly losesNotice = (): boolean => this.#hasFaults && this.#random.chance(1, 5);
 
   onStored(entries: readonly StoredEntry[]): void {
-    for (const entry of entries) {
-      if (entry.kind === 'summary') this.ledger.count('summaries');
-      if (entry.kind === 'queue') {
-        const update = this.ledger.find(entry.args) as MarkUpdate;
-        if (update.position > 0) this.ledger.suspect(`${update.key} was queued twice`);
-        update.position = this.queue.push(update);
-      }
-      if (entry.kind !== 'claim') continue;
-      const nowMs = this.world.scheduler.wallMs();
-      for (const { n } of entry.updates) this.queue[n - 1]?.claimsAtMs.push(nowMs);
-    }
+    for (const entry of entries) this.#log.read(entry, this.world.scheduler.wallMs());
   }
 
   connect(transport: Transport, onDialled: () => void): Transport {
@@ -188,6 +203,15 @@ export class Device implements TabDevice {
     else if (draw === 27) tab.freezeBriefly();
     else if (draw === 28) this.world.network.breakConnectionsOf(tab.host.name);
     else if (draw === 29) void this.#goOfflineBriefly();
+    else if (draw < 32) tab.withdrawOne();
+    else if (draw < 35) this.#retryOne();
+  }
+
+  /** All tabs retry the same update at once. */
+  #retryOne(): void {
+    const failed = this.queue.filter(({ failure }) => failure?.outcome === 'refused');
+    const chosen = failed.length === 0 ? null : this.#random.pick(failed);
+    for (const tab of this.tabs) if (tab.isReady) tab.retry((update) => update === chosen);
   }
 
   async #goOfflineBriefly(): Promise<void> {
@@ -206,11 +230,14 @@ export class Device implements TabDevice {
     const [parent, obstacle] = [pickRecent(4), pickRecent(2)];
     const isGuarded = operation !== 'mark' && operation !== 'forcedMark';
     const isInvalid = random.chance(1, 20);
+    const mayOvertake = this.order === 'dependencies';
     const update = this.ledger.add({
       device: this.name,
       isForced: operation.startsWith('forced'),
       isRefusable: isInvalid || (isGuarded && obstacle !== undefined),
       dependsOn: parent?.update ?? null,
+      mayOvertake,
+      isBlocked: mayOvertake && operation === 'lookedUpMark' && random.chance(1, 2),
     });
     const args = {
       key: update.key,

@@ -3,6 +3,7 @@
  * replicas. Each update adds one mark with a key of its own (marks.ts).
  */
 
+import { HearsayError } from '../../../src/base/errors.js';
 import type { Failure, Outcome } from '../../../src/offline/api.js';
 import type { Database } from '../../../src/platform/ports/database.js';
 import { compareStamps } from '../../../src/timestamp/stamp.js';
@@ -21,19 +22,32 @@ export interface MarkUpdate {
   /** The service may refuse the update, or its arguments are invalid. */
   readonly isRefusable: boolean;
   readonly dependsOn: MarkUpdate | null;
+  /** The update's store has `order: 'dependencies'`. */
+  readonly mayOvertake: boolean;
+  /** The outside service of the update's lookup is down. */
+  isBlocked: boolean;
   /** After `doubtful`, the update may be stored or executed all the same. */
   call: 'open' | 'resolved' | 'rejected' | 'doubtful';
   /** The update's position in its device's queue, from 1. It is 0 until the storage has the update. */
   position: number;
   /** The true wall time of each stored claim. */
   readonly claimsAtMs: number[];
-  /** The first attempt on the wire. */
+  /** The first attempt on the wire with the update's present id and stamp. */
   sent: ClientUpdate | null;
+  /** The attempts with that id and stamp that have had no definite error. */
+  readonly doubts: Set<ClientUpdate>;
   /** The most copies that a front end has reported. */
   copies: number;
   /** A front end could not rule out an effect of an attempt that it answered with an error. */
   hasIndefiniteError: boolean;
+  hasWaited: boolean;
+  /** The device's log has the update's success. */
+  isDone: boolean;
+  isWithdrawn: boolean;
+  /** Null again after a retry. */
   failure: Failure | null;
+  /** Also the failures before a retry. */
+  readonly failures: Failure[];
   isDismissed: boolean;
   /** The result of `store.outcome`, if a tab has waited for it. */
   outcome: Outcome['outcome'] | null;
@@ -46,7 +60,8 @@ export interface Suspicion {
   readonly isExcused?: () => boolean;
 }
 
-type NewUpdate = Pick<MarkUpdate, 'device' | 'isForced' | 'isRefusable' | 'dependsOn'>;
+type NewUpdate = Pick<MarkUpdate, 'device' | 'isForced' | 'isRefusable' | 'dependsOn'> &
+  Partial<Pick<MarkUpdate, 'mayOvertake' | 'isBlocked'>>;
 
 export class Ledger {
   readonly updates = new Map<string, MarkUpdate>();
@@ -57,11 +72,14 @@ export class Ledger {
   readonly counts: Record<string, number> = {};
   /** The states whose horizon has advanced. */
   readonly forgetting = new Set<Database | null>();
-  readonly #byId = new Map<string, ClientUpdate>();
+  /** The marks in the backup from which the cluster was restored. */
+  backedUp: Readonly<Record<string, number>> | null = null;
+  readonly #byId = new Map<string, MarkUpdate>();
 
   add(init: NewUpdate): MarkUpdate {
     const update: MarkUpdate = {
-      ...init,
+      ...{ mayOvertake: false, isBlocked: false, ...init },
+      ...{ doubts: new Set(), hasWaited: false, isDone: false, isWithdrawn: false, failures: [] },
       key: `${KEY_PREFIX}${this.updates.size + 1}`,
       ...{ call: 'open', position: 0, claimsAtMs: [], sent: null, copies: 0 },
       ...{ hasIndefiniteError: false, failure: null, isDismissed: false, outcome: null },
@@ -88,6 +106,11 @@ export class Ledger {
     return {
       ...service,
       ...(service.next && { next: this.observe(service.next) }),
+      lookUp: async (operation, args, ...rest) => {
+        if (this.find(args as ClientUpdate['args'])?.isBlocked === true)
+          throw new HearsayError('UNAVAILABLE', 'the outside service is down');
+        return service.lookUp(operation, args, ...rest);
+      },
       apply: (db, operation, args, context) => {
         service.apply(db, operation, args, context);
         this.#noteExecuted(db, this.find(args));
@@ -106,18 +129,20 @@ export class Ledger {
 
   /** Returns a tap for one connection of a client. */
   tap(): Required<Omit<Tap, 'change'>> {
-    const asked = new Map<number, MarkUpdate>();
+    const asked = new Map<number, ClientUpdate>();
     const note = (message: Message): void => {
       if (message.kind === 'client-update') {
         const update = this.find(message.args);
         if (update === undefined) return;
-        asked.set(message.requestId, update);
+        asked.set(message.requestId, message);
         this.#noteSent(update, message);
       } else if (message.kind === 'updated' || message.kind === 'failed') {
-        const update = asked.get(message.requestId);
-        if (update === undefined) return;
+        const attempt = asked.get(message.requestId);
+        if (attempt === undefined) return;
+        const update = this.find(attempt.args) as MarkUpdate;
         if (message.kind === 'updated') update.copies = Math.max(update.copies, message.copies);
-        else update.hasIndefiniteError ||= !message.definite;
+        else if (message.definite) update.doubts.delete(attempt);
+        else update.hasIndefiniteError = true;
       }
     };
     const noteAll = (messages: readonly Message[]): boolean => {
@@ -128,13 +153,22 @@ export class Ledger {
   }
 
   #noteSent(update: MarkUpdate, message: ClientUpdate): void {
+    const { key, dependsOn, doubts, sent } = update;
     const id = idOf(message);
-    const first = this.#byId.get(id) ?? message;
-    this.#byId.set(id, first);
-    if (update.sent !== null) this.count('sent again');
-    update.sent ??= message;
-    if (!haveOneBody(first, message)) this.suspect(`${id} was sent with two bodies`);
-    if (idOf(update.sent) !== id) this.suspect(`${update.key} was sent with two ids`);
+    if ((this.#byId.get(id) ?? update) !== update) this.suspect(`${id} names two updates`);
+    this.#byId.set(id, update);
+    if (update.isWithdrawn) this.suspect(`the withdrawn ${key} was sent`);
+    if (dependsOn?.isDone === false)
+      this.suspect(`${key} was sent before ${dependsOn.key} was done, on which it depends`);
+    if (sent === null) doubts.clear();
+    else {
+      this.count('sent again');
+      if (idOf(sent) !== id) this.suspect(`${key} was sent with two ids`);
+      else if (doubts.size > 0 && !haveOneBody(sent, message))
+        this.suspect(`${id} was sent with two bodies`);
+    }
+    if (doubts.size === 0) update.sent = message;
+    doubts.add(message);
   }
 
   #noteExecuted(db: Database, update: MarkUpdate | undefined): void {

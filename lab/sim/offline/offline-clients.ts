@@ -1,4 +1,4 @@
-/** The offline clients of a run (rules A28, A29). They work under the faults, may stay away for days, and must catch up. */
+/** The offline clients of a run (rules A28, A29). They work under the faults, may stay away for days or meet a restore, and must catch up. */
 
 import type { MemberId } from '../../../src/base/ids.js';
 import type { Random } from '../../../src/base/random.js';
@@ -10,9 +10,10 @@ import type { Plan } from '../plan.js';
 import type { World } from '../world.js';
 import { Couriers } from './couriers.js';
 import { Device } from './device.js';
-import { KEY_PREFIX, type Ledger } from './ledger.js';
+import { KEY_PREFIX, type Ledger, type MarkUpdate } from './ledger.js';
+import { backUp } from './restore.js';
 import type { Tab } from './tab.js';
-import { judgeLedger, type Verdict } from './verdict.js';
+import { checkExecutions, judgeLedger, type Verdict } from './verdict.js';
 
 const DAY_MS = 86_400_000;
 
@@ -28,7 +29,7 @@ const PATIENCE_MS = 90_000;
 const POLL_MS = 100;
 
 export class OfflineClients {
-  readonly #world: World;
+  #world: World;
   readonly #ledger: Ledger;
   readonly #plan: Plan;
   readonly #random: Random;
@@ -67,14 +68,19 @@ export class OfflineClients {
     await world.until(this.#couriers.sendAgain());
     await world.until(this.#catchUp());
     this.#couriers.close();
+    const { clockSkewMs } = world;
+    // A cluster with a wrong clock forgets ids early.
+    if (this.#plan.hasRestore && clockSkewMs < DAY_MS / 2) await this.#meetRestore();
     for (const { host } of this.#tabs) host.crash();
     world.features.add('offline stores');
-    return judgeLedger(this.#ledger, {
+    const verdict = judgeLedger(this.#ledger, {
       marks: this.#marks,
       losses: lossesById(world, lostDisks),
-      nowMs: world.scheduler.wallMs(),
-      clockSkewMs: world.clockSkewMs,
+      nowMs: this.#world.scheduler.wallMs(),
+      clockSkewMs,
     });
+    if (this.#world !== world) await this.#world.close();
+    return verdict;
   }
 
   get #tabs(): Tab[] {
@@ -97,15 +103,41 @@ export class OfflineClients {
       world.replicas.every(({ database }) => forgetting.has(database));
     if (await world.until(this.#becomes(hasForgotten))) world.features.add('days offline');
     else this.#ledger.suspect(`the horizon stands still after ${awayDays} days`);
+    for (const device of this.#devices) device.comeBack();
+    await this.#playBriefly();
+  }
+
+  async #playBriefly(): Promise<void> {
+    const world = this.#world;
     const endMs = world.scheduler.monotonicMs() + RETURN_MS;
-    const returning = this.#devices.map((device) => {
-      device.comeBack();
-      return device.play(
-        () => THINK_MS,
-        () => world.scheduler.monotonicMs() >= endMs,
-      );
-    });
-    await world.until(Promise.all(returning));
+    const isOver = (): boolean => world.scheduler.monotonicMs() >= endMs;
+    await world.until(
+      Promise.all(this.#devices.map((device) => device.play(() => THINK_MS, isOver))),
+    );
+  }
+
+  /** The devices work on after a backup, and then move to a cluster that was restored from it. The run's own world stays. */
+  async #meetRestore(): Promise<void> {
+    const [ledger, lost] = [this.#ledger, this.#world];
+    checkExecutions(ledger);
+    const backup = await lost.until(backUp(lost));
+    const { service } = lost.replicas[0] ?? lost;
+    await this.#playBriefly();
+    await this.#playBriefly();
+    const size = { replicas: 1 + this.#random.below(2), frontends: 1 };
+    const world = lost.successor({ seed: this.#plan.seed, service, ...size, ...backup });
+    this.#world = world;
+    for (const device of this.#devices) device.moveTo(world);
+    ledger.executions.clear();
+    await world.start();
+    ledger.backedUp = this.#marks;
+    await this.#playBriefly();
+    await world.until(this.#catchUp());
+    for (const tab of this.#tabs) tab.retry(({ failure }) => failure?.isLost === true);
+    await this.#playBriefly();
+    await world.until(this.#catchUp());
+    for (const rule of world.brokenRules()) ledger.suspect(`after the restore: ${rule}`);
+    lost.features.add('restore');
   }
 
   /** Requires empty queues, and then the replicas' state in every tab. A new tab must list the same failures. */
@@ -113,11 +145,10 @@ export class OfflineClients {
     const world = this.#world;
     const ledger = this.#ledger;
     const isDrained = ({ shown }: Tab): boolean => shown?.status.pending.length === 0;
-    const areAll = (holds: (tab: Tab) => boolean): boolean => {
-      for (const device of this.#devices) device.reopen();
-      return this.#tabs.every((tab) => tab.isReady && holds(tab));
-    };
-    if (!(await this.#becomes(() => areAll((tab) => isDrained(tab) && this.#isCurrent(tab))))) {
+    await this.#endOutage();
+    if (
+      !(await this.#becomes(() => this.#areAll((tab) => isDrained(tab) && this.#isCurrent(tab))))
+    ) {
       for (const { host, shown } of this.#tabs.filter(
         (tab) => !isDrained(tab) || !this.#isCurrent(tab),
       )) {
@@ -128,7 +159,7 @@ export class OfflineClients {
       return;
     }
     for (const { host } of this.#tabs) host.crash();
-    await this.#becomes(() => areAll(isDrained));
+    await this.#becomes(() => this.#areAll(isDrained));
     for (const { name, queue, tabs } of this.#devices) {
       const listed = new Set(tabs[0]?.shown?.status.failed.map(({ args }) => ledger.find(args)));
       for (const update of queue) {
@@ -138,6 +169,25 @@ export class OfflineClients {
     }
     const { trouble } = await converge(world, world.replicas, { isWhole: true });
     if (trouble !== null) ledger.suspect(`no rest after the devices have caught up: ${trouble}`);
+  }
+
+  /** While an outside service is down, every update must end that does not depend on its lookups. */
+  async #endOutage(): Promise<void> {
+    const ledger = this.#ledger;
+    const isHeldBack = (update: MarkUpdate | null | undefined): boolean =>
+      update != null && (update.isBlocked || isHeldBack(update.dependsOn));
+    const hasOnlyHeldBack = ({ shown }: Tab): boolean =>
+      shown?.status.pending.every(({ args }) => isHeldBack(ledger.find(args))) === true;
+    const isQuiet = (): boolean =>
+      this.#areAll(hasOnlyHeldBack) && !this.#devices.some((device) => device.isAheadOfCluster);
+    if (!(await this.#becomes(isQuiet)))
+      ledger.suspect('a waiting update holds back an update that does not depend on it');
+    for (const update of ledger.updates.values()) update.isBlocked = false;
+  }
+
+  #areAll(holds: (tab: Tab) => boolean): boolean {
+    for (const device of this.#devices) device.reopen();
+    return this.#tabs.every((tab) => tab.isReady && holds(tab));
   }
 
   #isCurrent({ shown }: Tab): boolean {

@@ -10,6 +10,8 @@ export interface DeviceRecord {
   readonly queue: readonly MarkUpdate[];
   /** The marks that some answer had. Null before the first answer. */
   confirmed: Set<MarkUpdate> | null;
+  /** The cluster was restored, and the device's log has not listed the lost updates yet. */
+  readonly isAheadOfCluster: boolean;
 }
 
 export class Screen {
@@ -18,6 +20,8 @@ export class Screen {
   readonly #name: string;
   readonly #ledger: Ledger;
   readonly #device: DeviceRecord;
+  /** The tab may show answers from before a restore, and then go back in time. */
+  readonly #isExempt: boolean;
   /** The tab knows the queue up to this position. */
   #known: number;
   #confirmed: Set<MarkUpdate> | null;
@@ -26,6 +30,7 @@ export class Screen {
     this.#name = name;
     this.#ledger = ledger;
     this.#device = device;
+    this.#isExempt = device.isAheadOfCluster;
     this.#known = device.queue.length;
     this.#confirmed = device.confirmed && new Set(device.confirmed);
   }
@@ -36,6 +41,7 @@ export class Screen {
 
   /** `hasDialled` is false while the tab has never had a connection. */
   check(state: QueryState, status: StoreStatus, hasDialled: boolean): void {
+    if (this.#isExempt) return;
     const { value, guarantee, isOptimistic, error } = state;
     if (error !== null && !error.retriable) this.#suspect(`the error ${error.message}`);
     if (value === undefined) {
@@ -65,13 +71,23 @@ export class Screen {
     const last = this.#ledger.find(pending.at(-1)?.args ?? {});
     if (last !== undefined) this.onQueued(last);
     for (const { args, outcome } of failed) {
-      const key = args['key'] as string;
-      if (outcome === 'refused' && key in marks) this.#suspect(`the refused ${key}`);
+      const update = this.#ledger.find(args) as MarkUpdate;
+      // Another tab may have retried the update.
+      if (
+        outcome === 'refused' &&
+        update.key in marks &&
+        update.failure !== null &&
+        update.failures.length === 1
+      )
+        this.#suspect(`the refused ${update.key}`);
     }
+    const queued = new Set(pending.map(({ args }) => this.#ledger.find(args)));
     for (const update of this.#device.queue.slice(0, this.#known)) {
-      if (update.key in marks || update.failure !== null) continue;
+      const hasLeft = update.isWithdrawn || update.failures.length > 0;
+      if (update.key in marks || (hasLeft && !queued.has(update))) continue;
       // An answer can show that an update has failed, before the update's own reply arrives.
-      const isExcused = (): boolean => update.failure !== null;
+      const isExcused = (): boolean =>
+        update.failure !== null || (update.isRefusable && update.failures.length > 0);
       this.#suspect(`a state without its own ${update.key}`, { mayBeLost: [update], isExcused });
     }
   }

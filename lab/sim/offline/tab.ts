@@ -14,10 +14,9 @@ import type { MemoryDevice, StorageStep } from '../memory-log.js';
 import { drawClockErrorMs } from '../players.js';
 import type { World } from '../world.js';
 import { KEY_PREFIX, type Ledger, type MarkUpdate } from './ledger.js';
+import type { StoredEntry } from './log-reader.js';
 import { type DeviceRecord, Screen } from './screen.js';
 import { TabHost } from './tab-host.js';
-
-export type StoredEntry = ReturnType<typeof readEntry>;
 
 /** The parts of a device that its tabs use. */
 export interface TabDevice extends DeviceRecord {
@@ -26,6 +25,7 @@ export interface TabDevice extends DeviceRecord {
   readonly storage: MemoryDevice;
   /** The length of the text that makes answers large, so that the log needs summaries. */
   readonly padding: number;
+  readonly order: 'queue' | 'dependencies';
   /** Draws whether a fault strikes at this moment of a storage step. */
   drawFault(isRare: boolean): 'crash' | 'freeze' | 'failure' | null;
   readonly losesNotice: () => boolean;
@@ -105,6 +105,31 @@ export class Tab {
     this.#store?.dismiss(failed.id).catch(ignoreHearsayError);
   }
 
+  withdrawOne(): void {
+    const { pending = [], waiting = [] } = this.shown?.status ?? {};
+    if (pending.length === 0) return;
+    const { id, args } = this.#random.pick(waiting.length > 0 ? waiting : pending);
+    const { ledger } = this.#device;
+    const update = ledger.find(args) as MarkUpdate;
+    this.#note(`withdraws ${id}`);
+    this.#store?.withdraw(id).then((isWithdrawn) => {
+      if (!isWithdrawn) return ledger.count('too late to withdraw');
+      if (!update.isWithdrawn) ledger.suspect(`the log lacks the withdrawal of ${update.key}`);
+      this.#expectShown(update, false);
+    }, ignoreHearsayError);
+  }
+
+  /** Retries the refused updates that `isChosen` selects. The retry of an unknown update may have a second effect. */
+  retry(isChosen: (update: MarkUpdate) => boolean): void {
+    for (const { id, args, outcome } of this.shown?.status.failed ?? []) {
+      const update = this.#device.ledger.find(args) as MarkUpdate;
+      if (outcome !== 'refused' || update.failure?.outcome !== outcome || !isChosen(update))
+        continue;
+      this.#note(`retries ${id}`);
+      this.#store?.retry(id).catch(ignoreHearsayError);
+    }
+  }
+
   /** Lets the tab take over another tab's claim at once. */
   hurry(): void {
     this.host.hurry(TAKE_OVER_MS);
@@ -140,7 +165,12 @@ export class Tab {
       addresses: [...all.slice(first), ...all.slice(0, first)],
     };
     const options = {
-      ...{ storage: this.#device.name, user: '1', optimistic: OPTIMISTIC },
+      ...{
+        storage: this.#device.name,
+        user: '1',
+        optimistic: OPTIMISTIC,
+        order: this.#device.order,
+      },
       consistency: random.pick(['auto', 'auto', 'causal'] as const),
       timeoutMs: random.pick([1500, 3000]),
     };
@@ -158,12 +188,12 @@ export class Tab {
     if (query.get().guarantee === 'cached') ledger.count('opened with a cached answer');
   }
 
-  /** An update shows from its call on, unless the store rejects the update. */
+  /** An update shows from its call on, unless it is rejected or withdrawn. */
   #expectShown({ key }: MarkUpdate, isShown: boolean): void {
     this.#check();
     const answer = this.shown?.state.value as MarksAnswer | undefined;
     if (answer === undefined || !this.isReady || key in answer.marks === isShown) return;
-    const what = isShown ? `no ${key} within its call` : `the rejected ${key}`;
+    const what = isShown ? `no ${key} within its call` : `the removed ${key}`;
     this.#device.ledger.suspect(`${this.host.name} shows ${what}`);
   }
 
@@ -172,11 +202,10 @@ export class Tab {
     const { ledger } = this.#device;
     if (state !== this.shown?.state) this.#note(`shows ${describeState(state)}`);
     this.shown = { state, status };
-    for (const { args, outcome, code, message } of status.failed) {
-      const update = ledger.find(args) as MarkUpdate;
-      update.failure ??= { outcome, code, message };
-      if (update.failure.outcome !== outcome)
-        ledger.suspect(`${update.key} is listed as refused and as unknown`);
+    for (const { args, outcome } of status.failed) {
+      const { key, failures } = ledger.find(args) as MarkUpdate;
+      if (!failures.some((failure) => failure.outcome === outcome))
+        ledger.suspect(`${this.host.name} lists ${key} as ${outcome}, unlike the log`);
     }
     this.#screen.check(state, status, this.#hasDialled);
   }

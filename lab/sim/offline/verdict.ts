@@ -1,5 +1,6 @@
 /** Judges the ledger against the marks that the replicas hold at the end. */
 
+import type { Failure } from '../../../src/offline/api.js';
 import { compareStamps } from '../../../src/timestamp/stamp.js';
 import type { Loss } from '../../check/history.js';
 import { idOf, type Ledger, type MarkUpdate } from './ledger.js';
@@ -25,9 +26,9 @@ export interface Verdict {
 export function judgeLedger(ledger: Ledger, final: FinalState): Verdict {
   for (const update of ledger.updates.values()) {
     checkEffect(ledger, update, final.marks[update.key] ?? 0);
-    checkFailure(ledger, update, final);
+    for (const failure of update.failures) checkFailure(ledger, { ...update, failure }, final);
   }
-  for (const executed of ledger.executions.values()) checkOrder(ledger, executed);
+  checkExecutions(ledger);
   const problems: string[] = [];
   const exempted = new Map<MarkUpdate, Loss>();
   for (const { words, mayBeLost, isExcused } of ledger.suspicions.values()) {
@@ -39,6 +40,11 @@ export function judgeLedger(ledger: Ledger, final: FinalState): Verdict {
   return { problems, exemptions: [...exempted.values()] };
 }
 
+/** Judges what each replica has executed so far. */
+export function checkExecutions(ledger: Ledger): void {
+  for (const executed of ledger.executions.values()) checkOrder(ledger, executed);
+}
+
 /** As in a history, a forced update and an update with two copies are never lost. */
 const lossOf = (
   { isForced, copies, sent }: MarkUpdate,
@@ -47,47 +53,68 @@ const lossOf = (
   isForced || copies >= 2 || sent === null ? undefined : losses.get(idOf(sent));
 
 /** Returns what the client may conclude. A stored update that is not listed at the end counts as done. */
-function fateOf(update: MarkUpdate): 'done' | 'refused' | 'unknown' | 'rejected' {
+function fateOf(update: MarkUpdate): 'done' | 'refused' | 'unknown' | 'rejected' | 'withdrawn' {
   const { device, call, position, failure } = update;
   if (call === 'rejected') return 'rejected';
   if (device === null) return call === 'resolved' ? 'done' : 'unknown';
   if (call !== 'resolved' && position === 0) return 'rejected';
-  return failure?.outcome ?? 'done';
+  return update.isWithdrawn ? 'withdrawn' : (failure?.outcome ?? 'done');
 }
 
 function checkEffect(ledger: Ledger, update: MarkUpdate, effects: number): void {
-  const { key, device, outcome } = update;
+  const { key, device, outcome, failures } = update;
   const fate = fateOf(update);
   const words = `${key} is ${fate}, and took effect ${effects} times`;
   const most = fate === 'done' || fate === 'unknown' ? 1 : 0;
   if (effects > most) ledger.suspect(words);
   if (effects === 0 && fate === 'done') ledger.suspect(words, { mayBeLost: [update] });
-  // A store forgets the outcome of a dismissed update.
-  if (outcome !== null && outcome !== fate && !(outcome === 'unknown' && update.isDismissed))
+  const outcomes = [
+    fate === 'withdrawn' ? 'refused' : fate,
+    ...failures.map((failure) => (failure.isLost === true ? 'done' : failure.outcome)),
+    // A store forgets the outcome of an id that was dismissed or replaced.
+    ...(update.isDismissed || failures.length > Number(update.failure !== null) ? ['unknown'] : []),
+  ];
+  if (outcome !== null && !outcomes.includes(outcome))
     ledger.suspect(`${key} is ${fate}, but its outcome was ${outcome}`);
   if (device === null) ledger.count(`prepared and ${fate}`);
-  else if (fate === 'done' || fate === 'rejected') ledger.count(fate);
+  else if (fate !== 'refused' && fate !== 'unknown') ledger.count(fate);
+  if (update.hasWaited) ledger.count(`waited, then ${fate}`);
 }
 
-function checkFailure(ledger: Ledger, update: MarkUpdate, final: FinalState): void {
-  const { key, failure, dependsOn, sent } = update;
-  if (dependsOn?.failure != null && sent !== null)
-    ledger.suspect(`${key} was sent, although it depends on the failed ${dependsOn.key}`);
-  if (failure === null) return;
+type Failed = MarkUpdate & { readonly failure: Failure };
+
+function checkFailure(ledger: Ledger, update: Failed, final: FinalState): void {
+  const { key, failure } = update;
   const { outcome, code, message } = failure;
-  const cause = (outcome === 'refused' ? causeOfRefusal : causeOfDoubt)(update, final);
+  const cause =
+    failure.isLost === true
+      ? causeOfLoss(ledger, update, final)
+      : (outcome === 'refused' ? causeOfRefusal : causeOfDoubt)(update, final);
   if (cause === null) ledger.suspect(`${key} is ${outcome} without a cause: ${code}: ${message}`);
   else ledger.count(`${outcome} (${cause})`);
 }
 
+/** A restored cluster cannot report an update that is over a day old. */
+function causeOfLoss({ backedUp }: Ledger, update: Failed, final: FinalState): string | null {
+  const { key, failure, claimsAtMs } = update;
+  if (backedUp === null) return null;
+  if (failure.outcome === 'refused') return key in backedUp ? null : 'lost';
+  return (claimsAtMs[0] as number) < final.nowMs - DAY_MS ? 'too old at a restore' : null;
+}
+
+const hasFailedParent = ({ dependsOn }: MarkUpdate): boolean =>
+  dependsOn !== null && (dependsOn.isWithdrawn || dependsOn.failures.length > 0);
+
 function causeOfRefusal(update: MarkUpdate, final: FinalState): string | null {
-  if (update.dependsOn?.failure != null) return 'dependant';
+  if (hasFailedParent(update)) return 'dependant';
   if (isRejectedByService(update)) return 'service';
   return hasWrongStamp(update, final) ? 'wrong clock' : null;
 }
 
 function causeOfDoubt(update: MarkUpdate, final: FinalState): string | null {
   const { failure, claimsAtMs, hasIndefiniteError } = update;
+  if (hasFailedParent(update) && failure?.message.includes('before a restore') === true)
+    return 'dependant';
   // An update that had no claim before the days passed must not expire.
   if (failure?.code === 'EXPIRED' && (claimsAtMs[0] ?? Infinity) < final.nowMs - DAY_MS)
     return 'expired';
@@ -105,15 +132,21 @@ const hasWrongStamp = ({ failure }: MarkUpdate, { clockSkewMs }: FinalState): bo
     ? clockSkewMs > DAY_MS
     : clockSkewMs > 0 && failure?.message.includes("update's stamp is") === true;
 
+/** Whether later updates may overtake this update. */
+const mayBeLate = ({ hasWaited, failures, dependsOn }: MarkUpdate): boolean =>
+  hasWaited || failures.length > 0 || (dependsOn !== null && mayBeLate(dependsOn));
+
 /** An unknown update may execute after later updates (rule A27). */
 function checkOrder(ledger: Ledger, executed: ReadonlySet<MarkUpdate>): void {
   const lastOfDevice = new Map<string, MarkUpdate>();
   for (const update of executed) {
     const { key, device, sent } = update;
+    if (update.hasWaited && !update.mayOvertake)
+      ledger.suspect(`${key} has waited in an ordered queue`);
     const fate = fateOf(update);
-    if (fate === 'refused' || fate === 'rejected')
+    if (fate !== 'done' && fate !== 'unknown')
       ledger.suspect(`${key} is ${fate}, but was executed`);
-    if (device === null || fate !== 'done') continue;
+    if (device === null || fate !== 'done' || mayBeLate(update)) continue;
     const last = lastOfDevice.get(device);
     lastOfDevice.set(device, update);
     if (last?.sent == null || sent === null) continue;

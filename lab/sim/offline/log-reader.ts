@@ -1,0 +1,71 @@
+/** Reads a device's log as it is written, and records in the ledger what each entry does to the updates. */
+
+import type { FailedUpdate } from '../../../src/offline/api.js';
+import type { readEntry } from '../../../src/offline/format.js';
+import { emptyStore, pendingWith, pendingWithId } from '../../../src/offline/state.js';
+import { stepStore } from '../../../src/offline/step.js';
+import type { Ledger, MarkUpdate } from './ledger.js';
+
+export type StoredEntry = ReturnType<typeof readEntry>;
+
+export class LogReader {
+  /** The updates in the order in which they were first queued. */
+  readonly queue: MarkUpdate[] = [];
+  readonly state = emptyStore();
+  readonly #ledger: Ledger;
+  readonly #noted = new WeakSet<FailedUpdate>();
+
+  constructor(ledger: Ledger) {
+    this.#ledger = ledger;
+  }
+
+  read(entry: StoredEntry, nowMs: number): void {
+    const ledger = this.#ledger;
+    const { state } = this;
+    if (entry.kind === 'summary') return ledger.count('summaries');
+    if (entry.kind === 'answer') return;
+    const named = 'id' in entry ? this.#updateWithId(entry.id) : undefined;
+    const applied = stepStore(state, entry, 1, (_, value) => value);
+    if (entry.kind === 'queue') this.#onQueued(ledger.find(entry.args) as MarkUpdate);
+    if (entry.kind === 'withdraw' && applied === true && named) named.isWithdrawn = true;
+    if (entry.kind === 'retry' && named && pendingWithId(state, String(applied)))
+      this.#onRetried(named, applied === entry.id);
+    if (entry.kind === 'claim' || entry.kind === 'wait') {
+      for (const { n } of entry.updates) {
+        const update = ledger.find(pendingWith(state, n)?.update.args ?? {});
+        if (entry.kind === 'claim') update?.claimsAtMs.push(nowMs);
+        else if (update !== undefined) update.hasWaited = true;
+      }
+    }
+    for (const { update } of state.done) (ledger.find(update.args) as MarkUpdate).isDone = true;
+    for (const failed of state.failed) this.#onListed(failed);
+  }
+
+  #updateWithId(id: string): MarkUpdate | undefined {
+    const { state } = this;
+    const found = pendingWithId(state, id)?.update ?? state.failed.find((each) => each.id === id);
+    return found && this.#ledger.find(found.args);
+  }
+
+  #onQueued(update: MarkUpdate): void {
+    if (update.position > 0) this.#ledger.suspect(`${update.key} was queued twice`);
+    update.position = this.queue.push(update);
+  }
+
+  #onRetried(update: MarkUpdate, keepsId: boolean): void {
+    if (update.failure === null) this.#ledger.suspect(`${update.key} was retried twice`);
+    this.#ledger.count(keepsId ? 'retried' : 'retried with a new id');
+    if (update.failure?.isLost === true) this.#ledger.count('retried after a restore');
+    update.failure = null;
+    update.sent = null;
+  }
+
+  #onListed(failed: FailedUpdate): void {
+    if (this.#noted.has(failed)) return;
+    this.#noted.add(failed);
+    const update = this.#ledger.find(failed.args) as MarkUpdate;
+    update.isDone = false;
+    update.failure = failed;
+    update.failures.push(failed);
+  }
+}
