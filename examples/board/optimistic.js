@@ -2,12 +2,14 @@
 
 const including = (names, name) => (names.includes(name) ? names : [...names, name].sort((a, b) => (a < b ? -1 : 1)));
 
-/** Applies `change` to the pages of the update's own board only. */
-const onPage = (change) => (page, args, context) =>
-  args.board === context.query.board ? { ...page, tasks: change(page.tasks, args, context) } : page;
+/** Applies `change` to the page that has the update's task. Other pages stay the same objects. */
+const onPage = (change) => (page, args) => {
+  const index = page.tasks.findIndex(({ id }) => id === args.id);
+  return index < 0 ? page : { ...page, tasks: change(page.tasks, index, args) };
+};
 
 const onTask = (change) =>
-  onPage((tasks, args) => tasks.map((task) => (task.id === args.id ? { ...task, ...change(task, args), isPending: true } : task)));
+  onPage((tasks, index, args) => tasks.with(index, { ...tasks[index], ...change(tasks[index], args), isPending: true }));
 
 export const optimistic = {
   boards: {
@@ -18,11 +20,15 @@ export const optimistic = {
   },
   tasks: {
     // A new task is the newest, so it belongs to the first page.
-    addTask: onPage((tasks, task, { query, id, user }) =>
-      query.before ? tasks : [{ ...task, id, author: user, done: false, likes: 0, isNew: true }, ...tasks],
-    ),
+    addTask: (page, task, { query, id, user }) =>
+      query.before || query.board !== task.board
+        ? page
+        : { ...page, tasks: [{ ...task, id, author: user, done: false, likes: 0, isNew: true }, ...page.tasks] },
     editTask: onTask((_, changes) => changes),
     likeTask: onTask(({ likes }) => ({ likes: likes + 1 })),
-    removeTask: onPage((tasks, { id }) => tasks.filter((task) => task.id !== id)),
+    removeTask: onPage((tasks, index) => tasks.toSpliced(index, 1)),
+  },
+  note: {
+    writeNote: (old, { id, note }, { query }) => (id === query.id ? note : old),
   },
 };

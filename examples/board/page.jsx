@@ -34,6 +34,7 @@ function setUser(name) {
 
 /** The address holds the end of each page but the last, so a reload finds the same pages in the cache. */
 const linkTo = (board, ends = []) => `#${new URLSearchParams([['board', board], ...ends.map((end) => ['end', end])])}`;
+const useAddress = () => new URLSearchParams(useSyncExternalStore(onHashChange, () => location.hash.slice(1)));
 
 function App() {
   const user = useSyncExternalStore(onStorage, () => localStorage.getItem('user'));
@@ -45,8 +46,7 @@ function App() {
 }
 
 function Page({ user }) {
-  const address = new URLSearchParams(useSyncExternalStore(onHashChange, () => location.hash.slice(1)));
-  const board = address.get('board');
+  const board = useAddress().get('board');
   const { connection, pending, error } = useStatus();
   const store = useStore();
   const [problem, setProblem] = useState('');
@@ -93,7 +93,7 @@ function Page({ user }) {
       {store && (
         <main>
           <Boards current={board} />
-          {board && <Board key={board} board={board} ends={address.getAll('end')} />}
+          {board && <Board key={board} board={board} />}
         </main>
       )}
     </>
@@ -154,7 +154,7 @@ function Boards({ current }) {
   );
 }
 
-function Board({ board, ends }) {
+function Board({ board }) {
   const isPending = usePending();
   const isNew = isPending('createBoard', { board });
   const { value: members, guarantee, answeredAtMs, error } = useQuery('members', isNew ? 'skip' : { board });
@@ -169,15 +169,7 @@ function Board({ board, ends }) {
         {guarantee === 'cached' && <small>cached {new Date(answeredAtMs).toLocaleString()}</small>}
       </h2>
       <Entry label="New task" button="Add" maxLength={200} onEnter={(title) => addTask({ board, title })} />
-      <ul id="tasks">
-        {[undefined, ...ends].map((before, index) => (
-          <TaskPage
-            key={before ?? 'first'}
-            range={{ board, before, through: ends[index] }}
-            onMore={(end) => location.replace(linkTo(board, [...ends, end]))}
-          />
-        ))}
-      </ul>
+      <Tasks board={board} />
       <p id="members">
         {members.map((name) => <span key={name}>{name} {isPending('invite', { board, name }) && <Pending />}</span>)}
       </p>
@@ -185,6 +177,22 @@ function Board({ board, ends }) {
     </section>
   );
 }
+
+/** The status changes with every update, and `memo` keeps those changes away from thousands of tasks. */
+const Tasks = memo(function Tasks({ board }) {
+  const ends = useAddress().getAll('end');
+  return (
+    <div id="tasks">
+      {[undefined, ...ends].map((before, index) => (
+        <TaskPage
+          key={before ?? 'first'}
+          range={{ board, before, through: ends[index] }}
+          onMore={(end) => location.replace(linkTo(board, [...ends, end]))}
+        />
+      ))}
+    </div>
+  );
+});
 
 /** Watches one range of the list. "Show more" fixes the page's end, and the next page begins exactly there. */
 function TaskPage({ range, onMore }) {
@@ -194,40 +202,52 @@ function TaskPage({ range, onMore }) {
   if (value && value !== shown) setShown(value);
   if (error || !shown) return <p>{error?.message ?? 'Waiting for tasks that are not on this device yet.'}</p>;
   return (
-    <>
+    <ul>
       {shown.tasks.map((task) => <Task key={task.id} task={task} />)}
       {value?.next && <button disabled={guarantee === 'cached'} onClick={() => onMore(value.next)}>Show more</button>}
-    </>
+    </ul>
   );
 }
 
 /** An unchanged task keeps its identity from answer to answer, so `memo` skips it. */
 const Task = memo(function Task({ task: { board, id, title, done, author, likes, isNew, isPending } }) {
   const [edit, like, remove] = [useUpdate('editTask'), useUpdate('likeTask'), useUpdate('removeTask')];
-  // While the user types, the draft hides other users' changes of the title.
-  const [draft, setDraft] = useState(null);
+  const [isOpen, setOpen] = useState(false);
   // Each control sends only its own field, so concurrent edits of other fields survive.
   // A task has the id of the update that added it. If that update fails, the task's edits fail too.
   const send = (update, changes) => update({ board, id, ...changes }, isNew ? { dependsOn: id } : {});
-  const rename = () => draft !== null && send(edit, { title: draft }).then(() => setDraft(null), () => {});
+  const draft = useDraft(title, (text) => send(edit, { title: text }));
   return (
     <li id={id}>
       <input type="checkbox" aria-label="Done" checked={!!done} onChange={() => send(edit, { done: !done })} />
-      <input
-        aria-label="Title"
-        value={draft ?? title}
-        maxLength={200}
-        onChange={({ target }) => setDraft(target.value)}
-        onKeyDown={({ key, target }) => key === 'Enter' && target.blur()}
-        onBlur={rename}
-      />
+      <input aria-label="Title" maxLength={200} onKeyDown={({ key, target }) => key === 'Enter' && target.blur()} {...draft} />
       {(isNew || isPending) && <Pending />}
       <small className="author">{author}</small>
       <button title="Like" onClick={() => send(like)}>♥ {likes}</button>
+      <button aria-label="Note" aria-expanded={isOpen} disabled={isNew} onClick={() => setOpen(!isOpen)}>✎</button>
       <button aria-label="Remove" onClick={() => send(remove)}>×</button>
+      {isOpen && <Note board={board} id={id} />}
     </li>
   );
 });
+
+function Note({ board, id }) {
+  const { value, error } = useQuery('note', { board, id });
+  const write = useUpdate('writeNote');
+  const draft = useDraft(value, (note) => write({ board, id, note }));
+  if (value === undefined) return <p>{error?.message ?? 'Waiting for a note that is not on this device yet.'}</p>;
+  return <textarea aria-label="Text of the note" rows={6} maxLength={100_000} {...draft} />;
+}
+
+/** Returns the props of a field that saves when it loses the focus. Until then, the draft hides other users' changes. */
+function useDraft(saved, save) {
+  const [draft, setDraft] = useState(null);
+  return {
+    value: draft ?? saved,
+    onChange: ({ target }) => setDraft(target.value),
+    onBlur: () => draft !== null && save(draft).then(() => setDraft(null), () => {}),
+  };
+}
 
 createRoot(document.querySelector('#app')).render(<App />);
 // Browsers offer service workers only over HTTPS and on this machine.

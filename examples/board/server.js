@@ -13,7 +13,8 @@ const SESSION_SECONDS = 7 * 86_400;
 const keyFile = 'tokens.key';
 
 const tokenFor = (user) => createToken({ keyFile, user, ttlSeconds: Number(TOKEN_SECONDS) });
-const api = API ?? (await startCluster({ service, dataDir: 'data', tokenKey: keyFile, allowOrigins: [SITE] })).frontends;
+const api =
+  API?.split(',') ?? (await startCluster({ service, dataDir: 'data', tokenKey: keyFile, allowOrigins: [SITE] })).frontends;
 const client = await connect(api, { token: () => tokenFor(LOGIN_SERVER) });
 
 const secret = await readFile(keyFile);

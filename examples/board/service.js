@@ -12,6 +12,7 @@ export const LOGIN_SERVER = 'login-server';
 
 const BOARD = z.string().trim().min(1).max(40).describe('1 to 40 characters');
 const TITLE = z.string().trim().min(1).max(200).describe('1 to 200 characters');
+const NOTE = z.string().max(100_000).describe('at most 100,000 characters');
 /** The board is part of the key, so a member of one board cannot reach the tasks of another. */
 const TASK = { board: BOARD, id: z.string().max(64) };
 
@@ -23,7 +24,8 @@ const columnsOf = (cursor) => [parseInt(cursor), cursor.slice(cursor.indexOf(':'
 /** Without `through`, a page has a limit, and `next` is its end if more tasks follow. */
 function pageOf(db, { board, before, through }) {
   const rows = db.all(
-    `SELECT * FROM tasks WHERE board = ? AND (created, id) < (?, ?) AND (created, id) >= (?, ?)
+    `SELECT board, id, title, done, author, created, likes FROM tasks
+     WHERE board = ? AND (created, id) < (?, ?) AND (created, id) >= (?, ?)
      ORDER BY created DESC, id DESC LIMIT ?`,
     [board, ...columnsOf(before ?? '999999999999999:'), ...columnsOf(through ?? '0:'), through ? -1 : PAGE_ROWS + 1],
   );
@@ -35,11 +37,13 @@ function pageOf(db, { board, before, through }) {
 const membersOf = (db, board) =>
   db.all('SELECT user FROM members WHERE board = ? ORDER BY user', [board]).map(({ user }) => user);
 
-const membersOnly = (db, { board }, { user }) =>
-  membersOf(db, board).includes(user) ? undefined : refuse(`you are not a member of ${board}`);
-
-const loginServerOnly = ({ user }) =>
-  user === LOGIN_SERVER ? undefined : refuse('only the login server may use accounts');
+/** Runs before every operation. A new operation is for a board's members, unless you list it here. */
+function authorize(db, { operation, args: { board = '' }, user }) {
+  if (['boards', 'createBoard'].includes(operation)) return undefined;
+  if (['account', 'register'].includes(operation))
+    return user === LOGIN_SERVER ? undefined : refuse('only the login server may use accounts');
+  return membersOf(db, board).includes(user) ? undefined : refuse(`you are not a member of ${board}`);
+}
 
 const accountOf = (db, name) => db.get('SELECT salt, hash FROM accounts WHERE name = ?', [name]) ?? null;
 
@@ -50,7 +54,7 @@ export const service = defineService({
   tables: {
     tasks: {
       key: TASK,
-      columns: { title: TITLE, done: z.boolean().default(false), author: z.string(), created: z.int() },
+      columns: { title: TITLE, note: NOTE.default(''), done: z.boolean().default(false), author: z.string(), created: z.int() },
       counters: ['likes'],
       indexes: [['board', 'created', 'id']],
     },
@@ -61,11 +65,12 @@ export const service = defineService({
       CREATE TABLE members (board TEXT, user TEXT, PRIMARY KEY (board, user)) WITHOUT ROWID;
       CREATE INDEX members_by_user ON members (user)`,
   },
+  authorize,
   queries: {
     account: {
       about: 'The password hash of a user',
       args: z.object({ name: USER }),
-      run: (db, { name }, context) => loginServerOnly(context) ?? accountOf(db, name),
+      run: (db, { name }) => accountOf(db, name),
     },
     boards: {
       about: 'The names of your boards',
@@ -76,12 +81,17 @@ export const service = defineService({
     members: {
       about: 'The members of a board',
       args: z.object({ board: BOARD }),
-      run: (db, args, context) => membersOnly(db, args, context) ?? membersOf(db, args.board),
+      run: (db, { board }) => membersOf(db, board),
     },
     tasks: {
       about: 'A page of the tasks of a board, newest first',
       args: z.object({ board: BOARD, before: CURSOR.optional(), through: CURSOR.optional() }),
-      run: (db, args, context) => membersOnly(db, args, context) ?? pageOf(db, args),
+      run: pageOf,
+    },
+    note: {
+      about: 'The note of a task, which is too long for the list',
+      args: z.object(TASK),
+      run: (db, { board, id }) => db.get('SELECT note FROM tasks WHERE board = ? AND id = ?', [board, id])?.note ?? '',
     },
   },
   updates: {
@@ -89,7 +99,6 @@ export const service = defineService({
       about: 'Create an account',
       ordering: 'forced',
       args: z.object({ name: USER, salt: z.string(), hash: z.string() }),
-      check: (db, _, context) => loginServerOnly(context),
       apply(db, { name, salt, hash }) {
         if (accountOf(db, name)) return refuse(`the name ${name} is taken`);
         db.run('INSERT INTO accounts (name, salt, hash) VALUES (?, ?, ?)', [name, salt, hash]);
@@ -110,7 +119,6 @@ export const service = defineService({
       about: 'Add a member to a board',
       ordering: 'forced',
       args: z.object({ board: BOARD, name: USER }),
-      check: membersOnly,
       apply(db, { board, name }) {
         if (!accountOf(db, name)) return refuse(`${name} has no account`);
         db.run('INSERT OR IGNORE INTO members (board, user) VALUES (?, ?)', [board, name]);
@@ -121,28 +129,30 @@ export const service = defineService({
       about: 'Add a task',
       ordering: 'causal',
       args: z.object({ board: BOARD, title: TITLE }),
-      check: membersOnly,
       apply: (db, task, { id, user, timeMs }) => db.put('tasks', { ...task, id, author: user, created: timeMs }),
     },
     editTask: {
       about: 'Rename a task, or mark it as done',
       ordering: 'causal',
       args: z.object({ ...TASK, title: TITLE.optional(), done: z.boolean().optional() }),
-      check: membersOnly,
       apply: (db, { board, id, ...changes }) => db.patch('tasks', { board, id }, changes),
+    },
+    writeNote: {
+      about: 'Replace the note of a task',
+      ordering: 'causal',
+      args: z.object({ ...TASK, note: NOTE }),
+      apply: (db, { board, id, note }) => db.patch('tasks', { board, id }, { note }),
     },
     likeTask: {
       about: 'Like a task',
       ordering: 'causal',
       args: z.object(TASK),
-      check: membersOnly,
       apply: (db, task) => db.add('tasks', task, { likes: 1 }),
     },
     removeTask: {
       about: 'Remove a task',
       ordering: 'causal',
       args: z.object(TASK),
-      check: membersOnly,
       apply: (db, task) => db.remove('tasks', task),
     },
   },

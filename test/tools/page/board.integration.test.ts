@@ -22,10 +22,10 @@ const submit = (page: Page, placeholder: string, text: string): Promise<void> =>
   enter(page.getByPlaceholder(placeholder), text);
 /** Counts from the oldest task, which the page shows last. */
 const taskOf = (page: Page, index: number): Locator =>
-  page.locator(`#tasks li:nth-last-of-type(${index + 1})`);
+  page.locator(`xpath=(//*[@id='tasks']//li)[last() - ${index}]`);
 
 const TASKS = `[...document.querySelectorAll('#tasks li')].map(({ children: [done, title, ...notes] }) =>
-  [done.checked ? 'done' : 'open', title.value, ...notes.slice(0, -1).map((note) => note.textContent)].join(', '))`;
+  [done.checked ? 'done' : 'open', title.value, ...notes.slice(0, -2).map((note) => note.textContent)].join(', '))`;
 
 const TITLES = `[...document.querySelectorAll('#tasks [aria-label=Title]')].map(({ value }) => value)`;
 
@@ -122,6 +122,11 @@ describe('the task board, from the packed package', function () {
     await submit(ann, 'New board', board);
     await submit(ann, 'New task', 'Plan');
     await untilShown([ann], ['open, Plan, ann, ♥ 0']);
+    await ann.getByLabel('Note', { exact: true }).click();
+    await ann.getByLabel('Text of the note').fill('Ask Bob');
+    await ann.getByLabel('Note', { exact: true }).click();
+    await ann.getByLabel('Note', { exact: true }).click();
+    expect(await ann.getByLabel('Text of the note').inputValue()).to.equal('Ask Bob');
     await ann.getByText('Log out').click();
     await logIn(ann, 'ann', 'a wrong guess');
     await ann.getByText('wrong name or password').waitFor();
@@ -147,7 +152,7 @@ describe('the task board, from the packed package', function () {
     await Promise.all(titles.map((title) => other.update('addTask', { board: name, title })));
     await cara.waitForFunction(`${TITLES}[0] === 'old 169' && ${TITLES}.length === 50`);
     await cara.evaluate(`window.lists = [];
-      new MutationObserver(() => lists.push(${TITLES})).observe(tasks, { childList: true })`);
+      new MutationObserver(() => lists.push(${TITLES})).observe(tasks, { childList: true, subtree: true })`);
 
     const added: string[] = [];
     const removed = new Set<string>();
@@ -278,6 +283,8 @@ describe('the task board, from the packed package', function () {
     for (const [path, args] of Object.entries({
       'query/members': {},
       'query/tasks': {},
+      'query/note': { id },
+      'update/writeNote': { id, note: 'Eve was here' },
       'update/invite': { name: 'eve' },
       'update/addTask': { title: 'Eve was here' },
       'update/editTask': { id, done: true },
