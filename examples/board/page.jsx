@@ -16,7 +16,14 @@ const post = (path, fields) =>
   request(path, { method: 'POST', body: new URLSearchParams(fields), signal: AbortSignal.timeout(15_000) });
 
 const { StoreProvider, useQuery, useUpdate, useStatus, useStore } = createHooks(async (user) =>
-  openStore(JSON.parse(await request('frontends')), { storage: 'board', user, token: () => post('token'), optimistic }),
+  openStore(JSON.parse(await request('frontends')), {
+    storage: 'board',
+    user,
+    token: () => post('token'),
+    optimistic,
+    // A new board that waits for a majority must not hold back the tasks.
+    order: 'dependencies',
+  }),
 );
 
 const onEvent = (type) => (listener) => {
@@ -89,6 +96,7 @@ function Page({ user }) {
           {!user && <button name="register" value="yes">Create account</button>}
         </form>
       )}
+      <Waiting />
       <Failures />
       {store && (
         <main>
@@ -100,13 +108,30 @@ function Page({ user }) {
   );
 }
 
+const Described = ({ operation, args }) => <b>{operation} {args.title ?? args.name ?? args.board}</b>;
+
+function Waiting() {
+  const store = useStore();
+  const [tooLate, setTooLate] = useState(null);
+  const withdraw = async (id) => setTooLate((await store.withdraw(id)) ? null : id);
+  return useStatus().waiting.map(({ id, operation, args, message }) => (
+    <p key={id} className="waiting">
+      <span>
+        <Described operation={operation} args={args} /> {id === tooLate ? 'may have reached the cluster, and waits' : 'waits'}: {message}
+      </span>
+      <button onClick={() => void withdraw(id)}>Withdraw</button>
+    </p>
+  ));
+}
+
 function Failures() {
   const store = useStore();
   return useStatus().failed.map(({ id, operation, args, outcome, message }) => (
     <p key={id} className="failure" role="alert">
       <span>
-        <b>{operation} {args.title ?? args.name ?? args.board}</b> {outcome === 'refused' ? 'failed' : 'may have failed'}: {message}
+        <Described operation={operation} args={args} /> {outcome === 'refused' ? 'failed' : 'may have failed'}: {message}
       </span>
+      {outcome === 'refused' && <button onClick={() => store.retry(id)}>Retry</button>}
       <button onClick={() => store.dismiss(id)}>Dismiss</button>
     </p>
   ));
@@ -211,12 +236,20 @@ function TaskPage({ range, onMore }) {
 
 /** An unchanged task keeps its identity from answer to answer, so `memo` skips it. */
 const Task = memo(function Task({ task: { board, id, title, done, author, likes, isNew, isPending } }) {
-  const [edit, like, remove] = [useUpdate('editTask'), useUpdate('likeTask'), useUpdate('removeTask')];
+  const store = useStore();
+  const [edit, write] = [useUpdate('editTask'), useUpdate('writeNote')];
+  const [like, remove] = [useUpdate('likeTask'), useUpdate('removeTask')];
   const [isOpen, setOpen] = useState(false);
   // Each control sends only its own field, so concurrent edits of other fields survive.
-  // A task has the id of the update that added it. If that update fails, the task's edits fail too.
-  const send = (update, changes) => update({ board, id, ...changes }, isNew ? { dependsOn: id } : {});
-  const draft = useDraft(title, (text) => send(edit, { title: text }));
+  function send(update, changes = {}) {
+    // Two edits of one field must not overtake each other.
+    const isRival = ({ args }) => args.id === id && Object.keys(changes).some((field) => field in args);
+    const earlier = store.status.get().pending.findLast(isRival);
+    // A task has the id of the update that added it. If that update fails, the task's edits fail too.
+    return update({ board, id, ...changes }, { dependsOn: earlier?.id ?? (isNew ? id : undefined) });
+  }
+  // The service would refuse an empty title, and the next title would fail with it.
+  const draft = useDraft(title, async (text) => text.trim() && send(edit, { title: text }));
   return (
     <li id={id}>
       <input type="checkbox" aria-label="Done" checked={!!done} onChange={() => send(edit, { done: !done })} />
@@ -226,15 +259,14 @@ const Task = memo(function Task({ task: { board, id, title, done, author, likes,
       <button title="Like" onClick={() => send(like)}>♥ {likes}</button>
       <button aria-label="Note" aria-expanded={isOpen} disabled={isNew} onClick={() => setOpen(!isOpen)}>✎</button>
       <button aria-label="Remove" onClick={() => send(remove)}>×</button>
-      {isOpen && <Note board={board} id={id} />}
+      {isOpen && <Note board={board} id={id} onWrite={(note) => send(write, { note })} />}
     </li>
   );
 });
 
-function Note({ board, id }) {
+function Note({ board, id, onWrite }) {
   const { value, error } = useQuery('note', { board, id });
-  const write = useUpdate('writeNote');
-  const draft = useDraft(value, (note) => write({ board, id, note }));
+  const draft = useDraft(value, onWrite);
   if (value === undefined) return <p>{error?.message ?? 'Waiting for a note that is not on this device yet.'}</p>;
   return <textarea aria-label="Text of the note" rows={6} maxLength={100_000} {...draft} />;
 }

@@ -233,11 +233,10 @@ describe('the task board, from the packed package', function () {
     await dan.getByRole('link', { name: 'Recipes', exact: true }).waitFor();
     await dan.locator('#members').getByText('zoe').waitFor({ state: 'detached' });
     await takePicture(dan, 'failures');
-    for (const reason of [
-      'zoe has no account',
-      '1 to 200 characters',
-      'depends on the failed update addTask',
-    ]) {
+    await register('zoe', url);
+    await dan.locator('.failure', { hasText: 'zoe has no account' }).getByText('Retry').click();
+    await dan.locator('#members').getByText('zoe', { exact: true }).waitFor();
+    for (const reason of ['1 to 200 characters', 'depends on the failed update addTask']) {
       await dan.locator('.failure', { hasText: reason }).getByText('Dismiss').click();
     }
     await dan.waitForFunction("document.querySelector('.failure') === null");
@@ -332,5 +331,18 @@ describe('the task board, from the packed package', function () {
     await untilShown([bob], tasks);
     expect(await eve.locator('#tasks li, nav a').count()).to.equal(0);
     await takePicture(bob, 'online');
+
+    // The first board may leave before the front end knows that the majority is gone.
+    site.signal('rm-2', 'SIGKILL');
+    for (const name of ['Attic', 'Cellar']) {
+      await submit(bob, 'New board', name);
+      await bob.locator('.waiting', { hasText: name }).waitFor();
+    }
+    await bob.getByRole('link', { name: board }).click();
+    await submit(bob, 'New task', 'Go on');
+    await untilShown([ann, bob], [...tasks, 'open, Go on, bob, ♥ 0']);
+    await takePicture(bob, 'waiting');
+    await bob.locator('.waiting', { hasText: 'Cellar' }).getByText('Withdraw').click();
+    await bob.getByRole('link', { name: 'Cellar' }).waitFor({ state: 'detached' });
   });
 });
