@@ -1,6 +1,7 @@
 /**
  * Callers whose tokens have different users and claims (rules A9, A23). No answer may show another caller's user or
- * claims, no forbidden request may succeed, and a watch must follow a renewed token.
+ * claims, no forbidden request may succeed, a check must see the caller's earlier updates, and a watch must follow a
+ * renewed token.
  */
 
 import { z } from 'zod';
@@ -80,6 +81,7 @@ const GRANTS: readonly Grant[] = [
 const READERS = ['1', '2', BARRED_USER];
 
 const UPDATES = ['mark', 'forcedMark', 'lookedUpMark'];
+const BURST_MOST = 5;
 const ROUND_MS = 600;
 const CATCH_UP_MS = 10_000;
 const POLL_MS = 250;
@@ -146,6 +148,8 @@ export class Tenants {
       await this.#world.pause(this.#random.below(ROUND_MS));
       for (const caller of this.#callers) requests.push(this.#ask(caller));
       requests.push(this.#write(this.#random.pick(this.#callers)));
+      if (this.#random.chance(1, 2))
+        requests.push(this.#writeBurst(this.#random.pick(this.#callers)));
     }
     await Promise.all(requests);
   }
@@ -254,6 +258,31 @@ export class Tenants {
     } catch (error) {
       this.#judgeError(caller, error, isAllowed);
     }
+  }
+
+  /** Each check of a burst must see the earlier updates (rule A27). The last update is refused if it sees one of them. */
+  async #writeBurst(caller: Caller): Promise<void> {
+    const keys = Array.from(
+      { length: 1 + this.#random.below(BURST_MOST) },
+      () => `chain-${++this.#updates}`,
+    );
+    const unless = this.#random.pick(keys);
+    const copiesOf = (key: string, guard: string | null): Promise<number> =>
+      caller.client.update('guardedMark', { key, unless: guard }).then(
+        ({ copies }) => copies,
+        (error: unknown) => {
+          this.#judgeError(caller, error, true);
+          return 0;
+        },
+      );
+    const calls = [
+      ...keys.map((key) => copiesOf(key, null)),
+      copiesOf(`${unless}-guarded`, unless),
+    ];
+    const copies = await Promise.all(calls);
+    // An update with one copy may be lost.
+    if ((copies[keys.indexOf(unless)] ?? 0) > 1 && copies.at(-1) !== 0)
+      this.#report(caller, `passed a check that missed its earlier update ${unless}`);
   }
 
   #judgeAnswer(caller: Caller, value: unknown): string {

@@ -5,6 +5,7 @@ import type { Origin, SessionId } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
 import { NOW } from '../base/operation-description.js';
 import { newSessionId } from '../base/session-owner.js';
+import { mayFollowAt } from '../compat/older-peers.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import type { BatchSource } from '../platform/runtime/change-batches.js';
 import { needsTrimming } from '../timestamp/past.js';
@@ -211,7 +212,8 @@ export class SessionClient implements PageClient, BackupClient {
       hasLookup: unprepared?.hasLookup ?? false,
       onlyGenerates: unprepared?.onlyGenerates ?? false,
       isForced: known?.ordering === 'forced',
-      mayFollow: unprepared?.ordering === 'causal' && !unprepared.hasCheck && !unprepared.hasLookup,
+      mayFollow:
+        unprepared?.hasLookup === false && mayFollowAt(this.#connection.frontend, unprepared),
       stored,
     };
   }

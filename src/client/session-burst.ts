@@ -1,5 +1,5 @@
 /**
- * Tracks a session's burst: its open causal updates without check or lookup, which travel together and keep their
+ * Tracks a session's burst: its open causal updates without a lookup, which travel together and keep their
  * order (rule A27). `session-resend.ts` sends them again after a setback.
  */
 

@@ -45,7 +45,7 @@ export type SessionCall = {
       readonly onlyGenerates?: boolean;
       /** The order of a forced update does not depend on its stamp. */
       readonly isForced: boolean;
-      /** A causal update without check or lookup need not wait for earlier updates of that sort (rule A27). */
+      /** A causal update without a lookup need not wait for earlier updates of that sort (rule A27). */
       readonly mayFollow?: boolean;
       readonly stored?: StoredIdentity | undefined;
     }

@@ -33,6 +33,7 @@ const CAPABILITIES = {
     eventRelay: '3ff2e899',
     ranges: 'next', // A23
     postponedRuns: 'next', // A23
+    checkedBursts: 'next', // A27
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {

@@ -5,6 +5,7 @@
 
 import type { Name } from '../base/ids.js';
 import { LIMITS } from '../base/limits.js';
+import type { OperationDescription } from '../base/operation-description.js';
 import { tableOf } from '../base/range-names.js';
 import type { Failed, FrontendHello, Hello, Message } from '../wire/messages.js';
 import { NEWEST_PROTOCOL } from '../wire/versions.js';
@@ -76,6 +77,14 @@ function replicaReply(request: Message, name: Name, lacks: Lacks): Message | nul
 
 export const noStoredUpdates = (name: Name): string =>
   `upgrade the front end ${name} to send stored updates`;
+
+/** Whether an update may be part of a burst at this front end, once its arguments are complete (rule A27). */
+export const mayFollowAt = (
+  frontend: FrontendHello | null,
+  operation: OperationDescription | undefined,
+): boolean =>
+  operation?.ordering === 'causal' &&
+  (!operation.hasCheck || supports(frontend?.protocol[1] ?? 0, 'checkedBursts'));
 
 /** How many updates of a burst a session may have in flight at this front end (rule A27). */
 export const burstLimitOf = (frontend: FrontendHello | null): number =>

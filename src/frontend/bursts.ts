@@ -5,7 +5,7 @@
  */
 
 import { ERROR_CODES } from '../base/errors.js';
-import type { ClientUpdate, Declined, Failed } from '../wire/messages.js';
+import type { ClientUpdate, Declined } from '../wire/messages.js';
 import { wasSentBack } from './stamps.js';
 import type { LinkId, PendingUpdate, Restamping, UpdateCall } from './state.js';
 import { closeCall, failUpdate, type Turn } from './turn.js';
@@ -39,9 +39,10 @@ export function mayForward(turn: Turn, call: UpdateCall): boolean {
   return true;
 }
 
-/** Notes that an attempt is returned. Returns true if the connection has certainly never forwarded the update. */
+/** Notes that an attempt is returned. Returns true if the attempt has certainly reached no replica. */
 function noteReturned(turn: Turn, client: LinkId, request: ClientUpdate): boolean {
-  if (request.isStored === true) return false;
+  // A stored follower returns only before it has started.
+  if (request.isStored === true) return true;
   const known = sessionAt(turn, client, request);
   if (known === null) return true;
   known.lastRequestId = Math.max(known.lastRequestId, request.requestId);
@@ -54,16 +55,14 @@ function giveBack(turn: Turn, call: UpdateCall): false {
   return false;
 }
 
-/** Returns a follower that has a check or is forced. Such an update must see its predecessor's effect. */
-export function returnFollower(turn: Turn, client: LinkId, request: ClientUpdate): void {
-  const message: Failed = {
-    kind: 'failed',
-    requestId: request.requestId,
-    code: 'UNAVAILABLE',
-    message: OUT_OF_TURN,
-    definite: noteReturned(turn, client, request),
-  };
-  turn.effects.push({ kind: 'reply', client, message });
+/** Ends a follower that has not started. If its predecessor was sent back for a new stamp, the follower is too. */
+export function returnFollower(turn: Turn, call: UpdateCall): void {
+  const { follows = 0, isStored } = call.request;
+  const known = isStored === true ? null : sessionAt(turn, call.client, call.request);
+  closeCall(turn, call);
+  // `mayForward` returns every follower whose predecessor was not forwarded.
+  if (known !== null && follows > known.forwarded) mayForward(turn, call);
+  else giveBack(turn, call);
 }
 
 /**

@@ -8,7 +8,6 @@ import type {
   Answered,
   Applied,
   ClientQuery,
-  ClientUpdate,
   Collected,
   Declined,
   Failed,
@@ -20,7 +19,7 @@ import type {
 } from '../wire/messages.js';
 import type { Configuration } from '../log/membership.js';
 import type { ForcedAnswered } from '../wire/forced-messages.js';
-import type { LinkId, WithCaller } from './state.js';
+import type { ClientUpdateEvent, LinkId, WithCaller } from './state.js';
 
 export type ReplicaMessage =
   | Acknowledged
@@ -62,15 +61,7 @@ export type FrontendEvent = {
     }
   /** A client has connected that can restamp a returned update (rule A8). */
   | { readonly kind: 'client-up'; readonly client: LinkId }
-  | {
-      readonly kind: 'client-update';
-      readonly client: LinkId;
-      readonly request: WithCaller<ClientUpdate>;
-      readonly ordering: 'causal' | 'forced';
-      /** The operation has a precondition (rule A9). */
-      readonly hasPrecondition: boolean;
-      readonly checkConsistency?: 'auto' | 'causal' | undefined;
-    }
+  | ClientUpdateEvent
   | {
       readonly kind: 'client-query';
       readonly client: LinkId;
@@ -84,8 +75,6 @@ export type FrontendEvent = {
   /** The time asked for with a `wake` effect has come. */
   | { readonly kind: 'tick' }
 );
-
-export type ClientUpdateEvent = Extract<FrontendEvent, { kind: 'client-update' }>;
 
 /** For a watched query, the driver also gets the tables that it read. They are not sent to the client. */
 export type TrackedAnswer = Answered & { readonly tables?: readonly string[] };

@@ -13,7 +13,6 @@ import { ERROR_CODES, type ErrorCode } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { Answer, ClientQuery, Collected, Declined } from '../wire/messages.js';
 import { cancelOutstanding } from './cancels.js';
-import type { ClientUpdateEvent } from './events.js';
 import { isRunning } from './long-queries.js';
 import { awaitsRun, mostRunFirst } from './postponed.js';
 import { detailsOf, groupsOfReads, mayShareGroup, outcomeOf } from './query-groups.js';
@@ -38,6 +37,7 @@ import {
 import { type Given, pickAnswer, pickAnswerNow } from './sharing.js';
 import { answersOfRound, isReady, noteReport, readyStandby } from './standbys.js';
 import {
+  type ClientUpdateEvent,
   type LinkId,
   type PendingQuery,
   type ReadCall,

@@ -13,7 +13,8 @@ export interface Pace {
   perMs: number;
 }
 
-export type Paces = Readonly<Record<'update' | 'forced' | 'query', Pace>>;
+/** A follower that is `waiting` for its predecessor (rule A27) delays no other session, so it counts apart. */
+export type Paces = Readonly<Record<'update' | 'forced' | 'query' | 'waiting', Pace>>;
 
 /** This many open requests are always admitted, so that the rate can be measured. */
 const ALWAYS_TAKEN = 64;
@@ -34,7 +35,12 @@ const newPace = (): Pace => ({
   perMs: 0,
 });
 
-export const newPaces = (): Paces => ({ update: newPace(), forced: newPace(), query: newPace() });
+export const newPaces = (): Paces => ({
+  update: newPace(),
+  forced: newPace(),
+  query: newPace(),
+  waiting: newPace(),
+});
 
 /** @param latencyMs how long the last answer of a replica took */
 export function wouldBeLate(

@@ -106,7 +106,8 @@ export function wasSentBack(
   if (isOld || n <= known.answered) return true;
   if (n <= known.lookedAt || known.sentBack.size >= LIMITS.connectionRequests) return false;
   known.lookedAt = n;
-  if (!followsSentBack && !isRefused(turn, call)) return false;
+  if (!followsSentBack && (request.hasTimelyStamp === true || !isStampRefused(turn, stamp)))
+    return false;
   known.sentBack.set(n, stamp);
   state.sentBack++;
   sendBack(turn, call);
@@ -127,10 +128,10 @@ function forgetAnswered(known: Restamping, answered: number): void {
  * An update is sent back if its stamp would lose, or is far from the cluster's clock. That includes forced updates,
  * which may write merged tables, and which expire by the greatest stamp (rule B6).
  */
-function isRefused({ state, nowMs }: Turn, { request }: UpdateCall): boolean {
+export function isStampRefused({ state, nowMs }: Turn, stamp: Stamp): boolean {
   const clockMs = clusterClockMs(state, nowMs);
-  if (clockMs !== null && isFar(request.stamp, state.latest, clockMs)) return true;
-  return compareStamps(request.stamp, state.latest) <= 0;
+  if (clockMs !== null && isFar(stamp, state.latest, clockMs)) return true;
+  return compareStamps(stamp, state.latest) <= 0;
 }
 
 function sendBack(turn: Turn, call: UpdateCall): void {

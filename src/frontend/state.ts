@@ -14,6 +14,7 @@ import {
   founded,
   majorityIn,
 } from '../log/membership.js';
+import type { Past } from '../timestamp/past.js';
 import { type Stamp, ZERO_STAMP } from '../timestamp/stamp.js';
 import { type TimestampBuilder, VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { ForcedAnswered, ForcedStanding, Tip } from '../wire/forced-messages.js';
@@ -26,6 +27,7 @@ import type {
   Consistency,
   Declined,
   ReplicaStatus,
+  Updated,
 } from '../wire/messages.js';
 import { newPaces, type Paces } from './pace.js';
 
@@ -104,7 +106,7 @@ export interface Asked {
 
 /** A client's request, as far as the limits and the reply need it. */
 export interface Call {
-  readonly kind: 'update' | 'forced' | 'query';
+  readonly kind: keyof Paces;
   readonly client: LinkId;
   readonly request: { readonly requestId: number };
   /** How much the request counts towards its connection's limit. */
@@ -135,7 +137,11 @@ export interface Asking {
 }
 
 /** An update that has passed its check, has none, or `repeats` an executed update (rule A9). */
-export type CheckedUpdate = ClientUpdate & { readonly repeats?: string };
+export type CheckedUpdate = ClientUpdate & {
+  readonly repeats?: string;
+  /** The stamp was good when the update arrived and began to wait for its predecessor. */
+  readonly hasTimelyStamp?: boolean;
+};
 
 export interface UpdateCall extends Call {
   readonly request: CheckedUpdate;
@@ -255,6 +261,39 @@ export interface Restamping {
   lastRequestId: number;
 }
 
+export interface ClientUpdateEvent {
+  readonly kind: 'client-update';
+  readonly nowMs: number;
+  readonly client: LinkId;
+  readonly request: WithCaller<ClientUpdate>;
+  readonly ordering: 'causal' | 'forced';
+  /** The operation has a precondition (rule A9). */
+  readonly hasPrecondition: boolean;
+  readonly checkConsistency?: 'auto' | 'causal' | undefined;
+}
+
+export interface WaitingFollower {
+  readonly call: UpdateCall;
+  readonly event: ClientUpdateEvent;
+  readonly hasTimelyStamp: boolean;
+  readonly returnAtMs: number;
+}
+
+/** The latest update that a connection has started, and the followers that wait behind it (rule A27). */
+export interface Chain {
+  readonly started: Past & {
+    requestId: number;
+    session: SessionId | null;
+    n: number;
+    hasCheck: boolean;
+    outcome: 'open' | 'failed' | Updated;
+  };
+  readonly waiting: WaitingFollower[];
+  /** The highest request id of an update that has arrived, and of a follower that had to wait. */
+  lastRequestId: number;
+  lastJoinedId: number;
+}
+
 export interface FrontendState {
   readonly self: FrontendIdentity;
   readonly tuning: FrontendTuning;
@@ -286,6 +325,9 @@ export interface FrontendState {
   latest: Stamp;
   /** Clients that can give an update another stamp. */
   readonly restamping: Map<LinkId, Restamping>;
+  readonly chains: Map<LinkId, Chain>;
+  /** No waiting follower is due before this time. */
+  chainsDueMs: number;
   /** The total number of updates returned for a new stamp. */
   sentBack: number;
   /** Queries answered elsewhere, still to be cancelled: the links by request id. */
@@ -312,7 +354,7 @@ export const HEDGE_MAX_MS = 1000;
 
 /** The number of requests under way. */
 export const openRequests = ({ paces }: FrontendState): number =>
-  paces.update.underWay + paces.forced.underWay + paces.query.underWay;
+  paces.update.underWay + paces.forced.underWay + paces.query.underWay + paces.waiting.underWay;
 
 /** w: copies that make an update durable. Before a configuration is known, nothing is enough. */
 export const copiesWanted = ({ known }: FrontendState): number =>
@@ -372,6 +414,8 @@ export function emptyState(self: FrontendIdentity, tuning: FrontendTuning): Fron
     nextRequestId: self.firstRequestId | 0,
     latest: ZERO_STAMP,
     restamping: new Map(),
+    chains: new Map(),
+    chainsDueMs: Number.POSITIVE_INFINITY,
     sentBack: 0,
     toCancel: new Map(),
     latenciesMs: [],

@@ -11,8 +11,8 @@ import { isSameBallot } from '../timestamp/ballot.js';
 import { TimestampBuilder } from '../timestamp/vector-timestamp.js';
 import type { ForcedAnswered } from '../wire/forced-messages.js';
 import { putOff, takeDue } from './agenda.js';
-import { returnFollower } from './bursts.js';
 import { cancelOutstanding, noLongerToCancel, sendCancels } from './cancels.js';
+import { advanceChains, dropChain, newChain, onClientUpdate, tickChains } from './chains.js';
 import type { FrontendEffect, FrontendEvent } from './events.js';
 import { reviewLag } from './lag.js';
 import {
@@ -20,7 +20,6 @@ import {
   onForcedAnswered,
   onForcedDeclined,
   onForcedHeld,
-  startForced,
   tickForced,
 } from './on-forced.js';
 import { forgetAbsent, onConfiguration } from './on-configuration.js';
@@ -30,7 +29,6 @@ import {
   onReport,
   onQueryDeclined,
   sendNewQueries,
-  startCheck,
   startQuery,
   tickQuery,
   advanceQuery,
@@ -40,7 +38,6 @@ import {
   onAcknowledged,
   onUpdateDeclined,
   sendGathered,
-  startUpdate,
   tickUpdate,
 } from './on-update.js';
 import { wouldBeLate } from './pace.js';
@@ -98,6 +95,7 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
       break;
     case 'client-up':
       state.restamping.set(event.client, newRestamping());
+      state.chains.set(event.client, newChain());
       state.formsByClient.set(event.client, {
         prev: new TimestampBuilder(),
         alternative: new TimestampBuilder(),
@@ -105,17 +103,7 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
       break;
     case 'client-update':
       if (!admit(turn, event.client, event.request, UPDATES[event.ordering])) break;
-      if (!canMakeCopies(turn, event.client, event.request)) break;
-      if (
-        event.request.follows !== undefined &&
-        (event.hasPrecondition || event.ordering === 'forced')
-      ) {
-        returnFollower(turn, event.client, event.request);
-      } else if (event.hasPrecondition) {
-        startCheck(turn, event);
-      } else if (event.ordering === 'causal') {
-        startUpdate(turn, event.client, event.request, event.nowMs);
-      } else startForced(turn, event.client, event.request, event.nowMs);
+      if (canMakeCopies(turn, event.client, event.request)) onClientUpdate(turn, event);
       break;
     case 'client-query':
       if (admit(turn, event.client, event.request, 'query')) {
@@ -140,6 +128,7 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
     default:
       unreachable(event);
   }
+  advanceChains(turn);
   putOff(turn);
   return turn.effects;
 }
@@ -331,6 +320,7 @@ function dropCallsOf(turn: Turn, calls: readonly Call[], client: LinkId): boolea
 }
 
 function onClientDown(turn: Turn, client: LinkId): void {
+  dropChain(turn, client);
   dropCallsOf(turn, turn.state.newQueries, client);
   dropCallsOf(turn, turn.state.gathered, client);
   for (const pending of distinctPending(turn.state)) {
@@ -357,6 +347,7 @@ function excuseReplicas({ state, nowMs }: Turn, lateMs: number): void {
 function onTick(turn: Turn): void {
   const { state } = turn;
   state.hedgeAfterMs = hedgeAfterMs(state);
+  tickChains(turn);
   for (const pending of takeDue(turn)) {
     if (pending.kind === 'query') tickQuery(turn, pending);
     else if (pending.kind === 'forced') tickForced(turn, pending);

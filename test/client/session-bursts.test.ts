@@ -38,7 +38,7 @@ describe('a burst (A27)', () => {
     expect(sentUpdate(session.updated(1)).follows).to.equal(LIMITS.burstUpdates);
   });
 
-  it('ends before an update with a check begins, and the next burst waits for that update', () => {
+  it('ends before an update that cannot follow begins, and the next burst waits for that update', () => {
     expect(
       sent([...session.update(4), ...session.update(5, PLAIN), ...session.update(6, PLAIN)]),
     ).to.deep.equal([]);

@@ -3,10 +3,10 @@
 import { expect } from 'chai';
 import type { Name, SessionId } from '../../src/base/ids.js';
 import { RELEASES } from '../../src/compat/capabilities.js';
-import { translateFor } from '../../src/compat/older-peers.js';
+import { mayFollowAt, translateFor } from '../../src/compat/older-peers.js';
 import { ZERO_STAMP } from '../../src/timestamp/stamp.js';
 import { VectorTimestamp } from '../../src/timestamp/vector-timestamp.js';
-import type { Message } from '../../src/wire/messages.js';
+import type { FrontendHello, Message, OperationDescription } from '../../src/wire/messages.js';
 import { FrontendWorld } from '../server/frontend-world.js';
 
 type Release = keyof typeof RELEASES;
@@ -61,6 +61,19 @@ describe('an older front end', () => {
   it('gets an update that asks only for speed', () => {
     const fast = { ...clientUpdate, durability: 'one-copy' } as const;
     expect(translated('frontend', '12d5f3d1', fast).sent).to.deep.equal([fast]);
+  });
+
+  it('gets no follower with a check, which it would return', () => {
+    const mayFollow = (release: Release, hasCheck: boolean): boolean =>
+      mayFollowAt(
+        { protocol: [3, RELEASES[release].protocol] } as unknown as FrontendHello,
+        { ordering: 'causal', hasCheck } as OperationDescription,
+      );
+    expect([
+      mayFollow('3ff2e899', false),
+      mayFollow('3ff2e899', true),
+      mayFollow('next', true),
+    ]).to.deep.equal([true, false, true]);
   });
 
   it('never takes a failed update for a success', () => {

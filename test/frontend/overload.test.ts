@@ -93,6 +93,6 @@ describe('a front end that is asked for too much', () => {
     crowd.run(3000, 0);
     const { pending, paces } = crowd.frontend.state;
     expect(pending.size).to.equal(0);
-    expect(Object.values(paces).map(({ underWay }) => underWay)).to.deep.equal([0, 0, 0]);
+    expect(Object.values(paces).map(({ underWay }) => underWay)).to.deep.equal([0, 0, 0, 0]);
   });
 });

@@ -1,6 +1,7 @@
 /** Bugs in the order of updates that a program does not await (rule A27). */
 
 import type * as stamps from '../../src/client/session-stamps.js';
+import type * as chains from '../../src/frontend/chains.js';
 import type * as followers from '../../src/replica/gossip/followers.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
@@ -25,5 +26,19 @@ export const BURST_MUTANTS: readonly Mutant[] = [
       wrap<typeof stamps>('src/client/session-stamps.ts', { keepStampOrder: () => () => {} }),
     ],
     test: { file: 'test/client/session-bursts.test.ts', title: 'keeps its stamps in order' },
+  },
+  {
+    id: 'check-overtakes-predecessor',
+    rule: 'A27',
+    about: 'a front end checks a follower at once, without its predecessor',
+    wrappers: [
+      wrap<typeof chains>('src/frontend/chains.ts', {
+        onClientUpdate: (real) => (turn, event) => {
+          const { follows: _, ...request } = event.request;
+          real(turn, event.hasPrecondition ? { ...event, request } : event);
+        },
+      }),
+    ],
+    test: { file: 'test/sim/bursts.test.ts', title: 'shows each check the earlier updates' },
   },
 ];

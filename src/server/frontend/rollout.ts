@@ -96,8 +96,8 @@ export class FrontendRollout {
 
   /**
    * Whether some member seems unable to execute this update. Such an update is checked first, like a precondition.
-   * A check has no effect, so its failure is definite even while a replica does not answer. A follower cannot be checked,
-   * and returns to its client (rule A27).
+   * A check has no effect, so its failure is definite even while a replica does not answer. A checked follower waits for
+   * its predecessor, and reaches the replicas as a lone update, which an older replica needs (rule A27).
    */
   doubts(request: ClientUpdate): boolean {
     if (request.follows !== undefined && !this.#allSupportBursts) return true;
