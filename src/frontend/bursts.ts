@@ -5,12 +5,11 @@
  */
 
 import { ERROR_CODES } from '../base/errors.js';
+import { OUT_OF_TURN } from '../wire/client-update.js';
 import type { ClientUpdate, Declined } from '../wire/messages.js';
 import { wasSentBack } from './stamps.js';
 import type { LinkId, PendingUpdate, Restamping, UpdateCall } from './state.js';
 import { closeCall, failUpdate, type Turn } from './turn.js';
-
-const OUT_OF_TURN = 'the update could not follow its predecessor; retry it after the predecessor';
 
 /** Returns what is known of the connection's session. Only the first session of a connection is tracked. */
 function sessionAt({ state }: Turn, client: LinkId, { session }: ClientUpdate): Restamping | null {

@@ -6,7 +6,7 @@ import type { OperationDescription } from '../base/operation-description.js';
 import { errorOf } from '../client/link.js';
 import { stampAfter } from '../platform/runtime/update-issuer.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
-import { durabilityOf, updateMessage } from '../wire/client-update.js';
+import { durabilityOf, OUT_OF_TURN, updateMessage } from '../wire/client-update.js';
 import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';
 import { seenIn, type TabContext } from './context.js';
 import {
@@ -229,7 +229,8 @@ function failedAttempt(n: number, failed: Failed): Attempt {
 function obstaclesIn(attempts: readonly Attempt[]): Obstacle[] {
   const obstacles: Obstacle[] = [];
   for (const attempt of attempts) {
-    if (attempt.kind !== 'interrupted' || (obstacles.length > 0 && !attempt.hadNoEffect)) break;
+    if (attempt.kind !== 'interrupted' || attempt.message === OUT_OF_TURN) break;
+    if (obstacles.length > 0 && !attempt.hadNoEffect) break;
     const { n, code, message } = attempt;
     obstacles.push({ n, code, message });
   }

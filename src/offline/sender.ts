@@ -7,6 +7,7 @@
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
 import type { OperationDescription } from '../base/operation-description.js';
+import { mayFollowAt } from '../compat/older-peers.js';
 import type { TimerHandle } from '../platform/ports/scheduler.js';
 import { Backoff } from '../platform/runtime/retry.js';
 import { nextBatch } from './batches.js';
@@ -84,7 +85,7 @@ export class Sender {
         state.waiting.has(pending.n) === isForWaiting &&
         (mayStamp || pending.body !== null) &&
         !(isForWaiting && this.#tried.has(this.#kindOf(pending))),
-      mayFollow: (pending) => mayFollow(operationOf(this.#context, pending)),
+      mayFollow: (pending) => mayFollow(this.#context, operationOf(this.#context, pending)),
       size: this.#batchSize,
     });
     if (batch.length > 0 || this.#tried.size === 0) return batch;
@@ -142,5 +143,5 @@ const asksOutside = (operation: OperationDescription | undefined): boolean =>
   operation?.hasLookup === true && operation.onlyGenerates !== true;
 
 /** A lookup that asks an outside service travels alone, because a front end runs few of those at once. */
-const mayFollow = (operation: OperationDescription | undefined): boolean =>
-  operation?.ordering === 'causal' && !operation.hasCheck && !asksOutside(operation);
+const mayFollow = ({ link }: TabContext, operation: OperationDescription | undefined): boolean =>
+  mayFollowAt(link.frontend, operation) && !asksOutside(operation);

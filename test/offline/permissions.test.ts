@@ -54,7 +54,13 @@ describe('a store of a service with permissions', function () {
       await scene.drained(tab);
       const tea = await answered(scene, tab, 'tea');
       expect(tab.failed).to.deep.equal(['sell refused UNAUTHORIZED']);
-      expect(tab.sentUpdates).to.have.length(3);
+      // The front end returns the follower of the denied update.
+      expect(tab.sentUpdates.map(({ n, follows }) => [n, follows])).to.deep.equal([
+        [1, undefined],
+        [2, 1],
+        [3, 2],
+        [3, undefined],
+      ]);
       expect(tea.at(-1)?.value).to.include({ sold: 2 });
       expect(gold.at(-1)?.error).to.include({ code: 'UNAUTHORIZED', message: 'no gold' });
       expect(tab.store.status.get()).to.include({ connection: 'connected', error: null });
