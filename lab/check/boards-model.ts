@@ -79,3 +79,10 @@ function rowAfter(
       return undefined;
   }
 }
+
+/** Returns the keys that the change feed must list for these writes. */
+export const keysOfWrites = (board: number, writes: readonly TableWrite[]): unknown[] =>
+  writes.map(({ method, table, id }) => {
+    if (method !== 'removeAll') return { table, key: { board, list: id.charAt(0), id } };
+    return { table, key: id === '' ? { board } : { board, list: id } };
+  });

@@ -3,6 +3,9 @@
 import { HearsayError } from '../../src/base/errors.js';
 import type { Random } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
+import type { Change } from '../../src/wire/history/change.js';
+import { keysOfWrites, type TableWrite } from '../check/boards-model.js';
+import { identityOf } from '../check/meaning.js';
 
 export interface ConsumerProcess {
   readonly client: Pick<Client, 'changes'>;
@@ -25,6 +28,7 @@ export class FeedConsumer {
   /** The final error that has ended the consumer. */
   error: HearsayError | null = null;
   crashes = 0;
+  readonly #withWrongKeys: string[] = [];
   readonly #init: FeedConsumerInit;
 
   constructor(init: FeedConsumerInit) {
@@ -57,6 +61,7 @@ export class FeedConsumer {
       'came twice': repeated,
       'never came': [...required].filter((id) => !seen.has(id)),
       'came, but are not executed': this.ids.filter((id) => !mayAppear(id)),
+      'list other keys than they wrote': this.#withWrongKeys,
     };
     return Object.entries(faults).flatMap(([what, ids]) =>
       ids.length === 0 ? [] : [`change feed: ${ids.length} updates ${what}, such as ${ids[0]}`],
@@ -67,10 +72,11 @@ export class FeedConsumer {
     let isAlive = true;
     const read = async ({ client }: ConsumerProcess): Promise<void> => {
       let left = count;
-      for await (const { id, cursor } of client.changes({ after: this.cursor, follow })) {
+      for await (const change of client.changes({ after: this.cursor, follow })) {
         if (!isAlive) return;
-        this.ids.push(id);
-        this.cursor = cursor;
+        this.ids.push(change.id);
+        if (!hasOwnKeys(change)) this.#withWrongKeys.push(change.id);
+        this.cursor = change.cursor;
         if (--left === 0) return;
       }
     };
@@ -85,4 +91,11 @@ export class FeedConsumer {
     isAlive = false;
     await process?.crash();
   }
+}
+
+/** Only the edits of the service `boards` write merged tables, and their arguments list the writes. */
+function hasOwnKeys({ args: { board, writes = [] }, error, keys }: Change): boolean {
+  const written = error === undefined ? keysOfWrites(Number(board), writes as TableWrite[]) : [];
+  const sorted = (texts: Iterable<string>): string => [...texts].sort().join();
+  return sorted(keys.map(identityOf)) === sorted(new Set(written.map(identityOf)));
 }

@@ -32,9 +32,10 @@ export async function* pullBatches(
   follow: boolean,
 ): AsyncGenerator<ChangeBatch, void, undefined> {
   const { scheduler } = source;
-  if (from !== null) readCursor(from);
+  // A consumer may have read its cursor from a file, with a line end.
+  let after = typeof from === 'string' ? from.trim() : from;
+  if (after !== null) readCursor(after);
   const pauses = new Backoff(SHORTEST_PAUSE_MS, LONGEST_PAUSE_MS);
-  let after = from;
   let until: VectorTimestamp | null = null;
   let progressMs = scheduler.monotonicMs();
   while (source.isOpen()) {

@@ -1,6 +1,7 @@
 /** The change feed of simulated clusters, in scenes that seeds rarely reach (rule A30). */
 
 import { expect } from 'chai';
+import { service as boards } from '../../../lab/sim/workloads/boards-service.js';
 import type { Client } from '../../../src/client/api.js';
 import type { Change } from '../../../src/wire/history/change.js';
 import { between, cut } from '../../world/crowd.js';
@@ -39,6 +40,28 @@ describe('the change feed of a simulated cluster', function () {
       expect(await world.until(Promise.race([next, world.pause(3000)]))).to.equal(undefined);
       world.network.mendAll();
       expect((await world.until(next)).value).to.deep.include({ args: { key: 'lone', value: 1 } });
+    }));
+
+  it('lists no keys for a forced update that wrote none, although the next update writes a row', () =>
+    inWorlds([1], { service: boards, keepHistoryMs: HOUR_MS }, async (world) => {
+      const client = await world.client([], { user: 'ann' });
+      const writes = [{ method: 'remove', table: 'notes', id: 'a', values: {} }];
+      await world.until(
+        client.update('pay', { board: 1, tag: 'x', writes: [], isDeclined: false }),
+      );
+      await world.until(client.update('edit', { board: 1, tag: 'y', writes }));
+      expect((await read(world, client)).map(({ keys }) => keys)).to.deep.equal([
+        [],
+        [{ table: 'notes', key: { board: 1, list: 'a', id: 'a' } }],
+      ]);
+    }));
+
+  it('accepts a cursor as a file holds it, with a byte order mark and a line end', () =>
+    inWorlds([1], { keepHistoryMs: HOUR_MS }, async (world) => {
+      const client = await world.client();
+      await write(world, client, ['a', 'b']);
+      const [first] = await read(world, client);
+      expect(keysOf(await read(world, client, `\ufeff${first?.cursor}\r\n`))).to.deep.equal(['b']);
     }));
 
   it('keeps a cursor valid while all replicas are rebuilt, and stays short through restarts', () =>

@@ -69,7 +69,7 @@ export class ServiceState {
   #hashRestarts = 0;
   #copy: StateCopy | null = null;
   #isClosed = false;
-  #writtenKeys: WrittenKey[] = [];
+  readonly #writtenKeys: WrittenKey[] = [];
   readonly #troubles: Pick<TroubleLog, 'tellFault'>;
 
   /** `troubles` logs each error of the service's code, with its place in the source. */
@@ -109,13 +109,13 @@ export class ServiceState {
     this.#database.onMergedWrite = (table, key) => void this.#writtenKeys.push({ table, key });
   }
 
-  /** The merged rows that the last update wrote, even if its writes were undone. */
+  /** The merged rows that the last update wrote, even if its writes were undone. A copy, because the history keeps it. */
   get writtenKeys(): readonly WrittenKey[] {
-    return this.#writtenKeys;
+    return this.#writtenKeys.slice();
   }
 
   #forgetKeys(): void {
-    if (this.#writtenKeys.length > 0) this.#writtenKeys = [];
+    if (this.#writtenKeys.length > 0) this.#writtenKeys.length = 0;
   }
 
   /** Executes a causal update. Throws FatalError if the machine fails. */
