@@ -84,7 +84,7 @@ export class Single<Value, Fallback> implements Option<Value | Fallback> {
   /** Takes the default from an environment variable, or null if the variable is unset or empty. */
   defaultFrom(variable: string): Single<Value, Value | null> {
     return this.#with([`default $${variable}`], ({ [variable]: value }) =>
-      value ? this.#type.parse(value, variable) : null,
+      value ? this.#parse(value, variable) : null,
     );
   }
 
@@ -98,7 +98,7 @@ export class Single<Value, Fallback> implements Option<Value | Fallback> {
 
   read(given: Given, environment: Environment): Value | Fallback {
     const [typed] = given.get(this.#syntax.name) ?? [];
-    return typed === undefined ? this.#fallback(environment) : this.#type.parse(typed, this.#label);
+    return typed === undefined ? this.#fallback(environment) : this.#parse(typed, this.#label);
   }
 
   write(value: Value | Fallback): string[] {
@@ -107,6 +107,11 @@ export class Single<Value, Fallback> implements Option<Value | Fallback> {
     if (typed === '') return [];
     if (kind !== 'flag') return [typed];
     return typed.startsWith('-') ? [`${name}=${typed}`] : [name, typed];
+  }
+
+  /** Drops a line end. A shell's `$(cat FILE)` keeps the carriage return of a file from Windows. */
+  #parse(typed: string, label: string): Value {
+    return this.#type.parse(typed.replace(/\r\n?$|\n$/, ''), label);
   }
 
   /** The subject of an error message about the value. */

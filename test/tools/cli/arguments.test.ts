@@ -335,6 +335,12 @@ describe('reading a command line', () => {
     expect(table['quotaBytes']?.write(1024)[0]).to.equal('--hearsay-quota');
   });
 
+  it('drops the line end of a value that comes from a file', async () => {
+    const words = [...FRONTEND.split(' '), '--join', 'h:1\r', '--token-key', 'c\r\n'];
+    const options = await optionsOf(words, { HEARSAY_CLUSTER_KEY: 'a\r' });
+    expect(options).to.deep.include({ join: ['h:1'], clusterKey: 'a', tokenKey: 'c' });
+  });
+
   it('takes keys from the environment unless a flag names them', async () => {
     const environment = { HEARSAY_CLUSTER_KEY: 'a', HEARSAY_TOKEN_KEY: 'b' };
     const options = await optionsOf(`${FRONTEND} --join h:1 --token-key c`, environment);
