@@ -27,7 +27,7 @@ const text = fc
 
 /** Texts of a file with these two in each row, as an import reads them. */
 function imported(rows: readonly (readonly [string, string])[]): string[][] {
-  const file = [['name', 'words'], ...rows].map((row) => csvLine(row)).join('');
+  const file = [['name', 'words'], ...rows].map((row) => csvLine(row, true)).join('');
   const source: Source = {
     label: 'here',
     has: () => true,
@@ -48,6 +48,11 @@ describe('text in a CSV file', () => {
       '"=""=1+1""","=""+44 20""","=""-1""","=""@SUM(A1)""","=""\t=1""","="" =1"""\r\n',
     );
     expect(csvLine([-1, 0.5, null, 'a-b', 'a,b'])).to.equal('-1,0.5,,a-b,"a,b"\r\n');
+  });
+
+  it('is a formula only if a spreadsheet would run it, unless an import must read it back', () => {
+    const cells = ['Vraiment\u00a0?', 'e\u0301te\u0301', 'CitÃ©'];
+    expect(csvLine(cells)).to.equal(`${cells.map((cell) => `"${cell}"`).join()}\r\n`);
   });
 
   it('is given in parts where a formula has no place for it', () => {

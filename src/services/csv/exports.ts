@@ -45,3 +45,6 @@ export const exportsOf = (
 ): Readonly<Record<string, string>> =>
   EXPORTS.get(service) ??
   Object.fromEntries(tables.map((table) => [`${table}.csv`, `SELECT * FROM "${table}"`]));
+
+/** Whether `hearsay import` reads this service's files, and repairs their text. */
+export const isImportable = (service: string): boolean => ['movies', 'hungry'].includes(service);

@@ -21,16 +21,16 @@ const FORMULA = new RegExp(`^\\s*=(${PART}(?:&${PART})*)\\s*$`);
 /** A hand-written string formula, whose inner quotes are not doubled. */
 const LOOSE_FORMULA = /^\s*="(.*)"\s*$/s;
 
-/** A line of a table, with its end. */
-export const csvLine = (values: readonly (SqlValue | bigint)[]): string =>
-  `${values.map(cellOf).join(',')}\r\n`;
+/** A line of a table, with its end. If it is `forImport`, text that the import would repair is a string formula too. */
+export const csvLine = (values: readonly (SqlValue | bigint)[], forImport = false): string =>
+  `${values.map((value) => cellOf(value, forImport)).join(',')}\r\n`;
 
-function cellOf(value: SqlValue | bigint): string {
+function cellOf(value: SqlValue | bigint, forImport: boolean): string {
   if (value === null) return '';
   if (value instanceof Uint8Array) return Array.from(value, hexOf).join('');
   if (typeof value !== 'string') return String(value);
   if (PLAIN.test(value)) return value;
-  const isSafe = !TAKEN_FOR_FORMULA.test(value) && isReadAsItIs(value);
+  const isSafe = !TAKEN_FOR_FORMULA.test(value) && (!forImport || isReadAsItIs(value));
   return `"${(isSafe ? value : formulaOf(value)).replaceAll('"', '""')}"`;
 }
 

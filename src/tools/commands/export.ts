@@ -10,7 +10,7 @@ import { cursorOfSnapshot } from '../../wire/history/cursor.js';
 import { decodeSnapshot } from '../../server/replica/disk/snapshot.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import { csvLine } from '../../services/csv/text.js';
-import { exportsOf } from '../../services/csv/exports.js';
+import { exportsOf, isImportable } from '../../services/csv/exports.js';
 import { RECENT_WRITES } from '../../engine/merged/recent-writes.js';
 import { makeDirectory, writeFileAtomically } from '../../platform/files/atomic-file.js';
 import { liveImage } from '../../engine/sqlite/space/live-image.js';
@@ -132,7 +132,9 @@ async function write(
     const files = Object.entries(exportsOf(service, tablesIn(state)));
     for (const [name, sql] of files) {
       const file = join(to, name);
-      await writing(file, () => writeFileAtomically(file, asCsv(state, sql)));
+      await writing(file, () =>
+        writeFileAtomically(file, asCsv(state, sql, isImportable(service))),
+      );
     }
     return files.map(([name]) => name);
   });
@@ -140,14 +142,18 @@ async function write(
 }
 
 /** Streams the result of a query as CSV, because the text may not fit into memory. */
-function* asCsv(database: StateDatabase, sql: string): Generator<Uint8Array, void, undefined> {
+function* asCsv(
+  database: StateDatabase,
+  sql: string,
+  forImport: boolean,
+): Generator<Uint8Array, void, undefined> {
   // The join yields a row with the column names without running the query.
   const [first = {}] = database.all(
     `SELECT rows.* FROM (SELECT 1) LEFT JOIN (SELECT * FROM (${sql}) LIMIT 0) rows`,
   );
   let text = csvLine(Object.keys(first));
   for (const row of database.walkExactly(sql)) {
-    text += csvLine(row);
+    text += csvLine(row, forImport);
     if (text.length < PIECE_LENGTH) continue;
     yield Buffer.from(text);
     text = '';
