@@ -96,15 +96,32 @@ function indexText(index: ArchiveIndex): string {
   return `hearsay archive ${FORMAT} ${crc32(json)}\n${json}`;
 }
 
-/** Throws HearsayError INVALID if a file is missing or a segment is too short. Reads no content. */
-function expectFiles(folder: string, { segments }: ArchiveIndex): void {
-  if (!existsSync(backupFileIn(folder))) throw archiveFault(backupFileIn(folder), 'is missing');
-  for (const [at, length] of segments.entries()) {
-    const file = segmentFile(folder, at);
-    const size = statSync(file, { throwIfNoEntry: false })?.size;
-    if (size === undefined) throw archiveFault(file, 'is missing, so the archive has a gap');
-    if (size < length) throw archiveFault(file, `is cut off after ${size} of ${length} bytes`);
+type FileFault = readonly [file: string, fault: string];
+
+const sizeOf = (file: string): number | undefined =>
+  statSync(file, { throwIfNoEntry: false })?.size;
+
+/** Finds a file that is missing or too short. Reads no content. */
+function faultyFile(
+  folder: string,
+  segments: readonly number[],
+  backupBytes = 0,
+): FileFault | null {
+  const lengths = [backupBytes, ...segments];
+  for (const [at, length] of lengths.entries()) {
+    const file = at === 0 ? backupFileIn(folder) : segmentFile(folder, at - 1);
+    const size = sizeOf(file);
+    if (size === undefined)
+      return [file, at === 0 ? 'is missing' : 'is missing, so the archive has a gap'];
+    if (size < length) return [file, `is cut off after ${size} of ${length} bytes`];
   }
+  return null;
+}
+
+/** Throws HearsayError INVALID if a file is missing or a segment is too short. */
+function expectFiles(folder: string, { segments }: ArchiveIndex): void {
+  const found = faultyFile(folder, segments);
+  if (found !== null) throw archiveFault(...found);
 }
 
 /** Yields the committed batches, also while the archive grows. Throws HearsayError INVALID naming a damaged file. */
@@ -150,6 +167,7 @@ export class ArchiveWriter {
   #index: ArchiveIndex | null = null;
   /** The text of the last index whose write began. The disk may have it although the write failed. */
   #attempted = '';
+  #backupBytes: number | undefined;
 
   /** Rejects with FatalError if another process writes the archive, and with INVALID if the folder has other content. */
   static async open(folder: string, segmentBytes = SEGMENT_BYTES): Promise<ArchiveWriter> {
@@ -161,6 +179,7 @@ export class ArchiveWriter {
       if (isBegun()) {
         writer.#index = readIndex(folder);
         expectFiles(folder, writer.#index);
+        writer.#backupBytes = sizeOf(backupFileIn(folder));
       }
       await openDirectoryOfFiles(folder);
       return writer;
@@ -183,12 +202,13 @@ export class ArchiveWriter {
 
   /** Commits the backup, which must be durable at `backupFileIn`. */
   begin(backupHash: string, position: ArchivePosition): Promise<void> {
+    this.#backupBytes = sizeOf(backupFileIn(this.folder));
     return this.#commit({ backupHash, segments: [], sum: crc32(backupHash), ...position });
   }
 
   /** Appends batches and moves the position, atomically and durably. */
   async append(batches: readonly Uint8Array[], position: ArchivePosition): Promise<void> {
-    const index = this.#expectOwnIndex();
+    const index = this.expectIntact();
     if (batches.length === 0) return this.#commit({ ...index, ...position });
     let { sum } = index;
     const bytes = Buffer.concat(
@@ -216,6 +236,15 @@ export class ArchiveWriter {
     }
     if (start === 0) await syncDirectory(this.folder);
     await this.#commit({ ...index, ...position, segments: [...full, start + bytes.length], sum });
+  }
+
+  /** Throws FatalError if another program has removed or shortened a file, or has changed the index. */
+  expectIntact(): ArchiveIndex {
+    const index = this.#expectOwnIndex();
+    const found = faultyFile(this.folder, index.segments, this.#backupBytes);
+    if (found === null) return index;
+    const remedy = 'this archive cannot be restored, so start a new one in another folder';
+    throw new FatalError(`${found.join(' ')}: ${remedy}`);
   }
 
   /** The lock does not reach another machine on every network file system. */

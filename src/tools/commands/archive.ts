@@ -49,6 +49,7 @@ export const archiveCommand = command({
         log,
         signal: stop.signal,
       }).run();
+      writer.expectIntact();
       log(`the archive in ${folder} ends at ${isoTime(end.completeMs)}`);
       return 0;
     } finally {

@@ -33,7 +33,7 @@ describe("an archive's folder", () => {
   beforeEach(async () => {
     folder = fs.mkdtempSync(join(tmpdir(), 'hearsay-archive-'));
     writer = await ArchiveWriter.open(folder, 18);
-    fs.writeFileSync(backupFileIn(folder), '');
+    fs.writeFileSync(backupFileIn(folder), 'backup');
     await writer.begin('hash', { cursor: '', completeMs: 0 });
     for (const batches of [['a', 'b'], ['c', 'd'], ['e']]) await append(...batches);
   });
@@ -90,6 +90,20 @@ describe("an archive's folder", () => {
     await append('f');
     fs.writeFileSync(file('archive'), committed);
     expect(await append('g').catch(String)).to.include('another process has written');
+  });
+
+  it('takes no further batch, and no idle round, once a file is removed or shortened', async () => {
+    for (const name of ['base.hearsay', 'changes-000001', 'changes-000003']) {
+      const whole = fs.readFileSync(file(name));
+      fs.truncateSync(file(name), 1);
+      expect(await append('f').catch(String)).to.include(`${file(name)} is cut off after 1 of`);
+      fs.rmSync(file(name));
+      expect(await append().catch(String)).to.match(
+        RegExp(`^FatalError: .*${name} is missing.*another folder`),
+      );
+      fs.writeFileSync(file(name), whole);
+    }
+    expect(await stored()).to.equal('a b c d e');
   });
 
   it('gets each batch once through a full disk and lost front ends, and ends at a gap', async () => {
