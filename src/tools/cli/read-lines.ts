@@ -43,6 +43,19 @@ export async function* readLines(
   if (begun !== null) yield readLine(begun);
 }
 
+/** Reads the whole input, with its line ends. Throws HearsayError if it is unreadable, or longer than a line may be. */
+export async function readText(input: AsyncIterable<Uint8Array>): Promise<string> {
+  let bytes = '';
+  for await (const piece of utf8Of(input)) {
+    bytes += piece;
+    if (bytes.length > LIMITS.lineBytes)
+      throw new HearsayError('TOO_LARGE', `the input has more than ${LIMITS.lineBytes} bytes`);
+  }
+  const text = readLine(bytes, 'the input');
+  if (text instanceof HearsayError) throw text;
+  return text;
+}
+
 /** Converts the input to UTF-8, and yields it as one character per byte. */
 async function* utf8Of(input: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   let begin = Buffer.alloc(0);
@@ -80,7 +93,7 @@ function utf8From(decoder: TextDecoder, bytes?: Uint8Array): Buffer {
   }
 }
 
-function readLine(bytes: string): string | HearsayError {
+function readLine(bytes: string, what = 'the line'): string | HearsayError {
   if (bytes.length > LIMITS.lineBytes) {
     return new HearsayError('TOO_LARGE', `a line has more than ${LIMITS.lineBytes} bytes`);
   }
@@ -91,12 +104,12 @@ function readLine(bytes: string): string | HearsayError {
   } catch {
     const before = buffer.toString().split('\uFFFD', 1)[0] ?? '';
     const message =
-      `the line is not UTF-8 after ${JSON.stringify(before.slice(-SHOWN_LENGTH))}: save it as UTF-8, ` +
+      `${what} is not UTF-8 after ${JSON.stringify(before.slice(-SHOWN_LENGTH))}: save it as UTF-8, ` +
       'or convert it, as with: iconv -f WINDOWS-1252 -t UTF-8';
     return new HearsayError('INVALID', message);
   }
   const zero = line.indexOf('\0');
   if (zero < 0) return line;
-  const message = `the line has a zero byte at column ${zero + 1}, as text in UTF-16 has; save it as UTF-8`;
+  const message = `${what} has a zero byte at column ${zero + 1}, as text in UTF-16 has; save it as UTF-8`;
   return new HearsayError('INVALID', message);
 }

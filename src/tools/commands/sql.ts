@@ -8,7 +8,13 @@ import { argument, toggle, usageError } from '../../platform/flags/options.js';
 import { csvLine } from '../../services/csv/text.js';
 import { command, JSON_OUTPUT } from '../cli/command.js';
 import { errorText, exitStatusOf } from '../cli/errors.js';
-import { CLUSTER, printAnswer } from '../cli/reach.js';
+import { CLUSTER, type ClusterChoice, printAnswer } from '../cli/reach.js';
+import { readText } from '../cli/read-lines.js';
+import { isStdin } from '../cli/streams.js';
+import type { Surroundings } from '../cli/surroundings.js';
+
+/** The command explains a longer wait for its input. */
+const SILENT_INPUT_MS = 2000;
 
 export const sqlCommand = command({
   about: 'runs one read-only SQL statement, or lists the tables',
@@ -16,7 +22,7 @@ export const sqlCommand = command({
     'Exit status: 0 done, 1 no administrator, 2 wrong statement or too many rows, 3 no answer.',
   ],
   options: {
-    statement: argument('STATEMENT', 'one SELECT, in quotes'),
+    statement: argument('STATEMENT', 'one SELECT, in quotes (default: piped input)'),
     json: JSON_OUTPUT,
     csv: toggle('--csv', 'print the result as CSV'),
     cluster: CLUSTER,
@@ -26,8 +32,9 @@ export const sqlCommand = command({
     if (json && csv) throw usageError('choose either --json or --csv');
   },
 
-  async run({ statement, json, csv, cluster }, surroundings) {
+  async run({ statement: given, json, csv, cluster }, surroundings) {
     const { stdout, stderr } = surroundings;
+    const statement = given ?? (await pipedStatement(cluster, surroundings));
     const isTerminal = stdout.isTTY === true;
     let answer: SqlAnswer | undefined;
     const exitStatus = await printAnswer({ cluster, json }, surroundings, async (client) => {
@@ -45,6 +52,20 @@ export const sqlCommand = command({
     return exitStatusOf(error);
   },
 });
+
+/** Returns undefined if standard input is a terminal, is empty, or carries a credential. */
+async function pipedStatement(
+  cluster: ClusterChoice,
+  { stdin, stderr, environment, scheduler }: Surroundings,
+): Promise<string | undefined> {
+  const { token = environment['HEARSAY_TOKEN'], ca = environment['HEARSAY_TLS_CA'] } = cluster;
+  if (stdin.isTTY === true || isStdin(token ?? '') || isStdin(ca ?? '')) return undefined;
+  const notice = scheduler.after(SILENT_INPUT_MS, () =>
+    stderr.write('waiting for a statement on standard input; close it to list the tables\n'),
+  );
+  const text = await readText(stdin).finally(() => notice.cancel());
+  return text.trim() || undefined;
+}
 
 function truncation(count: number): HearsayError {
   const bytes = `${LIMITS.sqlBytes / 1024} KiB`;

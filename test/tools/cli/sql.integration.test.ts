@@ -93,6 +93,24 @@ describe('hearsay sql', function () {
     });
   });
 
+  it('runs a piped statement, and lists the tables if the input is empty', async () => {
+    const piped = (text: string) => {
+      const started = new HearsayProcess('sql', '--csv', '--frontend', url);
+      started.input(text);
+      return started.ended;
+    };
+    const [one, two, none] = await Promise.all(
+      [
+        "\ufeffSELECT length('a\r\nb') -- a comment\r\n AS n;\r\n",
+        'SELECT 1;\nSELECT 2;\n',
+        '\n',
+      ].map(piped),
+    );
+    expect(one).to.include({ status: 0, stdout: 'n\r\n4\r\n' });
+    expect(two).to.include({ status: 2, stdout: '' });
+    expect(none?.stdout).to.include('entries');
+  });
+
   it('fails if it prints only the first rows', async () => {
     const ended = await hearsay('sql', `${ENDLESS} SELECT i FROM n`, '--csv', '--frontend', url);
     expect(ended.stdout.trimEnd().split('\n')).to.have.length(1 + LIMITS.sqlRows);
