@@ -3,7 +3,6 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { createInterface } from 'node:readline';
 import { HearsayError } from '../../base/errors.js';
 import {
   argument,
@@ -47,8 +46,9 @@ import { compileOnce, isServiceFile, loadService } from '../service-file/own-ser
 import { findFreePorts, firstPortsOf } from '../cli/ports.js';
 import { ClusterNote } from '../cli/running-clusters.js';
 import type { Surroundings } from '../cli/surroundings.js';
+import { finishInterruptedRun } from '../reload/interrupted-run.js';
 import type { Reloader, ReloaderInit } from '../reload/reloader.js';
-import { RunningCode } from '../reload/running-code.js';
+import { followTypedLines } from '../reload/typed-lines.js';
 import { checkUser, CLIENT_OPTIONS, interruption, serveClient } from './client.js';
 
 /** The exit status after an interruption during the start. */
@@ -216,6 +216,33 @@ async function runUp(given: UpOptions, surroundings: Surroundings): Promise<numb
   let reloader: Reloader | undefined;
   let hasFailed = false;
   let isReady = false;
+  const clusterFor = (running: Service, code: string, plan: ClusterPlan, isFinal = true) => {
+    // The names of all settings decide how a front end's flags are spelled.
+    const settings = settingsOf(running, options.settings);
+    const pageUser = options.user ?? options.userArgument ?? '1';
+    return new LocalCluster({ ...options, service: code, data, pageUser, settings }, plan, {
+      ...surroundings,
+      findFreePorts,
+      firstPorts,
+      newRunner: () =>
+        new ProcessSupervisor(
+          {
+            spawnChild: reloader?.standbys.spawnChild ?? spawnChild,
+            checkReadiness,
+            scheduler,
+            say,
+          },
+          { ...options, stateBytes: plan.stateBytes, announces: isFinal && !isReady },
+        ),
+    });
+  };
+  const settle = async (earlier: Service, code: string): Promise<boolean> => {
+    const plan = await Promise.race([planFor(earlier), interrupted]);
+    if (plan === 'interrupted') return false;
+    cluster = clusterFor(earlier, code, plan, false);
+    await cluster.start();
+    return cluster.runner.stopSettled();
+  };
   try {
     if (options.reset && data !== null) await resetData(data, say);
     if (options.watch && data !== null) {
@@ -229,31 +256,16 @@ async function runUp(given: UpOptions, surroundings: Surroundings): Promise<numb
       });
       service = await reloader.open();
     } else if (isServiceFile(options.service)) {
-      if (data !== null) await new RunningCode(data).remove();
+      if (data !== null) {
+        const finishing = finishInterruptedRun({ data, file: options.service, say, settle });
+        if ((await Promise.race([finishing, interrupted])) === 'interrupted') return NOT_READY;
+      }
       for (const warning of await sqlWarnings(service, options.service)) say(`warning: ${warning}`);
     }
     const plan = await Promise.race([planFor(service), interrupted]);
     if (plan === 'interrupted') return NOT_READY;
 
-    // The names of all settings decide how a front end's flags are spelled.
-    const settings = settingsOf(service, options.settings);
-    const pageUser = options.user ?? options.userArgument ?? '1';
-    const code = reloader?.serviceFile ?? options.service;
-    cluster = new LocalCluster({ ...options, service: code, data, pageUser, settings }, plan, {
-      ...surroundings,
-      findFreePorts,
-      firstPorts,
-      newRunner: () =>
-        new ProcessSupervisor(
-          {
-            spawnChild: reloader?.standbys.spawnChild ?? spawnChild,
-            checkReadiness,
-            scheduler,
-            say,
-          },
-          { ...options, stateBytes: plan.stateBytes, announces: !isReady },
-        ),
-    });
+    cluster = clusterFor(service, reloader?.serviceFile ?? options.service, plan);
     activity = () => `starting ${cluster?.runner.notReady.join(', ') || 'the cluster'} …`;
     // A second signal ends the wait for a clean stop.
     void interrupted.then(() => surroundings.onEndSignal(() => cluster?.runner.kill()));
@@ -273,7 +285,7 @@ async function runUp(given: UpOptions, surroundings: Surroundings): Promise<numb
     if (reloader !== undefined) {
       const following = reloader.follow(cluster, plan);
       if ((await Promise.race([following, interrupted])) === 'interrupted') return NOT_READY;
-      createInterface({ input: stdin }).on('line', reloader.onLine);
+      followTypedLines(surroundings, reloader.onLine);
       say(`watching ${options.service} and the files that it imports`);
     }
     say('ready');

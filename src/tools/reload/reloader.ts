@@ -19,7 +19,7 @@ import { loadCompiled } from '../service-file/own-service.js';
 import type { Compilation } from '../service-file/compile.js';
 import { type CompiledService, librariesOf } from '../service-file/compiled.js';
 import { examine } from '../service-file/examine.js';
-import { RunningCode } from './running-code.js';
+import { REPLAYS_FIRST, RunningCode, unusableCode } from './running-code.js';
 import { followSources } from './sources.js';
 import { Standbys } from './standbys.js';
 import { VersionTrial, type Version } from './trial.js';
@@ -97,11 +97,11 @@ export class Reloader {
       const interrupted = await this.#code.read();
       this.#isSettled = interrupted === null;
       if (interrupted !== null && interrupted.code !== first.compiled.code) {
-        say('the last run did not stop cleanly: its code executes its logged updates first');
+        say(REPLAYS_FIRST);
         return await this.#begin(interrupted);
       }
     } catch (error) {
-      say(`warning: the code of the last run cannot be used: ${thrownText(error)}`);
+      say(unusableCode(error));
     }
     return this.#begin(first.compiled);
   }

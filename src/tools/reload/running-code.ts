@@ -5,10 +5,16 @@
 
 import { readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { FatalError } from '../../base/errors.js';
+import { FatalError, thrownText } from '../../base/errors.js';
 import { hasCode, writeFileAtomically } from '../../platform/files/atomic-file.js';
 import { reasonOf } from '../../platform/files/remedies.js';
 import { COMPILED_ENDING, type CompiledService } from '../service-file/compiled.js';
+
+export const REPLAYS_FIRST =
+  'the last run did not stop cleanly: its code executes its logged updates first';
+
+export const unusableCode = (error: unknown): string =>
+  `warning: the code of the last run cannot be used: ${thrownText(error)}`;
 
 export class RunningCode {
   /** The value of the processes' `--service`. */

@@ -9,7 +9,8 @@ import { ARGUMENTS, executablePath } from '../page/browser.js';
 import type { PageClient } from '../../../src/client/api.js';
 import { connect } from '../../../src/client/connect.js';
 import { optionsOf } from './command-line.js';
-import { HearsayProcess, until } from './hearsay-process.js';
+import { HearsayProcess, PROGRAM, until } from './hearsay-process.js';
+import { hasTmux, Tmux } from '../terminal/tmux.js';
 
 interface Edit {
   readonly top?: string;
@@ -72,10 +73,16 @@ describe('hearsay up --watch', function () {
   const ask = async (query: string): Promise<unknown> =>
     (await client.query(query, {}, { consistency: 'fresh' })).value;
 
+  const place = (): string[] => [
+    '--service',
+    join(folder, 'tally.ts'),
+    '--data',
+    join(folder, 'data'),
+  ];
+
   async function start(...flags: string[]): Promise<void> {
-    const place = ['--service', join(folder, 'tally.ts'), '--data', join(folder, 'data')];
     const claims = ['--user-claims', join(folder, 'users.json')];
-    up = new HearsayProcess('up', '--watch', ...place, ...claims, ...flags);
+    up = new HearsayProcess('up', ...place(), ...claims, ...flags);
     await up.untilSaid(/^ready$/m);
     client = await connectTo(up);
   }
@@ -95,7 +102,7 @@ describe('hearsay up --watch', function () {
     save('tally.ts', sourceOf({}));
     saveStep(1);
     save('users.json', '{}');
-    await start();
+    await start('--watch');
   });
 
   after(async () => {
@@ -199,7 +206,7 @@ describe('hearsay up --watch', function () {
     up.killGroup('SIGKILL');
     await up.ended;
     saveStep(100);
-    await start();
+    await start('--watch');
     expect([await ask('step'), await ask('sums')]).to.deep.equal([100, [10, 10]]);
     await expectEqualReplicas();
   });
@@ -209,8 +216,52 @@ describe('hearsay up --watch', function () {
     up.killGroup('SIGINT');
     expect((await up.ended).status).to.equal(0);
     expect(existsSync(join(folder, 'data/running.compiled.json'))).to.equal(false);
-    await start('1', '1', '--reset');
+    await start('1', '1', '--watch', '--reset');
     expect(await ask('sums')).to.deep.equal([null]);
+  });
+
+  it('replays the log of a crashed run with the code of that run, also without --watch', async () => {
+    await client.update('add', {});
+    await client.update('append', {});
+    await client.close();
+    up.killGroup('SIGKILL');
+    await up.ended;
+    saveStep(7);
+    await start('1', '1', '--no-client');
+    expect([await ask('step'), await ask('sums')]).to.deep.equal([7, [100, 100]]);
+    expect(existsSync(join(folder, 'data/running.compiled.json'))).to.equal(false);
+  });
+
+  it('keeps reloading as a background job, and reads lines in the foreground', async function () {
+    if (!hasTmux()) this.skip();
+    await HearsayProcess.endAll();
+    const terminal = new Tmux(folder);
+    const type = (line: string): void => terminal.press(line, 'Enter');
+    const expectReload = async (step: number): Promise<void> => {
+      // The shell does not read while it waits, so the job finds the second line in the terminal.
+      type(`clear; echo waits; until [ -e '${folder}/${step}' ]; do sleep 0.1; done`);
+      await terminal.see(/^waits/m);
+      type('echo typed');
+      saveStep(step);
+      await terminal.see(/reloaded tally/);
+      save(`${step}`, '');
+      await terminal.see(/^typed/m);
+    };
+    try {
+      terminal.start(200, 40, 'bash --norc');
+      type(`'${[process.execPath, PROGRAM, 'up', '1', '1', '--watch', ...place()].join("' '")}' &`);
+      await terminal.see(/ready$/m);
+      await expectReload(8);
+      type('fg');
+      type('what');
+      await terminal.see(/type "reset"/);
+      terminal.press('C-z');
+      await terminal.see(/Stopped/);
+      type('bg');
+      await expectReload(9);
+    } finally {
+      terminal.close();
+    }
   });
 
   it('needs a service file and a data folder', async () => {
