@@ -85,6 +85,41 @@ describe('the page', function () {
     expect(await page.textContent('.results li:first-child output')).to.equal('"Metropolis"');
   });
 
+  it('keeps a changed entry of a timestamp readable while its highlight fades', async () => {
+    // A canvas blends the layers, and returns any colour as bytes.
+    const colours = `(() => {
+      const entry = Object.assign(document.createElement('span'), { className: 'moved' });
+      document.querySelector('.timestamp').append(entry);
+      const [fading] = entry.getAnimations();
+      const canvas = new OffscreenCanvas(1, 1).getContext('2d');
+      const paint = (...layers) => {
+        for (canvas.fillStyle of layers) canvas.fillRect(0, 0, 1, 1);
+        return [...canvas.getImageData(0, 0, 1, 1).data];
+      };
+      const card = getComputedStyle(entry.closest('.card')).backgroundColor;
+      return Array.from({ length: 16 }, (_, step) => {
+        fading.currentTime = 100 * step;
+        const { color, backgroundColor } = getComputedStyle(entry);
+        return [paint(color), paint(card, backgroundColor)];
+      });
+    })()`;
+    const lightOf = (bytes: number[]): number =>
+      [0.2126, 0.7152, 0.0722].reduce(
+        (sum, weight, at) => sum + weight * ((bytes[at] ?? 0) / 255) ** 2.2,
+        0.05,
+      );
+    for (const colorScheme of ['light', 'dark'] as const) {
+      await page.emulateMedia({ colorScheme });
+      for (const pair of await page.evaluate<number[][][]>(colours)) {
+        const lights = pair.map(lightOf);
+        expect(
+          Math.max(...lights) / Math.min(...lights),
+          `contrast of ${pair.join(' on ')}`,
+        ).to.be.above(4.5);
+      }
+    }
+  });
+
   it('tells the way of an update that is chosen', async () => {
     await ask('set', { key: 'film', value: 'M' });
     await page.focus('canvas');
