@@ -1,12 +1,18 @@
 /** Measures the file system of a data directory. */
 
-import { readdirSync, statfsSync, statSync } from 'node:fs';
+import { readdirSync, type StatsFs, statfsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DiskSpace } from '../ports/disk-space.js';
 
-export function spaceIn(folder: string): Pick<DiskSpace, 'freeBytes' | 'sizeBytes'> {
-  const { bsize, bavail, blocks } = statfsSync(folder);
-  return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
+type Space = Pick<DiskSpace, 'freeBytes' | 'sizeBytes'>;
+type BlockCounts = Pick<StatsFs, 'bsize' | 'bavail' | 'blocks'> & { readonly frsize?: number };
+
+export const spaceIn = (folder: string): Space => spaceOf(statfsSync(folder));
+
+/** Blocks count in `frsize`, which older versions of Node.js omit. On virtiofs, `bsize` is 256 times larger. */
+export function spaceOf({ frsize, bsize, bavail, blocks }: BlockCounts): Space {
+  const blockBytes = frsize || bsize;
+  return { freeBytes: bavail * blockBytes, sizeBytes: blocks * blockBytes };
 }
 
 /** Returns null if the directory cannot be inspected, or if its file system reports no size. */
