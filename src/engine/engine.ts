@@ -56,7 +56,7 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
     return this.#writer.failed;
   }
 
-  /** The runs that further watches may share. Whoever records reads must clear them before each write. */
+  /** The runs that further watches may share. A caller that records reads must clear these runs before each write. */
   get sharedRuns(): Pick<SharedRuns, 'has' | 'clear'> {
     return this.#reader.shared;
   }
