@@ -27,8 +27,8 @@ const PATIENCE_MS = 120_000;
 const REST_MS = 500;
 const OPENED_AT_ONCE = 16;
 
-const watchers = wholeNumber(10, 5000).parse(process.argv[2] ?? '1000', 'WATCHERS');
-const rate = wholeNumber(1, 1000).parse(process.argv[3] ?? '100', 'EDITS_A_SECOND');
+const watchers = wholeNumber(10, 5000).parse(process.argv[2] ?? '100', 'WATCHERS');
+const rate = wholeNumber(1, 1000).parse(process.argv[3] ?? '20', 'EDITS_A_SECOND');
 const turns = wholeNumber(1, 1000).parse(process.argv[4] ?? '5', 'TURNS');
 
 const rowOf = (list: number, id: number, edit: number): Row => ({
