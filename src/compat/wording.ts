@@ -1,6 +1,6 @@
 /**
- * Reads the causes that travel only as words. Released processes search our messages for the three exported phrases,
- * so these are part of the protocol. Give any new cause a code or a field instead.
+ * Reads the causes that travel only as words. Other releases search our messages for the exported phrases, so
+ * these are part of the protocol. Give any new cause a code or a field instead.
  */
 
 export const TOKEN_EXPIRED = 'this token has expired';
@@ -15,6 +15,13 @@ export const isDuplicateName = (rejection: string): boolean => rejection.startsW
 
 export const isOtherInitialState = (rejection: string): boolean =>
   rejection.includes(OTHER_INITIAL_STATE);
+
+/** A replica at its quota or with a nearly full disk refuses with these words (rule A18), and so do released replicas. */
+export const WOULD_ADD_DATA = 'would add data, and';
+
+/** Unlike other TOO_LARGE errors, a lack of room can end. */
+export const isLackOfRoom = ({ code, message }: Failure): boolean =>
+  code === 'TOO_LARGE' && message.includes(WOULD_ADD_DATA);
 
 /** Returns OpenSSL's code in the answer of a peer that has rejected this process's certificate. */
 export const certificateCodeIn = (answer: string): string | undefined =>

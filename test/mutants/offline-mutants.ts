@@ -8,7 +8,7 @@ import type * as format from '../../src/offline/format.js';
 import type * as inclusion from '../../src/offline/inclusion.js';
 import type * as outbox from '../../src/offline/outbox.js';
 import type * as retry from '../../src/offline/retry.js';
-import type * as lackOfRoom from '../../src/base/lack-of-room.js';
+import type * as wording from '../../src/compat/wording.js';
 import type { Mutant } from './mutant.js';
 import { wrap } from './wrappers.js';
 
@@ -191,7 +191,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
     rule: 'A29',
     about: 'a full quota refuses a queued update',
     wrappers: [
-      wrap<typeof lackOfRoom>('src/base/lack-of-room.ts', {
+      wrap<typeof wording>('src/compat/wording.ts', {
         isLackOfRoom: () => () => false,
       }),
     ],

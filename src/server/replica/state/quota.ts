@@ -5,8 +5,8 @@
 
 import { describeBytes } from '../../../base/bytes.js';
 import { HearsayError } from '../../../base/errors.js';
-import { lackOfRoom } from '../../../base/lack-of-room.js';
 import { LIMITS } from '../../../base/limits.js';
+import { WOULD_ADD_DATA } from '../../../compat/wording.js';
 import type { UpdateBody } from '../../../log/record.js';
 import type { Growth } from '../../../platform/ports/database.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
@@ -69,7 +69,7 @@ export class Quota {
     if (shortage === null) this.#tombstoneBytes = 0;
     if (shortage === null || this.#grant(service.growthBy(body), service.usedBytes))
       return undefined;
-    return lackOfRoom(body.operation, shortage);
+    return { code: 'TOO_LARGE', message: `${body.operation} ${WOULD_ADD_DATA} ${shortage}` };
   }
 
   /** Describes the state's size if it has reached the quota; null otherwise. */
