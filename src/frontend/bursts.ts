@@ -4,8 +4,7 @@
  * again later.
  */
 
-import { ERROR_CODES } from '../base/errors.js';
-import { OUT_OF_TURN } from '../wire/client-update.js';
+import { ERROR_CODES, OUT_OF_TURN } from '../base/errors.js';
 import type { ClientUpdate, Declined } from '../wire/messages.js';
 import { wasSentBack } from './stamps.js';
 import type { LinkId, PendingUpdate, Restamping, UpdateCall } from './state.js';

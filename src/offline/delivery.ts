@@ -1,12 +1,12 @@
 /** Sends one batch (rule A29). The tab stamps the batch, stores its claim, sends each update once, and stores the replies. */
 
-import { HearsayError, mayRetryRequest } from '../base/errors.js';
+import { HearsayError, mayRetryRequest, OUT_OF_TURN } from '../base/errors.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import { errorOf } from '../client/link.js';
 import { isLackOfRoom } from '../compat/wording.js';
 import { stampAfter } from '../platform/runtime/update-issuer.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
-import { durabilityOf, OUT_OF_TURN, updateMessage } from '../wire/client-update.js';
+import { durabilityOf, updateMessage } from '../wire/client-update.js';
 import type { Failed, LookedUp, MessageOf, Updated } from '../wire/messages.js';
 import { seenIn, type TabContext } from './context.js';
 import {

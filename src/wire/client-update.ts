@@ -47,7 +47,3 @@ export function learnFrom(past: Past, reply: Reply, asked: Past | null): void {
   if (asked !== null && reply.repeated !== true) forgetClosed(past, asked, reply.timestamp);
   learn(past, reply.timestamp, reply.alternative);
 }
-
-/** The error of a follower that a front end returns (rule A27). It says nothing about the update itself. */
-export const OUT_OF_TURN =
-  'the update could not follow its predecessor; retry it after the predecessor';
