@@ -2,14 +2,26 @@
 
 const including = (names, name) => (names.includes(name) ? names : [...names, name].sort((a, b) => (a < b ? -1 : 1)));
 
+/** After each answer, the store applies every pending update to every page. A search of each page would be slow. */
+const positions = new WeakMap();
+
+function positionsIn(tasks) {
+  if (!positions.has(tasks)) positions.set(tasks, new Map(tasks.map(({ id }, index) => [id, index])));
+  return positions.get(tasks);
+}
+
 /** Applies `change` to the page that has the update's task. Other pages stay the same objects. */
 const onPage = (change) => (page, args) => {
-  const index = page.tasks.findIndex(({ id }) => id === args.id);
-  return index < 0 ? page : { ...page, tasks: change(page.tasks, index, args) };
+  const index = positionsIn(page.tasks).get(args.id);
+  return index === undefined ? page : { ...page, tasks: change(page.tasks, index, args) };
 };
 
 const onTask = (change) =>
-  onPage((tasks, index, args) => tasks.with(index, { ...tasks[index], ...change(tasks[index], args), isPending: true }));
+  onPage((tasks, index, args) => {
+    const changed = tasks.with(index, { ...tasks[index], ...change(tasks[index], args), isPending: true });
+    positions.set(changed, positionsIn(tasks));
+    return changed;
+  });
 
 export const optimistic = {
   boards: {

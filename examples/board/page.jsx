@@ -228,14 +228,14 @@ function TaskPage({ range, onMore }) {
   if (error || !shown) return <p>{error?.message ?? 'Waiting for tasks that are not on this device yet.'}</p>;
   return (
     <ul>
-      {shown.tasks.map((task) => <Task key={task.id} task={task} />)}
+      {shown.tasks.map((task) => <Task key={task.id} {...task} />)}
       {value?.next && <button disabled={guarantee === 'cached'} onClick={() => onMore(value.next)}>Show more</button>}
     </ul>
   );
 }
 
-/** An unchanged task keeps its identity from answer to answer, so `memo` skips it. */
-const Task = memo(function Task({ task: { board, id, title, done, author, likes, isNew, isPending } }) {
+/** Takes the fields as props. Each answer makes a new object of a task with pending edits, and `memo` still skips it. */
+const Task = memo(function Task({ board, id, title, done, author, likes, isNew, isPending }) {
   const store = useStore();
   const [edit, write] = [useUpdate('editTask'), useUpdate('writeNote')];
   const [like, remove] = [useUpdate('likeTask'), useUpdate('removeTask')];
