@@ -31,6 +31,7 @@ const LONG_JOBS = [
   'sim/seeds.',
   'world/',
   'chaos/run.',
+  'soak/round.',
   'engine/',
   'integration/',
   'tooling/',

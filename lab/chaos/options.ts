@@ -26,7 +26,7 @@ const FRONTENDS_MAX = 9;
 const CLIENTS_MAX = 20;
 const MINUTES_MAX = 24 * 60;
 
-const minutes = valueType(`a number above 0, at most ${MINUTES_MAX}`, (typed) => {
+export const minutes = valueType(`a number above 0, at most ${MINUTES_MAX}`, (typed) => {
   const value = Number(typed);
   return /^\d+(?:\.\d{1,3})?$/.test(typed) && value > 0 && value <= MINUTES_MAX ? value : undefined;
 });

@@ -13,8 +13,9 @@ export async function until(
   what: string,
   look: () => Promise<boolean>,
   everyMs = LOOK_AGAIN_MS,
+  patienceMs = PATIENCE_MS,
 ): Promise<void> {
-  const endMs = performance.now() + PATIENCE_MS;
+  const endMs = performance.now() + patienceMs;
   while (!(await look())) {
     if (performance.now() > endMs) throw new Error(`waited in vain for ${what}`);
     await sleep(everyMs);

@@ -1,0 +1,85 @@
+/** Stands in for `hearsay/offline` in the board's bundle, so that the soak test reaches the page's own store. */
+
+import { openStore as open, type Store } from '../../src/offline-browser.js';
+import type { Content } from './rows.js';
+
+interface Element {
+  readonly id: string;
+  readonly value: string;
+  readonly checked: boolean;
+  readonly textContent: string;
+  readonly firstChild: Element;
+  click(): void;
+  querySelector(selector: string): Element | null;
+  querySelectorAll(selector: string): Iterable<Element> & { readonly length: number };
+}
+
+declare const document: Element & { getElementById(id: string): Element | null };
+
+export interface Update {
+  readonly operation: string;
+  readonly args: Readonly<Record<string, string | boolean>>;
+}
+
+const probeOf = (store: Store, openMs: number) => ({
+  openMs: () => openMs,
+
+  /** Resolves with the updates' ids. Like the page, it chains the edits of one value, and those of an unsent task. */
+  queue(updates: readonly Update[]): Promise<string[]> {
+    const { pending } = store.status.get();
+    return Promise.all(
+      updates.map(({ operation, args }) => {
+        const isChained = operation === 'editTask' || operation === 'writeNote';
+        const earlier = pending.findLast(
+          (each) =>
+            each.id === args.id ||
+            (isChained && each.operation === operation && each.args.id === args.id),
+        );
+        return store.update(
+          operation,
+          args,
+          earlier === undefined ? {} : { dependsOn: earlier.id },
+        );
+      }),
+    );
+  },
+
+  status() {
+    const { connection, pending, failed, error } = store.status.get();
+    return { connection, pending: pending.length, failed, error: error?.message };
+  },
+
+  withdraw: (id: string) => store.withdraw(id),
+  retry: (ids: readonly string[]) => Promise.all(ids.map((id) => store.retry(id))),
+  dismiss: (id: string) => store.dismiss(id),
+
+  openNote: (id: string) =>
+    document.getElementById(id)?.querySelector('[aria-label=Note]')?.click(),
+
+  /** Whether every page of the list has its tasks. */
+  isListShown: () =>
+    document.querySelector('#tasks li') !== null && document.querySelector('#tasks p') === null,
+
+  shown: (): Content => ({
+    tasks: Array.from(document.querySelectorAll('#tasks li'), (task) => {
+      const note = task.querySelector('textarea');
+      return {
+        id: task.id,
+        title: task.querySelector('[aria-label=Title]')?.value ?? '',
+        done: task.firstChild.checked,
+        likes: Number(task.querySelector('[title=Like]')?.textContent.slice('♥ '.length)),
+        ...(note === null ? {} : { note: note.value }),
+      };
+    }),
+    boards: Array.from(document.querySelectorAll('nav a'), (link) => link.firstChild.textContent),
+  }),
+});
+
+export type Probe = ReturnType<typeof probeOf>;
+
+export async function openStore(...given: Parameters<typeof open>): Promise<Store> {
+  const startMs = performance.now();
+  const store = (await open(...given)) as Store;
+  Object.assign(globalThis, { probe: probeOf(store, performance.now() - startMs) });
+  return store;
+}

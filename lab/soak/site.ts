@@ -1,0 +1,190 @@
+/** Deploys examples/board on three `hearsay serve` with tokens. The browser reaches each server through a proxy. */
+
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, mkdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import { build } from 'esbuild';
+import type { Client } from '../../src/client/api.js';
+import { connect } from '../../src/client/connect.js';
+import { createToken } from '../../src/platform/access/create-token.js';
+import { PACKAGE, PROGRAM } from '../../src/tools/cli/package.js';
+import { OPEN } from '../chaos/conditions.js';
+import { Proxy } from '../chaos/proxy.js';
+import { ProcessCluster } from '../processes/cluster.js';
+import { reservePort } from '../processes/ports.js';
+import { until } from '../processes/until.js';
+import { BOARD, type Content, type Task, USER } from './rows.js';
+
+export const SERVERS = ['rm-1', 'rm-2', 'rm-3'];
+/** Tabs renew their tokens several times in each round. */
+const TOKEN_SECONDS = 15;
+const LOOK_MS = 100;
+
+export class Site {
+  readonly url: string;
+  readonly cluster: ProcessCluster;
+  readonly proxies: readonly Proxy[];
+  readonly #folder: string;
+  #loginServer: ChildProcess | null = null;
+
+  /** Installs the board in `folder`. Nothing runs yet. */
+  static async open(folder: string, onProblem: (problem: string) => void): Promise<Site> {
+    cpSync(join(PACKAGE, 'examples/board'), folder, {
+      recursive: true,
+      filter: (path) => !/board.(node_modules|data|tokens\.key)$/.test(path),
+    });
+    mkdirSync(join(folder, 'node_modules'));
+    symlinkSync(PACKAGE, join(folder, 'node_modules/hearsay'));
+    for (const name of ['react', 'react-dom', 'zod'])
+      symlinkSync(join(PACKAGE, 'node_modules', name), join(folder, 'node_modules', name));
+    execFileSync(process.execPath, [PROGRAM, 'key', 'make', 'tokens.key'], { cwd: folder });
+    const url = `http://127.0.0.1:${await reservePort()}`;
+    const cluster = await ProcessCluster.open({
+      replicas: SERVERS.length,
+      frontends: SERVERS.length,
+      isServe: true,
+      service: join(folder, 'service.js'),
+      frontendWords: ['--token-key', join(folder, 'tokens.key'), '--allow-origin', url],
+      folder,
+      watch: { note: () => {}, onProblem },
+    });
+    const proxies = new Map<string, Proxy>();
+    for (const name of cluster.names('frontend')) {
+      const { hostname, port } = new URL(`http://${cluster.addressOf(name)}`);
+      proxies.set(name, await Proxy.listen({ host: hostname, port: Number(port) }));
+    }
+    cluster.leadThrough(
+      (_, to) => cluster.addressOf(to),
+      (frontend) => proxies.get(frontend)?.address ?? '',
+    );
+    return new Site(folder, url, cluster, [...proxies.values()]);
+  }
+
+  private constructor(folder: string, url: string, cluster: ProcessCluster, proxies: Proxy[]) {
+    this.#folder = folder;
+    this.url = url;
+    this.cluster = cluster;
+    this.proxies = proxies;
+  }
+
+  /** Bundles the page with the probe, and returns the size of the bundle without it. */
+  async bundle(): Promise<{ readonly bytes: number; readonly gzippedBytes: number }> {
+    const options = {
+      absWorkingDir: this.#folder,
+      entryPoints: ['page.jsx'],
+      outfile: 'public/bundle.js',
+      jsx: 'automatic',
+      bundle: true,
+      minify: true,
+      format: 'esm',
+    } satisfies Parameters<typeof build>[0];
+    const probe = fileURLToPath(new URL('probe-main.js', import.meta.url));
+    await build({ ...options, alias: { 'hearsay/offline': probe } });
+    const { outputFiles } = await build({ ...options, write: false });
+    const bundle = Buffer.concat(outputFiles.map(({ contents }) => contents));
+    return { bytes: bundle.length, gzippedBytes: gzipSync(bundle).length };
+  }
+
+  async goOnline(): Promise<void> {
+    this.#setPassage('open');
+    const API = this.proxies.map(({ address }) => `ws://${address}`).join();
+    const PORT = new URL(this.url).port;
+    const server = spawn(process.execPath, ['server.js'], {
+      cwd: this.#folder,
+      env: { ...process.env, API, PORT, TOKEN_SECONDS: String(TOKEN_SECONDS) },
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
+    this.#loginServer = server;
+    await Promise.race([once(server.stdout, 'data'), once(server, 'exit')]);
+    if (server.exitCode !== null) throw new Error(`server.js exited with ${server.exitCode}`);
+  }
+
+  /** The links to the cluster fall silent, and the page's files can only come from the service worker. */
+  async goOffline(): Promise<void> {
+    this.#setPassage('swallowed');
+    if (this.#loginServer?.kill('SIGKILL') === true) await once(this.#loginServer, 'exit');
+  }
+
+  /** Connects past the proxies. */
+  connect(user: string, role: 'user' | 'admin' = 'user'): Promise<Client> {
+    const token = (): Promise<string> => this.#token(user, role);
+    return connect(this.cluster.urls, { token, pipeline: true, timeoutMs: 60_000 });
+  }
+
+  /** Waits until all replicas have the same state. */
+  async agreed(): Promise<void> {
+    await using admin = await this.connect('admin', 'admin');
+    const isAgreed = async (): Promise<boolean> => {
+      const { members } = await admin.status({ hash: true });
+      const hashes = new Set(members.map(({ stateHash }) => stateHash));
+      return hashes.size === 1 && members.every(({ counted }) => counted);
+    };
+    await until('the replicas to agree', isAgreed, LOOK_MS);
+  }
+
+  /** Reads the tables with SQL, and so without the service's queries. */
+  async tables(board = BOARD): Promise<Content> {
+    type Columns = [id: string, title: string, done: number, likes: number, note: string];
+    const tasks = await this.#select<Columns>(
+      'id, title, done, likes, note',
+      'tasks',
+      `board = '${board}'`,
+    );
+    const boards = await this.#select<[string]>('board', 'members', `user = '${USER}'`);
+    return {
+      tasks: tasks.map(
+        ([id, title, done, likes, note]): Task => ({ id, title, done: done === 1, likes, note }),
+      ),
+      boards: boards.flat(),
+    };
+  }
+
+  /** Returns the page's address after a user has opened the whole list, in pages of `pageRows`. */
+  async addressOfAll(pageRows: number): Promise<string> {
+    const tasks = await this.#select<[string, number]>(
+      'id, created',
+      'tasks',
+      `board = '${BOARD}'`,
+    );
+    const ends = tasks
+      .sort(([, one], [, other]) => one - other)
+      .filter((_, index) => index % pageRows === 0)
+      .map(([id, created]): [string, string] => ['end', `${created}:${id}`]);
+    return `${this.url}/#${new URLSearchParams([['board', BOARD], ...ends.reverse()]).toString()}`;
+  }
+
+  async close(): Promise<void> {
+    await this.goOffline();
+    await Promise.all([this.cluster.close(), ...this.proxies.map((proxy) => proxy.close())]);
+  }
+
+  #setPassage(passage: 'open' | 'swallowed'): void {
+    for (const proxy of this.proxies)
+      for (const direction of ['there', 'back'] as const)
+        proxy.set(direction, { ...OPEN, passage });
+  }
+
+  #token(user: string, role: 'user' | 'admin'): Promise<string> {
+    return createToken({ keyFile: join(this.#folder, 'tokens.key'), user, role });
+  }
+
+  /** Returns all rows, in several requests if an answer is truncated. The first column must be unique. */
+  async #select<Row>(columns: string, table: string, condition: string): Promise<Row[]> {
+    const all: Row[] = [];
+    for (;;) {
+      const sql = `SELECT ${columns} FROM ${table} WHERE ${condition} ORDER BY 1 LIMIT -1 OFFSET ${all.length}`;
+      const response = await fetch(`http://${this.cluster.addressOf('fe-1')}/v1/sql`, {
+        method: 'POST',
+        headers: { Authorization: `Bearer ${await this.#token('admin', 'admin')}` },
+        body: JSON.stringify({ sql }),
+      });
+      if (!response.ok) throw new Error(`${sql} failed: ${await response.text()}`);
+      const { value } = (await response.json()) as { value: { rows: Row[]; truncated: boolean } };
+      all.push(...value.rows);
+      if (!value.truncated) return all;
+    }
+  }
+}
