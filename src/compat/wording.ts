@@ -23,6 +23,12 @@ export const WOULD_ADD_DATA = 'would add data, and';
 export const isLackOfRoom = ({ code, message }: Failure): boolean =>
   code === 'TOO_LARGE' && message.includes(WOULD_ADD_DATA);
 
+/** A front end of any release returns a follower with these words (rule A27). They say nothing about the update itself. */
+export const OUT_OF_TURN =
+  'the update could not follow its predecessor; retry it after the predecessor';
+
+export const isOutOfTurn = ({ message }: Failure): boolean => message === OUT_OF_TURN;
+
 /** Returns OpenSSL's code in the answer of a peer that has rejected this process's certificate. */
 export const certificateCodeIn = (answer: string): string | undefined =>
   /\(([A-Z_]{1,64})\)/.exec(answer)?.[1];

@@ -4,7 +4,8 @@
  * again later.
  */
 
-import { ERROR_CODES, OUT_OF_TURN } from '../base/errors.js';
+import { ERROR_CODES } from '../base/errors.js';
+import { OUT_OF_TURN } from '../compat/wording.js';
 import type { ClientUpdate, Declined } from '../wire/messages.js';
 import { wasSentBack } from './stamps.js';
 import type { LinkId, PendingUpdate, Restamping, UpdateCall } from './state.js';

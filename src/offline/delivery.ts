@@ -3,7 +3,7 @@
 import { HearsayError, mayRetryRequest, OUT_OF_TURN } from '../base/errors.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import { errorOf } from '../client/link.js';
-import { isLackOfRoom } from '../compat/wording.js';
+import { isLackOfRoom, isOutOfTurn } from '../compat/wording.js';
 import { stampAfter } from '../platform/runtime/update-issuer.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { durabilityOf, updateMessage } from '../wire/client-update.js';
@@ -229,7 +229,7 @@ function failedAttempt(n: number, failed: Failed): Attempt {
 function obstaclesIn(attempts: readonly Attempt[]): Obstacle[] {
   const obstacles: Obstacle[] = [];
   for (const attempt of attempts) {
-    if (attempt.kind !== 'interrupted' || attempt.message === OUT_OF_TURN) break;
+    if (attempt.kind !== 'interrupted' || isOutOfTurn(attempt)) break;
     if (obstacles.length > 0 && !attempt.hadNoEffect) break;
     const { n, code, message } = attempt;
     obstacles.push({ n, code, message });
