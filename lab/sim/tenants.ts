@@ -15,9 +15,7 @@ import { refuse } from '../../src/base/refusal.js';
 import { defineQuery } from '../../src/engine/contract/contract.js';
 import { defineService, inputOfService, type Service } from '../../src/engine/contract/define.js';
 import { encodeFrames } from '../../src/wire/codec.js';
-import type { Message } from '../../src/wire/messages.js';
 import { marksAt } from './marks.js';
-import { TappedTransport } from './tapped-transport.js';
 import type { World } from './world.js';
 
 type Bulletin = { marks: number; reader: string | null };
@@ -92,8 +90,8 @@ interface Caller {
   readonly grant: Grant;
   /** The tenants that the caller's tokens have named. */
   readonly tenants: Set<string | undefined>;
-  /** The connection of the latest query. A client also dials front ends only to measure their distance. */
-  readonly connection: () => Connection | undefined;
+  /** The client may have moved to any of these since its latest query. */
+  readonly connections: readonly Connection[];
   watched?: string;
 }
 
@@ -114,21 +112,18 @@ export class Tenants {
     const frontends = [random.pick(world.frontends).name];
     this.#callers = GRANTS.map((grant, index) => {
       const name = `tenant-${index + 1}`;
-      let latest: Connection | undefined;
+      const connections: Connection[] = [];
       const remembering = (inner: Transport): Transport => ({
         listen: (init) => inner.listen(init),
         async dial(address) {
-          const onSend = (messages: readonly Message[]): boolean => {
-            if (messages.some(({ kind }) => kind === 'client-query')) latest = connection;
-            return true;
-          };
-          const connection: Connection = await new TappedTransport(inner, { onSend }).dial(address);
+          const connection = await inner.dial(address);
+          connections.push(connection);
           return connection;
         },
       });
       world.tokens.set(name, { user: '1', claims: { ...grant, jti: name } });
       const { client } = world.newClient(frontends, { user: '1' }, name, remembering);
-      return { name, client, grant, tenants: new Set([grant.tenant]), connection: () => latest };
+      return { name, client, grant, tenants: new Set([grant.tenant]), connections };
     });
     this.#readers = new Map(
       READERS.map((user) => {
@@ -174,7 +169,7 @@ export class Tenants {
     tenants.add(name);
     this.#world.tokens.set(name, { user: '1', claims });
     for (const frame of encodeFrames([{ kind: 'renew-token', token: name }]))
-      caller.connection()?.send(frame);
+      for (const connection of caller.connections) connection.send(frame);
     await this.#expectWatched(caller, name);
   }
 

@@ -123,6 +123,11 @@ describe('a seed', function () {
     expect(problems, 'hearsay sim --key --seed 6').to.deep.equal([]);
   });
 
+  it('renews the token of a client that has just moved to another front end', async () => {
+    const { problems } = await playSeed(102, await makeComponents(), { trace: false });
+    expect(problems, 'hearsay sim --seed 102').to.deep.equal([]);
+  });
+
   it('kills a replica under load only after an earlier cut has broken its connections', async () => {
     const breakAfterMs = 20_000;
     let breaksAtMs = Infinity;

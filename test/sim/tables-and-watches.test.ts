@@ -78,7 +78,8 @@ describe('a simulated cluster', () => {
       ...{ hasTenants: false, clients: 12, loadMs: 500 },
       faults: serviceFaults.filter(({ name }) => name === 'service upgrade'),
     };
-    for (let seed = 1; seed <= 6 && events.size < 4; seed++) {
+    // A wrong merge shows only if no later write hides it, so one seed is not enough.
+    for (let seed = 1; seed <= 3 || (seed <= 6 && events.size < 4); seed++) {
       const { problems } = await playSeed(
         seed,
         { ...components, services },
