@@ -118,7 +118,3 @@ const NO_MEMORY = /allocation failed|could not allocate memory|unable to grow in
 
 export const isMachineFailure = (thrown: unknown): boolean =>
   thrown instanceof FatalError || (thrown instanceof RangeError && NO_MEMORY.test(thrown.message));
-
-/** The message of a follower that a front end returns (rule A27). It says nothing about the update itself. */
-export const OUT_OF_TURN =
-  'the update could not follow its predecessor; retry it after the predecessor';

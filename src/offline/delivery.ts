@@ -1,6 +1,6 @@
 /** Sends one batch (rule A29). The tab stamps the batch, stores its claim, sends each update once, and stores the replies. */
 
-import { HearsayError, mayRetryRequest, OUT_OF_TURN } from '../base/errors.js';
+import { HearsayError, mayRetryRequest } from '../base/errors.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import { errorOf } from '../client/link.js';
 import { isLackOfRoom, isOutOfTurn } from '../compat/wording.js';
