@@ -13,7 +13,7 @@ import { readValue } from './logged-values.js';
 import {
   type CachedAnswer,
   type Done,
-  type Entry,
+  type EntryOf,
   frozen,
   see,
   type StoreState,
@@ -46,7 +46,7 @@ export const keyOf = (
 /** Returns false if the answer cannot be used, so that the tab has to ask again. */
 export function cacheAnswer(
   state: StoreState,
-  entry: Extract<Entry, { kind: 'answer' }>,
+  entry: EntryOf<'answer'>,
   position: number,
   predict: Predict,
 ): boolean {
@@ -92,7 +92,7 @@ export function cacheAnswer(
  * omit dropped origins (rule D9), so an older answer's timestamp can cover a later answer's.
  */
 function mayBeOlder(
-  { after, readUpTo, seen }: Extract<Entry, { kind: 'answer' }>,
+  { after, readUpTo, seen }: EntryOf<'answer'>,
   digest: string,
   cached: CachedAnswer | undefined,
 ): boolean {

@@ -3,9 +3,9 @@
  * them unless another tab writes first.
  */
 
-import { type Entry, frozen, type Pending, type StoreState } from './state.js';
+import { type Entry, type EntryOf, frozen, type Pending, type StoreState } from './state.js';
 
-type QueueEntry = Extract<Entry, { kind: 'queue' }>;
+type QueueEntry = EntryOf<'queue'>;
 
 export class Drafts {
   #entries: QueueEntry[] = [];

@@ -15,7 +15,7 @@ import {
 /** `outcome` knows of so many withdrawn updates. */
 const WITHDRAWN_UPDATES = 256;
 
-export const describe = ({ operation, id }: QueuedUpdate): string => `${operation} (${id})`;
+const describe = ({ operation, id }: QueuedUpdate): string => `${operation} (${id})`;
 
 /** An update that is neither pending nor done has failed, even if it was dismissed since. */
 export function describeIfFailed(state: StoreState, id: string | null): string | null {

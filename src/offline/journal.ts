@@ -6,7 +6,7 @@ import { keepUnstored, type Predict } from './answers.js';
 import { appendOnce, asDefinite } from './append-once.js';
 import { Drafts } from './drafts.js';
 import { entryText, readEntry, stateOf, summaryText } from './format.js';
-import { emptyStore, type Entry, type StoreState } from './state.js';
+import { emptyStore, type Entry, type EntryOf, type StoreState } from './state.js';
 import { type Applied, stepStore } from './step.js';
 
 /** The log is summarized once it has grown by the size of its last summary, and at least by this much. */
@@ -70,9 +70,7 @@ export class StoreLog {
    * Like `append`, but applies the entry in this tab alone if only writing fails, as on a full disk. Rejects if reading
    * fails too, because the answer may include updates that this tab does not know as sent.
    */
-  async appendAnswer(
-    entry: Extract<Entry, { kind: 'answer' | 'query-refused' }>,
-  ): Promise<Applied> {
+  async appendAnswer(entry: EntryOf<'answer' | 'query-refused'>): Promise<Applied> {
     try {
       return await this.#write(entry, { isDispensable: true });
     } catch (error) {

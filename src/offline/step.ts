@@ -91,12 +91,11 @@ function changeCluster(state: StoreState, clusterId: string): void {
   state.era++;
   state.past = noPast();
   dropAnswers(state);
-  if (!isContinued(earlier, clusterId)) replaceCluster(state, earlier);
+  if (!isContinued(earlier, clusterId)) replaceCluster(state, earlier, clusterId);
   state.isRestored = state.done.length > 0;
 }
 
-function replaceCluster(state: StoreState, earlier: string): void {
-  const { clusterId } = state;
+function replaceCluster(state: StoreState, earlier: string, clusterId: string): void {
   forgetDone(state);
   state.stamp = ZERO_STAMP;
   failAll(state, `the update was queued for cluster ${earlier}, which ${clusterId} has replaced`);
