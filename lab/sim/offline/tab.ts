@@ -62,6 +62,8 @@ export class Tab {
   #store: Store | null = null;
   #check = (): void => {};
   #hasDialled = false;
+  /** A step has failed since the last write. The store then reads first, and writes nothing if that read fails. */
+  #readsFirst = false;
 
   constructor(device: TabDevice, name: string, random: Random) {
     this.#device = device;
@@ -235,11 +237,15 @@ export class Tab {
     await this.host.pause(this.#random.below(6));
     const step = entries.find(({ kind }) => kind !== 'answer')?.kind ?? entries[0]?.kind ?? 'read';
     const fault = this.#device.drawFault(FREQUENT_STEPS.has(step));
+    if (moment === 'after' && entries.length > 0 && fault === null && step !== 'summary')
+      this.#readsFirst = false;
     if (fault === null) return;
     this.#note(`meets a ${fault} ${moment} ${step}`);
     if (fault === 'failure') {
       ledger.count(step === 'summary' ? 'failed summaries' : 'failed storage steps');
-      this.#screen.hasUnstoredAnswer ||= entries.some(({ kind }) => kind === 'answer');
+      this.#screen.hasUnstoredAnswer ||=
+        entries.some(({ kind }) => kind === 'answer') || (step === 'read' && this.#readsFirst);
+      this.#readsFirst = true;
       throw new HearsayError('UNAVAILABLE', 'the storage fails', { definite: moment === 'before' });
     }
     if (fault === 'crash') {
