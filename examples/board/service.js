@@ -49,7 +49,8 @@ const accountOf = (db, name) => db.get('SELECT salt, hash FROM accounts WHERE na
 
 export const service = defineService({
   name: 'board',
-  version: 1,
+  version: 2,
+  migrations: { 2: '' },
   edition: 2,
   tables: {
     tasks: {
