@@ -13,7 +13,7 @@ import { readText } from '../cli/read-lines.js';
 import { isStdin } from '../cli/streams.js';
 import type { Surroundings } from '../cli/surroundings.js';
 
-/** The command explains a longer wait for its input. */
+/** A program that starts this command may leave its input open, and never write to it. */
 const SILENT_INPUT_MS = 2000;
 
 export const sqlCommand = command({
@@ -53,18 +53,26 @@ export const sqlCommand = command({
   },
 });
 
-/** Returns undefined if standard input is a terminal, is empty, or carries a credential. */
+/** Returns undefined if standard input is a terminal, is empty or silent, or carries a credential. */
 async function pipedStatement(
   cluster: ClusterChoice,
   { stdin, stderr, environment, scheduler }: Surroundings,
 ): Promise<string | undefined> {
   const { token = environment['HEARSAY_TOKEN'], ca = environment['HEARSAY_TLS_CA'] } = cluster;
   if (stdin.isTTY === true || isStdin(token ?? '') || isStdin(ca ?? '')) return undefined;
-  const notice = scheduler.after(SILENT_INPUT_MS, () =>
-    stderr.write('waiting for a statement on standard input; close it to list the tables\n'),
-  );
-  const text = await readText(stdin).finally(() => notice.cancel());
-  return text.trim() || undefined;
+  const hasInput = await new Promise<boolean>((resolve) => {
+    const timer = scheduler.after(SILENT_INPUT_MS, () => resolve(false));
+    const onInput = (): void => {
+      timer.cancel();
+      resolve(true);
+    };
+    stdin.once('readable', onInput).once('end', onInput).once('error', onInput);
+  });
+  if (hasInput) return (await readText(stdin)).trim() || undefined;
+  stdin.destroy();
+  const cause = `no statement came on standard input within ${SILENT_INPUT_MS / 1000} s`;
+  stderr.write(`warning: ${cause}, so these are the tables; pass the statement as an argument\n`);
+  return undefined;
 }
 
 function truncation(count: number): HearsayError {

@@ -111,6 +111,13 @@ describe('hearsay sql', function () {
     expect(none?.stdout).to.include('entries');
   });
 
+  it('lists the tables for a program that leaves the input open', async () => {
+    const { status, stdout, stderr } = await new HearsayProcess('sql', '--frontend', url).ended;
+    expect(status).to.equal(0);
+    expect(stdout).to.include('entries');
+    expect(stderr).to.include('no statement came on standard input');
+  });
+
   it('fails if it prints only the first rows', async () => {
     const ended = await hearsay('sql', `${ENDLESS} SELECT i FROM n`, '--csv', '--frontend', url);
     expect(ended.stdout.trimEnd().split('\n')).to.have.length(1 + LIMITS.sqlRows);
