@@ -70,7 +70,8 @@ describe('the recipe in docs/vite.md', function () {
     });
   }
 
-  const startCluster = (): Promise<void> => serve(`${API}/readyz`, 'hearsay up');
+  // From a linked clone, the command would keep its data in the clone.
+  const startCluster = (): Promise<void> => serve(`${API}/readyz`, 'hearsay up', '--data', 'data');
 
   async function publish(): Promise<void> {
     expect(await once(npx('vite build'), 'exit'), log).to.deep.equal([0, null]);
@@ -109,6 +110,9 @@ describe('the recipe in docs/vite.md', function () {
   });
 
   it('loads offline after one visit, and records the time of each sale despite a wrong clock', async () => {
+    // A sale shows only once the store has an answer, which the page needs offline.
+    await page.getByText('Sell tea').click();
+    await page.locator('pre', { hasText: 'tea' }).waitFor();
     await page.getByText('connected, 0 pending').waitFor();
     await page.waitForFunction("localStorage.getItem('clock')");
     const measuredAtMs = await page.evaluate<number>('JSON.parse(localStorage.clock).measuredAtMs');
@@ -122,14 +126,14 @@ describe('the recipe in docs/vite.md', function () {
       await page.getByText(`offline, ${index + 1} pending`).waitFor();
     }
     const lastMs = Date.now();
-    expect(await page.textContent('pre')).to.match(/^(\S+ tea\n?){3}$/);
+    expect(await page.textContent('pre')).to.match(/^(\S+ tea\n?){4}$/);
 
     await startCluster();
     await page.getByText('connected, 0 pending, 0 failed').waitFor();
     const response = await fetch(`${API}/v1/query/sales?user=ann`, { method: 'POST', body: '{}' });
     const { value: sales } = (await response.json()) as { value: Sale[] };
-    expect(sales).to.have.length(3);
-    const [steady, back, ahead] = [0, 1, 2].map((index) => sales.at(-1 - index));
+    expect(sales).to.have.length(4);
+    const [steady, back, ahead] = [0, 1, 2].map((index) => sales.at(-2 - index));
     expect(steady?.soldAtMs).to.be.within(firstMs - ERROR_MS, lastMs);
     expect(back?.soldAtMs).to.equal(measuredAtMs);
     expect(ahead?.soldAtMs).to.equal(ahead?.sentAtMs).and.be.above(lastMs);
