@@ -286,7 +286,6 @@ describe('hostile requests', function () {
           ...QUERY,
           requestId: sent + i,
           prev,
-          timeoutMs: 3000,
         }));
         peer.send(...requests);
       }

@@ -38,8 +38,9 @@ describe('an absent replica', function () {
       expect(await world.until(query)).to.include({ kind: 'answered', value: 1 });
     }));
 
-  it('is not retired while it may hold the last copy of what another retired replica has reported', () =>
-    inWorlds([1], { replicas: 5, tuning: { gossip: 'off' } }, async (world) => {
+  it('is not retired while it may hold the last copy of what another retired replica has reported', async () => {
+    let refusals = 0;
+    await inWorlds([1, 2, 3, 4], { replicas: 5, tuning: { gossip: 'off' } }, async (world) => {
       const primary = world.replicas.find(
         ({ driver }) => driver?.report(false)['role'] === 'primary',
       );
@@ -67,11 +68,18 @@ describe('an absent replica', function () {
       );
       await world.crash(first as string);
       await world.until(retired);
-      expect(await world.until(waiting)).to.match(/only absent replicas may hold.*--force/);
+      const outcome = await world.until(waiting);
       world.network.mendAll();
-      await world.until(world.startReplica(second as string));
-      await world.until(operator.retire(second as string));
+      // In some seeds, the members have fetched the record before the crash, and may retire both.
+      if (typeof outcome === 'string') {
+        refusals++;
+        expect(outcome).to.match(/only absent replicas may hold.*--force/);
+        await world.until(world.startReplica(second as string));
+        await world.until(operator.retire(second as string));
+      }
       const query = operator.query('get', { key: 'k' }, { consistency: 'fresh' });
       expect(await world.until(query)).to.include({ value: 1 });
-    }));
+    });
+    expect(refusals).to.be.above(0);
+  });
 });
