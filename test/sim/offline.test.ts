@@ -47,6 +47,12 @@ describe('simulated devices', function () {
     expect(summary.figures.offline).to.include.keys(EVENTS);
   });
 
+  it('open with the last stored answer, if a failed read has kept a later answer from the storage', async () => {
+    const report = await playSeed(1151, await makeComponents(), { trace: false });
+    expect(report.problems).to.deep.equal([]);
+    expect(resultOf(report).features).to.include('offline stores');
+  });
+
   it("ignore a frozen tab's answer from before an origin was dropped", async () => {
     const report = await playSeed(723, await makeComponents(), { trace: false });
     expect(report.problems).to.deep.equal([]);
