@@ -143,7 +143,7 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
         },
       }),
     ],
-    test: { file: 'test/offline/waiting.test.ts', title: 'cannot be withdrawn in doubt' },
+    test: { file: 'test/offline/waiting.test.ts', title: 'shows once if it has not executed' },
   },
   {
     id: 'withdrawal-in-doubt',
@@ -195,6 +195,6 @@ export const OFFLINE_MUTANTS: readonly Mutant[] = [
         isLackOfRoom: () => () => false,
       }),
     ],
-    test: { file: 'test/offline/waiting.test.ts', title: 'waits days for room at the quota' },
+    test: { file: 'test/offline/waiting.test.ts', title: 'in the order of the queue' },
   },
 ];

@@ -75,8 +75,11 @@ describe('an update that must wait', function () {
       expect(await scene.item()).to.deep.equal({ label: '', sold: 1, tickets: 0 });
     }));
 
-  for (const hasExecuted of [false, true]) {
-    it(`cannot be withdrawn in doubt, and shows once if it has ${hasExecuted ? '' : 'not '}executed`, () =>
+  for (const [hasExecuted, title] of [
+    [false, 'shows once if it has not executed'],
+    [true, 'shows once if it has executed'],
+  ] as const) {
+    it(`cannot be withdrawn in doubt, and ${title}`, () =>
       Scene.play(async (scene) => {
         const tab = await scene.open(OVERTAKING);
         const shown = tab.watch();
@@ -138,8 +141,11 @@ describe('an update that must wait', function () {
     );
   });
 
-  for (const order of ['queue', 'dependencies'] as const) {
-    it(`waits days for room at the quota, in the order of the ${order}`, () => {
+  for (const [order, title] of [
+    ['queue', 'in the order of the queue'],
+    ['dependencies', 'in the order of the dependencies'],
+  ] as const) {
+    it(`waits days for room at the quota, ${title}`, () => {
       const tuning = { quotaBytes: 1 };
       async function meetQuota(scene: Scene): Promise<void> {
         const tab = await scene.open({ isOffline: true, options: { order } });
