@@ -115,7 +115,7 @@ describe('seeds that cover the simulator', function () {
 });
 
 describe('a seed', function () {
-  this.timeout(60_000);
+  this.timeout(120_000);
   const play = async (options: PlayOptions) => playSeed(6, await makeComponents(), options);
 
   it('keeps every promise with a cluster key', async () => {

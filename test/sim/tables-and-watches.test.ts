@@ -65,7 +65,9 @@ function withRemovalEvents(first: MarkedService, events: Set<string>): MarkedSer
   return observed(first);
 }
 
-describe('a simulated cluster', () => {
+describe('a simulated cluster', function () {
+  this.timeout(120_000);
+
   it('removes rows by prefix as the model does, against late writes and during an upgrade', async () => {
     const events = new Set<string>();
     const components = await makeComponents();

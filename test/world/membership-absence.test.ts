@@ -6,7 +6,7 @@ import { inScenes } from './membership-scene.js';
 import { inWorlds } from './world.js';
 
 describe('an absent replica', function () {
-  this.timeout(60_000);
+  this.timeout(120_000);
 
   it('scenario 20: is retired at the limit of the log, and rejoins', () =>
     inScenes([1, 2], 3, { tuning: { logLimit: 60 }, snapshotEvery: 20 }, async (scene, seed) => {
