@@ -202,5 +202,5 @@ export const helpText = (): string =>
   helpOf('npm run bench --', FLAGS, [
     'Starts 3 replicas and a front end as separate processes with their data on disk, and measures ' +
       'them through the client library. Needs Linux, because it reads /proc.',
-    'Without --only, --in-flight and --sessions, --beside measures the rows of docs/performance.md.',
+    'Without --only, --in-flight and --sessions, --beside measures the rows of docs/operating/performance.md.',
   ]);

@@ -91,7 +91,7 @@ async function measureAndReport(
 interface Outcome {
   /** For people. */
   readonly told: readonly string[];
-  /** For docs/performance.md. */
+  /** For docs/operating/performance.md. */
   readonly tables: readonly Table[];
   /** For programs. */
   readonly results: Readonly<Record<string, unknown>>;

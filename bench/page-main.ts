@@ -1,5 +1,5 @@
 /**
- * `npm run bench:page`: runs the commands of docs/performance.md one after another, and prints their tables. The
+ * `npm run bench:page`: runs the commands of docs/operating/performance.md one after another, and prints their tables. The
  * full reports go to standard error. The exit status is 1 if a command failed, and 2 for wrong flags.
  */
 
@@ -93,7 +93,7 @@ async function run([program = '', ...words]: readonly string[]): Promise<boolean
 async function main(): Promise<void> {
   const given = splitWords('bench:page', FLAGS, process.argv.slice(2));
   if (given.has('--help')) {
-    const about = 'Measures the figures of docs/performance.md, with all data in TMPDIR.';
+    const about = 'Measures the figures of docs/operating/performance.md, with all data in TMPDIR.';
     console.log(helpText('npm run bench:page --', FLAGS, [about]));
     return;
   }

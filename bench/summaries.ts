@@ -1,4 +1,4 @@
-/** Reduces results to the tables of docs/performance.md and the README. Pure. */
+/** Reduces results to the tables of docs/operating/performance.md and the README. Pure. */
 
 import type { PeerComparison, PeerResult } from './beside/beside.js';
 import { titleOf } from './beside/peers.js';

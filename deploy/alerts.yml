@@ -1,5 +1,5 @@
-# Alert rules for Prometheus: docs/monitoring.md says how to load them.
-# docs/emergencies.md has the remedies.
+# Alert rules for Prometheus: docs/operating/monitoring.md says how to load them.
+# docs/operating/emergencies.md has the remedies.
 # The label `job` tells clusters apart: give each cluster a job of its own.
 groups:
   - name: hearsay
@@ -154,7 +154,7 @@ groups:
         annotations:
           summary: '{{ $value | humanizePercentage }} of the requests fail'
           description: >-
-            Client errors are not counted. docs/errors.md explains the outcomes; `hearsay status` shows which replicas are
+            Client errors are not counted. docs/reference/errors.md explains the outcomes; `hearsay status` shows which replicas are
             missing.
 
       - alert: HearsayLogDoesNotShrink

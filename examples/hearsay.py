@@ -25,7 +25,7 @@ PASSING = ("UNAVAILABLE", "TIMEOUT", "OVERLOADED")
 
 
 class HearsayError(Exception):
-    """`code` is one of docs/errors.md; `definite`: the request has had no effect, and will have none."""
+    """`code` is one of docs/reference/errors.md; `definite`: the request has had no effect, and will have none."""
 
     def __init__(self, code, message, definite):
         super().__init__(f"{code}: {message}")

@@ -1,5 +1,5 @@
 /**
- * A role check: each shop sees its own prices, and only its managers change them. docs/library.md shows `users.json`.
+ * A role check: each shop sees its own prices, and only its managers change them. docs/coding/client.md shows `users.json`.
  *
  *     hearsay up --service dist/examples/prices.js --user-claims users.json
  */

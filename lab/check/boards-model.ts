@@ -1,5 +1,5 @@
 /**
- * The rules of docs/tables.md as a sequential program: writes run on plain objects, in the order of their write times.
+ * The rules of docs/coding/tables.md as a sequential program: writes run on plain objects, in the order of their write times.
  * This model shares no code with the product.
  */
 

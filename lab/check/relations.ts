@@ -2,7 +2,7 @@
 
 import type { History, HistoryOperation, HistoryOutcome } from './history.js';
 
-/** As many copies as a `fresh` answer must reflect (docs/rules.md, A10). */
+/** As many copies as a `fresh` answer must reflect (docs/internals/rules.md, A10). */
 const FRESH_COPIES = 2;
 
 export const isFresh = ({ outcome }: HistoryOperation): boolean =>

@@ -1,5 +1,5 @@
 /**
- * The invariants that span replicas (docs/rules.md, J). Clusters of cores and the simulator report what they
+ * The invariants that span replicas (docs/internals/rules.md, J). Clusters of cores and the simulator report what they
  * observe, and each report returns the violation that it reveals.
  */
 

@@ -1,5 +1,5 @@
 /**
- * The error classes and the table of error codes, against which docs/errors.md is tested. After a *definite* error
+ * The error classes and the table of error codes, against which docs/reference/errors.md is tested. After a *definite* error
  * the operation certainly had no effect. After any other error the outcome is unknown: retry with the same update
  * id (rule A7).
  */

@@ -1,4 +1,4 @@
-/** All limits, each with its reason and any formula. A test checks that docs/limits.md has a row for each. */
+/** All limits, each with its reason and any formula. A test checks that docs/reference/limits.md has a row for each. */
 
 export const LIMITS = {
   /** One WebSocket message. Larger ones are refused by their header, before they are read. */

@@ -391,7 +391,7 @@ export const founded = (members: readonly Member[], version: number): KeptMember
 /** `!g`: counts the forced operations of recovery generation g (rules F). */
 const orderOf = (generation: number): Origin => `!${generation}` as Origin;
 
-/** w: copies that make an update durable (docs/rules.md). */
+/** w: copies that make an update durable (docs/internals/rules.md). */
 export const copiesIn = ({ members }: Configuration): number => Math.min(2, members.length);
 
 /** R = N - w + 1: members whose logs together hold every update acknowledged with w copies. */

@@ -1,6 +1,6 @@
 /**
  * The table of all messages. Each row gives a message's number, direction and fields; its type and codec follow.
- * Cores import only the types. docs/protocol.md describes the messages for authors of other clients.
+ * Cores import only the types. docs/internals/protocol.md describes the messages for authors of other clients.
  */
 
 import * as z from 'zod';

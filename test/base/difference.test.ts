@@ -149,8 +149,10 @@ describe('the difference between two JSON values', () => {
     expect(() => applyDifference([1, 2], [[1, 2]])).to.throw('must fit its base');
   });
 
-  it('works as in docs/protocol.md', () => {
-    const example = blocks('docs/protocol.md', 'text').find((block) => block.startsWith('base '));
+  it('works as in docs/internals/protocol.md', () => {
+    const example = blocks('docs/internals/protocol.md', 'text').find((block) =>
+      block.startsWith('base '),
+    );
     const [base, difference, result] = (example?.match(/\[.*/g) ?? []).map(
       (line) => JSON.parse(line) as unknown,
     );

@@ -14,7 +14,7 @@ describe('a session with an owner', () => {
     expect(new Set(sessions).size).to.equal(sessions.length);
   });
 
-  it('follows the formula of docs/protocol.md', () => {
+  it('follows the formula of docs/internals/protocol.md', () => {
     for (const session of sessions) {
       const nonce = session.slice(0, 11);
       const digest = createHash('sha256').update(`${nonce} Zoë`).digest('base64url');

@@ -1,4 +1,4 @@
-/** A write that is done shows: its own session never reads what it has overwritten (docs/rules.md, A8). */
+/** A write that is done shows: its own session never reads what it has overwritten (docs/internals/rules.md, A8). */
 
 import { encodeHistory, parseHistory } from '../../lab/check/history-file.js';
 import { checkHistory } from '../../lab/check/check-history.js';

@@ -1,5 +1,5 @@
 /**
- * Origins that were closed and have left the timestamps (docs/rules.md, D) leave a session's past as
+ * Origins that were closed and have left the timestamps (docs/internals/rules.md, D) leave a session's past as
  * well, and nothing else ever does: whatever the answers, the session is never served less than it saw.
  */
 

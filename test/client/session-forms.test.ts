@@ -1,4 +1,4 @@
-/** The two forms of a session's past (docs/rules.md, A7): gathered from answers, sent while they differ. */
+/** The two forms of a session's past (docs/internals/rules.md, A7): gathered from answers, sent while they differ. */
 
 import { expect } from 'chai';
 import type { Origin } from '../../src/base/ids.js';

@@ -1,4 +1,4 @@
-/** The session core: updates whose arguments a front end completes first (docs/rules.md, A7). */
+/** The session core: updates whose arguments a front end completes first (docs/internals/rules.md, A7). */
 
 import { expect } from 'chai';
 import type { Origin } from '../../src/base/ids.js';

@@ -34,8 +34,8 @@ describe('the table of releases', () => {
     expect(Object.values(RELEASES).at(-1)).to.deep.equal(newest);
   });
 
-  it('is in docs/protocol.md', () => {
-    const rows = tableRows('docs/protocol.md').map((cells) =>
+  it('is in docs/internals/protocol.md', () => {
+    const rows = tableRows('docs/internals/protocol.md').map((cells) =>
       cells.join(' ').replace(/\d to /g, ''),
     );
     for (const [name, { protocol, cluster }] of Object.entries(RELEASES))

@@ -1,4 +1,4 @@
-/** Runs the TLS commands of docs/security.md, with addresses and folders of this machine. */
+/** Runs the TLS commands of docs/operating/security.md, with addresses and folders of this machine. */
 
 import { execFile, execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
@@ -10,7 +10,7 @@ import { expect } from 'chai';
 import { hearsay, HearsayProcess } from '../tools/cli/hearsay-process.js';
 import { blocks } from './pages.js';
 
-const COMMANDS = blocks('docs/security.md', 'sh')
+const COMMANDS = blocks('docs/operating/security.md', 'sh')
   .flatMap((block) => block.replaceAll('\\\n', '').split('\n'))
   .map((line) => line.replaceAll('10.0.0.1', '127.0.0.1'));
 
@@ -18,7 +18,7 @@ const [CREATE_CA = '', CREATE_CERTIFICATE = ''] = COMMANDS.filter((line) =>
   line.startsWith('openssl '),
 );
 
-describe('the TLS commands of docs/security.md', () => {
+describe('the TLS commands of docs/operating/security.md', () => {
   const folder = mkdtempSync(join(tmpdir(), 'hearsay-openssl-'));
   const file = (name: string): string => join(folder, name);
   const shell = (line: string) => execFileSync('sh', ['-c', line], { cwd: folder, stdio: 'pipe' });

@@ -1,4 +1,4 @@
-/** Generates the last two sections of docs/cli.md from the declarations of the commands. */
+/** Generates the last two sections of docs/reference/cli.md from the declarations of the commands. */
 
 import { LAB_COMMANDS } from '../../lab/commands/index.js';
 import { rowOf } from '../../src/platform/flags/help.js';
@@ -6,7 +6,7 @@ import { syntaxOf } from '../../src/platform/flags/options.js';
 import { loadAll, tableOf } from '../../src/tools/cli/command.js';
 import { COMMANDS } from '../../src/tools/commands/index.js';
 
-export const CLI_PAGE = 'docs/cli.md';
+export const CLI_PAGE = 'docs/reference/cli.md';
 
 const MARKER = '<!-- "npm run docs" generates the rest of this page. -->';
 

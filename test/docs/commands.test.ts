@@ -84,7 +84,7 @@ describe('versions on the pages', () => {
   });
 
   it('of the protocol is the one that is spoken', () => {
-    expect(read('docs/protocol.md')).to.match(
+    expect(read('docs/internals/protocol.md')).to.match(
       new RegExp(`^# The protocol\\n\\nVersion ${PROTOCOL_VERSIONS[1]}\\.`),
     );
   });

@@ -1,4 +1,4 @@
-/** The exchange that docs/protocol.md shows in bytes, in its order: frame by frame, as messages. */
+/** The exchange that docs/internals/protocol.md shows in bytes, in its order: frame by frame, as messages. */
 
 import type { Name, Origin, SessionId } from '../../src/base/ids.js';
 import { FORCED_ORIGIN } from '../../src/log/forced-log.js';
@@ -120,7 +120,7 @@ export const EXCHANGE: Readonly<Record<string, readonly Message[]>> = {
   ],
 };
 
-/** The body whose digest docs/protocol.md works out. */
+/** The body whose digest docs/internals/protocol.md works out. */
 export const DIGESTED = {
   operation: 'set',
   args: { value: 4.5, key: 'k' },

@@ -4,9 +4,12 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { EXEMPTIONS } from '../../lab/check/exemptions.js';
 
-describe('docs/guarantees.md', () => {
+describe('docs/concepts/guarantees.md', () => {
   it('contains the sentence of every exemption', () => {
-    const page = readFileSync(new URL('../../../docs/guarantees.md', import.meta.url), 'utf8');
+    const page = readFileSync(
+      new URL('../../../docs/concepts/guarantees.md', import.meta.url),
+      'utf8',
+    );
     const text = page.replace(/\s+/g, ' ');
     expect(Object.values(EXEMPTIONS).filter((sentence) => !text.includes(sentence))).to.deep.equal(
       [],

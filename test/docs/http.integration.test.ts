@@ -55,7 +55,7 @@ describe('HTTP as the pages show it', function () {
   }
 
   it('answers what stands there', async () => {
-    const steps = ['README.md', 'docs/http.md'].flatMap((page) => stepsOf(page, 'curl'));
+    const steps = ['README.md', 'docs/coding/http.md'].flatMap((page) => stepsOf(page, 'curl'));
     expect(steps.length).to.be.greaterThan(8);
     const answers = await printed(steps.map(({ command }) => command));
     expect(answers).to.deep.equal(steps.map(({ shown }) => shown));
@@ -64,7 +64,7 @@ describe('HTTP as the pages show it', function () {
   it('has a client in Python that shows the same', async function () {
     // Where there is no Python nothing is to be tried.
     if (!hasPython) this.skip();
-    const [step] = stepsOf('docs/http.md', 'python3');
+    const [step] = stepsOf('docs/coding/http.md', 'python3');
     expect(await printed([step?.command ?? ''])).to.deep.equal([step?.shown]);
   });
 
@@ -107,9 +107,9 @@ describe('HTTP as the pages show it', function () {
   });
 });
 
-describe('docs/http.md', () => {
+describe('docs/coding/http.md', () => {
   it('has the status of every error', () => {
-    const told = tableRows('docs/http.md').filter(([code = '']) => /^[A-Z_]+$/.test(code));
+    const told = tableRows('docs/coding/http.md').filter(([code = '']) => /^[A-Z_]+$/.test(code));
     const real = Object.entries(STATUS_OF).map(([code, status]) => [code, String(status)]);
     expect(told.map(([code, status = '']) => [code, status.slice(0, 3)])).to.deep.equal(real);
   });

@@ -5,8 +5,8 @@ import { tableRows } from './pages.js';
 const codesIn = (cell = ''): string[] =>
   Array.from(cell.matchAll(/`([^`]+)`/g), ([, code = '']) => code);
 
-describe('docs/import.md', () => {
-  const rows = tableRows('docs/import.md');
+describe('docs/reference/import.md', () => {
+  const rows = tableRows('docs/reference/import.md');
 
   it('shows what numbers are read as', () => {
     const numbers = rows.filter(([, is = '']) => /^`[0-9.]+`$/.test(is));

@@ -1,7 +1,7 @@
 import { expect } from 'chai';
 import { filesIn, read, tableRows } from './pages.js';
 
-const PAGE = 'docs/library.md';
+const PAGE = 'docs/coding/client.md';
 
 /** The interfaces whose members the tables under each heading list. */
 const INTERFACES = {
@@ -64,7 +64,7 @@ describe(PAGE, () => {
   }
 });
 
-describe('docs/offline.md', () => {
+describe('docs/coding/offline.md', () => {
   for (const [heading, name] of [
     ['Options', 'StoreOptions'],
     ['Store', 'Store'],
@@ -74,7 +74,7 @@ describe('docs/offline.md', () => {
   ] as const) {
     it(`lists the members of ${name} under "${heading}"`, () => {
       const members = membersOf(name, read('src/offline/api.ts'));
-      expect(namesUnder(heading, 'docs/offline.md').sort()).to.deep.equal(members.sort());
+      expect(namesUnder(heading, 'docs/coding/offline.md').sort()).to.deep.equal(members.sort());
     });
   }
 });

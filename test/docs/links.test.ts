@@ -69,25 +69,27 @@ describe('links and citations', () => {
   });
 
   it('resolve what comments cite: rules of the protocol, invariants', () => {
-    const rules = headings('docs/rules.md', /^##+ ([A-J]\d*) /gm);
+    const rules = headings('docs/internals/rules.md', /^##+ ([A-J]\d*) /gm);
     // Where a chapter is a list, its items are the rules.
-    for (const chapter of read('docs/rules.md').split(/^## /m)) {
+    for (const chapter of read('docs/internals/rules.md').split(/^## /m)) {
       const [letter = ''] = chapter;
       if (chapter.includes('\n### ')) continue;
       for (const [, number = ''] of chapter.matchAll(/^(\d+)\. /gm)) rules.add(letter + number);
     }
-    const later = [...prose('docs/rules.md').matchAll(/\*\*([B-G])[ *]/g)].map(([, name]) => name);
-    const invariants = headings('docs/rules.md', /^\| (I\d+) \|/gm);
+    const later = [...prose('docs/internals/rules.md').matchAll(/\*\*([B-G])[ *]/g)].map(
+      ([, name]) => name,
+    );
+    const invariants = headings('docs/internals/rules.md', /^\| (I\d+) \|/gm);
     const known = new Set([...rules, ...later, ...invariants]);
     const unknown: string[] = [];
     for (const file of ['src', 'test', 'db', 'bench'].flatMap((each) => filesIn(each, '.ts'))) {
       // Comments break lines; the citation goes on behind the next line's star.
       const text = read(file).replace(/\n\s*(?:\*|\/\/)/g, ' ');
       for (const [cited, first = ''] of text.matchAll(
-        /\b(?:PROTOCOL|rules?|docs\/\w+\.md,) ([A-J]\d*(?:\.\d)?(?:, [A-J]\d+)*)\b/g,
+        /\b(?:PROTOCOL|rules?|docs\/[\w/]+\.md,) ([A-J]\d*(?:\.\d)?(?:, [A-J]\d+)*)\b/g,
       )) {
         const names = first.split(', ').map((name) => name.replace(/\.\d$/, ''));
-        const isOfThePage = /^(?:PROTOCOL|rule|docs\/rules\.md,)/.test(cited);
+        const isOfThePage = /^(?:PROTOCOL|rule|docs\/internals\/rules\.md,)/.test(cited);
         if (!isOfThePage || !names.every((name) => known.has(name)))
           unknown.push(`${file}: ${cited}`);
       }
@@ -96,7 +98,7 @@ describe('links and citations', () => {
   });
 
   it('cite invariants that the page of the rules has', () => {
-    const invariants = headings('docs/rules.md', /^\| (I\d+) \|/gm);
+    const invariants = headings('docs/internals/rules.md', /^\| (I\d+) \|/gm);
     expect(invariants.size).to.be.greaterThan(5);
     for (const file of filesIn('src', '.ts')) {
       for (const [cited] of read(file).matchAll(/(?<=[ (*])I\d+(?=[ :,)])/g)) {

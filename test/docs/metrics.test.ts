@@ -18,11 +18,11 @@ function rowsOf(metrics: readonly Declared[], others: readonly Declared[], of: s
     });
 }
 
-describe('docs/monitoring.md', () => {
+describe('docs/operating/monitoring.md', () => {
   it('has every metric as the program declares it, and no other', () => {
     const ofFrontends = rowsOf(FRONTEND_METRICS, REPLICA_METRICS, 'front ends');
     const ofReplicas = rowsOf(REPLICA_METRICS, FRONTEND_METRICS, 'replicas');
-    const told = tableRows('docs/monitoring.md').filter(([name = '']) =>
+    const told = tableRows('docs/operating/monitoring.md').filter(([name = '']) =>
       name.startsWith('`hearsay_'),
     );
     expect(told).to.have.deep.members([

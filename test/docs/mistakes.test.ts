@@ -1,4 +1,4 @@
-/** Makes the mistakes that docs/errors.md lists, and compares the errors with that page. */
+/** Makes the mistakes that docs/reference/errors.md lists, and compares the errors with that page. */
 
 import { expect } from 'chai';
 import * as z from 'zod';
@@ -82,8 +82,8 @@ const serviceWith = (parts: object) =>
     ...parts,
   });
 
-describe('mistakes in docs/errors.md', () => {
-  const quoted = tableRows('docs/errors.md', 'Mistakes in a service').flat();
+describe('mistakes in docs/reference/errors.md', () => {
+  const quoted = tableRows('docs/reference/errors.md', 'Mistakes in a service').flat();
   let world: World;
 
   before(async () => {

@@ -17,9 +17,9 @@ import { outputOf } from '../tools/cli/command-line.js';
 import { blocks, ROOT } from './pages.js';
 
 const blockWith = (language: string, text: string): string =>
-  blocks('docs/library.md', language).find((block) => block.includes(text)) ?? '';
+  blocks('docs/coding/client.md', language).find((block) => block.includes(text)) ?? '';
 
-describe('recipes in docs/library.md', function () {
+describe('recipes in docs/coding/client.md', function () {
   this.timeout(120_000);
   let folder: string;
   const path = (name = ''): string => join(folder, 'shop', name);

@@ -4,9 +4,11 @@ import { LIMITS } from '../../src/base/limits.js';
 import * as timing from '../../src/replica/order/timing.js';
 import { allPages, filesIn, read, tableRows } from './pages.js';
 
-describe('docs/errors.md', () => {
+describe('docs/reference/errors.md', () => {
   it('has every code with what the code promises, and no other', () => {
-    const rows = tableRows('docs/errors.md').filter(([code = '']) => /^[A-Z_]+$/.test(code));
+    const rows = tableRows('docs/reference/errors.md').filter(([code = '']) =>
+      /^[A-Z_]+$/.test(code),
+    );
     const told = rows.map(([code, definite, retriable, exitStatus]) => [
       code,
       definite,
@@ -24,8 +26,8 @@ describe('docs/errors.md', () => {
   });
 });
 
-describe('docs/limits.md', () => {
-  const rows = tableRows('docs/limits.md').filter((cells) => cells.length === 4);
+describe('docs/reference/limits.md', () => {
+  const rows = tableRows('docs/reference/limits.md').filter((cells) => cells.length === 4);
 
   it('has every limit with its value, and no other', () => {
     const told = rows.map(([name = '', value = '']) => [
@@ -60,19 +62,19 @@ describe('docs/limits.md', () => {
   });
 });
 
-describe('docs/rules.md', () => {
+describe('docs/internals/rules.md', () => {
   it('has every time of the forced log with its value, and no other', () => {
-    const told = tableRows('docs/rules.md')
+    const told = tableRows('docs/internals/rules.md')
       .filter(([name = '']) => /^`[A-Z_]+_MS`$/.test(name))
       .map(([name = '', value = '']) => [name.slice(1, -1), Number(value.replaceAll(',', ''))]);
     expect(Object.fromEntries(told)).to.deep.equal({ ...timing });
   });
 });
 
-describe('docs/glossary.md', () => {
+describe('docs/internals/glossary.md', () => {
   it('names only what exists in the code', () => {
     const source = filesIn('src', '.ts').map(read).join('\n');
-    const missing = tableRows('docs/glossary.md')
+    const missing = tableRows('docs/internals/glossary.md')
       .flatMap((cells) => [...(cells[2] ?? '').matchAll(/`([^`]+)`/g)])
       .map(([, name = '']) => name.split('.').at(-1) ?? '')
       .filter((name) => !source.includes(name));

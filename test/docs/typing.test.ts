@@ -24,8 +24,8 @@ function refusal(line: string): string {
   }
 }
 
-describe('arguments in docs/cli.md', () => {
-  const rows = tableRows('docs/cli.md', 'Arguments');
+describe('arguments in docs/reference/cli.md', () => {
+  const rows = tableRows('docs/reference/cli.md', 'Arguments');
 
   it('shows what arrives', () => {
     const taken = rows.filter(({ length }) => length === 3);

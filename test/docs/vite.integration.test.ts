@@ -1,4 +1,4 @@
-/** Runs docs/vite.md in Chromium, with the page's own files and commands. */
+/** Runs docs/coding/vite.md in Chromium, with the page's own files and commands. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,7 +13,7 @@ import { PROGRAM, until } from '../tools/cli/hearsay-process.js';
 import { ARGUMENTS, executablePath } from '../tools/page/browser.js';
 import { read, ROOT } from './pages.js';
 
-const RECIPE = read('docs/vite.md');
+const RECIPE = read('docs/coding/vite.md');
 const FILES = new Map(
   Array.from(
     RECIPE.matchAll(/^`([\w.-]+)`:\n\n```\w+\n(.*?)^```$/gms),
@@ -36,7 +36,7 @@ interface Sale {
   readonly sentAtMs: number;
 }
 
-describe('the recipe in docs/vite.md', function () {
+describe('the recipe in docs/coding/vite.md', function () {
   this.timeout(120_000);
   let project: ProjectCopy;
   let browser: Browser;

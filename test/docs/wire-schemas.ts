@@ -1,4 +1,4 @@
-/** The messages of docs/protocol.md as zod schemas: an independent oracle for the readers of src/wire. */
+/** The messages of docs/internals/protocol.md as zod schemas: an independent oracle for the readers of src/wire. */
 
 import { z } from 'zod';
 import { ERROR_CODES } from '../../src/base/errors.js';
@@ -19,7 +19,7 @@ export interface DocumentedMessage {
 const sinceOf = (line: string): number => Number(/since (\d+)\b(?<!1970)/.exec(line)?.[1] ?? 3);
 
 /** Each message has a line `10 kind   sender → receiver`, then a line `   name   type   note` for each field. */
-export const DOCUMENTED: readonly DocumentedMessage[] = blocks('docs/protocol.md', 'wire')
+export const DOCUMENTED: readonly DocumentedMessage[] = blocks('docs/internals/protocol.md', 'wire')
   .join('\n')
   .split(/\n(?=\d)/)
   .map((block) => {

@@ -1,4 +1,4 @@
-/** Valid and invalid samples of each field type in docs/protocol.md. The readers must judge them alike. */
+/** Valid and invalid samples of each field type in docs/internals/protocol.md. The readers must judge them alike. */
 
 import { ERROR_CODES } from '../../src/base/errors.js';
 import { LIMITS } from '../../src/base/limits.js';
@@ -225,7 +225,7 @@ export function samplesOf(type: string): Samples {
     const numbers = words.map(Number);
     return { good: numbers, bad: [Math.min(...numbers) - 1, Math.max(...numbers) + 1, 0.5, null] };
   }
-  throw new Error(`docs/protocol.md does not explain the type "${type}"`);
+  throw new Error(`docs/internals/protocol.md does not explain the type "${type}"`);
 }
 
 function samplesOfList(most: number, { good, bad }: Samples): Samples {

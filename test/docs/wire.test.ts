@@ -13,7 +13,7 @@ import { blocks, read } from './pages.js';
 import { DOCUMENTED } from './wire-schemas.js';
 import { samplesOf } from './wire-types.js';
 
-const PAGE = 'docs/protocol.md';
+const PAGE = 'docs/internals/protocol.md';
 
 /** The first valid sample of each type. */
 const usualValues = (types: readonly string[]): unknown[] =>
@@ -56,7 +56,7 @@ function bytesOf(block: string): Uint8Array {
   return Uint8Array.from(Buffer.from(digits, 'hex'));
 }
 
-describe('docs/protocol.md', () => {
+describe('docs/internals/protocol.md', () => {
   it('has the directions and the first version of every message', () => {
     for (const { kind, route, since } of DOCUMENTED) {
       expect(MESSAGES[kind].directions, kind).to.have.members(directionsOf(route));

@@ -1,4 +1,4 @@
-/** The two forms of a session's past at the front end (docs/rules.md, A7): passed on, and made. */
+/** The two forms of a session's past at the front end (docs/internals/rules.md, A7): passed on, and made. */
 
 import { expect } from 'chai';
 import { pairOf, reply, sends, TestFrontend, ts } from './support.js';

@@ -1,11 +1,11 @@
 /**
- * A mutant: the product with one deliberate bug, most often a rule of docs/rules.md set back to what came
+ * A mutant: the product with one deliberate bug, most often a rule of docs/internals/rules.md set back to what came
  * before it. The bug is made around what files of the product export, and no source is changed.
  */
 
 import { basename } from 'node:path';
 
-/** Rules of docs/rules.md that a mutant may break. */
+/** Rules of docs/internals/rules.md that a mutant may break. */
 export type Rule =
   | 'A1'
   | 'A2'

@@ -1,4 +1,4 @@
-/** Bugs in merged tables (docs/tables.md) and in watches (rule A23). */
+/** Bugs in merged tables (docs/coding/tables.md) and in watches (rule A23). */
 
 import type * as watches from '../../src/client/watches.js';
 import type * as horizon from '../../src/replica/gossip/horizon.js';

@@ -64,8 +64,8 @@ describe('the memory limit of a container', () => {
     ['deploy/kubernetes.yaml', /limits: { memory: (\d+)Gi }/],
     ['deploy/compose.yaml', /mem_limit: (\d+)g/],
   ] as const) {
-    it(`fits the quota in ${file}, by the figure of docs/deploy.md`, () => {
-      const baseMiB = numberIn('docs/deploy.md', BASE);
+    it(`fits the quota in ${file}, by the figure of docs/operating/deploy.md`, () => {
+      const baseMiB = numberIn('docs/operating/deploy.md', BASE);
       expect(numberIn(file, BASE)).to.equal(baseMiB);
       const quotaMiB = numberIn(file, /--quota[= ](\d+)MiB/);
       const spareMiB = numberIn(file, /(\d+) MiB more/);
@@ -82,9 +82,9 @@ describe('deploy/Dockerfile', () => {
 });
 
 describe('deploy/alerts.yml', () => {
-  it('has no alert that docs/monitoring.md does not explain', () => {
+  it('has no alert that docs/operating/monitoring.md does not explain', () => {
     const alerts = [...read('deploy/alerts.yml').matchAll(/alert: (\w+)/g)].map(([, name]) => name);
-    const explained = [...read('docs/monitoring.md').matchAll(/^\| `(Hearsay\w+)`/gm)];
+    const explained = [...read('docs/operating/monitoring.md').matchAll(/^\| `(Hearsay\w+)`/gm)];
     expect(alerts).to.have.length.greaterThan(5);
     expect(explained.map(([, name]) => name)).to.deep.equal(alerts);
   });

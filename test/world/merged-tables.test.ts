@@ -1,4 +1,4 @@
-/** Removal by prefix and transforming columns, as a cluster's clients and operators meet them (docs/tables.md). */
+/** Removal by prefix and transforming columns, as a cluster's clients and operators meet them (docs/coding/tables.md). */
 
 import { expect } from 'chai';
 import { z } from 'zod';

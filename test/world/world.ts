@@ -18,7 +18,7 @@ export const FORMING = {
 } as const;
 
 export class World extends SimulatedWorld {
-  /** The violation that the test provokes, which must be a known gap of docs/rules.md. */
+  /** The violation that the test provokes, which must be a known gap of docs/internals/rules.md. */
   knownGap: RegExp | null = null;
   #nextTraveller = 1;
 

@@ -227,7 +227,7 @@ export interface ServiceInput<
   /** A whole number from 1, raised when tables change; replicas compare it in the handshake. */
   readonly version: number;
   /**
-   * Selects what the service's SQL means (docs/sql.md). Declare 2 in a new service. An existing service adopts it
+   * Selects what the service's SQL means (docs/coding/queries.md). Declare 2 in a new service. An existing service adopts it
    * with a new version, and cannot go back. @default 1
    */
   readonly edition?: Edition;
@@ -270,7 +270,7 @@ export interface ServiceInput<
     db: Database,
     attempt: Attempt<z.output<ClaimsSchema>, NoInfer<(keyof Queries | keyof Updates) & string>>,
   ): Refusal | undefined;
-  /** The time and memory that one operation may take (docs/limits.md). A change needs no new version. */
+  /** The time and memory that one operation may take (docs/reference/limits.md). A change needs no new version. */
   readonly limits?: Partial<ServiceLimits>;
   /** Settings for the service's lookups, by name. @default none */
   readonly settings?: Readonly<Record<string, Setting>>;

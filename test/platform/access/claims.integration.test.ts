@@ -60,7 +60,7 @@ describe('claims', function () {
 
   it('are shown in the manual as the example has them', () => {
     const example = readFileSync('examples/prices.ts', 'utf8');
-    expect(readFileSync('docs/library.md', 'utf8')).to.include(
+    expect(readFileSync('docs/coding/client.md', 'utf8')).to.include(
       example.slice(example.indexOf('import')),
     );
   });

@@ -1,4 +1,4 @@
-/** Tokens in the shapes that the providers document, with the values for the placeholders of docs/login.md. */
+/** Tokens in the shapes that the providers document, with the values for the placeholders of docs/coding/permissions.md. */
 
 import type { JWTPayload } from 'jose';
 

@@ -1,4 +1,4 @@
-/** The providers' lines in docs/login.md, and the download of keys, against a mock provider. */
+/** The providers' lines in docs/coding/permissions.md, and the download of keys, against a mock provider. */
 
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -95,8 +95,8 @@ describe('an identity provider', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  describe('in docs/login.md', () => {
-    const rows = tableRows('docs/login.md', 'With an identity provider');
+  describe('in docs/coding/permissions.md', () => {
+    const rows = tableRows('docs/coding/permissions.md', 'With an identity provider');
 
     /** Fills in the placeholders, and sends the request for the keys to the mock. */
     function flagsOf(line: string, { placeholders }: Shape) {

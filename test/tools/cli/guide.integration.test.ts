@@ -8,7 +8,7 @@ describe('chapter 8 of the guide', function () {
   it('does what it says, command by command', async () => {
     const reader = new GuideReader();
     try {
-      await reader.follow('docs/guide/08-own-service.md');
+      await reader.follow('docs/start/first-service.md');
     } finally {
       await reader.close();
     }
