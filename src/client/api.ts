@@ -141,6 +141,8 @@ export interface PreparedUpdate<Name extends string = string> {
 
 /** The versions of a process. They are absent if no reachable process knows them. */
 export interface ProcessVersions {
+  /** The version of hearsay, or null if it is unknown. A front end of version 0.1.0 may omit it. */
+  readonly hearsayVersion?: string | null;
   /** The `version` of the service. A member that cannot be reached shows what it ran last. */
   readonly serviceVersion?: number;
   /** Differs if the service's version, edition, operations or arguments differ. Null for an earlier release. */

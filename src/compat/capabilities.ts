@@ -1,7 +1,10 @@
 /**
- * Names what an earlier release lacks, and the release that brought it. All releases so far have version 0.1.0, so
- * commits name them, as in CHANGELOG.md. The codec omits newer messages and fields by itself (`since` in `src/wire`).
+ * Names what an earlier release lacks, and the release that brought it. Four releases have version 0.1.0, so
+ * commits name those, as in CHANGELOG.md. The codec omits newer messages and fields by itself (`since` in `src/wire`).
  */
+
+/** The `version` of package.json, which a test compares. Drivers cannot read that file. */
+export const HEARSAY_VERSION = '0.2.0';
 
 /** The oldest and newest cluster version that this program can run (rules I). */
 export const CLUSTER_VERSIONS = [1, 4] as const;
@@ -12,7 +15,7 @@ export const RELEASES = {
   '4342f3c': { protocol: 3, cluster: 2 },
   '14286d9': { protocol: 4, cluster: 3 },
   '3ff2e899': { protocol: 5, cluster: 4 },
-  next: { protocol: 6, cluster: 4 },
+  '0.2.0': { protocol: 6, cluster: 4 },
 } as const;
 
 const CAPABILITIES = {
@@ -31,9 +34,10 @@ const CAPABILITIES = {
     stateCuts: '3ff2e899', // A17
     history: '3ff2e899',
     eventRelay: '3ff2e899',
-    ranges: 'next', // A23
-    postponedRuns: 'next', // A23
-    checkedBursts: 'next', // A27
+    ranges: '0.2.0', // A23
+    postponedRuns: '0.2.0', // A23
+    checkedBursts: '0.2.0', // A27
+    hearsayVersion: '0.2.0',
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {
@@ -51,6 +55,13 @@ type ClusterCapability = keyof typeof CAPABILITIES.cluster;
 
 export const supports = (protocol: number, capability: Capability): boolean =>
   protocol >= RELEASES[CAPABILITIES.protocol[capability]].protocol;
+
+/** Returns a process's version of hearsay, or null if it is unknown. Only version 0.1.0 does not report its own. */
+export const hearsayVersionOf = (
+  reported: string | null | undefined,
+  protocol: number | null | undefined,
+): string | null =>
+  reported ?? (protocol == null || supports(protocol, 'hearsayVersion') ? null : '0.1.0');
 
 export const clusterVersionWith = (capability: ClusterCapability): number =>
   RELEASES[CAPABILITIES.cluster[capability]].cluster;

@@ -25,6 +25,8 @@ const text = z.string().max(LIMITS.stringLength);
 const whole = z.number().int().min(0);
 /** The lowest and the highest supported version. */
 const versions = z.tuple([whole.min(1), whole.min(1)]).readonly();
+/** Only `hearsay status` uses this. The protocol's version decides what a peer can do. */
+const hearsayVersion = text.optional();
 const name = z.custom<Name>((raw) => typeof raw === 'string' && isName(raw), 'not a name');
 const memberId = z.custom<MemberId>(
   (raw) => typeof raw === 'string' && isMemberId(raw),
@@ -98,6 +100,7 @@ const client = z.object({
 const frontend = z.object({
   role: z.literal('frontend'),
   protocol: versions,
+  hearsayVersion,
   name,
   /** The address for clients. */
   address: text,
@@ -118,6 +121,7 @@ const frontend = z.object({
 const replica = z.object({
   role: z.literal('replica'),
   protocol: versions,
+  hearsayVersion,
   name,
   memberId,
   origin,

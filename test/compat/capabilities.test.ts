@@ -1,5 +1,5 @@
 import { expect } from 'chai';
-import { CLUSTER_VERSIONS, RELEASES } from '../../src/compat/capabilities.js';
+import { CLUSTER_VERSIONS, HEARSAY_VERSION, RELEASES } from '../../src/compat/capabilities.js';
 import type { Field } from '../../src/wire/fields.js';
 import { MESSAGES } from '../../src/wire/messages.js';
 import { NEWEST_PROTOCOL } from '../../src/wire/versions.js';
@@ -40,6 +40,14 @@ describe('the table of releases', () => {
     );
     for (const [name, { protocol, cluster }] of Object.entries(RELEASES))
       if (name !== 'next') expect(rows).to.include(`${name} ${protocol} ${cluster}`);
+  });
+});
+
+describe('the version that processes report', () => {
+  it('is that of the package, and leads the changelog', () => {
+    for (const file of ['package.json', 'package-lock.json'])
+      expect(JSON.parse(read(file)), file).to.have.property('version', HEARSAY_VERSION);
+    expect(/^## (\d\S+)/m.exec(read('CHANGELOG.md'))?.[1]).to.equal(HEARSAY_VERSION);
   });
 });
 

@@ -72,7 +72,7 @@ describe('an older front end', () => {
     expect([
       mayFollow('3ff2e899', false),
       mayFollow('3ff2e899', true),
-      mayFollow('next', true),
+      mayFollow('0.2.0', true),
     ]).to.deep.equal([true, false, true]);
   });
 

@@ -1,6 +1,7 @@
 /** A front end and its cluster: finding replicas, following changes of the members, telling clients. */
 
 import { expect } from 'chai';
+import { HEARSAY_VERSION } from '../../src/compat/capabilities.js';
 import { NEWEST_PROTOCOL } from '../../src/wire/versions.js';
 import type { Name } from '../../src/base/ids.js';
 import { FrontDoor } from '../../src/server/replica/life/front-door.js';
@@ -212,6 +213,7 @@ describe('a front end and its cluster', () => {
       'rm-5 UNREACHABLE',
     ]);
     const versions = {
+      hearsayVersion: HEARSAY_VERSION,
       serviceVersion: 1,
       serviceDigest: frontends[0]?.serviceDigest,
       protocol: NEWEST_PROTOCOL,

@@ -1,6 +1,7 @@
 /** A new version of a service rolls out, one machine with its replica and front end at a time (rules I). */
 
 import { expect } from 'chai';
+import { HEARSAY_VERSION } from '../../src/compat/capabilities.js';
 import { z } from 'zod';
 import type { FrontendHost } from '../../lab/sim/frontend-host.js';
 import { TappedTransport } from '../../lab/sim/tapped-transport.js';
@@ -254,7 +255,8 @@ describe('the roll-out of a service', function () {
   it('lists the versions of every process, and the last ones of a member that is down', async () => {
     await begin();
     const before = statusTable('till', await world.until((await world.client()).status()));
-    expect(before).to.match(/\n\nservice version 1 \(\w{8}\), protocol \d: all processes$/);
+    expect(before).to.include(`\n\nhearsay ${HEARSAY_VERSION}: everywhere\n`);
+    expect(before).to.match(/\nservice version 1 \(\w{8}\), protocol \d: all processes$/);
     await run(1, secondTill);
     await world.crash('rm-3');
     await world.run(1000);
@@ -264,6 +266,28 @@ describe('the roll-out of a service', function () {
     const table = statusTable('till', status);
     expect(table).to.match(/^service version 2 \(\w{8}\), protocol \d: rm-1, fe-1$/m);
     expect(table).to.match(/^service version 1 \(\w{8}\), protocol \d: rm-2, rm-3, fe-2, fe-3$/m);
+  });
+
+  it('lists the version of hearsay that each process runs', async () => {
+    const change =
+      (host: string) =>
+      (message: Message): Message => {
+        if (message.kind !== 'hello' || (message.role !== 'replica' && message.role !== 'frontend'))
+          return message;
+        const { hearsayVersion: _, ...unnamed } = message;
+        if (host.endsWith('-2')) return { ...message, hearsayVersion: '7.0.0' };
+        return host.endsWith('-3') ? { ...unnamed, protocol: [3, 5] } : message;
+      };
+    await begin(1, {
+      wrapTransport: (host, inner) => new TappedTransport(inner, { change: change(host) }),
+    });
+    const status = await world.until((await world.client(['fe-1'])).status());
+    const versions = [HEARSAY_VERSION, '7.0.0', '0.1.0'];
+    for (const processes of [status.members, status.frontends])
+      expect(processes.map(({ hearsayVersion }) => hearsayVersion)).to.deep.equal(versions);
+    expect(statusTable('till', status).match(/^hearsay .*/gm)).to.deep.equal(
+      versions.map((version, index) => `hearsay ${version}: rm-${index + 1}, fe-${index + 1}`),
+    );
   });
 
   it('learns from the front ends of an earlier release what its replicas can execute', async () => {

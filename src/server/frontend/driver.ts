@@ -5,6 +5,7 @@
 
 import { unreachable } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
+import { HEARSAY_VERSION } from '../../compat/capabilities.js';
 import type { FrontendEffect, FrontendEvent } from '../../frontend/events.js';
 import { clusterClockMs } from '../../frontend/stamps.js';
 import { emptyState, type FrontendState } from '../../frontend/state.js';
@@ -194,6 +195,7 @@ export class FrontendDriver {
       kind: 'hello',
       role: 'frontend',
       protocol: PROTOCOL_VERSIONS,
+      hearsayVersion: HEARSAY_VERSION,
       name: this.#parts.init.name,
       address: this.#self.address,
       ...(this.#parts.init.zone === undefined ? {} : { zone: this.#parts.init.zone }),

@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
-import { supports } from '../../compat/capabilities.js';
+import { HEARSAY_VERSION, hearsayVersionOf, supports } from '../../compat/capabilities.js';
 import { lacksOperation, lacksSql } from '../../compat/wording.js';
 import { updatesOf } from '../../frontend/turn.js';
 import type { FrontendState } from '../../frontend/state.js';
@@ -29,13 +29,21 @@ import {
   signatureOf,
 } from '../shared/signatures/signature.js';
 
+/** What a replica's latest hello has shown. */
+interface Greeting {
+  readonly hearsayVersion: string | null;
+  /** The newest protocol that the replica speaks. */
+  readonly protocol: number;
+  /** What the replica lacks of the service's permissions. */
+  readonly unenforced: string | null;
+}
+
 export class FrontendRollout {
   readonly #service: Service;
   readonly #state: FrontendState;
   readonly #own: Signature;
   readonly #replicas: MemberSignatures;
-  /** From each replica's hello: its newest protocol, and what it lacks of the service's permissions. */
-  readonly #greeted = new Map<Name, { protocol: number; unenforced: string | null }>();
+  readonly #greeted = new Map<Name, Greeting>();
   /** False while all known signatures are equal, which spares every check. */
   #isMixed = false;
 
@@ -56,7 +64,9 @@ export class FrontendRollout {
     this.#isMixed = !this.#replicas.areEqual;
     for (const name of this.#greeted.keys())
       if (!this.#state.replicas.has(name)) this.#greeted.delete(name);
-    this.#greeted.set(hello.name, { protocol: hello.protocol[1], unenforced });
+    const [, protocol] = hello.protocol;
+    const hearsayVersion = hearsayVersionOf(hello.hearsayVersion, protocol);
+    this.#greeted.set(hello.name, { hearsayVersion, protocol, unenforced });
   }
 
   /**
@@ -151,12 +161,19 @@ export class FrontendRollout {
   versionsOf(name: Name): ProcessVersions | null {
     const { self, known } = this.#state;
     const { version, digest } = this.#own;
-    if (name === self.name)
-      return { serviceVersion: version, serviceDigest: digest, protocol: NEWEST_PROTOCOL };
+    if (name === self.name) {
+      return {
+        hearsayVersion: HEARSAY_VERSION,
+        serviceVersion: version,
+        serviceDigest: digest,
+        protocol: NEWEST_PROTOCOL,
+      };
+    }
     const member = known?.configuration.members.find((each) => each.name === name);
     const sighting = member && this.#replicas.of(member);
     if (sighting === undefined) return null;
     return {
+      hearsayVersion: this.#greeted.get(name)?.hearsayVersion ?? null,
       serviceVersion: sighting.version,
       serviceDigest: sighting.signature?.digest ?? null,
       protocol: this.#greeted.get(name)?.protocol ?? null,

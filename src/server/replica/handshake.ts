@@ -2,7 +2,7 @@
 
 import { HearsayError } from '../../base/errors.js';
 import type { Name } from '../../base/ids.js';
-import { supports } from '../../compat/capabilities.js';
+import { HEARSAY_VERSION, supports } from '../../compat/capabilities.js';
 import { DUPLICATE_NAME, OTHER_INITIAL_STATE } from '../../compat/wording.js';
 import type { Counterpart } from '../../replica/interface/events.js';
 import { isMember } from '../../replica/gossip/label.js';
@@ -46,6 +46,7 @@ export function replicaHello(introduction: ReplicaIntroduction): ReplicaHello {
     kind: 'hello',
     role: 'replica',
     protocol: PROTOCOL_VERSIONS,
+    hearsayVersion: HEARSAY_VERSION,
     ...{ name, memberId, origin, boot, versions, initialHash },
     address: address(),
     ...(zone === undefined ? {} : { zone }),

@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
+import { hearsayVersionOf } from '../../compat/capabilities.js';
 import type { Member } from '../../log/membership.js';
 import type { LinkId } from '../../replica/interface/events.js';
 import type { ReplicaState } from '../../replica/state.js';
@@ -117,6 +118,7 @@ export class PeerVersions {
     const { role, name, protocol, cluster } = hello;
     const signature = role === 'replica' ? this.#replicas.onHello(hello) : this.#onFrontend(hello);
     const versions = {
+      hearsayVersion: hearsayVersionOf(hello.hearsayVersion, protocol[1]),
       serviceVersion: cluster.serviceVersion[1],
       serviceDigest: signature?.digest ?? null,
       protocol: protocol[1],

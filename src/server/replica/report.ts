@@ -2,6 +2,7 @@
 
 import { oldestStampMs } from '../../log/record.js';
 import { isReservedOrigin, type Name, nameOf } from '../../base/ids.js';
+import { HEARSAY_VERSION } from '../../compat/capabilities.js';
 import { clockAheadMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
 import { logBytes } from '../../replica/gossip/compaction.js';
 import { floorAheadMs } from '../../replica/gossip/horizon.js';
@@ -37,6 +38,7 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     stateHash: withHash ? service.hash : null,
     statePosition: comparison.position,
     differsFrom: comparison.members.filter(({ differs }) => differs).map(({ name }) => name),
+    hearsayVersion: HEARSAY_VERSION,
     serviceVersion: service.engine.service.version,
     editionDiffersFrom: rollout.peers.membersOfOtherEdition,
     rebuildsFrom: replica.rebuilder.donor,

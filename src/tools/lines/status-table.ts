@@ -3,7 +3,12 @@
 import { describeBytes } from '../../base/bytes.js';
 import { NEAR_MS } from '../../base/distance.js';
 import { compareNames } from '../../base/ids.js';
-import type { ClusterStatus, MemberStatus, PlainTimestamp } from '../../client/api.js';
+import type {
+  ClusterStatus,
+  MemberStatus,
+  PlainTimestamp,
+  ProcessVersions,
+} from '../../client/api.js';
 import {
   absenceNotes,
   clockWarnings,
@@ -13,6 +18,7 @@ import {
   roleOf,
   statusOf,
 } from '../../client/member-notes.js';
+import { hearsayVersionOf } from '../../compat/capabilities.js';
 import { printable } from '../../base/printable.js';
 
 /** Digits of a state hash that tell equal states from different ones on a screen. */
@@ -69,22 +75,36 @@ function siteLines({ members, frontends }: ClusterStatus): string[] {
   return ['', ...aligned(rows)];
 }
 
-/** Lists the processes by the versions that they run. An upgrade is complete when one line remains. */
+/** Lists the processes by the versions that they run. An upgrade is complete when one line of each kind remains. */
 function versionLines({ members, frontends }: ClusterStatus): string[] {
-  const groups = new Map<string, string[]>();
-  for (const { name, serviceVersion, serviceDigest, protocol } of [...members, ...frontends]) {
-    const code = serviceDigest?.slice(0, HASH_SHOWN) ?? 'earlier release';
-    const versions =
-      serviceVersion === undefined
-        ? 'unknown version'
-        : `service version ${serviceVersion} (${code}), protocol ${protocol ?? '-'}`;
-    groups.set(versions, [...(groups.get(versions) ?? []), name]);
-  }
-  if (groups.size === 1 && groups.has('unknown version')) return [];
+  const processes = [...members, ...frontends];
+  if (processes.every(({ serviceVersion }) => serviceVersion === undefined)) return [];
   // Scripts find a process by its name, so names are repeated only while they matter.
-  const listOf = (names: string[]): string =>
-    groups.size === 1 ? 'all processes' : names.join(', ');
-  return ['', ...[...groups].map(([versions, names]) => `${versions}: ${listOf(names)}`)];
+  const linesOf = (describe: (process: ProcessVersions) => string, all: string): string[] => {
+    const groups = new Map<string, string[]>();
+    for (const each of processes) {
+      const versions = describe(each);
+      groups.set(versions, [...(groups.get(versions) ?? []), each.name]);
+    }
+    return [...groups].map(
+      ([versions, names]) => `${versions}: ${groups.size === 1 ? all : names.join(', ')}`,
+    );
+  };
+  // Scripts wait for "all processes" after a service's upgrade, so hearsay's line avoids those words.
+  return [
+    '',
+    ...linesOf(describeHearsay, 'everywhere'),
+    ...linesOf(describeService, 'all processes'),
+  ];
+}
+
+const describeHearsay = ({ hearsayVersion, protocol }: ProcessVersions): string =>
+  `hearsay ${hearsayVersionOf(hearsayVersion, protocol) ?? 'of unknown version'}`;
+
+function describeService({ serviceVersion, serviceDigest, protocol }: ProcessVersions): string {
+  if (serviceVersion === undefined) return 'unknown version';
+  const code = serviceDigest?.slice(0, HASH_SHOWN) ?? 'earlier release';
+  return `service version ${serviceVersion} (${code}), protocol ${protocol ?? '-'}`;
 }
 
 function failures(members: readonly MemberStatus[]): string[] {

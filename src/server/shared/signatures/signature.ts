@@ -223,6 +223,7 @@ export function missingPermission(
 
 /** The versions of a process, as `hearsay status` shows them. */
 export interface ProcessVersions {
+  readonly hearsayVersion: string | null;
   readonly serviceVersion: number;
   readonly serviceDigest: string | null;
   readonly protocol: number | null;
