@@ -16,6 +16,8 @@ describe('a front end with --members', function () {
     await cluster.kill(...replicas);
     for (const name of replicas) cluster.loseDisk(name);
     await cluster.start(...replicas);
+    // The front end disconnects its clients when it leaves the old cluster.
+    await cluster.part('fe-1').says(/serves their new cluster/);
     await cluster.ready('fe-1');
     await cluster.formed();
 
