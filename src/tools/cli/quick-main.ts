@@ -37,6 +37,10 @@ const NODE_20_FLAGS = [
   '--max-valid-polymorphic-map-count=10',
   // The same code makes the log's long-lived objects and the requests' short-lived ones, so V8 guesses lifetimes wrongly.
   '--no-allocation-site-pretenuring',
+  // A request runs hundreds of small functions once each. By default they stay unoptimized for thousands of requests.
+  '--interrupt-budget=15000',
+  '--ticks-before-optimization=1',
+  '--bytecode-size-allowance-per-tick=1100',
 ];
 if (process.version.startsWith('v20.')) for (const flag of NODE_20_FLAGS) setFlagsFromString(flag);
 
