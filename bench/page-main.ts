@@ -30,7 +30,7 @@ const SECTIONS = {
   http: [[`main.js --serve --http --beside merged,etcd ${UPDATES}`, '--turns 9', '--turns 1']],
   watches: [
     ['watch-main.js', '5', '1'],
-    ['live/live-main.js', '1000 100 5', '10 10 1'],
+    ['live/live-main.js', '100 20 5', '10 10 1'],
   ],
   features: [
     [`main.js --compare extras ${UPDATES}`, '--turns 5', '--turns 1'],

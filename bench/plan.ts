@@ -62,9 +62,15 @@ export function planRuns({ workloads, inFlight, shape }: PlanInit): Run[] {
   });
 }
 
+/** With so many keys, nearly every update inserts a row. */
+const NEW_KEYS = 6_000_000;
+
+export const writesNewKeys = ({ keys }: Run): boolean => keys === NEW_KEYS;
+
 /** The runs of `--beside` if no flag selects others. All combinations would take too long. */
 export const BESIDE_RUNS: readonly Run[] = [
   ...planRuns({ workloads: ['updates'], inFlight: [1, 16, 64, 256], shape: 'single' }),
+  { workload: 'updates', shape: 'single', inFlight: 64, keys: NEW_KEYS },
   { workload: 'updates', shape: 'burst', inFlight: 256 },
   ...planRuns({ workloads: ['fresh'], inFlight: [1, 64], shape: 'single' }),
   { workload: 'causal', shape: 'single', inFlight: 64 },

@@ -8,7 +8,7 @@ import { meanMemory } from './growth/growth-charts.js';
 import type { Growth } from './growth/growth.js';
 import { peakMemory, refused } from './overload/overload-charts.js';
 import type { Overload, OverloadPoint } from './overload/overload.js';
-import type { Compared, Run } from './plan.js';
+import { type Compared, type Run, writesNewKeys } from './plan.js';
 import type { RegionsRow, RequestName, Timing } from './regions/regions.js';
 import type { RunResult } from './result.js';
 import { rounded, type Table } from './table.js';
@@ -27,11 +27,14 @@ function ratios(ours: readonly RunResult[], theirs: readonly RunResult[], figure
   return showSpread(spreadOf(each), 2);
 }
 
-function nameOf({ workload, shape, inFlight }: Run): string {
+function nameOf(run: Run): string {
+  const { workload, shape, inFlight } = run;
   const what = workload === 'causal' || workload === 'fresh' ? `\`${workload}\` reads` : workload;
   const how = { single: '', pipelined: ', pipelined', burst: ', in one session' }[shape];
-  return `${what}${how}, ${inFlight}`;
+  return `${what}${ofKeys(run)}${how}, ${inFlight}`;
 }
+
+const ofKeys = (run: Run): string => (writesNewKeys(run) ? ' of new keys' : '');
 
 /** Returns the rates of all stores, and then the headline run in detail. */
 export function summarizeBeside(results: readonly PeerResult[]): Table[] {
@@ -50,9 +53,10 @@ export function summarizeBeside(results: readonly PeerResult[]): Table[] {
       }),
     ]),
   ];
-  const headline = first.comparisons.find(isHeadline);
+  // New keys come after overwrites, and compare worse.
+  const headline = first.comparisons.findLast(isHeadline);
   if (headline === undefined) return [rates];
-  const turns = stores.map(({ comparisons }) => comparisons.find(isHeadline)?.theirs ?? []);
+  const turns = stores.map(({ comparisons }) => comparisons.findLast(isHeadline)?.theirs ?? []);
   const merged = turns[stores.findIndex(({ peer }) => peer === 'merged')];
   const sides = [headline.ours, ...turns];
   const relative = (name: string, ours: readonly RunResult[]): string[] => [
@@ -64,7 +68,7 @@ export function summarizeBeside(results: readonly PeerResult[]): Table[] {
     ...sides.map((side) => rounded(median(side, figure))),
   ];
   const details = [
-    [`Updates, ${HEADLINE_IN_FLIGHT} in flight`, '`kv`', ...titles],
+    [`Updates${ofKeys(headline.run)}, ${HEADLINE_IN_FLIGHT} in flight`, '`kv`', ...titles],
     relative('`kv`', headline.ours),
     ...(merged === undefined ? [] : [relative('the merged table', merged)]),
     row('CPU time with the client, µs', microseconds),

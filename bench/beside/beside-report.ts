@@ -1,6 +1,7 @@
 /** Ours beside other stores, for people: medians, their ratio, and how far the turns lay apart. Pure. */
 
 import { FIGURES, type Figure, showSpread, spreadOf } from '../compare-report.js';
+import { writesNewKeys } from '../plan.js';
 import type { RunResult } from '../result.js';
 import { tableOf } from '../table.js';
 import type { PeerComparison, PeerResult } from './beside.js';
@@ -106,4 +107,4 @@ function notesOn(comparison: PeerComparison, peer: string): string[] {
 }
 
 const nameOf = ({ run, isCold }: PeerComparison): string =>
-  `${isCold ? 'cold ' : ''}${run.workload} ${run.shape} ${run.inFlight}`;
+  `${isCold ? 'cold ' : ''}${run.workload} ${run.shape} ${run.inFlight}${writesNewKeys(run) ? ' new keys' : ''}`;

@@ -1,6 +1,6 @@
 import { expect } from 'chai';
 import type { PeerResult } from '../../bench/beside/beside.js';
-import type { BesideName } from '../../bench/plan.js';
+import { BESIDE_RUNS, type BesideName } from '../../bench/plan.js';
 import { summarizeBeside, summarizeRegions } from '../../bench/summaries.js';
 import { result } from './support.js';
 
@@ -25,6 +25,19 @@ describe('bench tables for the manual', () => {
       ['', '2.00 (2.00 to 2.00)', '5.00 (5.00 to 5.00)'],
       ['0.50 (0.50 to 0.50)', '', '2.50 (2.50 to 2.50)'],
     ]);
+  });
+
+  it('take the headline from new keys', () => {
+    const comparisons = BESIDE_RUNS.map((run) => ({
+      ...{ run, isCold: false, isWarm: true },
+      ours: [result({ operationsPerSecond: run.keys === undefined ? 2000 : 900 })],
+      theirs: [result({ operationsPerSecond: 1000 })],
+    }));
+    const [, details] = summarizeBeside([
+      { kind: 'measured', peer: 'etcd', version: '3.4', comparisons },
+    ]);
+    expect(details?.[0]?.[0]).to.equal('Updates of new keys, 64 in flight');
+    expect(details?.[1]?.[2]).to.equal('0.90 (0.90 to 0.90)');
   });
 
   it('show failed requests of a region', () => {
