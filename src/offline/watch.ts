@@ -15,10 +15,15 @@ import {
   type CachedAnswer,
   claimedOf,
   MEMORY_MS,
+  type Pending,
   type Seen,
   settledOf,
+  type StoreState,
   type WrittenValue,
 } from './state.js';
+
+/** More updates than these to send are a backlog. */
+const BACKLOG_UPDATES = 16;
 
 export interface WatchedQuery
   extends Pick<CachedAnswer, 'operation' | 'args' | 'version' | 'isKept'> {
@@ -105,7 +110,8 @@ export class Watch {
     if (answer !== undefined) this.#last = { era: journal.state.era, answer };
     this.#timer?.cancel();
     if (this.#isAsking || this.#isStopped || !this.#canAsk) return;
-    const waitMs = Math.max(this.#dueAtMs, this.#pace.notBeforeMs) - scheduler.monotonicMs();
+    const atMs = Math.max(this.#dueAtMs, this.#pace.notBeforeMs, this.#yieldsUntilMs);
+    const waitMs = atMs - scheduler.monotonicMs();
     if (waitMs === Infinity) return;
     if (waitMs > 0) this.#timer = scheduler.after(waitMs, () => this.advance());
     else void this.#ask();
@@ -115,6 +121,16 @@ export class Watch {
     this.#isStopped = true;
     this.#timer?.cancel();
     this.#context.link.send({ kind: 'unwatch', id: this.id });
+  }
+
+  /**
+   * Lets a backlog go first. Each of its updates changes the answer, and each answer costs the cluster a run and every
+   * tab a pass over the queue. The tabs show those updates already.
+   */
+  get #yieldsUntilMs(): number {
+    const reply = this.#current;
+    const isYielding = reply !== null && sendsBacklog(this.#context.journal.state, reply.settled);
+    return isYielding ? reply.atMs + POLL_MS : 0;
   }
 
   get #dueAtMs(): number {
@@ -151,7 +167,9 @@ export class Watch {
     const base = this.#held ?? state.answers.get(key)?.logged ?? NOTHING_HELD;
     const { connections: connection } = link;
     const beganMs = scheduler.monotonicMs();
-    const waitedMs = Math.floor(beganMs - (this.#current?.atMs ?? beganMs));
+    const waitedMs = Math.floor(
+      beganMs - Math.max(this.#current?.atMs ?? beganMs, this.#yieldsUntilMs),
+    );
     this.#isAsking = true;
     this.#isStale = false;
     const reply = await link.ask<Answered>((requestId) => ({
@@ -250,6 +268,14 @@ export class Watch {
       this.#held = null;
     }
   }
+}
+
+/** Whether a long queue is moving: a batch is under way, or updates were done after `settled`. */
+function sendsBacklog(state: StoreState, settled: number): boolean {
+  const { pending, waiting } = state;
+  if (pending.length - waiting.size <= BACKLOG_UPDATES) return false;
+  const isUnderWay = ({ n, claim }: Pending): boolean => claim !== undefined && !waiting.has(n);
+  return settledOf(state) > settled || claimedOf(state).some(isUnderWay);
 }
 
 /**
