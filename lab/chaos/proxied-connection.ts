@@ -41,8 +41,8 @@ export class ProxiedConnection {
 
   /** Both sides are told that the connection broke. */
   reset(): void {
-    this.#init.near.resetAndDestroy();
-    this.#init.far.resetAndDestroy();
+    resetSocket(this.#init.near);
+    resetSocket(this.#init.far);
   }
 
   #carry(source: Socket, sink: Socket, lane: Lane): void {
@@ -95,8 +95,17 @@ export class ProxiedConnection {
   async #break(sink: Socket, lane: Lane): Promise<void> {
     await lane.untilPassable();
     if (lane.conditions.passage === 'swallowed') this.#hasLost = true;
-    else sink.resetAndDestroy();
+    else resetSocket(sink);
   }
+}
+
+/**
+ * A reset fails while the socket sends its end. Node 20 then never closes the socket, and waits for it in a busy loop when
+ * the process exits.
+ */
+function resetSocket(socket: Socket): void {
+  if (socket.writableEnded && !socket.writableFinished) socket.destroy();
+  else socket.resetAndDestroy();
 }
 
 /** Resolves when the bytes have left this process, or cannot. */
