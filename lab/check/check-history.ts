@@ -67,7 +67,7 @@ export function checkHistory(history: History): CheckResult {
   const reads = readsFrom(history, meaning);
   const forced = checkForced(history, service.forced, reads);
   const overwritten = overwriting(history, meaning, reads);
-  const losses = history.operations.flatMap(({ mayBeLost }) => mayBeLost ?? []);
+  const losses = history.operations.flatMap((each) => each.mayBeLost ?? each.lostAttempt ?? []);
   const findings = [
     ...[...meaning.violations, ...reads.violations, ...convergence(history)].map(told),
     ...comparisons(history, meaning, reads),

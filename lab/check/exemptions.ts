@@ -4,6 +4,7 @@
  */
 
 import type { History, HistoryOperation, Loss } from './history.js';
+import { isCopied } from './relations.js';
 
 export const EXEMPTIONS = {
   'lost disk':
@@ -30,7 +31,10 @@ export const countExemptions = (applied: readonly Exemption[]): ExemptionCounts 
     Object.keys(EXEMPTIONS).map((name) => [name, applied.filter((each) => each === name).length]),
   );
 
-/** Marks the updates whose records a fault has destroyed, given by `session:n`. An update with two copies is never marked. */
+/**
+ * Marks the updates whose records a fault has destroyed, given by `session:n`. If an update was acknowledged with two
+ * copies, it must last, so the destroyed record can only belong to an earlier attempt.
+ */
 export function markLosses(history: History, losses: ReadonlyMap<string, Loss>): History {
   const numbers = new Map<string, readonly [least: number, most: number]>();
   const operations = history.operations.map((operation) => {
@@ -40,13 +44,12 @@ export function markLosses(history: History, losses: ReadonlyMap<string, Loss>):
     const [leastBefore, mostBefore] = numbers.get(session) ?? [0, 0];
     const [least, most] = [leastBefore + Number(outcome.kind !== 'failed'), mostBefore + 1];
     numbers.set(session, [least, most]);
-    const isAtRisk =
-      outcome.kind === 'unknown' ||
-      (outcome.kind === 'updated' && outcome.copies < 2 && outcome.order === undefined);
-    if (!isAtRisk) return operation;
+    const isCausal = outcome.kind === 'updated' && outcome.order === undefined;
+    if (!isCausal && outcome.kind !== 'unknown') return operation;
+    const mark = isCopied(outcome) ? 'lostAttempt' : 'mayBeLost';
     for (let n = least; n <= most; n++) {
-      const mayBeLost = losses.get(`${session}:${n}`);
-      if (mayBeLost !== undefined) return { ...operation, mayBeLost };
+      const loss = losses.get(`${session}:${n}`);
+      if (loss !== undefined) return { ...operation, [mark]: loss };
     }
     return operation;
   });

@@ -58,6 +58,7 @@ const OPERATION = z.strictObject({
   returnedMs: z.number().nullable(),
   outcome: OUTCOME,
   mayBeLost: z.exactOptional(z.enum(LOSSES)),
+  lostAttempt: z.exactOptional(z.enum(LOSSES)),
   clockSkewMs: z.exactOptional(z.number()),
   wasInterrupted: z.exactOptional(z.boolean()),
   isWatched: z.exactOptional(z.boolean()),

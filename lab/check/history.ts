@@ -61,6 +61,8 @@ export interface HistoryOperation {
   readonly isWatched?: boolean;
   /** Why this update may vanish, even from sessions that have seen it. */
   readonly mayBeLost?: Loss;
+  /** Why an earlier attempt's record has vanished. Answers may show and then lack this update until it is acknowledged. */
+  readonly lostAttempt?: Loss;
   /** The greatest difference among the members' clocks and real time until this update ended, ms. @default 0 */
   readonly clockSkewMs?: number;
   /** Asked after all faults had ended and everything was quiet: reflects all that was acknowledged. */

@@ -22,6 +22,10 @@ export function mayBeTakenBack(
   return outcome.order === undefined && outcome.copies < leastCopies;
 }
 
+/** Whether the reader may have seen a record of the update that a fault has destroyed before the retry. */
+export const mayShowLostAttempt = (reader: HistoryOperation, update: HistoryOperation): boolean =>
+  update.lostAttempt !== undefined && reader.called < (update.returned ?? Infinity);
+
 export interface SessionNumbers {
   /** By operation, the number of its session. */
   readonly sessionOf: Int32Array;

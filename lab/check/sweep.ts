@@ -17,7 +17,13 @@ import type { History, HistoryOperation } from './history.js';
 import type { Meaning } from './meaning.js';
 import { type SourcedRead } from './reads-from.js';
 import { type BrokenSum, RegisterLines, SumLines } from './lines.js';
-import { isCopied, isFresh, mayBeTakenBack, sessionNumbers } from './relations.js';
+import {
+  isCopied,
+  isFresh,
+  mayBeTakenBack,
+  mayShowLostAttempt,
+  sessionNumbers,
+} from './relations.js';
 
 /** Which promises count, besides causality. */
 export interface Layer {
@@ -169,7 +175,9 @@ class Walk {
     const past = this.#pastOf.get(index) ?? NOTHING;
     let clock = merge(past, this.#forced.upTo(reflectedBy(operation)));
     this.#pastOf.delete(index);
-    const reads = (this.#reads[index] ?? []).filter((read) => !this.#showsUncertain(read));
+    const reads = (this.#reads[index] ?? []).filter(
+      (read) => !this.#showsUncertain(operation, read),
+    );
     for (const read of reads) {
       const writer = read.writer;
       if (writer !== -1 && !this.#chains.knows(clock, writer)) {
@@ -182,10 +190,15 @@ class Walk {
     return clock;
   }
 
-  #showsUncertain({ writers, writerCount }: SourcedRead): boolean {
+  #showsUncertain(reader: HistoryOperation, { writers, writerCount }: SourcedRead): boolean {
+    const { operations } = this.#history;
     return writers
       .slice(0, writerCount)
-      .some(({ operation }) => this.#isUncertain[operation] === true);
+      .some(
+        ({ operation }) =>
+          this.#isUncertain[operation] === true ||
+          mayShowLostAttempt(reader, operations[operation] as HistoryOperation),
+      );
   }
 
   #checkRead(read: SourcedRead, clock: Clock): void {
