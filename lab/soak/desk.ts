@@ -13,10 +13,8 @@ import { type Job, TABS, type Work } from './work.js';
 const BURST = 25;
 /** A reload or a kill strikes within this time after a burst has begun. */
 const STRIKE_MS = 100;
-const LOOK_MS = 100;
 /** After an outage, Firefox delays each new connection by up to a minute. */
-const SEND_MS = 180_000;
-const SHOW_MS = 30_000;
+const WAIT_MS = { toSend: 180_000, toShow: 30_000, betweenLooks: 100 };
 const SHOWN_DIFFERENCES = 20;
 
 export interface Opening {
@@ -119,7 +117,7 @@ export class Desk {
 
   /** Waits until every tab is connected, and lists at most `most` pending updates. */
   async untilSent(most: number): Promise<void> {
-    await this.#untilNone(`at most ${most} pending updates`, SEND_MS, async (page) => {
+    await this.#untilNone(`at most ${most} pending updates`, WAIT_MS.toSend, async (page) => {
       const { connection, pending, error = 'no error' } = await ask(page, 'status');
       return connection === 'connected' && pending <= most
         ? []
@@ -129,7 +127,7 @@ export class Desk {
 
   /** Waits until every tab shows what the ledger holds. */
   async checkTabs(): Promise<void> {
-    await this.#untilNone("the ledger's rows", SHOW_MS, async (page) =>
+    await this.#untilNone("the ledger's rows", WAIT_MS.toShow, async (page) =>
       this.#ledger.differencesFrom(rowsOf(await ask(page, 'shown'))),
     );
   }
@@ -209,7 +207,7 @@ export class Desk {
         faults = await faultsOf(page);
         return faults.length === 0;
       };
-      await until(what, isRight, LOOK_MS, patienceMs).finally(() =>
+      await until(what, isRight, WAIT_MS.betweenLooks, patienceMs).finally(() =>
         expectNone(`tab ${tab + 1} waited in vain for ${what}`, faults),
       );
     }

@@ -261,26 +261,11 @@ export class LiveQueries {
 }
 
 /** Admission has set `user` and `caller` from the token, so no answer reaches another user, or other claims. */
-const keyOf = ({
-  user,
-  caller,
-  operation,
-  consistency,
-  acceptsOneCopy,
-  tracks,
-  seeks,
-  args,
-}: WithCaller<ClientQuery>): string =>
-  JSON.stringify([
-    user,
-    caller?.claims,
-    operation,
-    consistency,
-    acceptsOneCopy,
-    tracks,
-    seeks,
-    args,
-  ]);
+function keyOf(request: WithCaller<ClientQuery>): string {
+  const { user, caller, consistency, acceptsOneCopy, tracks, seeks } = request;
+  const options = [consistency, acceptsOneCopy, tracks, seeks];
+  return JSON.stringify([user, caller?.claims, request.operation, ...options, request.args]);
+}
 
 const topicOf = ({ operation, args }: ClientQuery): string => JSON.stringify([operation, args]);
 
