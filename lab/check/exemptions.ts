@@ -16,6 +16,7 @@ export const EXEMPTIONS = {
   'broken connection':
     "If its connection breaks before the answer, an update may lose to one that was acknowledged up to 1 s earlier, plus any error of the members' clocks.",
   'skewed clocks': "Across front ends, this holds as far as the members' clocks agree.",
+  restore: 'Their live queries then go back in time.',
 } as const;
 
 export type Exemption = keyof typeof EXEMPTIONS;

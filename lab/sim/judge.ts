@@ -3,8 +3,8 @@
 import { digestOf } from '../../src/base/digest.js';
 import type { MemberId } from '../../src/base/ids.js';
 import { checkHistory } from '../check/check-history.js';
-import { countPartialChecks } from '../check/exemptions.js';
-import type { History, HistoryOperation, Loss } from '../check/history.js';
+import { countPartialChecks, type Exemption } from '../check/exemptions.js';
+import type { History, HistoryOperation } from '../check/history.js';
 import { DIVERGED } from '../../src/server/replica/state/comparison-results.js';
 import { pack } from '../../src/wire/msgpack.js';
 import type { TraceEvent } from '../../src/wire/messages.js';
@@ -65,7 +65,7 @@ export interface JudgeInit {
   readonly problems: readonly string[];
   readonly offline: PlayFigures['offline'];
   /** The exemptions that updates of offline clients needed. */
-  readonly offlineLosses: readonly Loss[];
+  readonly offlineExemptions: readonly Exemption[];
 }
 
 export function judge(init: JudgeInit): PlayReport {
@@ -90,7 +90,7 @@ export function judge(init: JudgeInit): PlayReport {
     ...exemptions,
     'declared lost': world.updatesDeclaredLost,
   };
-  for (const loss of init.offlineLosses) exempted[loss] = (exempted[loss] ?? 0) + 1;
+  for (const name of init.offlineExemptions) exempted[name] = (exempted[name] ?? 0) + 1;
   const figures = {
     ...figuresOf(init, recorder.operations),
     exemptions: exempted,

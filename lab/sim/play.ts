@@ -5,7 +5,7 @@
 
 import { type Random, SeededRandom } from '../../src/base/random.js';
 import type { Client } from '../../src/client/api.js';
-import type { Loss } from '../check/history.js';
+import type { Exemption } from '../check/exemptions.js';
 import { Nemesis } from '../faults/nemesis.js';
 import { notingDifferences } from './audit/difference-features.js';
 import { BurstAudit } from './audit/burst-audit.js';
@@ -101,7 +101,7 @@ class Run {
   #offline: OfflineClients | null = null;
   #tenants: Tenants | null = null;
   #rangeWatches: RangeWatches | null = null;
-  #offlineLosses: readonly Loss[] = [];
+  #offlineExemptions: readonly Exemption[] = [];
   readonly #problems: string[] = [];
   #players: readonly SimulatedPlayer[] = [];
   #scene: SimulatedScene | null = null;
@@ -191,7 +191,7 @@ class Run {
       convergenceMs: this.#convergenceMs,
       problems: this.#problems,
       offline: this.#ledger.counts,
-      offlineLosses: this.#offlineLosses,
+      offlineExemptions: this.#offlineExemptions,
     });
     await world.close();
     return report;
@@ -293,7 +293,7 @@ class Run {
     if (this.#offline === null || this.#scene === null || this.#problems.length > 0) return;
     const { problems, exemptions } = await this.#offline.finish(this.#scene.lostDisks);
     this.#problems.push(...problems);
-    this.#offlineLosses = exemptions;
+    this.#offlineExemptions = exemptions;
   }
 
   /** Clients play and faults strike. */

@@ -23,6 +23,7 @@ const EVENTS = [
   ...['frozen with a claim', 'sent again', 'summaries', 'opened offline', 'prepared and done'],
   ...['waited, then done', 'waited, then withdrawn', 'withdrawn', 'too late to withdraw'],
   ...['retried', 'retried with a new id', 'refused (lost)', 'retried after a restore'],
+  'met a full quota',
   ...['queue', 'claim', 'report', 'answer'].flatMap((step) => [
     `crash before ${step}`,
     `crash after ${step}`,

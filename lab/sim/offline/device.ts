@@ -30,7 +30,6 @@ export class Device implements TabDevice {
   readonly order: 'queue' | 'dependencies';
   confirmed: Set<MarkUpdate> | null = null;
   readonly #log: LogReader;
-  /** The cluster that was lost, until the log names the restored cluster. */
   #lostClusterId: string | null = null;
   readonly #random: Random;
   readonly #tabs: (Tab | null)[];
@@ -59,16 +58,19 @@ export class Device implements TabDevice {
     return this.#log.queue;
   }
 
+  get namesLostCluster(): boolean {
+    return this.#lostClusterId !== null && this.#lostClusterId === this.#log.state.clusterId;
+  }
+
+  /** The cluster was restored, and the log has not listed the lost updates yet. */
   get isAheadOfCluster(): boolean {
-    const { clusterId, isRestored } = this.#log.state;
-    return isRestored || (clusterId !== null && clusterId === this.#lostClusterId);
+    return this.namesLostCluster || this.#log.state.isRestored;
   }
 
   /** Closes the tabs. Later tabs open in a world whose cluster was restored from a backup. */
   moveTo(world: World): void {
     for (const { host } of this.tabs) host.crash();
     this.world = world;
-    this.confirmed = null;
     this.#lostClusterId = this.#log.state.clusterId;
     this.#network = 'online';
     this.#fullUntilMs = 0;
@@ -132,7 +134,10 @@ export class Device implements TabDevice {
   readonly losesNotice = (): boolean => this.#hasFaults && this.#random.chance(1, 5);
 
   onStored(entries: readonly StoredEntry[]): void {
+    const { namesLostCluster } = this;
     for (const entry of entries) this.#log.read(entry, this.world.scheduler.wallMs());
+    // The store drops its answers when it meets the restored cluster.
+    if (namesLostCluster && !this.namesLostCluster) this.confirmed = null;
   }
 
   connect(transport: Transport, onDialled: () => void): Transport {

@@ -4,8 +4,9 @@
  */
 
 import { HearsayError } from '../../../src/base/errors.js';
+import { isLackOfRoom } from '../../../src/compat/wording.js';
 import type { Failure, Outcome } from '../../../src/offline/api.js';
-import type { Database } from '../../../src/platform/ports/database.js';
+import type { Database, StatementDatabase } from '../../../src/platform/ports/database.js';
 import { compareStamps } from '../../../src/timestamp/stamp.js';
 import type { ClientUpdate, Message } from '../../../src/wire/messages.js';
 import type { MarkedService } from '../marks.js';
@@ -74,6 +75,10 @@ export class Ledger {
   readonly forgetting = new Set<Database | null>();
   /** The marks in the backup from which the cluster was restored. */
   backedUp: Readonly<Record<string, number>> | null = null;
+  /** The updates from before the restore that the backup lacks. */
+  readonly undone = new Set<MarkUpdate>();
+  /** The undone updates that have vanished from a tab's screen. */
+  readonly vanished = new Set<MarkUpdate>();
   readonly #byId = new Map<string, MarkUpdate>();
 
   add(init: NewUpdate): MarkUpdate {
@@ -99,6 +104,11 @@ export class Ledger {
   suspect(words: string, excuses: Partial<Omit<Suspicion, 'words'>> = {}): void {
     if (!this.suspicions.has(words))
       this.suspicions.set(words, { words, mayBeLost: [], ...excuses });
+  }
+
+  onRestored(backedUp: Readonly<Record<string, number>>): void {
+    this.backedUp = backedUp;
+    for (const [key, update] of this.updates) if (!(key in backedUp)) this.undone.add(update);
   }
 
   /** Returns the service with functions that report to this ledger. */
@@ -140,6 +150,7 @@ export class Ledger {
         const attempt = asked.get(message.requestId);
         if (attempt === undefined) return;
         const update = this.find(attempt.args) as MarkUpdate;
+        if (message.kind === 'failed' && isLackOfRoom(message)) this.count('met a full quota');
         if (message.kind === 'updated') update.copies = Math.max(update.copies, message.copies);
         else if (message.definite) update.doubts.delete(attempt);
         else update.hasIndefiniteError = true;
@@ -171,8 +182,9 @@ export class Ledger {
     doubts.add(message);
   }
 
-  #noteExecuted(db: Database, update: MarkUpdate | undefined): void {
-    if (update === undefined) return;
+  #noteExecuted(db: StatementDatabase, update: MarkUpdate | undefined): void {
+    // At the quota, a replica tries an update and rolls it back (rule A18).
+    if (update === undefined || db.isInTrial === true) return;
     this.executions.set(db, (this.executions.get(db) ?? new Set<MarkUpdate>()).add(update));
   }
 }

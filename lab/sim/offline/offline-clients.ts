@@ -1,6 +1,7 @@
 /** The offline clients of a run (rules A28, A29). They work under the faults, may stay away for days or meet a restore, and must catch up. */
 
 import type { MemberId } from '../../../src/base/ids.js';
+import { LIMITS } from '../../../src/base/limits.js';
 import type { Random } from '../../../src/base/random.js';
 import { drawMs } from '../../faults/scene.js';
 import { converge } from '../liveness.js';
@@ -125,19 +126,32 @@ export class OfflineClients {
     await this.#playBriefly();
     await this.#playBriefly();
     const size = { replicas: 1 + this.#random.below(2), frontends: 1 };
-    const world = lost.successor({ seed: this.#plan.seed, service, ...size, ...backup });
+    const tuning = { quotaBytes: this.#random.pick([1, LIMITS.quotaBytes]) };
+    const world = lost.successor({ seed: this.#plan.seed, service, tuning, ...size, ...backup });
     this.#world = world;
     for (const device of this.#devices) device.moveTo(world);
     ledger.executions.clear();
     await world.start();
-    ledger.backedUp = this.#marks;
+    ledger.onRestored(this.#marks);
     await this.#playBriefly();
+    if (tuning.quotaBytes < LIMITS.quotaBytes) await this.#raiseQuota(tuning);
     await world.until(this.#catchUp());
     for (const tab of this.#tabs) tab.retry(({ failure }) => failure?.isLost === true);
     await this.#playBriefly();
     await world.until(this.#catchUp());
     for (const rule of world.brokenRules()) ledger.suspect(`after the restore: ${rule}`);
     lost.features.add('restore');
+  }
+
+  /** Lets the devices meet the full quota for some time. A replica reads its quota when it starts. */
+  async #raiseQuota(tuning: { quotaBytes: number }): Promise<void> {
+    const world = this.#world;
+    await this.#playBriefly();
+    tuning.quotaBytes = LIMITS.quotaBytes;
+    for (const { name } of world.replicas) {
+      await world.until(world.crash(name));
+      await world.until(world.startReplica(name));
+    }
   }
 
   /** Requires empty queues, and then the replicas' state in every tab. A new tab must list the same failures. */

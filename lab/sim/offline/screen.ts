@@ -10,8 +10,8 @@ export interface DeviceRecord {
   readonly queue: readonly MarkUpdate[];
   /** The marks that some answer had. Null before the first answer. */
   confirmed: Set<MarkUpdate> | null;
-  /** The cluster was restored, and the device's log has not listed the lost updates yet. */
-  readonly isAheadOfCluster: boolean;
+  /** The cluster was restored, and no tab of the device has met the restored cluster yet. */
+  readonly namesLostCluster: boolean;
 }
 
 export class Screen {
@@ -20,8 +20,8 @@ export class Screen {
   readonly #name: string;
   readonly #ledger: Ledger;
   readonly #device: DeviceRecord;
-  /** The tab may show answers from before a restore, and then go back in time. */
-  readonly #isExempt: boolean;
+  /** The tab may still show an answer of the lost cluster. */
+  #mayStepBack: boolean;
   /** The tab knows the queue up to this position. */
   #known: number;
   #confirmed: Set<MarkUpdate> | null;
@@ -30,7 +30,7 @@ export class Screen {
     this.#name = name;
     this.#ledger = ledger;
     this.#device = device;
-    this.#isExempt = device.isAheadOfCluster;
+    this.#mayStepBack = device.namesLostCluster;
     this.#known = device.queue.length;
     this.#confirmed = device.confirmed && new Set(device.confirmed);
   }
@@ -41,16 +41,17 @@ export class Screen {
 
   /** `hasDialled` is false while the tab has never had a connection. */
   check(state: QueryState, status: StoreStatus, hasDialled: boolean): void {
-    if (this.#isExempt) return;
     const { value, guarantee, isOptimistic, error } = state;
     if (error !== null && !error.retriable) this.#suspect(`the error ${error.message}`);
-    if (value === undefined) {
+    const marks = (value as MarksAnswer | undefined)?.marks;
+    const isOutdated = this.#mayStepBack && !this.#device.namesLostCluster;
+    if (isOutdated) this.#allowStepBack(marks);
+    if (marks === undefined) {
       if (this.#confirmed !== null) this.#suspect('no answer, although the device had one');
       return;
     }
     if ((!hasDialled || status.connection !== 'connected') && guarantee !== 'cached')
       this.#suspect(`a ${guarantee} answer without a connection`);
-    const { marks } = value as MarksAnswer;
     this.#checkQueue(marks, status);
     for (const update of this.#confirmed ?? []) {
       if (!(update.key in marks))
@@ -62,9 +63,23 @@ export class Screen {
       if (count !== 1) this.#suspect(`${key} ${count} times`);
       if (!isOptimistic || update.device !== this.#device.name) confirmed.add(update);
     }
-    if (this.hasUnstoredAnswer) return;
+    if (this.hasUnstoredAnswer || (isOutdated && this.#mayStepBack)) return;
     const stored = (this.#device.confirmed ??= new Set());
     for (const update of confirmed) stored.add(update);
+  }
+
+  /** After a restore, a tab may once lose its answer, or the updates that the backup lacks. */
+  #allowStepBack(marks: MarksAnswer['marks'] | undefined): void {
+    const { undone, vanished } = this.#ledger;
+    const gone = [...(this.#confirmed ?? [])].filter(
+      (update) => undone.has(update) && marks?.[update.key] === undefined,
+    );
+    for (const update of gone) {
+      this.#confirmed?.delete(update);
+      vanished.add(update);
+    }
+    if (marks === undefined) this.#confirmed = null;
+    this.#mayStepBack = marks !== undefined && gone.length === 0;
   }
 
   #checkQueue(marks: MarksAnswer['marks'], { pending, failed }: StoreStatus): void {
@@ -85,11 +100,22 @@ export class Screen {
     for (const update of this.#device.queue.slice(0, this.#known)) {
       const hasLeft = update.isWithdrawn || update.failures.length > 0;
       if (update.key in marks || (hasLeft && !queued.has(update))) continue;
+      if (this.#ledger.undone.has(update) && !queued.has(update)) {
+        this.#expectListedAsLost(update);
+        continue;
+      }
       // An answer can show that an update has failed, before the update's own reply arrives.
       const isExcused = (): boolean =>
         update.failure !== null || (update.isRefusable && update.failures.length > 0);
       this.#suspect(`a state without its own ${update.key}`, { mayBeLost: [update], isExcused });
     }
+  }
+
+  /** The restored cluster may answer before the store has found out which done updates it lacks. */
+  #expectListedAsLost(update: MarkUpdate): void {
+    const isExcused = (): boolean => update.failures.some(({ isLost }) => isLost === true);
+    this.#ledger.vanished.add(update);
+    this.#suspect(`a state without its done ${update.key}`, { mayBeLost: [update], isExcused });
   }
 
   #suspect(what: string, excuses?: Parameters<Ledger['suspect']>[1]): void {

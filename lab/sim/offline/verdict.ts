@@ -2,6 +2,7 @@
 
 import type { Failure } from '../../../src/offline/api.js';
 import { compareStamps } from '../../../src/timestamp/stamp.js';
+import type { Exemption } from '../../check/exemptions.js';
 import type { Loss } from '../../check/history.js';
 import { idOf, type Ledger, type MarkUpdate } from './ledger.js';
 
@@ -20,7 +21,7 @@ export interface FinalState {
 export interface Verdict {
   readonly problems: readonly string[];
   /** One entry for each update that needed an exemption. */
-  readonly exemptions: readonly Loss[];
+  readonly exemptions: readonly Exemption[];
 }
 
 export function judgeLedger(ledger: Ledger, final: FinalState): Verdict {
@@ -37,7 +38,8 @@ export function judgeLedger(ledger: Ledger, final: FinalState): Verdict {
     if (lost === undefined) problems.push(`offline: ${words}`);
     else exempted.set(lost, lossOf(lost, final) as Loss);
   }
-  return { problems, exemptions: [...exempted.values()] };
+  const restores = Array.from(ledger.vanished, (): Exemption => 'restore');
+  return { problems, exemptions: [...exempted.values(), ...restores] };
 }
 
 /** Judges what each replica has executed so far. */
