@@ -1,5 +1,5 @@
 /**
- * What `db.removeAll` costs for 100,000 rows, and what `removeBy` adds to a write (docs/coding/tables.md).
+ * What `db.removeAll` costs for 100,000 rows, and what `removeBy` adds to a write (docs/reference/sql.md).
  *
  *     node dist/bench/remove-all.js
  */

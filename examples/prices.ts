@@ -1,5 +1,6 @@
 /**
- * A role check: each shop sees its own prices, and only its managers change them. docs/coding/client.md shows `users.json`.
+ * A role check: each shop sees its own prices, and only its managers change them.
+ * `users.json` gives each user claims, as in `{"ann": {"shop": "north", "roles": ["manager"]}}`.
  *
  *     hearsay up --service dist/examples/prices.js --user-claims users.json
  */

@@ -1,15 +1,15 @@
 import { expect } from 'chai';
 import { filesIn, read, tableRows } from './pages.js';
 
-const PAGE = 'docs/coding/client.md';
+const PAGE = 'docs/reference/library.md';
 
 /** The interfaces whose members the tables under each heading list. */
 const INTERFACES = {
   Connect: ['ClientOptions', 'ConnectOptions'],
   Client: ['Client'],
-  'Run a cluster in one process': ['ClusterOptions', 'Cluster'],
-  'Define a service': ['ServiceInput'],
-  'Initial data': ['Source'],
+  startCluster: ['ClusterOptions', 'Cluster'],
+  Service: ['ServiceInput'],
+  Source: ['Source'],
   Operations: [
     'OperationBase',
     'Query',
@@ -28,8 +28,8 @@ const exportedBy = (entry: string): string[] =>
     .map((name) => name.trim())
     .filter((name) => name !== '');
 
-const namesUnder = (heading: string, page = PAGE): string[] =>
-  tableRows(page, heading).flatMap(([cell = '']) =>
+const namesUnder = (heading: string): string[] =>
+  tableRows(PAGE, heading).flatMap(([cell = '']) =>
     Array.from(cell.matchAll(/`(\w+)[^`]*`/g), ([, name = '']) => name),
   );
 
@@ -62,19 +62,17 @@ describe(PAGE, () => {
       expect(new Set(namesUnder(heading))).to.deep.equal(new Set(members));
     });
   }
-});
 
-describe('docs/coding/offline.md', () => {
   for (const [heading, name] of [
-    ['Options', 'StoreOptions'],
+    ['openStore', 'StoreOptions'],
     ['Store', 'Store'],
-    ['Live queries', 'QueryState'],
-    ['Optimistic results', 'OptimisticContext'],
-    ['Status', 'StoreStatus'],
+    ['Query state', 'QueryState'],
+    ['Optimistic context', 'OptimisticContext'],
+    ['Store status', 'StoreStatus'],
   ] as const) {
     it(`lists the members of ${name} under "${heading}"`, () => {
       const members = membersOf(name, read('src/offline/api.ts'));
-      expect(namesUnder(heading, 'docs/coding/offline.md').sort()).to.deep.equal(members.sort());
+      expect(namesUnder(heading).sort()).to.deep.equal(members.sort());
     });
   }
 });

@@ -176,7 +176,7 @@ function serviceOf(plan: Plan): Service {
     const table = `${ordering}_values`;
     const values = plan[ordering].map((name) => {
       const value = STATEMENTS[name](db, context, table);
-      // Edition 1 returns the count of an earlier statement, which differs between replicas (docs/coding/queries.md).
+      // Edition 1 returns the count of an earlier statement, which differs between replicas (docs/reference/sql.md).
       return name === 'returningCount' && plan.edition === 1 ? null : value;
     });
     const readings = plan.readings.map((name) => READINGS[name]());

@@ -51,7 +51,7 @@ function run(
   }
 }
 
-/** Returns a text that sorts a payment as docs/coding/tables.md says: by its stamp, but after all earlier payments. */
+/** Returns a text that sorts a payment as docs/reference/sql.md says: by its stamp, but after all earlier payments. */
 function writeTimeOf(db: Database, stamp: string): string {
   const [{ last, count }] = db.all(
     "SELECT ifnull(max(stamp), '') AS last, count(*) AS count FROM payments",

@@ -227,7 +227,7 @@ export interface ServiceInput<
   /** A whole number from 1, raised when tables change; replicas compare it in the handshake. */
   readonly version: number;
   /**
-   * Selects what the service's SQL means (docs/coding/queries.md). Declare 2 in a new service. An existing service adopts it
+   * Selects what the service's SQL means (docs/reference/sql.md). Declare 2 in a new service. An existing service adopts it
    * with a new version, and cannot go back. @default 1
    */
   readonly edition?: Edition;

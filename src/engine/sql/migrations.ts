@@ -1,7 +1,7 @@
 /**
  * Migrates the tables of an earlier service version. SQLite's `user_version` records the version, so snapshots and
  * initial states are migrated when they are loaded. Replicas migrate at different points in the log, which limits
- * what a migration may do (docs/coding/client.md).
+ * what a migration may do (docs/coding/migrations.md).
  */
 
 import { assert } from '../../base/assert.js';

@@ -25,7 +25,7 @@ export interface Database {
   readonly walk?: (sql: string) => Iterable<readonly SqlValue[]>;
 }
 
-/** Selects what a service's SQL means (docs/coding/queries.md). */
+/** Selects what a service's SQL means (docs/reference/sql.md). */
 export type Edition = 1 | 2;
 
 /** A statement that could have had another result or effect in the other edition. */

@@ -1,6 +1,6 @@
 /** The role check of the manual, with real tokens, with `--user-claims`, and in `hearsay/testing`. */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'chai';
@@ -57,13 +57,6 @@ describe('claims', function () {
   before(() => writeFileSync(keyFile, `${drawSecret()}\n`, { mode: 0o600 }));
   afterEach(() => cluster?.close());
   after(() => rmSync(folder, { recursive: true }));
-
-  it('are shown in the manual as the example has them', () => {
-    const example = readFileSync('examples/prices.ts', 'utf8');
-    expect(readFileSync('docs/coding/client.md', 'utf8')).to.include(
-      example.slice(example.indexOf('import')),
-    );
-  });
 
   it('decide over HTTP, and a watch follows a renewed token', async () => {
     const url = await start({ tokenKey: keyFile });

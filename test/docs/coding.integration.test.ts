@@ -1,0 +1,98 @@
+/** Follows the coding pages in one project, as a reader would. vite.integration.test.ts runs the pages that need a browser. */
+
+import { spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { json } from 'node:stream/consumers';
+import { expect } from 'chai';
+import { ExampleProject, portFor } from './example-project.js';
+import { blocks, filesIn } from './pages.js';
+
+/** Pages that share a cluster are neighbours, and the pages that change files come last. */
+const PAGES = [
+  'coding/services',
+  'coding/client',
+  'coding/retries',
+  'coding/queries',
+  'coding/live-queries',
+  'coding/offline',
+  'coding/http',
+  'coding/tables',
+  'coding/changes',
+  'coding/permissions',
+  'reference/http',
+  'coding/recipes',
+  'coding/testing',
+  'coding/migrations',
+].map((name) => `docs/${name}.md`);
+
+const PRELUDES: Readonly<Record<string, string>> = {
+  'docs/reference/http.md': `import { createToken } from 'hearsay';
+    const getToken = () => createToken({ keyFile: 'token.key', user: 'bob', claims: { shop: 'north' } });`,
+};
+
+const hasPrograms = ['bash', 'curl', 'jq', 'python3'].every(
+  (program) => spawnSync(program, ['--version']).status === 0,
+);
+
+describe('the code blocks of the coding pages', () => {
+  let project: ExampleProject | undefined;
+  const mails: { key: unknown; mail: unknown }[] = [];
+  const mailProvider = createServer((request, response) => {
+    void json(request).then((mail) => {
+      mails.push({ key: request.headers['idempotency-key'], mail });
+      response.end();
+    });
+  });
+
+  before(async function () {
+    if (!hasPrograms) return this.skip();
+    project = new ExampleProject(PAGES);
+    await once(mailProvider.listen(portFor(8025), '127.0.0.1'), 'listening');
+  });
+
+  after(async () => {
+    mailProvider.close();
+    await project?.stopAll();
+    project?.remove();
+  });
+
+  for (const page of PAGES) {
+    it(`run as ${page} shows`, () => project?.follow(page, PRELUDES[page]));
+  }
+
+  it('send one mail for a new ticket, and repeat its key after a lost cursor', async () => {
+    const mail = { to: 'desk@example.com', subject: 'Café closed' };
+    const key = mails[0]?.key;
+    expect(key).to.match(/:\d+$/);
+    expect(mails).to.deep.equal([{ key, mail }]);
+    rmSync(project?.path('mailed') ?? '');
+    await project?.type('node mailer.js');
+    expect(mails.slice(1)).to.deep.equal([{ key, mail }]);
+  });
+
+  it('import more rows than fit into one update', async () => {
+    const rows = Array.from({ length: 2000 }, (_, id) => ({
+      id: `old-${id}`,
+      title: 'Old',
+      text: id % 1000 === 0 ? 'x'.repeat(100_000) : 'é'.repeat(100),
+    }));
+    project?.write('old.jsonl', rows.map((row) => JSON.stringify(row)).join('\n'));
+    await project?.type('node import.js acme old.jsonl');
+    await project?.type('test "$(hearsay query count tenant=acme --user ann)" = 2003');
+  });
+});
+
+describe('a page of the coding part or the reference', () => {
+  /** The pages that vite.integration.test.ts, sql.test.ts and operating.integration.test.ts follow. */
+  const OTHERS =
+    /coding\/(react|vite)\.md|reference\/(sql|built-in-services|cli|errors|formats|import|limits|metrics)\.md/;
+
+  it('has code blocks only if a test follows it', () => {
+    const unfollowed = ['docs/coding', 'docs/reference']
+      .flatMap((folder) => filesIn(folder, '.md'))
+      .filter((page) => !PAGES.includes(page) && !OTHERS.test(page));
+    expect(unfollowed.filter((page) => blocks(page, '\\w*').length > 0)).to.deep.equal([]);
+  });
+});
