@@ -1,7 +1,6 @@
 /**
- * The error classes and the table of error codes, against which docs/reference/errors.md is tested. After a *definite* error
- * the operation certainly had no effect. After any other error the outcome is unknown: retry with the same update
- * id (rule A7).
+ * The error classes and the table of error codes. After a *definite* error the operation certainly had no effect.
+ * After any other error the outcome is unknown: retry with the same update id (rule A7).
  */
 
 import { isError } from './any-realm.js';
@@ -15,24 +14,50 @@ interface ErrorRule {
   readonly exitStatus: 1 | 2 | 3 | 4;
 }
 
+/** `npm run docs` turns the comments into the table of docs/reference/errors.md. */
 export const ERROR_CODES = {
-  /** The request or its arguments are malformed. */
+  /**
+   * The operation, an argument, the user or the write time is wrong, an id was reused, or the service has a bug.
+   * Remedy: Correct what the message names.
+   */
   INVALID: { definite: true, retriable: false, exitStatus: 2 },
-  /** The request is valid, but the current state does not allow it. */
+  /** The service refused the request, or its `apply` failed. Remedy: Read the state and decide again. */
   REFUSED: { definite: true, retriable: false, exitStatus: 1 },
-  /** Too few processes could be reached. */
+  /**
+   * A front end, enough replicas or a lookup's server cannot be reached.
+   * Remedy: Retry with the same id. `hearsay status` shows which replica is missing.
+   */
   UNAVAILABLE: { definite: false, retriable: true, exitStatus: 3 },
-  /** The deadline passed without an answer. */
+  /**
+   * No answer came in time. The message names any dependency that a replica lacks.
+   * Remedy: Retry with the same id, or raise the timeout. If only a lost disk held the dependency, replace or retire
+   * that replica.
+   */
   TIMEOUT: { definite: false, retriable: true, exitStatus: 3 },
-  /** Credentials are missing or invalid, or the user lacks the right. */
+  /**
+   * The token is missing, expired or another user's, the user lacks the right, or cluster keys differ.
+   * Remedy: Use the right token, user or key.
+   */
   UNAUTHORIZED: { definite: true, retriable: false, exitStatus: 1 },
-  /** A request, an answer or the state exceeds a limit. */
+  /**
+   * A request, an answer or a query exceeds a limit, the state is at its quota, or a disk is nearly full.
+   * Remedy: Send or request less at a time, or delete data.
+   */
   TOO_LARGE: { definite: true, retriable: false, exitStatus: 2 },
-  /** A queue is full or a rate limit is reached. Retry later. */
+  /**
+   * There are too many requests or connections, or a log is full.
+   * Remedy: Retry later. For a full log, restart or retire the absent member.
+   */
   OVERLOADED: { definite: false, retriable: true, exitStatus: 3 },
-  /** The update is too old to tell whether it was executed. */
+  /**
+   * The update is more than 24 hours old, or its large result was dropped, so its outcome is unknown.
+   * Remedy: Read the state.
+   */
   EXPIRED: { definite: false, retriable: false, exitStatus: 1 },
-  /** The two sides have incompatible versions. */
+  /**
+   * A process lacks the operation or an argument, or two sides share no version of the protocol or service.
+   * Remedy: Upgrade the processes that the message names.
+   */
   VERSION: { definite: true, retriable: false, exitStatus: 3 },
 } as const satisfies Record<string, ErrorRule>;
 

@@ -1,218 +1,255 @@
-/** All limits, each with its reason and any formula. A test checks that docs/reference/limits.md has a row for each. */
+/**
+ * All limits, those that users meet first. `npm run docs` turns the groups and comments into the tables of
+ * docs/reference/limits.md. A comment covers the limits up to the next comment, and "Beyond:" starts the consequence.
+ */
 
 export const LIMITS = {
-  /** One WebSocket message. Larger ones are refused by their header, before they are read. */
-  frameBytes: 4 * 1024 * 1024,
-  /** One encoded protocol message; several fit into a frame. */
-  messageBytes: 1024 * 1024,
-  /** Messages in one frame: bounds what one frame can cost to handle. */
-  frameMessages: 4096,
-  /** Any text in a message other than arguments: user, operation name, address, error message. */
-  stringLength: 1024,
-  /** A client token. Identity providers add kilobytes of claims. */
-  tokenLength: 16 * 1024,
-  /** The claims that a service sees, as JSON. They travel with each query, and fit into a token in base64. */
-  claimsBytes: 8 * 1024,
-  /** Tokens whose signature a front end remembers as correct. */
-  verifiedTokens: 4096,
-  /** Arguments of one operation, encoded: kv values are 64 KiB, plus key and shape. */
+  // Requests and answers
+
+  /** Encoded arguments of one operation. Beyond: TOO_LARGE. */
   argumentBytes: 128 * 1024,
-  /** A line piped to a client. It fits the largest arguments with every character escaped. */
-  lineBytes: 1024 * 1024,
-  /** A forced update's result as JSON, in UTF-16 units. Replicas keep and resend it until the client confirms it. */
-  resultLength: 256 * 1024,
-  /** Entries of a timestamp: enough for three members with 341 restarts each. Closing origins frees entries. */
-  timestampEntries: 1024,
-  /** Front ends announced to other processes. They fit into one message even with the longest names and addresses. */
-  frontendsTold: 256,
-  /** Nesting depth of lists and maps in arguments. */
+  /** Depth of lists and maps in arguments. Beyond: TOO_LARGE. */
   nesting: 64,
-  /** Nesting depth in a frame. An answer may wrap stored arguments a few times, and a frame wraps the answer. */
-  frameNesting: 128,
-  /** Causal updates that share one message and one record, and the memory of their arguments. */
-  groupUpdates: 256,
-  groupBytes: 128 * 1024,
-  /** Records in one gossip or fetch message. */
-  gossipRecords: 2000,
-  /** Encoded size at which a gossip message is full, whatever its number of records. */
-  gossipBytes: 512 * 1024,
-  /** A piece of a snapshot that a new replica is sent: one message. */
-  snapshotPartBytes: 512 * 1024,
-  /** A replica returns the free pages of its state once they take this much. */
-  reclaimedBytes: 4 * 1024 * 1024,
-  /** The free disk space that a replica keeps for its journal, besides the space for its state. */
-  diskMarginBytes: 256 * 1024 * 1024,
-  /** On Windows, a rename is retried this long while another program has the file open. */
-  renameRetryMs: 10_000,
-  /** Out-of-order records that wait in memory. Further records are dropped, and fetched later. */
-  earlyRecords: 20_000,
-  /**
-   * Updates in the update log, once for each record. Beyond this, the primary retires the members that lack the
-   * oldest records. At twice as many, the replica rejects new updates as OVERLOADED.
-   */
-  logRecords: 250_000,
-  /**
-   * Like `logRecords`, for the arguments in the update log and the forced log together. A replica with a heap of
-   * less than 2 GiB uses an eighth of its heap instead.
-   */
-  logBytes: 256 * 1024 * 1024,
-  /** Compacted logs that a member keeps in a temporary file for a joiner. A larger state allows its own size. */
-  archiveBytes: 1024 * 1024 * 1024,
-  /** The default size of the history that a replica keeps for the change feed. */
-  historyBytes: 1024 * 1024 * 1024,
-  /** A cursor of the change feed. It fits a timestamp with all its entries. */
-  cursorLength: 256 * 1024,
-  /** The memory of the row keys that the feed lists for one record; beyond, it names only the tables. */
-  changeKeyBytes: 4 * 1024 * 1024,
-  /** How long the cluster awaits the updates of a member that was retired at a log's limit (rule D10). */
-  absenceMs: 7 * 24 * 3_600_000,
-  /** The default quota of a state in memory; beyond, updates that add data are TOO_LARGE. */
-  quotaBytes: 2 * 1024 * 1024 * 1024,
-  /** The largest such quota. A snapshot is one buffer of at most 4 GiB, which also holds log entries and results. */
-  quotaBytesMax: 3 * 1024 * 1024 * 1024,
-  /** State hashes that a replica keeps of itself and of each member, until the other side has the same position. */
-  stateHashes: 8,
-  /** Results of forced updates that are kept for retries; beyond, a retry of the oldest is EXPIRED. */
-  resultsBytes: 64 * 1024 * 1024,
-  /** Arguments or answers in any one queue. Less than `bufferedBytes`, so that a full queue closes no connection. */
-  queueBytes: 16 * 1024 * 1024,
-  /** Requests that wait at a replica for an update they depend on; beyond: OVERLOADED. */
-  waitingRequests: 10_000,
-  /** Open requests beyond which an OVERLOADED replica rejects queries. Twice the threshold for OVERLOADED. */
-  queueForQueries: 2000,
-  /** Aborted recoveries that a replica reports to each connecting peer. Only one recovery runs at a time. */
-  plansGivenUp: 16,
-  /** Forced updates that a replica was asked for and has not answered; beyond: OVERLOADED. */
-  pendingForced: 10_000,
-  /** Forced updates that wait at the primary for their dependencies; beyond: OVERLOADED. */
-  parkedForced: 1000,
-  /** Forced updates that are ordered and not committed: together they fit into one message. */
-  uncommittedEntries: 256,
-  uncommittedBytes: 256 * 1024,
-  /** Requests a front end has under way; beyond: OVERLOADED. */
-  frontendRequests: 20_000,
-  /**
-   * Requests one client connection has under way; beyond: OVERLOADED. One whose timestamp has n entries
-   * counts as 1 + n / 16, rounded down, since all of them are kept until it ends: 4 MiB a connection.
-   */
-  connectionRequests: 4096,
-  /** Arguments of those requests. A request counts as one more for each 2 KiB. */
-  connectionBytes: 8 * 1024 * 1024,
-  /** Updates that a session has in flight without the option `pipeline` (rule A27). Later calls wait. */
-  burstUpdates: 1024,
-  /** Pending and failed updates of a store, and their arguments as JSON; beyond, `update` is TOO_LARGE. */
-  outboxUpdates: 10_000,
-  outboxBytes: 16 * 1024 * 1024,
-  /** Updates that a store sends at once. An outage of over a day can leave so many with an unknown outcome. */
-  outboxBatch: 64,
-  /** Done updates that a store keeps for a day. A restore may list them all as failed, so they fill half an outbox. */
-  doneUpdates: 5000,
-  doneBytes: 8 * 1024 * 1024,
-  /** Updates of which one query can ask whether its answer includes them (rule A28). */
-  soughtUpdates: 256,
-  /** Answers that a store keeps, and their size as JSON; beyond, it drops the oldest. */
-  cachedAnswers: 1000,
-  cachedBytes: 32 * 1024 * 1024,
-  /** Queries that share one quorum read. Further queries of the turn form another group. */
-  groupQueries: 256,
-  /** Arguments of such a group, and answers to it. Queries beyond either limit form further groups. */
-  groupQueryBytes: 256 * 1024,
-  /** Watches of one client connection, and of a front end. A watch counts once for each 2 KiB of arguments. */
-  connectionWatches: 4096,
-  frontendWatches: 100_000,
-  /** Watched queries that a front end runs at once, so that a burst of them leaves room for other requests. */
-  watchRuns: 256,
-  /** Answers that a front end keeps for watches, as JSON. */
-  watchedBytes: 64 * 1024 * 1024,
-  /** Memory of the answers that watches hold, from which a front end computes differences. */
-  baseBytes: 128 * 1024 * 1024,
-  /** Ranges and tables that are tracked for one watched query. */
-  watchedTables: 256,
-  /** Ranges that a front end follows. */
-  followedRanges: 200_000,
-  /** Rows that a replica reads to find the ranges of one watched query's joins. */
-  joinedRows: 2048,
-  /** Rows that a replica reads to find the changed ranges for one notice, and the ranges that it then lists. */
-  changedRows: 8192,
-  /** Wildcards in a LIKE or GLOB pattern. Each takes a level of the stack, which ends after about 4,000. */
-  patternWildcards: 1000,
-  /** Statements for which a replica warns that edition 2 would correct them. */
-  editionWarnings: 256,
-  /** Lookups outside the cluster that a front end has under way; beyond: OVERLOADED. */
-  lookups: 64,
-  /** Lookups of one client connection. A lookup takes seconds, and an update needs only one. */
-  connectionLookups: 8,
-  /** Connections of a listener. At the limit, the oldest connection without a hello is closed first. */
-  connections: 16_384,
-  /** Accepted connections from one address. A proxy needs many, but one machine must not lock other machines out. */
-  addressConnections: 12_288,
-  /** Lanes of one WebSocket. Released peers close a WebSocket with more. */
-  socketLanes: 2048,
-  /** Connections of a listener that owe their hello, and likewise their TLS handshake. Beyond, the oldest is closed. */
-  handshakes: 4096,
-  /** A connection without hello is closed after this long. */
-  helloMs: 5000,
-  /** Slots reserved for health checks and for connections that have not sent a hello yet. */
-  newcomers: 64,
-  /** Bytes a connection may send before its hello is accepted: a hello with a full timestamp, doubled. */
-  helloBytes: 128 * 1024,
-  /** A service's signature, deflated. Three fit into a hello; a larger signature leaves its schemas out. */
-  signatureBytes: 16 * 1024,
-  /** Replicas whose signatures a process remembers: as many as a hello lists members. */
-  signedReplicas: 64,
-  /** Header of one HTTP request: a session's timestamp in it may have all its entries, in both forms. */
-  httpHeaderBytes: 64 * 1024,
-  /** Body of one HTTP request. It fits the largest arguments with every character escaped. */
+  /** One encoded message, such as a query's answer. Beyond: TOO_LARGE. */
+  messageBytes: 1024 * 1024,
+  /** A forced update's result as JSON. Beyond: the update fails. */
+  resultLength: 256 * 1024,
+  /** Any text outside arguments, such as a user's name. Beyond: INVALID. */
+  stringLength: 1024,
+  /** A request's timeout. Beyond: INVALID. */
+  timeoutMs: 60_000,
+  /** A write time's lead over the members' median clock. Beyond: INVALID. */
+  stampAheadMs: 60_000,
+  /** A token. Identity providers add kilobytes of claims. Beyond: rejected. */
+  tokenLength: 16 * 1024,
+  /** A user's claims as JSON. They travel with each query. Beyond: TOO_LARGE. */
+  claimsBytes: 8 * 1024,
+  /** An HTTP body. It fits the largest arguments, fully escaped. Beyond: TOO_LARGE. */
   httpBodyBytes: 1024 * 1024,
-  /** An idle HTTP connection is closed after this long. A proxy must close first, and Google's waits for 600 s. */
-  httpIdleMs: 620_000,
-  /** Unanswered requests on one HTTP connection; beyond, the connection is closed. */
-  httpPipelinedRequests: 16,
-  /** Users whose idempotency keys one of a front end's 16 HTTP slots numbers; beyond, the lane starts new sessions. */
-  issuerSessions: 4096,
-  /** Pieces that one WebSocket message may come in: frameBytes / 4 KiB, what some libraries write at once. */
-  frameFragments: 1024,
-  /** A peer that sends nothing for this long, not even a pong, counts as dead. */
-  deadPeerMs: 10_000,
-  /** A dialled peer that has not finished the handshake by then counts as unreachable. */
-  dialMs: 5000,
-  /** How long a closing connection waits for the peer's close frame. */
-  closeMs: 2000,
-  /** How long a stopping front end waits for its open HTTP requests. */
-  httpDrainMs: 3000,
-  /** The shortest and the longest pause before a lost connection is dialled again. */
-  reconnectMinMs: 100,
-  reconnectMaxMs: 2000,
-  /** Bytes a slow reader may leave unread before its connection is closed. */
-  bufferedBytes: 32 * 1024 * 1024,
-  /**
-   * Names, keywords and operators in an administrator's statement. Each can take 200 bytes of SQLite's stack, and
-   * beyond 512 KiB the build for pages overwrites its own data without an error.
-   */
-  sqlTokens: 2000,
-  /** Rows of its answer, and their encoded size. Further rows are left out. */
+  /** A line piped to a client. Beyond: TOO_LARGE. */
+  lineBytes: 1024 * 1024,
+  /** A cursor of the change feed. Beyond: INVALID. */
+  cursorLength: 256 * 1024,
+  /** Row keys that the feed lists for one record. Beyond: it names only tables. */
+  changeKeyBytes: 4 * 1024 * 1024,
+  /** An answer of `hearsay sql`. Beyond: `truncated`. */
   sqlRows: 10_000,
   sqlBytes: 512 * 1024,
-  /** How long a query or check may run. It blocks its replica meanwhile (rule A25). */
+  /**
+   * Names, keywords and operators in its statement. Each can take 200 bytes of SQLite's stack, whose overflow at 512
+   * KiB is silent. Beyond: TOO_LARGE.
+   */
+  sqlTokens: 2000,
+  /**
+   * Wildcards in a LIKE or GLOB pattern, on a longer text. The stack ends after about 4,000. Beyond: the statement
+   * fails.
+   */
+  patternWildcards: 1000,
+
+  // Operations
+
+  /** A query or `check`, by default. Beyond: TOO_LARGE. */
   queryMs: 2000,
-  /** Replaces `queryMs` for a caller whose query has recently overrun. */
-  probationQueryMs: 100,
-  /** Such callers that a replica remembers. */
-  probationCallers: 1000,
-  /** Memory that a query may take. A replica with a heap of less than 1 GiB allows half of its heap instead. */
   queryBytes: 512 * 1024 * 1024,
-  /** How long an `apply` may run before the members decide its fate (rule A26). Less than `deadPeerMs`. */
+  /**
+   * An `apply`, by default. The time is less than `deadPeerMs`, and SQLite ends at 2 GiB. Beyond: the members decide.
+   */
   applyMs: 8000,
-  /** Like `queryBytes`, for an `apply`. SQLite itself ends at 2 GiB. */
   applyBytes: 1024 * 1024 * 1024,
-  /** Slow and overrunning updates whose fate a replica remembers. A snapshot soon makes the oldest needless. */
-  overrunUpdates: 1000,
-  /** An operation that blocks its replica for this long is logged and counted. */
+  /** `queryMs` for a caller who recently exceeded it. Beyond: TOO_LARGE. */
+  probationQueryMs: 100,
+  /** An operation's time. Beyond: logged as slow. */
   slowMs: 250,
-  /** Longest deadline a request may name. */
-  timeoutMs: 60_000,
-  /** A stamp this far ahead of the replica's clock is refused (rule A8). */
-  stampAheadMs: 60_000,
+
+  // Data
+
+  /** Default quota of a state in memory. Beyond: TOO_LARGE. */
+  quotaBytes: 2 * 1024 * 1024 * 1024,
+  /**
+   * The largest such quota. A snapshot, with its logs, is one buffer of at most 4 GiB.
+   * Beyond: the replica does not start.
+   */
+  quotaBytesMax: 3 * 1024 * 1024 * 1024,
+  /**
+   * Updates kept for an absent member, once for each record, and their arguments (at most an eighth of the heap).
+   * Beyond: a single absent member is retired; at twice the limit, OVERLOADED.
+   */
+  logRecords: 250_000,
+  logBytes: 256 * 1024 * 1024,
+  /** Time for that member to return (rule D10). Beyond: its updates older than a day go to `unsettled.json`. */
+  absenceMs: 7 * 24 * 3_600_000,
+  /** Default size of the change feed's history. Beyond: the oldest is dropped. */
+  historyBytes: 1024 * 1024 * 1024,
+  /** Forced results kept for retries. Beyond: a retry of the oldest large result is EXPIRED. */
+  resultsBytes: 64 * 1024 * 1024,
+  /** Disk space reserved for the write-ahead log, at most a quarter of the disk. Beyond: TOO_LARGE. */
+  diskMarginBytes: 256 * 1024 * 1024,
+  /** Free pages of a state. Beyond: the replica returns them. */
+  reclaimedBytes: 4 * 1024 * 1024,
+
+  // Offline stores
+
+  /** Pending and failed updates, and their arguments as JSON. Beyond: TOO_LARGE. */
+  outboxUpdates: 10_000,
+  outboxBytes: 16 * 1024 * 1024,
+  /** Updates sent at once. After an outage of over a day, their outcome can be unknown. Beyond: later ones wait. */
+  outboxBatch: 64,
+  /** Sent updates of unknown outcome (rule A28). Beyond: later ones wait. */
+  soughtUpdates: 256,
+  /**
+   * Done updates, kept for a day. A restore may fail them all, so they fill half an outbox. Beyond: the oldest is
+   * dropped.
+   */
+  doneUpdates: 5000,
+  doneBytes: 8 * 1024 * 1024,
+  /** Cached answers, as JSON. Beyond: the oldest is dropped. */
+  cachedAnswers: 1000,
+  cachedBytes: 32 * 1024 * 1024,
+
+  // Load
+
+  /**
+   * Connections to one port, with one for each session of a shared socket. Beyond: the oldest without a hello is
+   * closed, or HTTP 503.
+   */
+  connections: 16_384,
+  /** Those from one address. A proxy needs many, but must leave room for other machines. Beyond: HTTP 503. */
+  addressConnections: 12_288,
+  /**
+   * Open requests of a connection, and their arguments. Each 2 KiB, and each 16 timestamp entries, count as one more
+   * request. The library delays updates at half of the bytes.
+   * Beyond: OVERLOADED, definite.
+   */
+  connectionRequests: 4096,
+  connectionBytes: 8 * 1024 * 1024,
+  /** Open updates of a session without `pipeline` (rule A27). Beyond: later calls wait. */
+  burstUpdates: 1024,
+  /** Open requests of a front end. Half may wait for an earlier check. Beyond: OVERLOADED, definite. */
+  frontendRequests: 20_000,
+  /** Watches of a connection. Each 2 KiB of arguments count as one. Beyond: TOO_LARGE. */
+  connectionWatches: 4096,
+  /** Watches of a front end. Beyond: OVERLOADED. */
+  frontendWatches: 100_000,
+  /** Open lookups of a connection, and of a front end. Each takes seconds. Beyond: OVERLOADED, definite. */
+  connectionLookups: 8,
+  lookups: 64,
+  /** HTTP headers. They fit a full timestamp in both forms. Beyond: HTTP 431. */
+  httpHeaderBytes: 64 * 1024,
+  /** Open requests of an HTTP connection. Beyond: closed. */
+  httpPipelinedRequests: 16,
+  /** An idle HTTP connection. A proxy must close first, and Google's waits 600 s. Beyond: closed. */
+  httpIdleMs: 620_000,
+  /** Wait of a stopping front end for HTTP requests. Beyond: UNAVAILABLE. */
+  httpDrainMs: 3000,
+
+  // Internal: connections
+
+  /** One WebSocket message, checked before it is read. Beyond: closed (1009). */
+  frameBytes: 4 * 1024 * 1024,
+  /** Its fragments. Some libraries write 4 KiB at once. Beyond: closed (1008). */
+  frameFragments: 1024,
+  /** Messages in a frame. Beyond: closed with TOO_LARGE. */
+  frameMessages: 4096,
+  /** Depth in a frame, which wraps answers and arguments. Beyond: closed with TOO_LARGE. */
+  frameNesting: 128,
+  /**
+   * Entries of a timestamp: three members with 341 restarts each. Closed origins free entries. Beyond: closed with
+   * TOO_LARGE.
+   */
+  timestampEntries: 1024,
+  /** Streams on a WebSocket, as in released peers. Beyond: closed. */
+  socketLanes: 2048,
+  /** Connections that owe their hello, and likewise their TLS handshake. Beyond: the oldest is closed. */
+  handshakes: 4096,
+  /** Slots reserved for handshakes and health checks. */
+  newcomers: 64,
+  /** Time and input before a hello is accepted: twice a hello with a full timestamp. Beyond: closed. */
+  helloMs: 5000,
+  helloBytes: 128 * 1024,
+  /** Time to connect. Beyond: dialled again. */
+  dialMs: 5000,
+  /** A peer's silence, despite pings. Beyond: closed. */
+  deadPeerMs: 10_000,
+  /** Wait for the peer's close frame. Beyond: dropped. */
+  closeMs: 2000,
+  /** The random pause before a redial. Servers pause at most 200 ms in the first 5 s. */
+  reconnectMinMs: 100,
+  reconnectMaxMs: 2000,
+  /** Output that a peer has not read. Beyond: closed. */
+  bufferedBytes: 32 * 1024 * 1024,
+  /** Announced front ends. They fit into one message. Beyond: omitted. */
+  frontendsTold: 256,
+  /** A service's deflated signature. Three fit into a hello. Beyond: schemas are omitted. */
+  signatureBytes: 16 * 1024,
+  /** Signatures that a process keeps. Beyond: the oldest is dropped. */
+  signedReplicas: 64,
+  /** Tokens remembered as correct. Beyond: verified again. */
+  verifiedTokens: 4096,
+  /** Users with idempotency keys in each of 16 HTTP slots. Beyond: new sessions start. */
+  issuerSessions: 4096,
+
+  // Internal: replicas
+
+  /** Causal updates that share a record, and their arguments. Beyond: another group. */
+  groupUpdates: 256,
+  groupBytes: 128 * 1024,
+  /** Queries that share a quorum read, and their arguments or answers. Beyond: another group. */
+  groupQueries: 256,
+  groupQueryBytes: 256 * 1024,
+  /** One gossip or fetch message. Beyond: another message. */
+  gossipRecords: 2000,
+  gossipBytes: 512 * 1024,
+  /** One piece of a snapshot. Beyond: another message. */
+  snapshotPartBytes: 512 * 1024,
+  /** Out-of-order records in memory. Beyond: fetched later. */
+  earlyRecords: 20_000,
+  /**
+   * Any one queue of requests, answers or records. Less than `bufferedBytes`, so a full queue closes no connection.
+   * Beyond: OVERLOADED.
+   */
+  queueBytes: 16 * 1024 * 1024,
+  /** Requests that wait for dependencies. Beyond: OVERLOADED. */
+  waitingRequests: 10_000,
+  /** Open requests of an OVERLOADED replica: twice that status's threshold. Beyond: queries are rejected. */
+  queueForQueries: 2000,
+  /** Unanswered forced updates. Beyond: OVERLOADED. */
+  pendingForced: 10_000,
+  /** Forced updates that wait for dependencies at the primary. Beyond: OVERLOADED. */
+  parkedForced: 1000,
+  /** Ordered but uncommitted forced updates. They fit into one message. Beyond: later ones wait. */
+  uncommittedEntries: 256,
+  uncommittedBytes: 256 * 1024,
+  /** Compacted logs kept in a file for a joiner. A larger state allows its own size. Beyond: the join restarts. */
+  archiveBytes: 1024 * 1024 * 1024,
+  /** Uncompared state hashes for each member. Beyond: the oldest is dropped. */
+  stateHashes: 8,
+  /** Aborted recoveries reported to peers. Beyond: the oldest is dropped. */
+  plansGivenUp: 16,
+  /** Callers under `probationQueryMs`. Beyond: the oldest is dropped. */
+  probationCallers: 1000,
+  /** Outcomes of slow updates, kept until a snapshot. Beyond: the oldest is dropped. */
+  overrunUpdates: 1000,
+  /** Warnings about statements that edition 2 corrects. Beyond: omitted. */
+  editionWarnings: 256,
+  /** Retries on Windows to rename an open file. Beyond: the write fails. */
+  renameRetryMs: 10_000,
+
+  // Internal: live queries
+
+  /** Watched queries that a front end runs at once, to leave room for other requests. Beyond: later ones wait. */
+  watchRuns: 256,
+  /** Answers kept for watches, as JSON. Beyond: queries run again. */
+  watchedBytes: 64 * 1024 * 1024,
+  /** Answers from which differences are computed. Beyond: whole answers are sent. */
+  baseBytes: 128 * 1024 * 1024,
+  /** Ranges and tables tracked for one query. Beyond: it follows wider ones. */
+  watchedTables: 256,
+  /** Ranges that a front end follows. Beyond: queries follow whole tables. */
+  followedRanges: 200_000,
+  /** Rows read to find the ranges of one query's joins. Beyond: it follows the whole table. */
+  joinedRows: 2048,
+  /** Rows read, and ranges listed, for one change notice. Beyond: all queries on those columns run again. */
+  changedRows: 8192,
 } as const;
 
 /** The space that stays free for a replica's journal. It takes at most a quarter of a small disk. */

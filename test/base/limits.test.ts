@@ -1,10 +1,31 @@
 import { expect } from 'chai';
 import { LIMITS } from '../../src/base/limits.js';
+import { filesIn, read } from '../docs/pages.js';
+
+/** The limits that input from outside can reach. */
+const EXPOSED = `
+  frameBytes messageBytes frameMessages stringLength argumentBytes timestampEntries frontendsTold nesting frameNesting
+  historyBytes quotaBytes queueBytes waitingRequests queueForQueries pendingForced parkedForced uncommittedEntries
+  uncommittedBytes frontendRequests connectionRequests connectionBytes patternWildcards lookups connectionLookups
+  connections addressConnections socketLanes handshakes helloMs newcomers helloBytes httpHeaderBytes httpBodyBytes
+  httpIdleMs httpPipelinedRequests frameFragments deadPeerMs bufferedBytes sqlTokens sqlRows sqlBytes queryMs
+  probationQueryMs applyMs timeoutMs stampAheadMs`;
 
 describe('limits', () => {
   it('are whole numbers above 0', () => {
     for (const [name, limit] of Object.entries(LIMITS)) {
       expect(Number.isSafeInteger(limit) && limit > 0, name).to.equal(true);
+    }
+  });
+
+  it('have a test if outside input can reach them', () => {
+    const tests = filesIn('test', '.ts')
+      .filter((file) => !file.startsWith('test/docs/') && file !== 'test/base/limits.test.ts')
+      .map(read)
+      .join('\n');
+    for (const limit of EXPOSED.trim().split(/\s+/)) {
+      expect(LIMITS).to.have.property(limit);
+      expect(tests, limit).to.match(new RegExp(`\\b(LIMITS\\.${limit}\\b|${limit}: )`));
     }
   });
 

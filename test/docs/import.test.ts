@@ -5,8 +5,8 @@ import { tableRows } from './pages.js';
 const codesIn = (cell = ''): string[] =>
   Array.from(cell.matchAll(/`([^`]+)`/g), ([, code = '']) => code);
 
-describe('docs/reference/import.md', () => {
-  const rows = tableRows('docs/reference/import.md');
+describe('docs/reference/built-in-services.md', () => {
+  const rows = tableRows('docs/reference/built-in-services.md');
 
   it('shows what numbers are read as', () => {
     const numbers = rows.filter(([, is = '']) => /^`[0-9.]+`$/.test(is));

@@ -1,4 +1,4 @@
-/** The metrics of a front end. docs/operating/monitoring.md has the same table. */
+/** The metrics of a front end. `npm run docs` lists them in docs/reference/metrics.md. */
 
 import type { Name } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';

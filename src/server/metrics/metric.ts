@@ -9,7 +9,7 @@ export interface Sample {
 export interface Metric<Source> {
   readonly name: string;
   readonly type: 'counter' | 'gauge' | 'histogram';
-  /** Also the metric's line in docs/operating/monitoring.md. */
+  /** Also the metric's line in docs/reference/metrics.md. */
   readonly help: string;
   readonly labels: readonly string[];
   /** A value by itself is that of a metric without labels. */

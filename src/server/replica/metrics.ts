@@ -1,4 +1,4 @@
-/** The metrics of a replica. docs/operating/monitoring.md has the same table. */
+/** The metrics of a replica. `npm run docs` lists them in docs/reference/metrics.md. */
 
 import type { MemberLag, ReplicaFigures } from './report.js';
 import type { MemberComparison } from './state/comparison-results.js';

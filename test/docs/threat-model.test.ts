@@ -1,9 +1,9 @@
 import { expect } from 'chai';
 import { read, tableRows } from './pages.js';
 
-describe('docs/operating/security.md', () => {
+describe('docs/internals/threat-model.md', () => {
   it('shows each promise by a test that there is', () => {
-    const promises = tableRows('docs/operating/security.md').filter(([, , shown = '']) =>
+    const promises = tableRows('docs/internals/threat-model.md').filter(([, , shown = '']) =>
       shown.includes(']('),
     );
     expect(promises).to.have.length.greaterThan(7);

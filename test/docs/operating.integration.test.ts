@@ -1,0 +1,249 @@
+/** Follows the operating pages and the reference as an operator does, with the commands of their code blocks. */
+
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { zipSync } from 'fflate';
+import initSqlJs from 'sql.js';
+import { LonePostgres } from '../../bench/beside/lone-postgres.js';
+import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
+import { until } from '../../lab/processes/until.js';
+import { PostcodeSite } from '../integration/support/postcode-site.js';
+import { RealEtcd } from '../platform/discovery/real-etcd.js';
+import { blocks, filesIn, read, ROOT } from './pages.js';
+import { Site } from './site.js';
+
+const PROGRAMS = ['bash', 'createdb', 'curl', 'etcd', 'prometheus', 'sha256sum'];
+const REFERENCE = ['built-in-services', 'cli', 'errors', 'formats', 'limits', 'metrics'];
+const PAGES = [
+  ...filesIn('docs/operating', '.md').filter((page) => !page.endsWith('/performance.md')),
+  ...REFERENCE.map((name) => `docs/reference/${name}.md`),
+];
+const FRONTEND = '--frontend 10.0.0.1:7100';
+
+describe('the operating pages (left out without one of their programs)', function () {
+  this.timeout(120_000);
+  const unused = new Set(PAGES.flatMap((page) => blocks(page, '\\w*')));
+
+  /** Returns the first block of a page that contains `text`. */
+  function block(name: string, text: string): string {
+    const page = PAGES.find((each) => each.endsWith(`/${name}.md`)) ?? name;
+    const found = blocks(page, '\\w*').find((each) => each.includes(text));
+    if (found === undefined) throw new Error(`${page} has no block with "${text}"`);
+    unused.delete(found);
+    return found;
+  }
+
+  before(function () {
+    if (PROGRAMS.some((name) => folderWith([name], foldersOnPath()) === null)) this.skip();
+  });
+
+  describe('on three machines', () => {
+    let site: Site;
+    let mistakeTime: string;
+
+    const follow = (page: string, text: string): Promise<string> => site.run(block(page, text));
+    const valueAt = (machine: number): Promise<string> =>
+      site.shell(`hearsay query get key=a --consistency fresh --frontend 10.0.0.${machine}:7100`);
+    const members = async (): Promise<string[]> => {
+      const status = await site.shell(`hearsay status --json ${FRONTEND}`);
+      const { members: all } = JSON.parse(status) as { members: { name: string }[] };
+      return all.map(({ name }) => name).sort();
+    };
+
+    async function valuesIn(file: string): Promise<string> {
+      const database = new (await initSqlJs()).Database(readFileSync(join(site.folder, file)));
+      return JSON.stringify(database.exec('SELECT * FROM entries'));
+    }
+
+    before(() => {
+      site = new Site();
+    });
+
+    after(() => site.close());
+
+    it('start a cluster', async () => {
+      await follow('deploy', 'key make');
+      // On 127.0.0.1 only this setting makes a front end require tokens.
+      site.environment['HEARSAY_TOKEN_KEY'] = site.environment['HEARSAY_CLUSTER_KEY'];
+      await follow('deploy', '--name rm-3');
+      expect((await follow('deploy', 'HEARSAY_TOKEN=')).match(/ACTIVE/g)).to.have.length(3);
+      await site.shell(`hearsay update set key=a value=precious ${FRONTEND}`);
+    });
+
+    it('start Prometheus, and check the health', async () => {
+      await follow('monitoring', 'prometheus.token');
+      const configuration = await site.localize(block('monitoring', 'scrape_configs'));
+      writeFileSync(join(site.folder, 'prometheus.yml'), configuration);
+      writeFileSync(join(site.folder, 'alerts.yml'), read('deploy/alerts.yml'));
+      const files = '--config.file=prometheus.yml --storage.tsdb.path=series';
+      await site.run(`prometheus ${files} --web.listen-address=10.0.0.9:9090`);
+      expect(await follow('monitoring', '/livez')).to.include('ready');
+    });
+
+    it('make and revoke a token', async () => {
+      expect(await follow('security', 'token revoke')).to.include('"precious"');
+      const ask = () => site.shell(`hearsay status ${FRONTEND} --token 42.token`).catch(String);
+      await until('the revocation', async () => (await ask()).includes('was revoked'));
+    });
+
+    it('drain a replica', async () => {
+      expect(await follow('operate', 'offline')).to.match(/rm-2 .*OFFLINE/);
+      expect(await follow('operate', 'hearsay status --frontend'))
+        .to.match(/^hearsay .*: everywhere\nservice .*: all processes$/m)
+        .and.not.include('OFFLINE');
+    });
+
+    it('back up and export', async () => {
+      expect(await follow('backup', 'verify kv.hearsay')).to.include('is whole');
+      expect(await follow('backup', 'gzip')).to.include('is whole');
+      const [hash] = (await follow('formats', 'sha256sum')).split(' ');
+      expect(await site.shell('head -n 1 kv.hearsay')).to.equal(`hearsay backup 1 ${hash}\n`);
+      await follow('backup', '--format csv');
+      expect(await valuesIn('kv.sqlite')).to.include('precious');
+      expect(await site.shell('cat tables/*.csv')).to.include('precious');
+    });
+
+    it('archive a mistake, and export the state before it', async () => {
+      expect(await follow('backup', 'hearsay archive')).to.include('restores any time');
+      await site.shell(`hearsay update set key=a value=newer ${FRONTEND}`);
+      mistakeTime = new Date().toISOString();
+      await site.shell(`hearsay update delete key=a ${FRONTEND}`);
+      const deletedTime = new Date().toISOString();
+      await until('the end of the archive', async () => {
+        const report = await site.shell('hearsay verify kv-archive --json');
+        return (JSON.parse(report) as { until: string }).until > deletedTime;
+      });
+      site.replacements.set('--until 14:04', `--until ${mistakeTime}`);
+      await follow('backup', 'before.sqlite');
+      expect(await valuesIn('before.sqlite')).to.include('newer');
+    });
+
+    it('scrape all six ports', async () => {
+      const ask = "curl --fail 10.0.0.9:9090/api/v1/query --data-urlencode 'query=sum(up)'";
+      await until('all targets', async () => (await site.shell(ask)).includes('"6"'), 300);
+      await site.stop('prometheus');
+    });
+
+    it('rebuild a replica', async () => {
+      await follow('emergencies', 'hearsay rebuild');
+      expect(await site.shell('ls /var/lib/hearsay', '10.0.0.3')).to.include('rm-3.retired-');
+    });
+
+    it('recover from a lost majority', async () => {
+      await Promise.all([site.stop('--name rm-2'), site.stop('--name rm-3')]);
+      await follow('emergencies', 'hearsay recover');
+      expect(await members()).to.deep.equal(['rm-1']);
+    });
+
+    it('return the whole cluster to a point in time', async () => {
+      await site.stop('');
+      await follow('backup', 'restore kv-archive');
+      expect(await site.shell('cat lost.jsonl')).to.include('"delete"');
+      await follow('deploy', '--name rm-3');
+      expect(await valueAt(3)).to.equal('"newer"\n');
+    });
+
+    it('replace a dead machine', async () => {
+      await site.stop('--name rm-2');
+      expect(await follow('emergencies', 'HEARSAY_TOKEN=')).to.match(/rm-2 .*UNREACHABLE/);
+      expect(await follow('emergencies', '--replace')).to.match(/rm-2 .*ACTIVE/);
+      expect(await valueAt(5)).to.equal('"newer"\n');
+    });
+
+    it('replace a running machine', async () => {
+      await follow('operate', 'hearsay retire');
+      expect(await members()).to.deep.equal(['rm-1', 'rm-2', 'rm-4']);
+    });
+
+    it('try a backup on one machine', async () => {
+      await site.stop('');
+      for (const name of ['CLUSTER_KEY', 'TOKEN_KEY', 'TOKEN'])
+        site.environment[`HEARSAY_${name}`] = undefined;
+      const output = await site.shell(block('backup', '--data new'), undefined, 'get key=a\n');
+      expect(output).to.match(/^"precious"$/m);
+    });
+  });
+
+  describe('on one machine', () => {
+    let site: Site;
+
+    beforeEach(() => {
+      site = new Site();
+    });
+
+    afterEach(() => site.close());
+
+    const answers = (script: string, lines: string): Promise<string> =>
+      site.shell(script, undefined, lines);
+
+    it('start separate processes', async () => {
+      await site.run(block('deploy', 'hearsay frontend'));
+      expect(await site.shell(`hearsay query get key=a ${FRONTEND}`)).to.equal('null\n');
+    });
+
+    it('discover a cluster in etcd', async () => {
+      const etcd = await RealEtcd.start();
+      try {
+        site.replacements.set('10.0.0.9:2379', etcd.address);
+        expect(await site.run(block('deploy', 'etcd://'))).to.match(/rm-1 .*ACTIVE/);
+      } finally {
+        await etcd.close();
+      }
+    });
+
+    it('keep the state on disk', async () => {
+      const script = block('storage', '--state disk');
+      expect(await answers(script, 'set key=a value=1\nget key=a\n')).to.match(/\n1\n$/);
+    });
+
+    it('keep the state in PostgreSQL', async function () {
+      const postgres = (await LonePostgres.start()) ?? this.skip();
+      try {
+        await postgres.ask("CREATE ROLE hearsay LOGIN CREATEDB PASSWORD 'secret'");
+        site.environment['PGPASSWORD'] = 'secret';
+        const script = block('storage', 'createdb').replaceAll('5432', new URL(postgres.url).port);
+        expect(await answers(script, 'set key=a value=1\nget key=a\n')).to.match(/\n1\n$/);
+      } finally {
+        await postgres.close();
+      }
+    });
+
+    it('import a release of MovieLens', async () => {
+      const files = filesIn('db/movies', '.csv').map((file) => [file, Buffer.from(read(file))]);
+      const zip = zipSync(Object.fromEntries(files) as Record<string, Buffer>);
+      writeFileSync(join(site.folder, 'ml-latest-small.zip'), zip);
+      const script = block('built-in-services', 'hearsay import');
+      expect(await answers(script, 'movie movieId=1\n')).to.include('"title"');
+    });
+
+    it('order food', async () => {
+      const [command, output] = block('built-in-services', '$ hearsay').slice(2).split('\nEND\n');
+      const postcodes = await PostcodeSite.open();
+      try {
+        const flags = `--postcodes-io ${postcodes.url} --getthedata ${postcodes.url}`;
+        site.replacements.set('--service hungry', `--service hungry ${flags}`);
+        expect(await site.shell(`${command}\nEND`)).to.equal(output);
+      } finally {
+        await postcodes.close();
+      }
+    });
+
+    it('limit the time of service code', async () => {
+      await site.shell('mkdir node_modules');
+      symlinkSync(ROOT, join(site.folder, 'node_modules/hearsay'));
+      symlinkSync(join(ROOT, 'node_modules/zod'), join(site.folder, 'node_modules/zod'));
+      writeFileSync(join(site.folder, 'slow.mjs'), block('limits', 'defineService'));
+      expect(await answers('hearsay up 1 1 --service ./slow.mjs --ephemeral', 'spin\n')).to.match(
+        /^error TOO_LARGE: .*ran longer than 200 ms/,
+      );
+    });
+  });
+
+  describe('in all', () => {
+    it('have no block that no test runs', () => {
+      // certificates.integration.test.ts runs the blocks on TLS.
+      expect([...unused].filter((each) => !each.includes('ca.pem'))).to.deep.equal([]);
+    });
+  });
+});
