@@ -1,11 +1,12 @@
 /**
- * Makes the pictures of the README: `npm run pictures`. Starts clusters of its own on free ports, does
- * something on the page in Chromium, and photographs it into docs/pictures.
+ * `npm run pictures [NAME…]` renews the pictures in docs/pictures. It starts clusters of its own on free ports, and
+ * uses their pages in Chromium and the terminal client in tmux.
  */
 
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { chromium } from 'playwright-core';
 
@@ -97,7 +98,105 @@ async function cutOffRegion(page) {
   await page.waitForTimeout(1000);
 }
 
+/** Rates a film in the terminal client, and returns the screen with its escape sequences. */
+async function captureTerminal() {
+  const tmux = (...words) =>
+    execFileSync('tmux', ['-u', '-L', `hearsay-pictures-${process.pid}`, ...words], {
+      encoding: 'utf8',
+    });
+  const type = async (keys, awaited) => {
+    // The client takes a burst of keys for pasted text.
+    for (const key of keys) {
+      tmux('send-keys', key);
+      await sleep(100);
+    }
+    for (let tries = 0; !awaited.test(tmux('capture-pane', '-p')); tries++) {
+      if (tries === 600)
+        throw new Error(`the screen lacks ${awaited}:\n${tmux('capture-pane', '-p')}`);
+      await sleep(100);
+    }
+  };
+  const size = ['-x', '110', '-y', '27'];
+  tmux(
+    '-f',
+    '/dev/null',
+    'new-session',
+    '-d',
+    '-c',
+    root,
+    ...size,
+    './launch.sh 2 4 42 --ephemeral',
+  );
+  try {
+    await type([], /cluster started/);
+    await type(['Enter', '1', 'Enter'], /3\.99/);
+    await type(
+      ['Escape', ...Array(10).fill('Down'), 'Enter', '1', 'Down', '4', '.', '5', 'Enter'],
+      /then rm-\d rm-\d/,
+    );
+    return tmux('capture-pane', '-p', '-e');
+  } finally {
+    tmux('kill-server');
+  }
+}
+
+const COLOURS = [
+  '#1e1e1e',
+  '#f47067',
+  '#57ab5a',
+  '#daaa3f',
+  '#539bf5',
+  '#c297ff',
+  '#39c5cf',
+  '#d4d4d4',
+];
+
+/** Turns a screen into HTML. It knows only the attributes that the client uses. */
+function htmlOf(screen) {
+  let look = {};
+  const spans = screen.split('\x1b[').map((part, index) => {
+    const [, codes = '', text = part] = (index > 0 && /^([\d;]*)m(.*)/s.exec(part)) || [];
+    for (const code of codes.split(';').map(Number)) {
+      if (code === 0) look = {};
+      else if (code < 10) look[code] = true;
+      else if (code < 40 || code >= 90) look.colour = COLOURS[code % 10];
+    }
+    const { 1: isBold, 4: isUnderlined, 7: isInverse, colour = COLOURS[7] } = look;
+    const style = [
+      isInverse ? `color:${COLOURS[0]};background:${colour}` : `color:${colour}`,
+      isBold ? 'font-weight:bold' : '',
+      isUnderlined ? 'text-decoration:underline' : '',
+    ];
+    return `<span style="${style.join(';')}">${text.replaceAll('&', '&amp;').replaceAll('<', '&lt;')}</span>`;
+  });
+  const style = `display:inline-block;padding:12px;background:${COLOURS[0]};font:17px/20px 'DejaVu Sans Mono',monospace`;
+  return `<pre style="${style}">${spans.join('')}</pre>`;
+}
+
+async function photographTerminal(name) {
+  const html = htmlOf(await captureTerminal());
+  const browser = await chromium.launch({ executablePath });
+  try {
+    const page = await browser.newPage();
+    await page.setContent(html);
+    await page.locator('pre').screenshot({ path: join(pictures, `${name}.png`) });
+  } finally {
+    await browser.close();
+  }
+}
+
+const PICTURES = {
+  gossip: (name) => photograph('movies', name, rateFilms),
+  order: (name) => photograph('hungry', name, orderFood),
+  regions: (name) => photograph('kv', name, cutOffRegion, ['--regions', '3'], 1140),
+  terminal: photographTerminal,
+};
+
+const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PICTURES);
+const unknown = names.find((name) => !Object.hasOwn(PICTURES, name));
+if (unknown !== undefined)
+  throw new Error(
+    `there is no picture ${unknown}; choose from ${Object.keys(PICTURES).join(', ')}`,
+  );
 mkdirSync(pictures, { recursive: true });
-await photograph('movies', 'gossip', rateFilms);
-await photograph('hungry', 'order', orderFood);
-await photograph('kv', 'regions', cutOffRegion, ['--regions', '3'], 1140);
+for (const name of names) await PICTURES[name](name);
