@@ -62,7 +62,7 @@ function compileModules() {
   if (tsc.status !== 0) process.exit(tsc.status ?? 1);
 }
 
-/** Strips the types from the examples, which the guide runs right after a launch. */
+/** Strips the types from the examples, which the quick start runs right after a launch. */
 function compileExamples() {
   buildSync({
     entryPoints: ['examples/*.ts'],

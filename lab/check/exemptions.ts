@@ -1,6 +1,6 @@
 /**
  * Every case in which the simulator and chaos waive a check. Each exemption quotes the sentence of
- * docs/concepts/guarantees.md that permits it, and a run prints how often each applied.
+ * docs/reference/guarantees.md that permits it, and a run prints how often each applied.
  */
 
 import type { History, HistoryOperation, Loss } from './history.js';

@@ -6,7 +6,6 @@ import { COMMANDS, flagsOf } from '../tools/cli/command-line.js';
 import { allPages, blocks, filesIn, prose, read, ROOT } from './pages.js';
 
 interface Manifest {
-  readonly version: string;
   readonly engines: { readonly node: string };
   readonly scripts: Readonly<Record<string, string>>;
 }
@@ -75,12 +74,10 @@ describe('commands on the pages', () => {
 describe('versions on the pages', () => {
   it('are those of package.json', () => {
     const [, node = ''] = /^>=(\d+\.\d+)/.exec(manifest.engines.node) ?? [];
-    for (const page of ['README.md', 'CONTRIBUTING.md']) {
+    for (const page of ['README.md', 'CONTRIBUTING.md', 'docs/start/quick-start.md']) {
       const told = [...read(page).matchAll(/Node (\d+\.\d+) or newer/g)].map((match) => match[1]);
       expect(told, page).to.deep.equal([node]);
     }
-    const [, release = ''] = /^(\d+\.\d+)\./.exec(manifest.version) ?? [];
-    expect(read('README.md')).to.include(`Version ${release} has`);
   });
 
   it('of the protocol is the one that is spoken', () => {

@@ -18,8 +18,10 @@ async function output(example: string): Promise<string> {
 describe('examples', function () {
   this.timeout(60_000);
 
-  it('quick-start prints what the README shows', async () => {
-    const shown = blocks('README.md', 'console').find((block) => block.includes('quick-start.js'));
+  it('quick-start prints what its page shows', async () => {
+    const shown = blocks('docs/start/quick-start.md', 'console').find((block) =>
+      block.includes('quick-start.js'),
+    );
     expect(shown).to.equal(`$ node dist/examples/quick-start.js\n${await output('quick-start')}`);
   });
 

@@ -1,18 +1,15 @@
 /** The simulator and chaos may waive only what the guarantees leave open. */
 
-import { readFileSync } from 'node:fs';
 import { expect } from 'chai';
 import { EXEMPTIONS } from '../../lab/check/exemptions.js';
+import { read } from './pages.js';
 
-describe('docs/concepts/guarantees.md', () => {
+const PAGE = 'docs/reference/guarantees.md';
+
+describe(PAGE, () => {
   it('contains the sentence of every exemption', () => {
-    const page = readFileSync(
-      new URL('../../../docs/concepts/guarantees.md', import.meta.url),
-      'utf8',
-    );
-    const text = page.replace(/\s+/g, ' ');
-    expect(Object.values(EXEMPTIONS).filter((sentence) => !text.includes(sentence))).to.deep.equal(
-      [],
-    );
+    const text = read(PAGE).replace(/\s+/g, ' ');
+    const missing = Object.values(EXEMPTIONS).filter((sentence) => !text.includes(sentence));
+    expect(missing).to.deep.equal([]);
   });
 });

@@ -1,4 +1,4 @@
-/** The requests on the pages, as typed, and the client in Python: against one cluster. */
+/** Runs the Python client against a cluster, and compares the reference's HTTP statuses with the code. */
 
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -7,7 +7,7 @@ import { expect } from 'chai';
 import { type Cluster, startCluster } from '../../src/index.js';
 import { STATUS_OF } from '../../src/server/http/answers.js';
 import { movies } from '../../src/services/movies/movies.js';
-import { blocks, read, ROOT, tableRows } from './pages.js';
+import { read, ROOT, tableRows } from './pages.js';
 
 const run = promisify(execFile);
 
@@ -15,21 +15,6 @@ const hasPython = spawnSync('python3', ['--version']).status === 0;
 
 /** Between what two commands print. */
 const BORDER = '\n=====\n';
-
-interface Step {
-  readonly command: string;
-  readonly shown: string;
-}
-
-/** The commands of a page's blocks with what they print there. */
-const stepsOf = (page: string, word: string): Step[] =>
-  blocks(page, 'console')
-    .filter((block) => block.includes(word))
-    .flatMap((block) => block.split(/^\$ /m).slice(1))
-    .map((step) => {
-      const [command = '', ...shown] = step.split('\n');
-      return { command, shown: shown.join('\n') };
-    });
 
 describe('HTTP as the pages show it', function () {
   this.timeout(60_000);
@@ -53,13 +38,6 @@ describe('HTTP as the pages show it', function () {
     const { stdout } = await run('bash', ['-c', script], { cwd: ROOT });
     return stdout.split(BORDER).slice(0, -1);
   }
-
-  it('answers what stands there', async () => {
-    const steps = stepsOf('README.md', 'curl');
-    expect(steps.length).to.be.greaterThan(0);
-    const answers = await printed(steps.map(({ command }) => command));
-    expect(answers).to.deep.equal(steps.map(({ shown }) => shown));
-  });
 
   it('has a client in Python that passes by who does not answer, and says what is wrong', async function () {
     if (!hasPython) this.skip();

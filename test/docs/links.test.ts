@@ -3,6 +3,7 @@ import { existsSync, statSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { allPages, anchors, filesIn, prose, read, ROOT } from './pages.js';
 
+const INDEX = 'docs/README.md';
 const LINK = /\[[^\]]*\]\(([^)\s]+)\)/g;
 const CITED_PAGE = /\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g;
 
@@ -38,23 +39,19 @@ describe('links and citations', () => {
     expect(missing).to.deep.equal([]);
   });
 
-  it('every page is reached from the README', () => {
-    const reached = new Set<string>();
-    const toRead = ['README.md'];
-    for (let page = toRead.pop(); page !== undefined; page = toRead.pop()) {
-      if (reached.has(page)) continue;
-      reached.add(page);
-      for (const [, target = ''] of prose(page).matchAll(LINK)) {
-        const file = posix.join(posix.dirname(page), target.split('#')[0] ?? '');
-        if (file.endsWith('.md') && existsSync(join(ROOT, file))) toRead.push(file);
-      }
-    }
-    const pages = filesIn('docs', '.md');
-    expect(pages.filter((page) => !reached.has(page))).to.deep.equal([]);
+  it('lead from the README to the index, which lists every page', () => {
+    const linkedFrom = (page: string): string[] =>
+      Array.from(prose(page).matchAll(LINK), ([, target = '']) =>
+        posix.join(posix.dirname(page), target),
+      );
+    expect(linkedFrom('README.md')).to.include(INDEX);
+    const listed = new Set([INDEX, ...linkedFrom(INDEX)]);
+    const missing = filesIn('docs', '.md').filter((page) => !listed.has(page));
+    expect(missing, `add a row to ${INDEX}`).to.deep.equal([]);
   });
 
   it('in code, messages and deployment files name pages and headings that exist', () => {
-    const citations = ['src', 'lab', 'bench', 'scripts', 'examples', 'deploy']
+    const citations = ['src', 'test', 'lab', 'bench', 'db', 'scripts', 'examples', 'deploy']
       .flatMap((folder) => filesIn(folder, ''))
       .filter((file) => !file.includes('node_modules') && statSync(join(ROOT, file)).isFile())
       .flatMap((file) =>

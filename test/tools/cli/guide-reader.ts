@@ -11,6 +11,7 @@ import {
   readFileSync,
   realpathSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -20,7 +21,9 @@ import { read, ROOT } from '../../docs/pages.js';
 
 const NPM = `#!/bin/sh
 PATH="$PWD/node_modules/.bin:$PATH"
-if [ "$1" = install ]; then
+if [ "$1" = link ]; then
+  ln -sfn '${ROOT}/dist/src/program/main.js' "$(dirname "$0")/hearsay"
+elif [ "$1" = install ]; then
   mkdir -p node_modules/.bin
   ln -sfn '${ROOT}' node_modules/hearsay
   ln -sfn '${ROOT}/node_modules/zod' node_modules/zod
@@ -33,6 +36,13 @@ fi
 const NPX = `#!/bin/sh
 PATH="$PWD/node_modules/.bin:$PATH" exec "$@"
 `;
+
+/** The real launcher would build, and keep its data in this checkout. .ci/readme-launch runs the real one. */
+const LAUNCH = `#!/bin/sh
+exec '${ROOT}/dist/src/program/main.js' up --data data "$@"
+`;
+
+const STARTS_CLUSTER = /^(npm start|\.\/launch\.sh|hearsay up)\b/;
 
 interface Printed {
   readonly status: number | null;
@@ -56,6 +66,12 @@ export class GuideReader {
     }
   }
 
+  /** Makes the reader's folder look like a clone that is built. */
+  enterClone(): void {
+    writeFileSync(join(this.#folder, 'launch.sh'), LAUNCH, { mode: 0o755 });
+    symlinkSync(join(ROOT, 'dist'), join(this.#folder, 'dist'));
+  }
+
   /** Does all that stands in the page's blocks, one after the other. */
   async follow(page: string): Promise<void> {
     const text = read(page);
@@ -66,7 +82,9 @@ export class GuideReader {
         await this.#type(block, blocks[number + 1]?.[1] === '');
       } else if (language === 'console') await this.#compare(block);
       else if (language === 'diff') this.#change(block, text.slice(0, index));
-      else expect(shape(this.#last.text)).to.include.members(shape(block));
+      else if (language === '') expect(shape(this.#last.text)).to.include.members(shape(block));
+      // A `ts` block is part of an example that the page runs, and a `text` block is a drawing.
+      else expect(language).to.be.oneOf(['ts', 'text']);
     }
   }
 
@@ -81,7 +99,7 @@ export class GuideReader {
     for (const [index, line] of lines.entries()) {
       const [, folder] = /^cd (\S+)$/.exec(line) ?? [];
       if (folder !== undefined) this.#folder = join(this.#folder, folder);
-      else if (line === 'npm start') await this.#start();
+      else if (STARTS_CLUSTER.test(line)) await this.#start(line);
       else {
         this.#last = await this.#run(line);
         const isToFail = isLastToFail && index === lines.length - 1;
@@ -109,9 +127,9 @@ export class GuideReader {
     writeFileSync(path, parts.join(side('-')));
   }
 
-  async #start(): Promise<void> {
+  async #start(line: string): Promise<void> {
     await this.#end();
-    const cluster = this.#spawn('npm start');
+    const cluster = this.#spawn(line);
     this.#cluster = cluster;
     await new Promise<void>((resolve, reject) => {
       let text = '';
@@ -119,7 +137,7 @@ export class GuideReader {
         text += chunk;
         if (/^ready$/m.test(text)) resolve();
       });
-      cluster.once('close', () => reject(new Error(`npm start ended: ${text}`)));
+      cluster.once('close', () => reject(new Error(`${line} ended: ${text}`)));
     });
   }
 
@@ -144,7 +162,11 @@ export class GuideReader {
 
   #spawn(line: string): ChildProcess {
     const { PATH = '', ...environment } = process.env;
-    const child = spawn('bash', ['-c', line], {
+    const firstPort = Number(environment['HEARSAY_FIRST_PORT']);
+    const local = line.replace(/(?<=127\.0\.0\.1:)71\d\d/g, (port) =>
+      String(firstPort + Number(port) - 7100),
+    );
+    const child = spawn('bash', ['-c', local], {
       cwd: this.#folder,
       env: {
         ...environment,

@@ -1,16 +1,35 @@
-/** The way of a new user, from an empty folder to a service that replicas keep. */
+/** Follows the pages of docs/start and docs/concepts, command by command, as a new user would. */
 
+import { expect } from 'chai';
+import { filesIn } from '../../docs/pages.js';
 import { GuideReader } from './guide-reader.js';
 
-describe('chapter 8 of the guide', function () {
-  this.timeout(180_000);
+const FIRST_SERVICE = 'docs/start/first-service.md';
 
-  it('does what it says, command by command', async () => {
-    const reader = new GuideReader();
-    try {
-      await reader.follow('docs/start/first-service.md');
-    } finally {
-      await reader.close();
-    }
+/** Each page continues with the cluster of the page before it. */
+const IN_A_CLONE = [
+  'docs/start/quick-start.md',
+  'docs/concepts/how-it-works.md',
+  'docs/concepts/guarantees.md',
+  'docs/concepts/regions.md',
+];
+
+describe('the first pages of the manual', function () {
+  this.timeout(180_000);
+  let reader: GuideReader;
+
+  beforeEach(() => {
+    reader = new GuideReader();
+  });
+
+  afterEach(() => reader.close());
+
+  it('lead from an empty folder to a service', () => reader.follow(FIRST_SERVICE));
+
+  it('show what a clone prints', async () => {
+    const pages = ['docs/start', 'docs/concepts'].flatMap((folder) => filesIn(folder, '.md'));
+    expect(pages).to.have.members([FIRST_SERVICE, ...IN_A_CLONE]);
+    reader.enterClone();
+    for (const page of IN_A_CLONE) await reader.follow(page);
   });
 });

@@ -1,0 +1,109 @@
+/** Checks the types of the README's service and React button, and runs both in Chromium. */
+
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, symlinkSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect } from 'chai';
+import { context } from 'esbuild';
+import { chromium } from 'playwright-core';
+import { reservePort } from '../../lab/processes/ports.js';
+import { ProjectCopy } from '../tooling/project-copy.js';
+import { PROGRAM, until } from '../tools/cli/hearsay-process.js';
+import { ARGUMENTS, executablePath } from '../tools/page/browser.js';
+import { blocks, read, ROOT } from './pages.js';
+
+const ADDRESS = `127.0.0.1:${process.env.HEARSAY_FIRST_PORT}`;
+
+const MAIN = `import { createRoot } from 'react-dom/client';
+import { App } from './app.js';
+createRoot(document.body.appendChild(document.createElement('div'))).render(<App />);`;
+
+describe("the README's service and button", function () {
+  this.timeout(60_000);
+  let project: ProjectCopy;
+  let cluster: ChildProcess | undefined;
+
+  async function startCluster(): Promise<void> {
+    const [, line = ''] = /`hearsay (up .*?)`/.exec(read('README.md')) ?? [];
+    const words = [PROGRAM, ...line.split(' '), '--no-client', '--data', 'data'];
+    const child = spawn(process.execPath, words, { cwd: project.folder });
+    cluster = child;
+    let log = '';
+    child.stderr.on('data', (text) => (log += text));
+    await until('the cluster', async () => {
+      expect(child.exitCode, log).to.equal(null);
+      return /^ready$/m.test(log) || null;
+    });
+  }
+
+  async function stopCluster(): Promise<void> {
+    if (cluster?.kill() === true) await once(cluster, 'exit');
+  }
+
+  before(() => {
+    const [service = '', app = ''] = blocks('README.md', '(?:typescript|tsx)');
+    project = new ProjectCopy([]);
+    project.write('package.json', '{ "type": "module" }');
+    project.write('likes.ts', service);
+    project.write('app.tsx', app.replace('127.0.0.1:7100', ADDRESS));
+    project.write('main.tsx', MAIN);
+    project.write(
+      'index.html',
+      '<meta charset="utf-8"><script type="module" src="main.js"></script>',
+    );
+    mkdirSync(project.path('node_modules'));
+    symlinkSync(ROOT, project.path('node_modules/hearsay'));
+    for (const name of ['zod', 'react', 'react-dom', '@types'])
+      symlinkSync(join(ROOT, 'node_modules', name), project.path(`node_modules/${name}`));
+  });
+
+  after(async () => {
+    await stopCluster();
+    project.remove();
+  });
+
+  it('have the right types', async () => {
+    const flags = '--noEmit --strict --skipLibCheck --module nodenext --jsx react-jsx main.tsx';
+    const tsc = join(ROOT, 'node_modules/typescript/bin/tsc');
+    const finished = await project.run(process.execPath, [tsc, ...flags.split(' ')]);
+    expect(finished).to.deep.equal({ status: 0, stdout: '', stderr: '' });
+  });
+
+  it("count other users' likes, and clicks without a network", async function () {
+    if (executablePath === undefined) return this.skip();
+    const post = async (route: string): Promise<unknown> => {
+      const request = { method: 'POST', body: '{"post": "hello"}' };
+      return (await fetch(`http://${ADDRESS}/v1/${route}?user=bob`, request)).json();
+    };
+    const site = await context({
+      ...{ absWorkingDir: project.folder, entryPoints: ['main.tsx'], outdir: '.' },
+      ...{ bundle: true, format: 'esm', jsx: 'automatic', write: false },
+    });
+    const browser = await chromium.launch({ executablePath, args: ARGUMENTS });
+    try {
+      const port = await reservePort();
+      await Promise.all([startCluster(), site.serve({ host: '127.0.0.1', port, servedir: '.' })]);
+      const page = await browser.newPage();
+      await page.goto(`http://127.0.0.1:${port}/`);
+      await page.getByText('♥ 0').waitFor();
+      await post('update/like');
+      await page.getByText('♥ 1').waitFor();
+
+      await stopCluster();
+      await page.getByText('♥ 1').click();
+      await page.getByText('♥ 2').click();
+      await page.getByText('♥ 3').waitFor();
+
+      await startCluster();
+      await post('update/like');
+      await page.getByText('♥ 4').waitFor();
+      await until('the clicks', async () => {
+        const { value } = (await post('query/count')) as { value: number };
+        return value === 4 || null;
+      });
+    } finally {
+      await Promise.all([browser.close(), site.dispose()]);
+    }
+  });
+});
