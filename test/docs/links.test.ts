@@ -4,7 +4,7 @@ import { join, posix } from 'node:path';
 import { allPages, anchors, filesIn, prose, read, ROOT } from './pages.js';
 
 const INDEX = 'docs/README.md';
-const LINK = /\[[^\]]*\]\(([^)\s]+)\)/g;
+const LINK = /\[[^\]]*\]\(([^)\s]+)(?: "[^"]*")?\)/g;
 const CITED_PAGE = /\b(docs\/[\w/-]+\.md)(?:#([\w-]+))?/g;
 
 const exists = (file: string, anchor: string | undefined): boolean =>

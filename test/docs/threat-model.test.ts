@@ -8,7 +8,7 @@ describe('docs/internals/threat-model.md', () => {
     );
     expect(promises).to.have.length.greaterThan(7);
     for (const [, promise = '', shownBy = ''] of promises) {
-      const tests = [...shownBy.matchAll(/\]\(\.\.\/(test\/\S+) "([^"]+)"\)/g)];
+      const tests = [...shownBy.matchAll(/\]\(\.\.\/\.\.\/(test\/\S+) "([^"]+)"\)/g)];
       expect(tests, promise).to.have.length(shownBy.split('](').length - 1);
       for (const [, file = '', title = ''] of tests) {
         expect(read(file).includes(`it('${title}'`), `${file}: ${title}`).to.equal(true);
