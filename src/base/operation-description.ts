@@ -1,5 +1,8 @@
 /** Describes a service's operations as plain data, from which clients build help texts and forms. */
 
+import { LIMITS } from './limits.js';
+import { shortened } from './phrases.js';
+
 export interface ArgumentDescription {
   readonly name: string;
   /** How typed text is parsed: `string` keeps it, `json` requires JSON, and `text-or-json` tries JSON first. */
@@ -49,3 +52,7 @@ export const NOW: OperationDescription = {
   hasLookup: false,
   administrator: false,
 };
+
+/** Fits a service's text into a hello, which clients would otherwise reject. A service in JavaScript may give no text. */
+export const descriptionText = (text: unknown): string =>
+  typeof text === 'string' ? shortened(text, LIMITS.stringLength - 1) : '';

@@ -75,7 +75,7 @@ const operation: z.ZodType<OperationDescription> = z.object({
   name: text,
   kind: z.enum(['query', 'update']),
   about: text,
-  arguments: z.array(argument).max(64),
+  arguments: z.array(argument),
   anonymous: z.boolean(),
   hasCheck: z.boolean(),
   checkConsistency: z.enum(['auto', 'causal']).optional(),
@@ -107,7 +107,7 @@ const frontend = z.object({
   zone: zone.optional(),
   cluster,
   /** Clients build their help and forms from these descriptions. */
-  operations: z.array(operation).max(256).readonly(),
+  operations: z.array(operation).readonly(),
   /** Replicas get this in place of the operations. */
   signature: signature.optional(),
   /** The front end understands `applied`. */

@@ -5,7 +5,7 @@
 
 import { z } from 'zod';
 import { HearsayError } from '../../base/errors.js';
-import type { ArgumentDescription } from '../../base/operation-description.js';
+import { type ArgumentDescription, descriptionText } from '../../base/operation-description.js';
 import type { Arguments, Json } from './contract.js';
 import { failureText } from '../../base/failure-text.js';
 import { hasVaryingDefault } from './generated-values.js';
@@ -171,10 +171,10 @@ export function describeArguments(object: Shape): ArgumentDescription[] {
   return Object.entries(object.properties ?? {}).map(([name, shape]) => ({
     name,
     reads: readingOf(shape),
-    type: allowedBy(shape),
+    type: descriptionText(allowedBy(shape)),
     required: object.required?.includes(name) ?? false,
     ...(shape.default === undefined ? {} : { default: shape.default }),
-    about: shape.title ?? '',
+    about: descriptionText(shape.title),
   }));
 }
 

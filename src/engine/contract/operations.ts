@@ -3,7 +3,7 @@
 import type { z } from 'zod';
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
-import type { OperationDescription } from '../../base/operation-description.js';
+import { descriptionText, type OperationDescription } from '../../base/operation-description.js';
 import { isSame } from '../../base/same-values.js';
 import { ArgumentCheck, describeArguments } from './argument-check.js';
 import type { Arguments, Outside, Query, Update } from './contract.js';
@@ -74,18 +74,18 @@ export function operationsOf<Definition extends Query | Update>(
     const description: OperationDescription = {
       name,
       kind: update === undefined ? 'query' : 'update',
-      about: definition.about,
+      about: descriptionText(definition.about),
       // Lazy, since every process loads all services but describes few.
       get arguments() {
         described ??= describeArguments(given.shape);
         return described;
       },
-      anonymous: definition.anonymous ?? false,
+      anonymous: Boolean(definition.anonymous),
       hasCheck: update !== undefined && (isAlwaysChecked || update.check !== undefined),
       ordering: update?.ordering ?? null,
       hasLookup: found !== undefined || onlyGenerates,
       ...(onlyGenerates ? { onlyGenerates } : {}),
-      administrator: update?.administrator ?? false,
+      administrator: Boolean(update?.administrator),
       ...(checkConsistency === 'auto' ? {} : { checkConsistency }),
     };
     operations.set(name, {
