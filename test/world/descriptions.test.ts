@@ -32,7 +32,7 @@ describe('a client connects to a service with', () => {
       const service = defineService({
         ...{ name: 'wide', version: 1, edition: 2, updates: {} },
         tables: { items: { key: { id: z.string() }, columns: { n: z.int() } } },
-        queries: queries as Record<string, typeof QUERY>,
+        queries,
       });
       world = await startWorld({ replicas: 2, frontends: 1, service });
       const client = await world.client();
