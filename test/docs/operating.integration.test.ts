@@ -13,7 +13,7 @@ import { RealEtcd } from '../platform/discovery/real-etcd.js';
 import { blocks, filesIn, read, ROOT } from './pages.js';
 import { Site } from './site.js';
 
-const PROGRAMS = ['bash', 'createdb', 'curl', 'etcd', 'prometheus', 'sha256sum'];
+const PROGRAMS = ['bash', 'createdb', 'curl', 'etcd', 'jq', 'prometheus', 'sha256sum'];
 const REFERENCE = ['built-in-services', 'cli', 'errors', 'formats', 'limits', 'metrics'];
 const PAGES = [
   ...filesIn('docs/operating', '.md').filter((page) => !page.endsWith('/performance.md')),
@@ -40,7 +40,6 @@ describe('the operating pages (left out without one of their programs)', functio
 
   describe('on three machines', () => {
     let site: Site;
-    let mistakeTime: string;
 
     const follow = (page: string, text: string): Promise<string> => site.run(block(page, text));
     const valueAt = (machine: number): Promise<string> =>
@@ -107,14 +106,17 @@ describe('the operating pages (left out without one of their programs)', functio
     it('archive a mistake, and export the state before it', async () => {
       expect(await follow('backup', 'hearsay archive')).to.include('restores any time');
       await site.shell(`hearsay update set key=a value=newer ${FRONTEND}`);
-      mistakeTime = new Date().toISOString();
       await site.shell(`hearsay update delete key=a ${FRONTEND}`);
+      await site.shell(`hearsay update set key=b "value=it's \\"good\\"" ${FRONTEND}`);
       const deletedTime = new Date().toISOString();
       await until('the end of the archive', async () => {
         const report = await site.shell('hearsay verify kv-archive --json');
         return (JSON.parse(report) as { until: string }).until > deletedTime;
       });
-      site.replacements.set('--until 14:04', `--until ${mistakeTime}`);
+      const { timeMs } = JSON.parse(await follow('backup', 'hearsay changes')) as {
+        timeMs: number;
+      };
+      site.replacements.set('--until 14:04', `--until ${timeMs}`);
       await follow('backup', 'before.sqlite');
       expect(await valuesIn('before.sqlite')).to.include('newer');
     });
@@ -142,6 +144,14 @@ describe('the operating pages (left out without one of their programs)', functio
       expect(await site.shell('cat lost.jsonl')).to.include('"delete"');
       await follow('deploy', '--name rm-3');
       expect(await valueAt(3)).to.equal('"newer"\n');
+    });
+
+    it('repeat the good updates', async () => {
+      const get = `hearsay query get key=b ${FRONTEND}`;
+      expect(await site.shell(get)).to.equal('null\n');
+      await site.shell(block('backup', 'while read'));
+      expect(JSON.parse(await site.shell(get))).to.equal('it\'s "good"');
+      expect(await valueAt(1)).to.equal('"newer"\n');
     });
 
     it('replace a dead machine', async () => {

@@ -79,6 +79,18 @@ describe(RECIPE, () => {
     expect(await page.getByLabel('Milk').isChecked()).to.equal(true);
   });
 
+  it('ends the session of an offline logout when the network returns', async () => {
+    const isLoggedIn = "fetch('/auth/token', { method: 'POST' }).then(({ ok }) => ok)";
+    expect(await page.evaluate(isLoggedIn)).to.equal(true);
+    await page.context().setOffline(true);
+    await page.getByText('Log out').click();
+    await page.getByPlaceholder('Name').waitFor();
+    await page.context().setOffline(false);
+    await until('the end of the session', async () => !(await page.evaluate(isLoggedIn)) || null);
+    await logIn('correct horse');
+    await page.getByLabel('Tea').waitFor();
+  });
+
   it('switches to a new build once its tabs have closed, and deletes the old build', async () => {
     const html = readFileSync(project.path('index.html'), 'utf8');
     project.write('index.html', html.replace('To do', 'New list'));
