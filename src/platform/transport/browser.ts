@@ -94,6 +94,8 @@ class BrowserConnection implements Connection {
   readonly #limits: TransportLimits;
   /** The argument for `onClose` if this side closed first; undefined until then. */
   #verdict: string | null | undefined;
+  #closeDeadline: ReturnType<typeof setTimeout> | undefined;
+  #hasEnded = false;
 
   constructor(webSocket: BrowserWebSocket, remote: string, limits: TransportLimits) {
     this.remote = remote;
@@ -108,7 +110,7 @@ class BrowserConnection implements Connection {
         code === NO_REASON
           ? `the connection to ${remote} is lost`
           : describePeerClose(code, reason);
-      this.onClose(this.#verdict === undefined ? words : this.#verdict);
+      this.#end(this.#verdict === undefined ? words : this.#verdict);
     });
   }
 
@@ -126,8 +128,19 @@ class BrowserConnection implements Connection {
 
   close(reason: CloseReason): void {
     if (this.#verdict !== undefined) return;
-    this.#verdict = describeOwnClose(reason);
+    const verdict = describeOwnClose(reason);
+    this.#verdict = verdict;
+    // Without a network, a browser waits many seconds for the closing handshake.
+    if (!this.#hasEnded)
+      this.#closeDeadline = setTimeout(() => this.#end(verdict), this.#limits.closeMs);
     const code = reason.kind === 'normal' ? CLOSE_CODES.normal : PAGE_CLOSE_CODE;
     this.#webSocket.close(code, closeMessage(reason.message));
+  }
+
+  #end(error: string | null): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    clearTimeout(this.#closeDeadline);
+    this.onClose(error);
   }
 }

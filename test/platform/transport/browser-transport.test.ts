@@ -1,5 +1,8 @@
 import { expect } from 'chai';
-import { BrowserTransport } from '../../../src/platform/transport/browser.js';
+import {
+  BrowserTransport,
+  type BrowserWebSocket,
+} from '../../../src/platform/transport/browser.js';
 
 describe('the transport of a browser', () => {
   for (const [address, always, byDefault, scheme] of [
@@ -19,4 +22,19 @@ describe('the transport of a browser', () => {
       expect(dialled).to.equal(`Error: ${scheme}://a:1`);
     });
   }
+
+  it('closes once, although the closing handshake ends only much later', async () => {
+    const socket = Object.assign(new EventTarget(), { close() {} });
+    const open = () => socket as unknown as BrowserWebSocket;
+    const dialled = new BrowserTransport(open, { always: false, byDefault: false }).dial('a:1');
+    socket.dispatchEvent(new Event('open'));
+    const connection = await dialled;
+    const ends: (string | null)[] = [];
+    await new Promise((resolve) => {
+      connection.onClose = (error) => resolve(ends.push(error));
+      connection.close({ kind: 'normal', message: 'done' });
+    });
+    socket.dispatchEvent(Object.assign(new Event('close'), { code: 1006, reason: '' }));
+    expect(ends).to.deep.equal([null]);
+  });
 });
