@@ -1,4 +1,4 @@
-/** PostgreSQL as a user's program has it: prepared statements over a pool of connections. */
+/** PostgreSQL as a user's program has it: prepared statements over a few connections. */
 
 import pg from 'pg';
 import type { Shape } from '../plan.js';
@@ -16,32 +16,13 @@ const PUT_ALL = {
 };
 const GET = { name: 'get', text: `SELECT value FROM ${TABLE} WHERE key = $1` };
 
-/** More connections make PostgreSQL slower. */
-const POOL_SIZE = 32;
-
-type Connections = pg.Client | pg.Pool;
-
-function addressOf(port: number, password: string): pg.ClientConfig {
-  return { host: HOST, port, user: USER, password, database: 'postgres' };
-}
-
-/** Gives each request the next free connection, so that none waits behind a slow commit. */
-async function openPool(port: number, password: string): Promise<pg.Pool> {
-  const pool = new pg.Pool({ ...addressOf(port, password), max: POOL_SIZE, idleTimeoutMillis: 0 });
-  // Queries reject with the same.
-  pool.on('error', () => {});
-  // A pool connects on demand, which would fall into the measured time.
-  const clients = await Promise.all(Array.from({ length: POOL_SIZE }, () => pool.connect()));
-  for (const client of clients) client.release();
-  return pool;
-}
-
 export async function openPostgres(
   port: number,
   password: string,
   shape: Shape,
 ): Promise<pg.Client> {
-  const client = new pg.Client({ ...addressOf(port, password), pipeline: shape !== 'single' });
+  const account = { user: USER, password, database: 'postgres' };
+  const client = new pg.Client({ host: HOST, port, ...account, pipeline: shape !== 'single' });
   // Queries reject with the same.
   client.on('error', () => {});
   await client.connect();
@@ -54,17 +35,18 @@ export function lastOfEach(pairs: readonly Pair[]): [string[], string[]] {
   return [[...last.keys()], [...last.values()]];
 }
 
-async function read(client: Connections, key: string): Promise<string | null> {
+async function read(client: pg.Client, key: string): Promise<string | null> {
   const { rows } = await client.query<{ value: string }>({ ...GET, values: [key] });
   return rows[0]?.value ?? null;
 }
 
 export const postgresClient: PeerClient = {
-  mostSessions: 1,
+  mostSessions: 32,
   connect: async ({ primary, password }, replica, shape): Promise<PeerSession> => {
-    const open = (port: number): Promise<Connections> =>
-      shape === 'single' ? openPool(port, password) : openPostgres(port, password, shape);
-    const [writer, reader] = await Promise.all([open(primary), open(replica)]);
+    const [writer, reader] = await Promise.all([
+      openPostgres(primary, password, shape),
+      openPostgres(replica, password, shape),
+    ]);
     const groups = new GroupWriter<Pair>(async (pairs) => {
       await writer.query({ ...PUT_ALL, values: lastOfEach(pairs) });
     });
