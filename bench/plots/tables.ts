@@ -23,7 +23,7 @@ export function pageOf(charts: readonly Chart[]): string {
   return [
     '# Figures of the plots',
     '',
-    '`npm run bench` writes this page with the plots; [performance.md](../../operating/performance.md) says how it measures.',
+    '`npm run bench` writes this page with the plots; [Benchmarks](../benchmarks.md) gives the methods.',
     ...charts.flatMap((chart) => [
       ...['', `## ${chart.title}`, ''],
       ...markdownOf(cellsOf(chart), '---:'),

@@ -16,7 +16,7 @@ import { Site } from './site.js';
 const PROGRAMS = ['bash', 'createdb', 'curl', 'etcd', 'jq', 'prometheus', 'sha256sum'];
 const REFERENCE = ['built-in-services', 'cli', 'errors', 'formats', 'limits', 'metrics'];
 const PAGES = [
-  ...filesIn('docs/operating', '.md').filter((page) => !page.endsWith('/performance.md')),
+  ...filesIn('docs/operating', '.md'),
   ...REFERENCE.map((name) => `docs/reference/${name}.md`),
 ];
 const FRONTEND = '--frontend 10.0.0.1:7100';
