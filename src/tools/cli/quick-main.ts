@@ -37,12 +37,28 @@ const NODE_20_FLAGS = [
   '--max-valid-polymorphic-map-count=10',
   // The same code makes the log's long-lived objects and the requests' short-lived ones, so V8 guesses lifetimes wrongly.
   '--no-allocation-site-pretenuring',
-  // A request runs hundreds of small functions once each. By default they stay unoptimized for thousands of requests.
+];
+
+/** A request runs hundreds of small functions once each. By default they stay unoptimized for thousands of requests. */
+const EAGER_OPTIMIZATION_FLAGS = [
   '--interrupt-budget=15000',
   '--ticks-before-optimization=1',
   '--bytecode-size-allowance-per-tick=1100',
 ];
-if (process.version.startsWith('v20.')) for (const flag of NODE_20_FLAGS) setFlagsFromString(flag);
+
+/** Optimizing the code of the start would only prolong the start. */
+const START_MS = 3000;
+
+// The build sets `keep` to save the cache at exit, when all needed code is compiled. A test sets `expect`.
+const { HEARSAY_COMPILED: cacheMode } = process.env;
+
+function setFlags(flags: readonly string[]): void {
+  if (process.version.startsWith('v20.')) for (const flag of flags) setFlagsFromString(flag);
+}
+
+setFlags(NODE_20_FLAGS);
+// V8 rejects a cache that was saved under other flags.
+if (cacheMode !== 'keep') setTimeout(setFlags, START_MS, EAGER_OPTIMIZATION_FLAGS).unref();
 
 // If an idle process collects its last tick object, V8 forgets that object's hidden class. `nextTick` then stays slow, and
 // each HTTP request calls it several times. So this keeps one tick object alive.
@@ -63,8 +79,6 @@ const script = new Script(readFileSync(file, 'latin1'), {
   ...(cachedData === undefined ? {} : { cachedData }),
 });
 
-// The build sets `keep` to save the cache at exit, when all needed code is compiled. A test sets `expect`.
-const { HEARSAY_COMPILED: cacheMode } = process.env;
 if (cacheMode === 'expect' && script.cachedDataRejected !== false) {
   throw new Error(`this Node.js does not take ${compiledFile}`);
 }
