@@ -7,7 +7,7 @@
 export const HEARSAY_VERSION = '0.2.0';
 
 /** The oldest and newest cluster version that this program can run (rules I). */
-export const CLUSTER_VERSIONS = [1, 4] as const;
+export const CLUSTER_VERSIONS = [1, 5] as const;
 
 /** The newest versions of each release. A change that needs a higher version adds the row `next`. */
 export const RELEASES = {
@@ -16,6 +16,7 @@ export const RELEASES = {
   '14286d9': { protocol: 4, cluster: 3 },
   '3ff2e899': { protocol: 5, cluster: 4 },
   '0.2.0': { protocol: 6, cluster: 4 },
+  next: { protocol: 7, cluster: 5 },
 } as const;
 
 const CAPABILITIES = {

@@ -50,9 +50,10 @@ describe('the handshake', function () {
   }
 
   it('rejects an unknown protocol version, and names both versions', async () => {
-    const words = /the peer supports protocol 7 to 8, this process 3 to 6; upgrade the older side/;
+    const words =
+      /the peer supports protocol 98 to 99, this process 3 to 7; upgrade the older side/;
     for (const hello of [CLIENT_HELLO, frontendHello(replica), replica] as Hello[]) {
-      const strange = { ...hello, protocol: [7, 8] } as Hello;
+      const strange = { ...hello, protocol: [98, 99] } as Hello;
       await expectRefusal('fe-1', [strange], 'VERSION', words);
       await expectRefusal('rm-2', [strange], 'VERSION', words);
     }

@@ -92,7 +92,7 @@ describe('parts that are started in a cluster of hungry', function () {
       },
       {
         ...{ key: 'outdated', name: 'rm-7', more: ['--versions', '1,1'], status: 4 },
-        words: /VERSION: the cluster of rm-7 runs version 4, this program 1 to 1/,
+        words: /VERSION: the cluster of rm-7 runs version 5, this program 1 to 1/,
       },
       {
         ...{ key: 'copy', name: 'rm-3', status: 4 },
@@ -131,7 +131,7 @@ describe('parts that are started in a cluster of hungry', function () {
     part.start('--versions', '1,1');
     const { exitStatus, stderr } = await part.ended();
     expect(exitStatus).to.equal(4);
-    expect(stderr).to.match(/VERSION: the cluster of rm-3 runs version 4/);
+    expect(stderr).to.match(/VERSION: the cluster of rm-3 runs version 5/);
     await cluster.start('rm-3');
     await cluster.agreed(...NAMES);
   });

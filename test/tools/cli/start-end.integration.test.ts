@@ -161,7 +161,7 @@ describe('a peer of another version', function () {
     const froms = ['rm-1', 'fe-1'].map((name) => cluster.part(name).said.length);
     const said: string[] = [];
     const [frame = new Uint8Array()] = encodeFrames([
-      { ...impostorHello(hello, 'rm-3'), protocol: [7, 8] },
+      { ...impostorHello(hello, 'rm-3'), protocol: [98, 99] },
     ]);
     const listener = await new WebSocketTransport().listen({
       address: part.address,
@@ -173,7 +173,7 @@ describe('a peer of another version', function () {
     const client = await cluster.client();
     await client.update('set', { key: 'k', value: 1 });
     const words =
-      /VERSION: the peer supports protocol 7 to 8, this process 3 to 6; upgrade the older side/;
+      /VERSION: the peer supports protocol 98 to 99, this process 3 to 7; upgrade the older side/;
     await until('several tries', async () => said.length >= 4);
     for (const [index, name] of ['rm-1', 'fe-1'].entries()) {
       await cluster.part(name).says(words, froms[index]);
@@ -213,7 +213,7 @@ describe('a peer of another version', function () {
     );
     expect(refused).to.include({ code: 'VERSION' });
     await listener.close();
-    expect(CLIENT_HELLO.protocol).to.deep.equal([3, 6]);
+    expect(CLIENT_HELLO.protocol).to.deep.equal([3, 7]);
   });
 });
 
