@@ -53,6 +53,8 @@ export function withTenants(plain: Service): Service {
       }),
       bulletin: defineQuery({
         about: "The count of the tenants' marks, and at times the caller",
+        // The declaration is wrong in some states, which a replica must notice.
+        sameForAllUsers: true,
         args: z.object({}),
         run(db, _, caller): Bulletin {
           const marks = marksIn(db);

@@ -26,6 +26,8 @@ const ADDED = {
   },
   // Since the release after 3ff2e899.
   foundingFaults: () => [],
+  // After 0.2.0, whose services cannot say which runs are safe to share.
+  sharing: { allowed: [], declared: [], isOwn: () => true },
 } satisfies Partial<Service>;
 
 export type ReleasedService = Omit<Service, keyof typeof ADDED | 'limitsOf'>;
@@ -33,7 +35,14 @@ export type ReleasedService = Omit<Service, keyof typeof ADDED | 'limitsOf'>;
 /** Returns a service that has every member. A complete service is returned as it is. */
 export function upgradeService(service: ReleasedService): Service {
   const isComplete = [...Object.keys(ADDED), 'limitsOf'].every((member) => member in service);
-  if (isComplete) return service as Service;
+  if (isComplete) return withSafeSharing(service as Service);
   const upgraded = { ...ADDED, ...service };
-  return { limitsOf: () => defaultLimitsOf(upgraded.edition), ...upgraded };
+  return withSafeSharing({ limitsOf: () => defaultLimitsOf(upgraded.edition), ...upgraded });
+}
+
+/** A service that a program has wrapped shares only its declared queries (rule A23). */
+function withSafeSharing(service: Service): Service {
+  const { sharing } = service;
+  if (sharing.isOwn(service)) return service;
+  return { ...service, sharing: { ...sharing, allowed: sharing.declared } };
 }

@@ -3,6 +3,7 @@
 import type * as groups from '../../src/frontend/query-groups.js';
 import type * as live from '../../src/server/frontend/live/live-queries.js';
 import type * as operations from '../../src/engine/contract/operations.js';
+import type * as sharing from '../../src/engine/contract/sharing.js';
 import type * as shared from '../../src/engine/execution/shared-runs.js';
 import type { Json } from '../../src/engine/contract/contract.js';
 import type { Mutant } from './mutant.js';
@@ -72,6 +73,20 @@ export const PERMISSION_MUTANTS: readonly Mutant[] = [
       }),
     ],
     test,
+  },
+  {
+    id: 'undeclared-run-is-shared',
+    rule: 'A23',
+    about: 'users share a run although a rule has seen the caller',
+    wrappers: [
+      wrap<typeof sharing>('src/engine/contract/sharing.ts', {
+        shareableQueries: (real) => (definition) => ({
+          ...real(definition),
+          allowed: Object.keys(definition.queries),
+        }),
+      }),
+    ],
+    test: { file: 'test/world/passed-callers.test.ts', title: 'authorize' },
   },
   {
     id: 'shared-run-skips-rule',

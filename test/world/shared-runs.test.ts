@@ -16,7 +16,8 @@ import { startWorld, type World } from './world.js';
 let runs = 0;
 let judged: string[] = [];
 
-const NONE = z.object({});
+/** Most of these declarations are wrong, in a way that a replica can notice. */
+const DECLARED = { args: z.object({}), sameForAllUsers: true };
 const textsOf = (db: Database, owner: unknown): string[] => {
   runs++;
   return db
@@ -40,21 +41,21 @@ const notes = defineService({
     return db.get('SELECT 1 FROM banned WHERE name = ?', [user]) ? refuse('banned') : undefined;
   },
   queries: {
-    common: { about: 'Reads no caller', args: NONE, run: (db) => textsOf(db, 'all') },
-    byUser: { about: 'Reads the user', args: NONE, run: (db, _, { user }) => textsOf(db, user) },
+    common: { about: 'Reads no caller', ...DECLARED, run: (db) => textsOf(db, 'all') },
+    byUser: { about: 'Reads the user', ...DECLARED, run: (db, _, { user }) => textsOf(db, user) },
     byClaims: {
       about: 'Reads the claims from a copy of the context',
-      args: NONE,
+      ...DECLARED,
       run: (db, _, context) => textsOf(db, structuredClone(context).claims.team),
     },
     narrowed: {
       about: 'Reads what the rule has added to the arguments',
-      args: NONE,
+      ...DECLARED,
       run: (db, args) => textsOf(db, [...(args as unknown as { owners: Set<string> }).owners][0]),
     },
     fallback: {
       about: 'Reads the user only while there are no common notes',
-      args: NONE,
+      ...DECLARED,
       run(db, _, context) {
         const common = textsOf(db, 'all');
         return common.length > 0 ? common : textsOf(db, context.user);

@@ -95,6 +95,11 @@ export interface Query<
 > extends OperationBase<Args> {
   /** Replaces some of the service's limits for this query. */
   readonly limits?: Partial<QueryLimits>;
+  /**
+   * Declares that equal arguments give every admitted caller the same answer, so that watchers share one run. The rule
+   * still judges each caller. @default watchers share a run only if no rule or schema sees the caller first
+   */
+  readonly sameForAllUsers?: boolean;
   run(db: Database, args: z.output<Args>, context: CallerContext<Known>): Value | Refusal;
 }
 

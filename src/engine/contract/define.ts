@@ -53,6 +53,7 @@ import {
   unknownOperation,
 } from './operations.js';
 import { ignoredRuleWarnings, Permissions, type PermissionsOutline } from './permissions.js';
+import { shareableQueries, type Sharing } from './sharing.js';
 import { isPlain } from './schema-parts.js';
 import { expectFinished, expectSynchronous, isJson, ReturnedRefusal } from './returned-values.js';
 import { ServiceEdition } from '../sql/edition.js';
@@ -108,6 +109,7 @@ export interface Service {
   foundingFaults(): readonly string[];
   /** Absent if the service has neither claims nor a rule. */
   readonly permissions?: PermissionsOutline;
+  readonly sharing: Sharing;
   /** The settings of its lookups, by name. */
   readonly settings: Readonly<Record<string, Setting>>;
   /** Returns an operation's arguments as JSON Schema. */
@@ -149,8 +151,8 @@ export interface Service {
   ): Refusal | undefined;
   /**
    * Runs a query. Throws HearsayError REFUSED if the query refuses. A service with `permissions` needs the token's
-   * `claims`, and throws HearsayError UNAUTHORIZED if it rejects them or its rule refuses. A service from an
-   * older copy of the package ignores `around`.
+   * `claims`, and throws HearsayError UNAUTHORIZED if it rejects them or its rule refuses. `around` is
+   * used only for a query that `sharing` allows.
    */
   query(
     db: Database,
@@ -316,6 +318,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     throw new HearsayError('INVALID', `${operation} of ${name} returned a value that is not JSON`);
   }
 
+  const { allowed, declared } = shareableQueries(definition);
   const service: Service = {
     name,
     version,
@@ -339,6 +342,11 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       ),
     ),
     settings,
+    sharing: {
+      allowed,
+      declared,
+      isOwn: (other) => other.parse === service.parse && other.query === service.query,
+    },
     ...(permissions === null ? {} : { permissions: permissions.outline }),
 
     schemaOf: (operation) => (queries.get(operation) ?? updates.get(operation))?.given.jsonSchema,
@@ -387,7 +395,9 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     query(db, operation, args, user, claims, around) {
       const query = known(queries, operation);
       const context = admitted(db, query.description, args, user, claims);
-      if (around === undefined) return answerOf(db, query, args, context);
+      // A replica of 0.2.0 passes `around` for every query.
+      if (around === undefined || !allowed.includes(operation))
+        return answerOf(db, query, args, context);
       return around((caller) => answerOf(db, query, args, caller), args, context);
     },
 

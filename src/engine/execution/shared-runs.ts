@@ -1,5 +1,7 @@
 /**
- * Lets the watches of different users share one run of a query, if that run read neither user nor claims (rule A23).
+ * Lets the watches of different users share one run of a query that the service's `sharing` allows (rule A23). A run
+ * that has read its user or claims is not shared, whatever the query declares.
+ *
  * Only the query's `run` is shared. Each caller's user, claims and rights are judged first, as for any query.
  */
 

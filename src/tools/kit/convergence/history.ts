@@ -7,6 +7,7 @@
 import type { Claims } from '../../../base/claims.js';
 import type { Random } from '../../../base/random.js';
 import type { Arguments, Ordering } from '../../../engine/contract/contract.js';
+import type { Promises } from './promises.js';
 import type { Variation } from './variation.js';
 
 export interface HistoryUpdate {
@@ -47,6 +48,8 @@ export interface OrderPair {
   readonly forgets?: boolean;
   /** The second order repeats the first under these variations. @default none */
   readonly variations?: readonly Variation[];
+  /** The second order tests these promises. @default the workload's */
+  readonly promises?: Promises;
 }
 
 const SESSIONS = 4;

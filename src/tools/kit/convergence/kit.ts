@@ -16,6 +16,7 @@ import type { Arguments } from '../../../engine/contract/contract.js';
 import type { Service } from '../../../engine/contract/define.js';
 import { type MadeUpdate, type Order, randomHistory, randomOrder } from './history.js';
 import type { Promises } from './promises.js';
+import { SameForAll } from './same-for-all.js';
 import { ConvergenceError, Trial } from './trial.js';
 import { type Environment, LOCALES, type Variation } from './variation.js';
 
@@ -87,7 +88,11 @@ const variedIn = (count: number): readonly (readonly Variation[])[] => [
 /** Throws ConvergenceError, with a small counterexample, when two replicas could end up different. */
 export function convergenceProperty(service: Service, init: ConvergenceInit): ConvergenceSummary {
   const { random, histories = 50, updates = 24, orders = 4 } = init;
-  const trial = new Trial(service, init);
+  const sameForAll = new SameForAll(service);
+  const trial = new Trial(service, {
+    ...init,
+    promises: sameForAll.listeningTo(init.promises ?? {}),
+  });
   let reorderings = 0;
   let forced = 0;
   let denied = 0;
@@ -125,12 +130,17 @@ export function convergenceProperty(service: Service, init: ConvergenceInit): Co
       const wrong = singles.find((single) => trial.fails(single)) ?? pair;
       throw new ConvergenceError(trial.describe(trial.shrink(wrong)));
     }
+    const promises = sameForAll.promisesFor(history, draws);
+    const declared = promises && { history, first: asMade, second: asMade, promises };
+    if (declared !== null && trial.fails(declared))
+      throw new ConvergenceError(trial.describe(trial.shrink(declared)));
   }
   if (denied > 0 && denied === histories * updates) {
     const cause = `${service.name} denied every update that makeUpdate drew`;
     const remedy = 'return a `user` and `claims` that may write';
     throw new HearsayError('INVALID', `this proves nothing: ${cause}; ${remedy}`);
   }
+  sameForAll.expectAllCompared();
   return { updates: histories * updates - denied, denied, forced, reorderings };
 }
 

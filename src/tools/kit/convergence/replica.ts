@@ -35,6 +35,8 @@ export interface Run {
   /** Tombstones are deleted as early as possible. */
   readonly forgets?: boolean;
   readonly variations?: readonly Variation[];
+  /** Replaces the workload's promises. */
+  readonly promises?: Promises | undefined;
   readonly recorder?: Recorder;
   /** This update is only checked, and no promise is tested. */
   readonly candidate?: number;
@@ -117,7 +119,8 @@ export class ModelReplica {
       database,
       troubles: { tellFault: (operation, error) => void progress.faults.set(operation, error) },
     });
-    const promises = service === this.#service && progress.runsQueries ? this.#promises : {};
+    const promises =
+      service === this.#service && progress.runsQueries ? (run.promises ?? this.#promises) : {};
     const floors = forgets === true ? floorsOf(history, order) : [];
     let [place, number] = [0, 0];
     let mistake = null as Mistake | null;

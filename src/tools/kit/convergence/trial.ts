@@ -115,11 +115,20 @@ export class Trial {
   }
 }
 
-function runsOf({ history, first, second, forgets = false, variations }: OrderPair): [Run, Run] {
+function runsOf({
+  history,
+  first,
+  second,
+  forgets = false,
+  variations,
+  promises,
+}: OrderPair): [Run, Run] {
   const one = { history, order: first, migratesLast: true };
   return [
     one,
-    variations === undefined ? { history, order: second, forgets } : { ...one, variations },
+    variations === undefined
+      ? { history, order: second, forgets, promises }
+      : { ...one, variations },
   ];
 }
 
