@@ -99,6 +99,10 @@ interface Abortable {
 }
 
 export type QueryOptions = Pick<ClientOptions, 'consistency' | 'copies' | 'timeoutMs'> & Abortable;
+export type WatchOptions = QueryOptions & {
+  /** No two answers share a row, so a program may keep answers and change each in place. @default false */
+  readonly independent?: boolean;
+};
 export type UpdateOptions = Pick<ClientOptions, 'minCopies' | 'minZones' | 'copies' | 'timeoutMs'> &
   Abortable;
 
@@ -290,7 +294,7 @@ export interface Client {
   watchQuery(
     operation: string,
     args?: Readonly<Record<string, unknown>>,
-    options?: QueryOptions,
+    options?: WatchOptions,
   ): AsyncIterableIterator<QueryResult>;
 
   /**
@@ -416,7 +420,7 @@ export interface TypedRequests<Asked extends Queries, Done extends Updates> {
   ): Promise<QueryResult<Asked[Name]['value']>>;
   watchQuery<Name extends keyof Asked & string>(
     operation: Name,
-    ...given: Given<Asked[Name]['args'], QueryOptions>
+    ...given: Given<Asked[Name]['args'], WatchOptions>
   ): AsyncIterableIterator<QueryResult<Asked[Name]['value']>>;
   /** The result is null if it was freed: see `UpdateResult.repeated`. */
   update<Name extends keyof Done & string>(

@@ -225,7 +225,7 @@ export class SessionClient implements PageClient, BackupClient {
   readonly watchQuery: PageClient['watchQuery'] = (operation, args, options) =>
     this.#driver.watched.watch(
       (watch) => this.#query(operation, args, options, watch),
-      options?.signal,
+      options ?? {},
     );
 
   readonly changes: PageClient['changes'] = (options) => readChanges(this.#batchSource(), options);

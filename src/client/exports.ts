@@ -18,6 +18,7 @@ export type {
   PreparedUpdate,
   PrepareOptions,
   QueryOptions,
+  WatchOptions,
   QueryResult,
   ReconnectOptions,
   TokenSource,

@@ -27,14 +27,14 @@ export function heldAfter(base: HeldAnswer, { value, digest, difference }: Watch
   };
 }
 
-/** Copies held values for a program that may change them. A part keeps its copy until either of the two changes. */
+/** Copies held values for a program that may change them. A part keeps its copy until either changes, or the copy is frozen. */
 export class AnswerCopies {
   readonly #copies = new WeakMap<object, unknown>();
 
   readonly of = (held: unknown): unknown => {
     if (!isContainer(held)) return held;
     const earlier = this.#copies.get(held);
-    if (isSameJson(held, earlier)) return earlier;
+    if (isSameJson(held, earlier) && isChangeable(earlier)) return earlier;
     const copy = Array.isArray(held) ? held.map(this.of) : this.#ofMap(held);
     this.#copies.set(held, copy);
     return copy;
@@ -45,4 +45,9 @@ export class AnswerCopies {
     for (const key of Object.keys(copy)) copy[key] = this.of(copy[key]);
     return copy;
   }
+}
+
+function isChangeable(value: unknown): boolean {
+  if (!isContainer(value)) return true;
+  return Object.isExtensible(value) && Object.values(value).every(isChangeable);
 }

@@ -7,7 +7,7 @@ import { supports } from '../compat/capabilities.js';
 import type { Scheduler } from '../platform/ports/scheduler.js';
 import { ChangingAnswers } from '../platform/runtime/changing-answers.js';
 import type { ClientQuery, TraceEvent } from '../wire/messages.js';
-import type { QueryResult } from './api.js';
+import type { QueryResult, WatchOptions } from './api.js';
 import type { FrontendConnection } from './frontend-connection.js';
 import { AnswerCopies, heldAfter, NOTHING_HELD, type WatchReply } from './held-answer.js';
 
@@ -28,7 +28,7 @@ export class WatchedQueries {
   /** An abort triggers one more `ask`, which rejects and so ends the loop. */
   watch(
     ask: (watch: WatchOfQuery) => Promise<QueryResult & WatchReply>,
-    signal?: AbortSignal,
+    { signal, independent }: Pick<WatchOptions, 'signal' | 'independent'>,
   ): ChangingAnswers<QueryResult> {
     const id = this.#nextId++;
     const copies = new AnswerCopies();
@@ -48,7 +48,8 @@ export class WatchedQueries {
           const reply = await ask({ id, waitedMs, base: held.digest });
           const { guarantee, timestamp } = reply;
           held = heldAfter(held, reply);
-          return { value: copies.of(held.value), guarantee, timestamp };
+          const value = (independent === true ? new AnswerCopies() : copies).of(held.value);
+          return { value, guarantee, timestamp };
         } finally {
           isAsking = false;
           unwatchIfOver();

@@ -123,6 +123,27 @@ describe('the answers of a watch', function () {
     expect(sharedBy(rows, second)).to.equal(ROWS - 14);
   });
 
+  it('can be changed after the program has frozen or sealed earlier ones', async () => {
+    const { first, next } = await watch();
+    Object.freeze(first[5]);
+    Object.seal(first[6]);
+    Object.freeze(first);
+    await put(ROWS, 'tea');
+    const second = await next();
+    expect(second.filter((row) => !Object.isExtensible(row))).to.deep.equal([]);
+    expect(sharedBy(first, second)).to.equal(ROWS - 2);
+  });
+
+  it('share no row if the program asks for independent answers', async () => {
+    const client = await world.client(['fe-1'], { user: 'ann' });
+    const answers = client.watchQuery('mine', {}, { independent: true });
+    const first = (await take(answers)).value as Row[];
+    await put(ROWS, 'tea');
+    const second = (await take(answers)).value as Row[];
+    await expectCurrent(second);
+    expect(sharedBy(first, second)).to.equal(0);
+  });
+
   it('are whole once after a lost answer, and keep the rows', async () => {
     const { first, next } = await watch();
     change = (message) => (message.kind === 'answered' ? { kind: 'moved' } : message);
