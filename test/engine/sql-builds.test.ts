@@ -85,6 +85,11 @@ describe('the two builds of SQLite', () => {
       const most = LIMITS.patternWildcards;
       const text = 'a'.repeat(24_000);
 
+      it('binds a bigint of any size as TEXT, as logged updates did', () => {
+        for (const value of [5n, 2n ** 70n])
+          expect(valueOf('quote(?)', value as never)).to.equal(`'${value}'`);
+      });
+
       it('refuses a pattern that would overflow the stack', () => {
         for (const [match, unit] of [
           ['? LIKE ?', '%a'],

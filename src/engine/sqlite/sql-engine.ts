@@ -133,7 +133,7 @@ function exactStatement(statement: FullStatement, sqlJs: SqlJsModule): SqlStatem
       const value = statement.get(null, { useBigInt: true })[column];
       return typeof value === 'bigint' ? value : null;
     },
-    bind: (values) => binder.bindPlain(handle, values) || statement.bind(values as SqlValue[]),
+    bind: (values) => binder.bindPlain(handle, values) || statement.bind(withoutBigints(values)),
     bindInteger: (place, value) => binder.bindInteger(handle, place, value),
     step: () => statement.step(),
     reset: () => statement.reset(),
@@ -142,6 +142,13 @@ function exactStatement(statement: FullStatement, sqlJs: SqlJsModule): SqlStatem
     getSQL: () => statement.getSQL(),
   };
 }
+
+const bigintAsText = (value: SqlValue | bigint): SqlValue =>
+  typeof value === 'bigint' ? String(value) : value;
+
+/** sql.js would bind a bigint as INTEGER, but logged updates ran with TEXT. */
+const withoutBigints = (values: readonly SqlValue[]): SqlValue[] =>
+  Array.isArray(values) ? values.map(bigintAsText) : (values as SqlValue[]);
 
 // Failures of SQLite itself, as opposed to mistakes in a statement.
 

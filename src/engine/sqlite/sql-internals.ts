@@ -1,29 +1,15 @@
 /**
- * Does two things for which SQLite's builds export no function, through SQLite's own structures in the module's
- * memory. The offsets are those of SQLite 3.54 in 32-bit WebAssembly. Both builds are pinned, and tests cover them.
+ * Bounds LIKE and GLOB through SQLite's own structures in the module's memory, because no exported function can.
+ * The offsets are those of SQLite 3.54 in 32-bit WebAssembly. Both builds are pinned, and tests cover them.
  */
 
 import { assert } from '../../base/assert.js';
 import { LIMITS } from '../../base/limits.js';
 import { type Memory, type Table, wasm } from './webassembly.js';
 
-/** Offsets in `Vdbe`, `sqlite3_context` and `FuncDef`, and the size of `Mem`. */
-const VDBE_VARIABLES = 100;
-const MEM_BYTES = 40;
+/** Offsets in `sqlite3_context` and `FuncDef`. */
 const CONTEXT_FUNCTION = 4;
 const [FUNCTION_DATA, FUNCTION_CODE, FUNCTION_NAME] = [8, 16, 32];
-
-/** Stands in for `sqlite3_bind_int64`. The parameter must be bound to the INTEGER 0; `place` counts from 1. */
-export function overwriteInteger(
-  memory: Memory,
-  statement: number,
-  place: number,
-  value: number,
-): void {
-  const view = new DataView(memory.buffer);
-  const at = view.getUint32(statement + VDBE_VARIABLES, true) + (place - 1) * MEM_BYTES;
-  view.setBigInt64(at, BigInt(value), true);
-}
 
 /** What `boundPatterns` needs of a module. Pointers are numbers. */
 export interface PatternModule {

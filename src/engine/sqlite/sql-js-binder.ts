@@ -7,7 +7,6 @@
 
 import { UTF8_BYTES_MAX } from '../../base/bytes.js';
 import type { SqlValue } from '../../platform/ports/database.js';
-import { overwriteInteger } from './sql-internals.js';
 import type { Memory } from './webassembly.js';
 
 /** Pointers are numbers. Each `bind` returns 0 for success. */
@@ -16,6 +15,7 @@ interface Functions {
   _sqlite3_bind_blob(statement: number, place: number, at: 0, length: 0, end: 0): number;
   _sqlite3_bind_double(statement: number, place: number, value: number): number;
   _sqlite3_bind_int(statement: number, place: number, value: number): number;
+  _sqlite3_bind_int64(statement: number, place: number, value: bigint): number;
   _sqlite3_bind_text(statement: number, place: number, at: number, length: number, end: -1): number;
 }
 
@@ -46,8 +46,8 @@ export class SqlJsBinder {
   }
 
   bindInteger(statement: number, place: number, value: number): void {
-    if (!this.#bindOne(statement, place, 0)) throw new Error(`cannot bind parameter ${place}`);
-    overwriteInteger(this.#memory, statement, place, value);
+    if (this.#functions._sqlite3_bind_int64(statement, place, BigInt(value)) !== 0)
+      throw new Error(`cannot bind parameter ${place}`);
   }
 
   #bindOne(statement: number, place: number, value: unknown): boolean {

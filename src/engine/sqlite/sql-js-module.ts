@@ -15,9 +15,9 @@ import { type Imports, type Instance, type Memory, wasm } from './webassembly.js
 /** A file of Emscripten's memory file system, under its minified names. The version of sql.js is pinned. */
 interface MemoryFile {
   /** The content, followed by spare capacity. */
-  Ua: Uint8Array;
+  Ya: Uint8Array;
   /** The length of the content. */
-  Wa: number;
+  Za: number;
 }
 
 export type SqlJsModule = SqlJsStatic & {
@@ -30,6 +30,7 @@ type Init = (config: object) => Promise<SqlJsStatic>;
 
 /** A statement in the constructor of files, in which `k` is the module. */
 const FILE_CREATED = 'this.rdev=c;';
+const OTHER_VERSION = 'sql.js is not the version that hearsay pins: run npm install';
 
 let compiled: { readonly newInit: () => Init; readonly module: object } | null = null;
 
@@ -38,7 +39,7 @@ function compile(): NonNullable<typeof compiled> {
   const require = createRequire(import.meta.url);
   const filename = require.resolve('sql.js');
   const source = readFileSync(filename, 'utf8');
-  assert(source.includes(FILE_CREATED), 'this version of sql.js keeps its files differently');
+  assert(source.includes(FILE_CREATED), OTHER_VERSION);
   const script = compileFunction(
     `${source.replace(FILE_CREATED, '$&k.onFile?.(this);')}\nreturn initSqlJs;`,
     ['require', '__filename', '__dirname', 'module', 'exports'],
@@ -98,20 +99,20 @@ export function openWithFile(
   const database = new sqlJs.Database(bytes);
   sqlJs.onFile = undefined;
   const [file] = files;
-  assert(file?.Ua instanceof Uint8Array, 'this version of sql.js keeps its files differently');
+  assert(file?.Ya instanceof Uint8Array, OTHER_VERSION);
   return { database, file: editable(file) };
 }
 
 const editable = (file: MemoryFile): EditableFile => ({
   get length() {
-    return file.Wa;
+    return file.Za;
   },
   subarray: (start, end) =>
-    Buffer.from(file.Ua.buffer, file.Ua.byteOffset, file.Wa).subarray(start, end),
-  write: (offset, bytes) => file.Ua.set(bytes, offset),
+    Buffer.from(file.Ya.buffer, file.Ya.byteOffset, file.Za).subarray(start, end),
+  write: (offset, bytes) => file.Ya.set(bytes, offset),
   truncate(length) {
-    file.Wa = length;
+    file.Za = length;
     // Only a copy returns the memory.
-    if (length <= file.Ua.length / 2) file.Ua = new Uint8Array(file.Ua.subarray(0, length));
+    if (length <= file.Ya.length / 2) file.Ya = new Uint8Array(file.Ya.subarray(0, length));
   },
 });

@@ -197,7 +197,7 @@ class PagedStatement implements SqlStatement {
       const length = this.#heap.writeText(value);
       return functions.sqlite3_bind_text(statement, place, this.#heap.at, length, COPIED);
     }
-    // A service in plain JavaScript can pass these, and sql.js accepts them.
+    // A service in plain JavaScript can pass these, and a state in memory accepts them.
     if (typeof value === 'boolean') return this.#bindOne(place, Number(value));
     if (typeof value === 'bigint') return this.#bindOne(place, String(value));
     if (Array.isArray(value)) return this.#bindOne(place, Uint8Array.from(value));
