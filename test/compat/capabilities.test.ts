@@ -53,10 +53,11 @@ describe('the version that processes report', () => {
 
 describe('a new message or field', () => {
   it('does not reach released peers', () => {
-    expect([3, 4, 5].map((protocol) => sizeOf(protocol).join(' '))).to.deep.equal([
+    expect([3, 4, 5, 6].map((protocol) => sizeOf(protocol).join(' '))).to.deep.equal([
       '59 228',
       '73 267',
       '82 308',
+      '84 327',
     ]);
   });
 
