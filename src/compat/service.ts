@@ -24,7 +24,7 @@ const ADDED = {
     const remedy = 'let the caller give the value, or upgrade the hearsay that the service imports';
     throw new HearsayError('INVALID', `${cause}; ${remedy}`);
   },
-  // Since the release after 3ff2e899.
+  // Since 0.2.0.
   foundingFaults: () => [],
   // After 0.2.0, whose services cannot say which runs are safe to share.
   sharing: { allowed: [], declared: [], isOwn: () => true },

@@ -5,7 +5,7 @@ import { read, ROOT } from '../docs/pages.js';
 import type { Rule } from './mutant.js';
 import { MUTANTS } from './mutants.js';
 
-/** Rules that a violation stood behind (marked † in the brief), as far as they are built. */
+/** Each of these rules needs a mutant. */
 const NEEDED: readonly Rule[] = [
   ...(['A1', 'A2', 'A5', 'A8', 'A9', 'A10', 'A13', 'A14', 'B6', 'B10', 'D'] as const),
 ];
