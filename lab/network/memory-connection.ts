@@ -9,6 +9,7 @@ import { assert } from '../../src/base/assert.js';
 import type { CloseReason, Connection } from '../../src/platform/ports/transport.js';
 import type { Scheduler, TimerHandle } from '../../src/platform/ports/scheduler.js';
 import type { MemoryWeather } from './memory-conditions.js';
+import type { ThinLine } from './thin-line.js';
 import { expectFits, type TransportLimits } from '../../src/platform/transport/limits.js';
 import {
   CLOSE_CODES,
@@ -37,6 +38,7 @@ type Parcel =
 /** The network, as an end of a connection sees it. */
 export interface MemoryLink {
   readonly distanceMs: (from: string, to: string) => number;
+  readonly lineOf: (from: string, to: string) => ThinLine | null;
   readonly scheduler: Scheduler;
   readonly limits: TransportLimits;
   readonly weather: MemoryWeather;
@@ -74,6 +76,8 @@ export class MemoryConnection implements Connection {
   onClose: (error: string | null) => void = () => {};
   /** Something sent by either end never arrived, so that what follows would leave a gap. */
   hasLost = false;
+  /** This end has ended without an orderly close. */
+  isBroken = false;
   /** Told when the handshake has come through; set by the dialling side only. */
   onOpen: (connection: MemoryConnection) => void = () => {};
   readonly #link: MemoryLink;
@@ -81,6 +85,9 @@ export class MemoryConnection implements Connection {
   #peer: MemoryConnection | null = null;
   #state: 'open' | 'closing' | 'ended' = 'open';
   #line: Parcel[] = [];
+  /** Kept while parcels are on it, so that later parcels cannot overtake them. */
+  #thinLine: ThinLine | null = null;
+  #parcelsOnThinLine = 0;
   #lastArrivalMs = 0;
   #bufferedBytes = 0;
   #isAccepted = false;
@@ -165,6 +172,7 @@ export class MemoryConnection implements Connection {
 
   /** Ends this end without a word to anybody: its process is gone. */
   abandon(): void {
+    this.isBroken ||= this.#state === 'open';
     this.#state = 'ended';
     this.#stopTimer();
     this.#onEnded(this);
@@ -213,8 +221,20 @@ export class MemoryConnection implements Connection {
       this.#lose(parcel);
       return;
     }
+    const bytes = parcel.kind === 'frame' ? parcel.bytes.length : 0;
+    this.#bufferedBytes += bytes;
+    if (this.#parcelsOnThinLine === 0) this.#thinLine = this.#link.lineOf(this.host, this.peerHost);
+    if (this.#thinLine === null || parcel.kind === 'lost') return this.#travel(parcel);
+    this.#parcelsOnThinLine++;
+    this.#thinLine.carry(this, bytes, (hasCrossed) => {
+      this.#parcelsOnThinLine--;
+      if (hasCrossed) this.#travel(parcel);
+      else this.#lose(parcel);
+    });
+  }
+
+  #travel(parcel: Parcel): void {
     this.#line.push(parcel);
-    if (parcel.kind === 'frame') this.#bufferedBytes += parcel.bytes.length;
     const nowMs = this.#link.scheduler.monotonicMs();
     this.#lastArrivalMs = Math.max(nowMs + this.#drawTravelMs(), this.#lastArrivalMs);
     this.#link.scheduler.after(this.#lastArrivalMs - nowMs, () => this.#arrive());

@@ -22,6 +22,7 @@ import {
   type MemoryLink,
 } from './memory-connection.js';
 import { dialInMemory, type MemoryDialArrival } from './memory-dial.js';
+import type { ThinLine } from './thin-line.js';
 import { type TransportLimits, withDefaults } from '../../src/platform/transport/limits.js';
 import {
   describeListenError,
@@ -95,6 +96,10 @@ export class MemoryNetwork {
   readonly conditions: NetworkConditions;
   /** The one-way delay that the distance between two hosts adds to each frame. */
   distanceMs: (from: string, to: string) => number = () => 0;
+  /** The line that limits the bandwidth from one host to another. Several pairs of hosts may share a line. */
+  lineOf: (from: string, to: string) => ThinLine | null = () => null;
+  /** A forbidden dial times out, as at a NAT. Open connections carry frames in both directions. */
+  mayDial: (from: string, to: string) => boolean = () => true;
   /** By host: its frames leave no sooner than this. */
   readonly busyUntilMs = new Map<string, number>();
   /** By host: called before each frame that it sends; may crash the host, and the frame stays. */
@@ -127,6 +132,7 @@ export class MemoryNetwork {
       distanceMs: (from, to) =>
         this.distanceMs(from, to) +
         Math.max(0, (this.busyUntilMs.get(from) ?? 0) - scheduler.monotonicMs()),
+      lineOf: (from, to) => this.lineOf(from, to),
       isPassable: (from, to) => !this.#cuts.has(linkName(from, to)),
       count: (what) => {
         this.statistics[what] += 1;
@@ -269,6 +275,7 @@ export class MemoryNetwork {
     const address = formatAddress(parsed);
     const arrive = (): MemoryDialArrival => {
       const listener = this.#listeners.get(address);
+      if (!this.mayDial(from.host, listener?.host.host ?? parsed.host)) return 'unheard';
       if (listener === undefined) return 'refused';
       const isHeard = this.#link.isPassable(from.host, listener.host.host);
       return isHeard ? this.#connect(from, address, listener) : 'unheard';

@@ -1,6 +1,7 @@
 import { expect } from 'chai';
 import type { Connection } from '../../../src/platform/ports/transport.js';
 import type { MemoryTransport } from '../../../lab/network/memory-transport.js';
+import { ThinLine } from '../../../lab/network/thin-line.js';
 import { transportContract } from '../contract/transport-contract.js';
 import { MemoryWorld } from './memory-world.js';
 import { bytes } from './support.js';
@@ -73,6 +74,35 @@ describe('MemoryNetwork', () => {
   }
 
   const happened = () => log.map((line) => line.replace(/^\d+ /, ''));
+
+  for (const [queueBytes, leastMs, mostMs] of [
+    [64_000, 1000, 1100],
+    [1500, 100, 300],
+  ] as const) {
+    it(`delays a frame behind another connection by a shared queue of ${queueBytes} bytes`, async () => {
+      const [[bulk], [other]] = [await connect(), await connect()];
+      const line = new ThinLine(world.scheduler, { bitsPerSecond: 120_000, queueBytes });
+      world.network.lineOf = () => line;
+      const startMs = world.scheduler.monotonicMs();
+      bulk.send(bytes('x'.repeat(14_480)));
+      other.send(bytes('small'));
+      await world.passMs(1100);
+      const arrivalMs = (end: string): number =>
+        Number.parseInt(log.find((entry) => entry.endsWith(end)) ?? '', 10) - startMs;
+      expect(arrivalMs('x')).to.be.within(1000, 1100);
+      expect(arrivalMs('small')).to.be.within(leastMs, mostMs);
+      expect(line.carriedBytes).to.equal(15_057);
+    });
+  }
+
+  it('lets a forbidden dial time out, and keeps open connections', async () => {
+    const [here] = await connect();
+    world.network.mayDial = (from) => from !== 'a';
+    here.send(bytes('passes'));
+    await failureOf(a.dial(ADDRESS));
+    expect(served).to.have.length(1);
+    expect(log.join()).to.include('b passes');
+  });
 
   it('copies frames on sending', async () => {
     const [here] = await connect();
