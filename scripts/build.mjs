@@ -117,6 +117,7 @@ if (command !== null) bundlePrograms(command);
 const entries = [
   'src/index.ts',
   'src/testing.ts',
+  'src/kysely.ts',
   'src/offline-node.ts',
   'src/react.ts',
   // Webpack fails if a thread's file is missing, even if the program never starts that thread.

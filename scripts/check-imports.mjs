@@ -38,6 +38,8 @@ const MAY_IMPORT = {
   platform: `${FORMATS} node ws jose zod classic-level`,
 
   engine: `${FORMATS} platform node zod sql.js @sqlite.org pg pgpass pg-connection-string`,
+  // Kysely is optional, so only `hearsay/kysely` may load it.
+  'engine/typed': 'base platform/ports engine zod kysely',
   services: 'base platform/ports engine zod postcode',
 
   'server/metrics': 'platform/ports',

@@ -17,6 +17,7 @@ import type { Refusal } from '../../base/refusal.js';
 import type { Database, Edition } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { DatabaseWith, TableDefinitions } from '../merged/definition.js';
+import type { JsonQuery, JsonUpdate, Returned } from './returned-types.js';
 
 export interface QueryContext {
   /**
@@ -39,6 +40,20 @@ export interface Attempt<Known = Claims, Name extends string = string>
   readonly kind: 'query' | 'update';
   /** The validated arguments. Before a lookup, they lack what the lookup finds. */
   readonly args: Arguments;
+}
+
+type CallOf<Operations extends Schemas, Kind> = {
+  [Name in keyof Operations]: {
+    readonly operation: Name;
+    readonly kind: Kind;
+    readonly args: z.output<Operations[Name]>;
+  };
+}[keyof Operations];
+
+/** If `Attempt` itself were a union, a released rule could not read it in the `default` of a complete `switch`. */
+export interface TypedAttempt<Queries extends Schemas, Updates extends Schemas> {
+  /** The attempt's `operation`, `kind` and `args`. A test of `call.operation` narrows the type of `call.args`. */
+  readonly call: CallOf<Queries, 'query'> | CallOf<Updates, 'update'>;
 }
 
 export interface UpdateContext extends QueryContext {
@@ -90,7 +105,7 @@ interface OperationBase<Args extends z.ZodObject> {
 
 export interface Query<
   Args extends z.ZodObject = z.ZodObject,
-  Value extends Json = Json,
+  Value extends Returned = Json,
   Known = Claims,
 > extends OperationBase<Args> {
   /** Replaces some of the service's limits for this query. */
@@ -174,7 +189,7 @@ export interface CausalUpdate<
 export interface ForcedUpdate<
   Args extends z.ZodObject = z.ZodObject,
   Found extends z.ZodObject = z.ZodObject,
-  Result extends Json = Json,
+  Result extends Returned = Json,
   Db extends Database = Database,
   Known = Claims,
 > extends UpdateBase<Args, Found, Known> {
@@ -186,7 +201,7 @@ export interface ForcedUpdate<
 export type Update<
   Args extends z.ZodObject = z.ZodObject,
   Found extends z.ZodObject = z.ZodObject,
-  Result extends Json = Json,
+  Result extends Returned = Json,
   Db extends Database = Database,
   Known = Claims,
 > = CausalUpdate<Args, Found, Db, Known> | ForcedUpdate<Args, Found, Result, Db, Known>;
@@ -195,18 +210,25 @@ export type Update<
 export type Ordering = Update['ordering'];
 
 /** Infers the types of a query that is defined outside `defineService`. */
-export const defineQuery = <Args extends z.ZodObject, Value extends Json = Json>(
-  query: Query<Args, Value>,
+export const defineQuery = <Args extends z.ZodObject, Value extends Returned = Json>(
+  query: Query<Args, Value> & JsonQuery<NoInfer<Value>>,
 ): Query<Args, Value> => query;
 
 /** Infers the types of an update that is defined outside `defineService`, or that has a lookup. */
-export const defineUpdate = <
+export function defineUpdate<
   Args extends z.ZodObject,
   Found extends z.ZodObject = z.ZodObject,
   Result extends Json = Json,
->(
-  update: Update<Args, Found, Result>,
-): Update<Args, Found, Result> => update;
+>(update: Update<Args, Found, Result>): Update<Args, Found, Result>;
+/** For a result that is an interface. With this signature alone, a causal update's result would be any object. */
+export function defineUpdate<
+  Args extends z.ZodObject,
+  Found extends z.ZodObject = z.ZodObject,
+  Result extends Returned = Json,
+>(update: Update<Args, Found, Result> & JsonUpdate<NoInfer<Result>>): Update<Args, Found, Result>;
+export function defineUpdate(update: object): object {
+  return update;
+}
 
 /** The SQL that creates the tables. An update's SQL may touch only the tables of its own ordering. */
 export type Schema = { readonly [Owner in Ordering]?: string };
@@ -227,6 +249,8 @@ export interface ServiceInput<
   Updates extends Schemas,
   Tables extends TableDefinitions = NoTables,
   ClaimsSchema extends z.ZodObject = z.ZodObject,
+  Value extends Returned = Json,
+  MoreOfAttempt = unknown,
 > {
   readonly name: string;
   /** A whole number from 1, raised when tables change; replicas compare it in the handshake. */
@@ -273,7 +297,8 @@ export interface ServiceInput<
    */
   authorize?(
     db: Database,
-    attempt: Attempt<z.output<ClaimsSchema>, NoInfer<(keyof Queries | keyof Updates) & string>>,
+    attempt: Attempt<z.output<ClaimsSchema>, NoInfer<(keyof Queries | keyof Updates) & string>> &
+      MoreOfAttempt,
   ): Refusal | undefined;
   /** The time and memory that one operation may take (docs/reference/limits.md). A change needs no new version. */
   readonly limits?: Partial<ServiceLimits>;
@@ -287,13 +312,13 @@ export interface ServiceInput<
    */
   forget?(db: Database, before: string): void;
   readonly queries: {
-    readonly [Name in keyof Queries]: Query<Queries[Name], Json, z.output<ClaimsSchema>>;
+    readonly [Name in keyof Queries]: Query<Queries[Name], Value, z.output<ClaimsSchema>>;
   };
   readonly updates: {
     readonly [Name in keyof Updates]: Update<
       Updates[Name],
       z.ZodObject,
-      Json,
+      Value,
       DatabaseWith<Tables>,
       z.output<ClaimsSchema>
     >;

@@ -29,6 +29,7 @@ import type {
   Schemas,
   ServiceInput,
   Setting,
+  TypedAttempt,
   Update,
   UpdateContext,
 } from './contract.js';
@@ -54,6 +55,7 @@ import {
 } from './operations.js';
 import { ignoredRuleWarnings, Permissions, type PermissionsOutline } from './permissions.js';
 import { shareableQueries, type Sharing } from './sharing.js';
+import type { JsonOperations, Returned } from './returned-types.js';
 import { isPlain } from './schema-parts.js';
 import { expectFinished, expectSynchronous, isJson, ReturnedRefusal } from './returned-values.js';
 import { ServiceEdition } from '../sql/edition.js';
@@ -248,8 +250,16 @@ export function defineService<
   const Tables extends TableDefinitions = NoTables,
   ClaimsSchema extends z.ZodObject = z.ZodObject,
 >(
-  definition: ServiceInput<Queries, Updates, Tables, ClaimsSchema> &
-    Outcomes<Values, Orderings, Results>,
+  definition: ServiceInput<
+    Queries,
+    Updates,
+    Tables,
+    ClaimsSchema,
+    Returned,
+    NoInfer<TypedAttempt<Queries, Updates>>
+  > &
+    Outcomes<Values, Orderings, Results> &
+    JsonOperations<NoInfer<Values>, NoInfer<Orderings>, NoInfer<Results>>,
 ): TypedService<CallsOf<Queries, Updates, Values, Orderings, Results>>;
 export function defineService(definition: ServiceInput<Schemas, Schemas>): Service {
   const { name, version, schema: handWritten = {}, settings = {} } = definition;

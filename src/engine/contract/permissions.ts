@@ -21,7 +21,7 @@ export interface PermissionsOutline {
 interface PermissionsInit {
   readonly name: string;
   readonly claims?: z.ZodObject;
-  authorize?(db: Database, attempt: Attempt): Refusal | undefined;
+  authorize?(db: Database, attempt: Attempt & { readonly call: object }): Refusal | undefined;
 }
 
 export class Permissions {
@@ -57,7 +57,9 @@ export class Permissions {
       throw new HearsayError('VERSION', `${cause}; upgrade all replicas and front ends`);
     }
     const claims = this.#parse(given);
-    const refusal = this.#init.authorize?.(db, { ...attempt, claims });
+    const { operation, kind, args, user } = attempt;
+    const call = { operation, kind, args };
+    const refusal = this.#init.authorize?.(db, { operation, kind, args, user, claims, call });
     if (refusal === undefined) return claims;
     expectSynchronous('authorize', refusal);
     assert('refused' in Object(refusal), `authorize of ${name} must return refuse(…) or nothing`);

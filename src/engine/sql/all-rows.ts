@@ -3,7 +3,7 @@
 import type { Schema } from '../contract/contract.js';
 import { meaningOf, statementsIn, tokensOf } from './schema.js';
 
-const TABLE_CONSTRAINT = /^(?:constraint|primary|unique|check|foreign)$/;
+export const TABLE_CONSTRAINT = /^(?:constraint|primary|unique|check|foreign)$/;
 
 interface Table {
   readonly name: string;
@@ -61,7 +61,7 @@ const ORDER_FREE: ReadonlySet<string> = new Set(['(', ')', 'autoincrement']);
 const unquoted = (name = ''): string => name.replace(/['"`[\]]/g, '');
 
 /** Splits the first list in parentheses at its commas. */
-function listIn(words: readonly string[]): string[][] {
+export function listIn(words: readonly string[]): string[][] {
   const items: string[][] = [];
   let depth = 0;
   for (const word of words) {

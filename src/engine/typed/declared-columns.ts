@@ -1,0 +1,51 @@
+/** Reads the columns of all tables from their declarations. `table-types.ts` does the same for the compiler. */
+
+import { z } from 'zod';
+import type { Schema } from '../contract/contract.js';
+import type { TableDefinition, TableDefinitions } from '../merged/definition.js';
+import { mergedTablesOf } from '../merged/tables.js';
+import { listIn, TABLE_CONSTRAINT } from '../sql/all-rows.js';
+import { meaningOf, statementsIn, tokensOf, wordsOf } from '../sql/schema.js';
+import {
+  ANY_JSON,
+  BOOLEAN,
+  type Columns,
+  type Encoding,
+  encodingOfShapes,
+  type TableColumns,
+} from './encodings.js';
+
+const ENCODED_TYPES: ReadonlyMap<string, Encoding> = new Map([
+  ['bool', BOOLEAN],
+  ['boolean', BOOLEAN],
+  ['json', ANY_JSON],
+]);
+
+/** Throws InvariantError for a malformed merged table, as `defineService` would. */
+export function declaredTables(merged: TableDefinitions, schema: Schema): TableColumns {
+  mergedTablesOf(merged, schema);
+  const tables = new Map<string, Columns>();
+  for (const [name, table] of Object.entries(merged))
+    tables.set(name.toLowerCase(), mergedColumnsOf(table));
+  for (const statement of statementsIn(`${schema.causal ?? ''}\n;${schema.forced ?? ''}`)) {
+    const [, kind, name = ''] = meaningOf(statement).split(' ');
+    if (kind === 'table') tables.set(name, createdColumnsOf(statement));
+  }
+  return tables;
+}
+
+const mergedColumnsOf = ({ key, columns, counters = [] }: TableDefinition): Columns => [
+  ...Object.entries({ ...key, ...columns }).map(
+    ([name, schema]) =>
+      [name, encodingOfShapes([z.toJSONSchema(schema, { unrepresentable: 'any' })])] as const,
+  ),
+  ...counters.map((name) => [name, null] as const),
+];
+
+const createdColumnsOf = (statement: string): Columns =>
+  listIn(tokensOf(statement))
+    .filter(([first = '']) => !TABLE_CONSTRAINT.test(first.toLowerCase()))
+    .map(([name = '', type = '']) => [
+      wordsOf(name).join(''),
+      ENCODED_TYPES.get(type.toLowerCase()) ?? null,
+    ]);

@@ -1,0 +1,82 @@
+/**
+ * Typed statements for a service, built with Kysely. The tables' declarations give the types of the rows, and the way to
+ * decode them.
+ *
+ * @module
+ */
+
+import type { Compilable, CompiledQuery, QueryCreator, Selectable, Simplify } from 'kysely';
+import { assert } from './base/assert.js';
+import type { NoTables, Schema } from './engine/contract/contract.js';
+import type { TableDefinitions } from './engine/merged/definition.js';
+import { declaredTables } from './engine/typed/declared-columns.js';
+import { newKysely, storedValuesOf } from './engine/typed/dialect.js';
+import { decodeRow } from './engine/typed/encodings.js';
+import { resultColumnsOf } from './engine/typed/result-columns.js';
+import type { KyselyTables } from './engine/typed/table-types.js';
+import type { Database } from './platform/ports/database.js';
+
+export type { KyselyTables };
+
+export interface TypedTables<Tables extends TableDefinitions, Sql extends Schema> {
+  /** The given `tables`, for `defineService`. */
+  readonly tables: Tables;
+  /** The given `schema`, for `defineService`. */
+  readonly schema: Sql;
+  /** Builds statements. A service is synchronous, so pass them to `all`, `get` or `run` instead of calling `execute`. */
+  readonly kysely: QueryCreator<KyselyTables<Tables, Sql>>;
+  /** Returns all rows of a statement, with booleans, lists and objects decoded. */
+  readonly all: <Row>(db: Database, statement: Compilable<Row>) => Simplify<Row>[];
+  /** Like `all`, but returns the first row, or undefined if there is none. */
+  readonly get: <Row>(db: Database, statement: Compilable<Row>) => Simplify<Row> | undefined;
+  /** Runs an INSERT, UPDATE or DELETE, and returns the number of changed rows. */
+  readonly run: (db: Database, statement: Compilable) => number;
+}
+
+type TablesOf<Builder> = Builder extends QueryCreator<infer Tables> ? Tables : never;
+
+/** A whole row of a table, as in `RowOf<typeof kysely, 'tasks'>`. */
+export type RowOf<Builder, Table extends keyof TablesOf<Builder>> = Selectable<
+  TablesOf<Builder>[Table]
+>;
+
+/** Takes the `tables` and `schema` of a service, and returns them with a query builder that knows their columns. */
+export function withKysely<
+  const Tables extends TableDefinitions = NoTables,
+  const Sql extends Schema = NoTables,
+>(declarations: { readonly tables?: Tables; readonly schema?: Sql }): TypedTables<Tables, Sql> {
+  const { tables = {} as Tables, schema = {} as Sql } = declarations;
+  const declared = declaredTables(tables, schema);
+  assert(declared.size > 0, 'withKysely got no table: pass { tables }, { schema } or both');
+  return {
+    tables,
+    schema,
+    kysely: newKysely(),
+    all<Row>(db: Database, statement: Compilable<Row>) {
+      const { sql, parameters, query } = compile(db, statement);
+      const columns = resultColumnsOf(query, declared);
+      const rows = db.all(sql, storedValuesOf(parameters));
+      for (const row of rows) decodeRow(row, columns);
+      return rows as Simplify<Row>[];
+    },
+    get<Row>(db: Database, statement: Compilable<Row>) {
+      const { sql, parameters, query } = compile(db, statement);
+      const columns = resultColumnsOf(query, declared);
+      const row = db.get(sql, storedValuesOf(parameters));
+      if (row !== undefined) decodeRow(row, columns);
+      return row as Simplify<Row> | undefined;
+    },
+    run(db, statement) {
+      const { sql, parameters } = compile(db, statement);
+      return db.run(sql, storedValuesOf(parameters));
+    },
+  };
+}
+
+function compile(db: Database, statement: Compilable): CompiledQuery {
+  assert(
+    typeof db?.all === 'function' && typeof statement?.compile === 'function',
+    'pass the database and a statement of Kysely, as in all(db, kysely.selectFrom(…).select(…))',
+  );
+  return statement.compile();
+}
