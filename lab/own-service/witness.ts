@@ -125,6 +125,7 @@ export class Witness {
     },
     run: () => Result,
   ): Result {
+    if ((db as StateDatabase).isInTrial === true) return run();
     const { context, ...what } = update;
     const { id } = context;
     this.updates.set(id, { ...what, ...context, after: new Set() });

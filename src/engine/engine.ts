@@ -12,7 +12,7 @@ import type { Service } from './contract/define.js';
 import type { FailedUpdates } from './execution/failed-updates.js';
 import { QueryReader } from './execution/query-reader.js';
 import type { SharedRuns } from './execution/shared-runs.js';
-import { UpdateBodies } from './execution/update-bodies.js';
+import { type UnjudgedUpdate, UpdateBodies } from './execution/update-bodies.js';
 import { UpdateRunner } from './execution/update-runner.js';
 import { type Supervision, Supervisor } from './limits/supervisor.js';
 
@@ -109,6 +109,15 @@ export class Engine<Db extends StateDatabase = StateDatabase> {
   /** Returns what an update would add to the state, and leaves the state as it is. Throws HearsayError. */
   growthBy(body: UpdateBody): Growth {
     return this.supervisor.attempt(body.operation, () => this.#writer.growthBy(body));
+  }
+
+  /** Runs `work`, which may read and apply causal updates, and then undoes all writes. Throws what an update throws. */
+  rehearse(work: (apply: (update: UnjudgedUpdate) => void) => void): void {
+    this.database.inTrial(() =>
+      work((update) =>
+        this.#writer.applyInTrial(this.supervisor.limit(() => this.judge(update, false))),
+      ),
+    );
   }
 
   /** Hashes the visible state in steps, each within the limits. The state must not change between two steps. */

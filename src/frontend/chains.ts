@@ -1,7 +1,7 @@
 /**
  * Keeps the order of checks and updates in a burst (rule A27). A check must see the earlier updates of its session.
  * So a checked follower waits here until its predecessor has succeeded, and then starts with that update's timestamp.
- * The session saves a round trip for each update.
+ * If a replica has rehearsed the follower with its predecessor, both leave together.
  */
 
 import { LIMITS } from '../base/limits.js';
@@ -12,6 +12,7 @@ import { returnFollower } from './bursts.js';
 import { startForced } from './on-forced.js';
 import { startCheck } from './on-query.js';
 import { startUpdate } from './on-update.js';
+import { followersToRehearse, NO_FOLLOWERS } from './rehearsed-followers.js';
 import { hasCandidate, UNTRIED } from './routing.js';
 import { isStampRefused } from './stamps.js';
 import type { Chain, ClientUpdateEvent, LinkId, WaitingFollower } from './state.js';
@@ -68,9 +69,9 @@ export function onClientUpdate(turn: Turn, event: ClientUpdateEvent): void {
 const awaitsCheck = ({ started, waiting }: Chain): boolean =>
   waiting.length > 0 || (started.hasCheck && typeof started.outcome === 'string');
 
-function start(turn: Turn, event: ClientUpdateEvent): void {
+function start(turn: Turn, event: ClientUpdateEvent, followers = NO_FOLLOWERS): void {
   const { client, request, nowMs } = event;
-  if (event.hasPrecondition) startCheck(turn, event);
+  if (event.hasPrecondition) startCheck(turn, event, followers);
   else if (event.ordering === 'causal') startUpdate(turn, client, request, nowMs);
   else startForced(turn, client, request, nowMs);
 }
@@ -102,8 +103,10 @@ function join(turn: Turn, chain: Chain, event: ClientUpdateEvent): void {
   advance(turn, chain);
 }
 
-/** Continues the chains whose latest updates have got their replies in this step. */
+/** Continues the chains whose latest updates have passed their checks or got their replies in this step. */
 export function advanceChains(turn: Turn): void {
+  const { clearedChains } = turn.state;
+  if (clearedChains.length > 0) for (const chain of clearedChains.splice(0)) advance(turn, chain);
   // The loop also meets the replies that it causes.
   for (const effect of turn.effects) {
     if (effect.kind !== 'reply') continue;
@@ -130,7 +133,7 @@ function advance(turn: Turn, chain: Chain): void {
     waiting.shift();
     closeCall(turn, next.call);
     noteStart(chain, event);
-    start(turn, event);
+    start(turn, event, event.hasPrecondition ? followersToRehearse(chain, event) : NO_FOLLOWERS);
   }
 }
 

@@ -43,6 +43,7 @@ import {
   type ReadCall,
   type Replica,
   readQuorum,
+  type WaitingFollower,
 } from './state.js';
 import { currentId, noteAnswer, openCall, stopAsking, type Turn } from './turn.js';
 
@@ -56,11 +57,16 @@ export function startQuery(turn: Turn, client: LinkId, request: ClientQuery): vo
   });
 }
 
-export function startCheck(turn: Turn, event: ClientUpdateEvent): void {
+export function startCheck(
+  turn: Turn,
+  event: ClientUpdateEvent,
+  followers: readonly WaitingFollower[],
+): void {
   const { client, request, ordering, checkConsistency = 'auto' } = event;
   start(turn, {
     isCheck: true,
     ordering,
+    followers,
     level: checkConsistency,
     // The outcome of a check does not enter the session's dependencies (rule A16).
     acceptsOneCopy: true,

@@ -6,6 +6,7 @@ import { traceRequest } from '../base/followed-requests.js';
 import type { Outcome, RunDetails } from '../wire/messages.js';
 import { startForced } from './on-forced.js';
 import { startUpdate } from './on-update.js';
+import { clearFollowers } from './rehearsed-followers.js';
 import { nameOfRead } from './send-query.js';
 import type { Given } from './sharing.js';
 import { type PendingQuery, type ReadCall, readQuorum } from './state.js';
@@ -51,6 +52,7 @@ export function deliver(
   if (isCheck) {
     const { digest: repeats } = answer;
     const update = repeats === undefined ? request : { ...request, repeats };
+    clearFollowers(turn, call, answer);
     const start = call.ordering === 'causal' ? startUpdate : startForced;
     return start(turn, client, update, startedAtMs);
   }

@@ -12,6 +12,7 @@ import { type Cast, castOf } from './executor.js';
 import { mayBlockExecutors, mayBlockReplicas } from './long-queries.js';
 import { primaryOf } from './on-forced.js';
 import { callOf, soughtBy } from './query-groups.js';
+import { burstOf } from './rehearsed-followers.js';
 import { candidates } from './routing.js';
 import { replicaTimeoutMs } from './send-update.js';
 import { EMPTY_CALL } from './sharing.js';
@@ -157,6 +158,7 @@ export function messageOf(turn: Turn, pending: PendingQuery): Unsent {
     ...(alternative === undefined ? {} : { alternative: withTarget(alternative) }),
     ...(target === null ? {} : { tip: target.tip }),
     ...(seeks === undefined ? {} : { seeks }),
+    ...(lone?.isCheck === true && lone.followers.length > 0 ? { burst: burstOf(lone) } : {}),
     ...(lone === null ? { calls: calls.map(callOf) } : {}),
   };
 }

@@ -217,10 +217,12 @@ interface PlainQueryCall extends ReadCallBase {
 }
 
 /** The check of an update. The front end sends the update if the check holds (rule A9). */
-interface CheckCall extends ReadCallBase {
+export interface CheckCall extends ReadCallBase {
   readonly isCheck: true;
   readonly request: WithCaller<ClientUpdate>;
   readonly ordering: 'causal' | 'forced';
+  /** The replica checks these too (rule A27). */
+  readonly followers: readonly WaitingFollower[];
 }
 
 export type ReadCall = PlainQueryCall | CheckCall;
@@ -269,12 +271,14 @@ export interface ClientUpdateEvent {
   readonly ordering: 'causal' | 'forced';
   /** The operation has a precondition (rule A9). */
   readonly hasPrecondition: boolean;
+  /** Some member may be unable to execute the update, or to receive it in a burst (rules I). */
+  readonly isDoubted?: boolean;
   readonly checkConsistency?: 'auto' | 'causal' | undefined;
 }
 
 export interface WaitingFollower {
   readonly call: UpdateCall;
-  readonly event: ClientUpdateEvent;
+  event: ClientUpdateEvent;
   readonly hasTimelyStamp: boolean;
   readonly returnAtMs: number;
 }
@@ -326,6 +330,8 @@ export interface FrontendState {
   /** Clients that can give an update another stamp. */
   readonly restamping: Map<LinkId, Restamping>;
   readonly chains: Map<LinkId, Chain>;
+  /** The chains whose followers have passed their checks in this step. */
+  readonly clearedChains: Chain[];
   /** No waiting follower is due before this time. */
   chainsDueMs: number;
   /** The total number of updates returned for a new stamp. */
@@ -415,6 +421,7 @@ export function emptyState(self: FrontendIdentity, tuning: FrontendTuning): Fron
     latest: ZERO_STAMP,
     restamping: new Map(),
     chains: new Map(),
+    clearedChains: [],
     chainsDueMs: Number.POSITIVE_INFINITY,
     sentBack: 0,
     toCancel: new Map(),

@@ -65,19 +65,26 @@ const queryCall = {
   precondition: nullable(fields({ session, n: whole(1) })),
   ...call,
 };
+const callerClaims = fields<CallerClaims>({
+  claims: text(LIMITS.claimsBytes),
+  isBeforeLookup: optional(flag),
+});
 /** Only for a service with claims or a rule. No message of a client has this field (rule A9). */
-const caller = since(
-  5,
-  optional(
-    fields<CallerClaims>({ claims: text(LIMITS.claimsBytes), isBeforeLookup: optional(flag) }),
-  ),
-);
+const caller = since(5, optional(callerClaims));
 const groupedCall = {
   ...queryCall,
   caller,
   wantsTables: since(6, optional(flag)),
   tracks: since(6, optional(session)),
 };
+const follower = { n: whole(1), stamp, ...call, caller: optional(callerClaims) };
+const burst = fields({
+  stamp,
+  followers: list(
+    fields(follower) as Field<Readonly<BodyOf<typeof follower>>>,
+    LIMITS.groupUpdates,
+  ),
+});
 const seeks = since(6, optional(list(fields({ session, n: whole(1) }), LIMITS.soughtUpdates)));
 const found = since(6, optional(list(flag, LIMITS.soughtUpdates)));
 const rangeNames = list(text(), LIMITS.watchedTables);
@@ -391,6 +398,8 @@ export const MESSAGES = {
     reportsOnly: since(6, optional(flag)),
     /** As in `client-query`. Such a query is in no group. */
     seeks,
+    /** With a precondition: its update's stamp, and the followers to check after that update (rule A27). */
+    burst: since(7, optional(burst)),
   }),
 
   answer: message(33, 'replica > frontend', {
@@ -441,6 +450,8 @@ export const MESSAGES = {
     ),
     /** As in `answered`. */
     found,
+    /** How many leading followers of the `burst` have passed their checks. */
+    cleared: since(7, optional(whole())),
   }),
 
   /** A report without an answer, from a replica that has to wait, or that stands by. */

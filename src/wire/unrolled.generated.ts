@@ -281,7 +281,9 @@ export const UNROLLED: {
         to.version >= 6 && shape.executor.encode(message.executor, to),
         to.version >= 6 && shape.reportsOnly.encode(message.reportsOnly, to),
         to.version >= 6 && shape.seeks.encode(message.seeks, to),
+        to.version >= 7 && shape.burst.encode(message.burst, to),
       ];
+      if (to.version < 7) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
@@ -292,7 +294,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(10, 17);
+      const count = from.fieldsBetween(10, 18);
       const requestId = shape.requestId.read(from);
       const prev = shape.prev.read(from);
       const alternative = shape.alternative.read(from);
@@ -310,6 +312,7 @@ export const UNROLLED: {
       const executor = count > 14 ? shape.executor.read(from) : undefined;
       const reportsOnly = count > 15 ? shape.reportsOnly.read(from) : undefined;
       const seeks = count > 16 ? shape.seeks.read(from) : undefined;
+      const burst = count > 17 ? shape.burst.read(from) : undefined;
       const message: Writable<MessageOf<'query'>> = {
         kind: 'query',
         requestId,
@@ -330,6 +333,7 @@ export const UNROLLED: {
       if (executor !== undefined) message.executor = executor;
       if (reportsOnly !== undefined) message.reportsOnly = reportsOnly;
       if (seeks !== undefined) message.seeks = seeks;
+      if (burst !== undefined) message.burst = burst;
       return message;
     },
   }),
@@ -353,7 +357,9 @@ export const UNROLLED: {
         to.version >= 5 && shape.includes.encode(message.includes, to),
         to.version >= 6 && shape.details.encode(message.details, to),
         to.version >= 6 && shape.found.encode(message.found, to),
+        to.version >= 7 && shape.cleared.encode(message.cleared, to),
       ];
+      if (to.version < 7) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 6) encoded.pop();
       if (to.version < 5) encoded.pop();
@@ -365,7 +371,7 @@ export const UNROLLED: {
       return encoded;
     },
     read: (from) => {
-      const count = from.fieldsBetween(9, 17);
+      const count = from.fieldsBetween(9, 18);
       const requestId = shape.requestId.read(from);
       const valueTimestamp = shape.valueTimestamp.read(from);
       const replicaTimestamp = shape.replicaTimestamp.read(from);
@@ -383,6 +389,7 @@ export const UNROLLED: {
       const includes = count > 14 ? shape.includes.read(from) : undefined;
       const details = count > 15 ? shape.details.read(from) : undefined;
       const found = count > 16 ? shape.found.read(from) : undefined;
+      const cleared = count > 17 ? shape.cleared.read(from) : undefined;
       const message: Writable<MessageOf<'answer'>> = {
         kind: 'answer',
         requestId,
@@ -403,6 +410,7 @@ export const UNROLLED: {
       if (includes !== undefined) message.includes = includes;
       if (details !== undefined) message.details = details;
       if (found !== undefined) message.found = found;
+      if (cleared !== undefined) message.cleared = cleared;
       return message;
     },
   }),

@@ -138,6 +138,7 @@ const NAMED: Readonly<Record<string, z.ZodType>> = {
   hash: textOf(64),
   outcome: answered,
   caller,
+  follower: tuple(count, stamp, text, args, text, caller.nullable()),
   watch: z.union([tuple(whole, whole), tuple(whole, whole, textOf(32).nullable())]),
   difference: textOf(LIMITS.messageBytes),
   call: z.union([

@@ -1,6 +1,7 @@
 /** Bugs in the order of updates that a program does not await (rule A27). */
 
 import type * as stamps from '../../src/client/session-stamps.js';
+import type * as engine from '../../src/engine/engine.js';
 import type * as chains from '../../src/frontend/chains.js';
 import type * as followers from '../../src/replica/gossip/followers.js';
 import type { Mutant } from './mutant.js';
@@ -26,6 +27,20 @@ export const BURST_MUTANTS: readonly Mutant[] = [
       wrap<typeof stamps>('src/client/session-stamps.ts', { keepStampOrder: () => () => {} }),
     ],
     test: { file: 'test/client/session-bursts.test.ts', title: 'keeps its stamps in order' },
+  },
+  {
+    id: 'rehearsal-applies-nothing',
+    rule: 'A27',
+    about: 'a replica checks the followers of a burst without their predecessors',
+    wrappers: [
+      wrap<typeof engine>('src/engine/engine.ts', {
+        Engine: (Engine) => {
+          Engine.prototype.rehearse = (work) => work(() => {});
+          return Engine;
+        },
+      }),
+    ],
+    test: { file: 'test/world/rehearsals.test.ts', title: 'at the exact update' },
   },
   {
     id: 'check-overtakes-predecessor',

@@ -252,6 +252,22 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     wantsTables: maybe(fc.boolean()),
     executor: maybe(name),
     reportsOnly: maybe(fc.boolean()),
+    burst: maybe(
+      fc.record({
+        stamp: aStamp,
+        followers: fc.array(
+          fc.record({
+            n: positive,
+            stamp: aStamp,
+            operation: text,
+            args: someArguments,
+            user: text,
+            caller: someClaims,
+          }),
+          { maxLength: 3 },
+        ),
+      }),
+    ),
     caller: maybe(someClaims),
     tracks: maybe(session),
     seeks: maybe(fc.array(fc.record({ session, n: positive }), { maxLength: 3 })),
@@ -274,6 +290,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     ),
   }),
   answer: of('answer', {
+    cleared: maybe(whole),
     found: maybe(fc.array(fc.boolean(), { maxLength: 3 })),
     includes: maybe(whole),
     requestId,

@@ -1,6 +1,6 @@
 /** Checks that every replica executes a session's bursts in call order, once, and with ascending stamps (rule A27). */
 
-import type { Database } from '../../../src/platform/ports/database.js';
+import type { Database, StatementDatabase } from '../../../src/platform/ports/database.js';
 import type { History, HistoryOperation } from '../../check/history.js';
 import type { MarkedService } from '../marks.js';
 import { BURST_PREFIX } from '../workloads/bursts.js';
@@ -24,7 +24,8 @@ export class BurstAudit {
       ...(service.next && { next: this.observe(service.next) }),
       apply: (db, operation, args, context) => {
         service.apply(db, operation, args, context);
-        if (isOfBurst(args)) this.#note(db, valueOf(args), context.stamp);
+        if (isOfBurst(args) && (db as StatementDatabase).isInTrial !== true)
+          this.#note(db, valueOf(args), context.stamp);
       },
     };
   }

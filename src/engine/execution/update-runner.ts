@@ -56,6 +56,11 @@ export class UpdateRunner {
     }
   }
 
+  /** Executes a causal update whose writes the caller undoes. Throws what `apply` throws. */
+  applyInTrial(body: UpdateBody): void {
+    this.#apply(body);
+  }
+
   #apply(body: UpdateBody): void {
     this.#supervisor.limit(() =>
       this.#service.apply(this.#database, body.operation, copyOf(body.args), contextOf(body)),

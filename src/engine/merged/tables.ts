@@ -29,7 +29,7 @@ export function mergedTablesOf(definitions: TableDefinitions, schema: Schema): M
 }
 
 /** What a writer learns from the database behind its guarded statements. */
-type Owner = Pick<StatementDatabase, 'onMergedWrite' | 'isInTrial'>;
+type Owner = Pick<StatementDatabase, 'onMergedWrite' | 'isMeasuring'>;
 
 /** Implements the methods of MergedDatabase for one update. Each validates all its input before it writes. */
 export class TableWriter {
@@ -86,7 +86,7 @@ export class TableWriter {
     const table = this.#table(name);
     const prefix = table.prefixOf(fields);
     this.#owner.onMergedWrite?.(table.name, table.fieldsOf(prefix));
-    const remove = this.#owner.isInTrial === true ? tryRemovePrefix : removePrefix;
+    const remove = this.#owner.isMeasuring === true ? tryRemovePrefix : removePrefix;
     this.#schedule.add((stamp) => remove(this.#db, table, prefix, stamp));
   }
 

@@ -114,6 +114,7 @@ export class SqlDatabase implements StateDatabase {
   /** Set in a copy whose module is damaged, and must not be called again. */
   isLost = false;
   isInTrial = false;
+  isMeasuring = false;
   /** All writes of the open transaction; null if there is none, or if it has writes from outside `atomically`. */
   #redo: RedoList | null = null;
   #isAtomic = false;
@@ -257,7 +258,7 @@ export class SqlDatabase implements StateDatabase {
     this.#earlierWrites = earlier;
     this.#isAtomic = true;
     // A trial that was stopped has skipped its `finally`.
-    this.isInTrial = false;
+    this.isInTrial = this.isMeasuring = false;
     try {
       const result = work();
       this.#expectSound();
@@ -312,16 +313,27 @@ export class SqlDatabase implements StateDatabase {
     // Hidden from `begin`, which would remove it.
     this.#meter = null;
     try {
-      return this.atomically(() => {
-        this.isInTrial = true;
+      return this.inTrial(() => {
+        this.isMeasuring = true;
         return meter.measure(work);
       });
     } finally {
-      this.isInTrial = false;
+      this.#meter = meter;
+    }
+  }
+
+  inTrial<Result>(work: () => Result): Result {
+    this.commit();
+    try {
+      return this.atomically(() => {
+        this.isInTrial = true;
+        return work();
+      });
+    } finally {
+      this.isInTrial = this.isMeasuring = false;
       this.#expectSound();
       if (this.#inTransaction) this.#restartWith([]);
       this.commit();
-      this.#meter = meter;
     }
   }
 

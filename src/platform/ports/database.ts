@@ -44,8 +44,10 @@ export interface StatementDatabase extends Database {
   onDifference?: (difference: EditionDifference) => void;
   /** Called for each write to a merged table, with the row's key columns, or the leading ones for `removeAll`. */
   onMergedWrite?: (table: string, key: Readonly<Record<string, string | number>>) => void;
-  /** True during `growthBy`, whose writes are undone. */
+  /** True during `inTrial` and `growthBy`, whose writes are undone. */
   readonly isInTrial?: boolean;
+  /** True during `growthBy`, which needs only the size of a write. */
+  readonly isMeasuring?: boolean;
   /** `integers` lists the large whole parameters that a reading statement binds as INTEGER in edition 1 too. */
   all<Row = SqlRow>(sql: string, params?: readonly SqlValue[], integers?: readonly number[]): Row[];
   get<Row = SqlRow>(
@@ -158,7 +160,9 @@ export interface StateDatabase extends StatementDatabase {
    * the database itself failed meanwhile (memory, storage), even if `work` caught that error.
    */
   atomically<Result>(work: () => Result): Result;
-  /** Runs `work`, undoes all its writes, and returns what they would have added. Throws what `work` throws. */
+  /** Runs `work`, and undoes all its writes. Throws what `work` throws. */
+  inTrial<Result>(work: () => Result): Result;
+  /** Like `inTrial`, and returns what the writes would have added. */
   growthBy(work: () => void): Growth;
   /** The size of tables and indexes, without free pages. */
   usedBytes(): number;

@@ -65,9 +65,16 @@ export function onQuery(turn: Turn, link: LinkId, query: Query, deadlineMs: numb
     link,
     query,
     basis: basisFor(turn, query),
-    areExecuted,
+    areExecuted: areExecuted ?? executedFollowers(turn, query),
     includes,
   });
+}
+
+/** A rehearsal must not apply an update that the state already has (rule A27). */
+function executedFollowers({ state }: Turn, { precondition, burst }: Query): boolean[] | undefined {
+  if (precondition === null) return undefined;
+  const { session } = precondition;
+  return burst?.followers.map(({ n }) => executedDigest(state, { session, n }) !== null);
 }
 
 /** Whether this replica leaves the query to the executor. */

@@ -55,7 +55,7 @@ export type ReplicaEffect =
       readonly link: LinkId;
       readonly query: Query;
       readonly basis: AnswerBasis;
-      /** For each of the query's `calls`, whether it is the check of an executed update (rule A9). */
+      /** For each of the query's `calls` or followers, whether it is the check of an executed update (rule A9). */
       readonly areExecuted?: readonly boolean[] | undefined;
       /** For each of the query's `calls`, the `includes` of its answer (rule A28). Absent if no call tracks a session. */
       readonly includes?: readonly (number | undefined)[] | undefined;

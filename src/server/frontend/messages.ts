@@ -128,12 +128,14 @@ export function onRequest(
     case 'client-update': {
       const { ordering, hasCheck } = operation;
       assert(ordering !== null, `${operation.name} is an update, so it has an ordering`);
+      const isDoubted = parts.rollout.doubts(request);
       return parts.loop.handle({
         kind: 'client-update',
         client,
         request: parts.init.minZones === 2 ? { ...request, durability: 'two-zones' } : request,
         ordering,
-        hasPrecondition: hasCheck || parts.rollout.doubts(request),
+        hasPrecondition: hasCheck || isDoubted,
+        isDoubted,
         checkConsistency: hasCheck ? operation.checkConsistency : 'causal',
         nowMs,
       });

@@ -52,6 +52,8 @@ interface QuotaInit {
 }
 
 export class Quota {
+  /** Whether the latest update met the quota or a full disk. */
+  isReached = false;
   readonly #init: QuotaInit;
   #hasWarned = false;
   #unmeasuredUpdates = 0;
@@ -66,6 +68,7 @@ export class Quota {
   objectionTo(body: UpdateBody): Objection | undefined {
     const { service, disk } = this.#init;
     const shortage = this.#shortage() ?? disk?.shortageFor(body) ?? null;
+    this.isReached = shortage !== null;
     if (shortage === null) this.#tombstoneBytes = 0;
     if (shortage === null || this.#grant(service.growthBy(body), service.usedBytes))
       return undefined;

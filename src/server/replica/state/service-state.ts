@@ -167,6 +167,13 @@ export class ServiceState {
     return this.#engine.growthBy(body);
   }
 
+  /** See `Engine.rehearse`. */
+  rehearse(work: Parameters<Engine['rehearse']>[0]): void {
+    this.#forgetKeys();
+    this.#stopHashing();
+    this.#engine.rehearse(work);
+  }
+
   /** Tries an update, and returns its first statement that the other edition would run differently. */
   editionDifferenceIn(body: UpdateBody): string | undefined {
     const database = this.#database;

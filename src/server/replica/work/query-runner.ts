@@ -4,17 +4,20 @@ import { bytesOf } from '../../../base/bytes.js';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { SQL } from '../../../base/sql-query.js';
-import type { Scheduler } from '../../../platform/ports/scheduler.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import type { LinkId, Links } from '../../../platform/runtime/links.js';
 import { failureText } from '../../../base/failure-text.js';
 import { queryMsWithin } from '../../../base/service-limits.js';
-import type { CallOutcome, Outcome, QueryCall, RunDetails } from '../../../wire/messages.js';
-import type { Service } from '../../../engine/contract/define.js';
+import type {
+  Answer,
+  CallOutcome,
+  Outcome,
+  QueryCall,
+  RunDetails,
+} from '../../../wire/messages.js';
 import { declined, type ServiceState } from '../state/service-state.js';
 import { Probation, retryIn } from '../../shared/probation.js';
-import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
-import type { Supervisor } from '../../../engine/limits/supervisor.js';
+import { Rehearsals, type RehearsalsInit } from './rehearsals.js';
 import { WatchBudget } from './watch-budget.js';
 
 type Read = Extract<ReplicaEffect, { kind: 'read' }>;
@@ -65,14 +68,10 @@ function addWatched(group: RunningGroup, outcome: Outcome, details: RunDetails):
   addResult(group, outcome, details);
 }
 
-export interface QueryRunnerInit {
+export interface QueryRunnerInit extends RehearsalsInit {
   readonly name: string;
-  readonly service: Pick<ServiceState, 'answer' | 'watched' | 'read' | 'engine'>;
-  readonly limitsOf: Service['limitsOf'];
-  readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
+  readonly service: Pick<ServiceState, 'answer' | 'watched' | 'read' | 'rehearse' | 'engine'>;
   readonly links: Pick<Links, 'send' | 'isCongested' | 'supports'>;
-  readonly supervisor: Pick<Supervisor, 'allowQuery'>;
-  readonly operations: SlowOperations;
 }
 
 export class QueryRunner {
@@ -89,9 +88,13 @@ export class QueryRunner {
   #slow: QueryCall[] = [];
   #beganMs = 0;
   #group: RunningGroup | null = null;
+  readonly #rehearsals: Rehearsals;
+  /** The answer to the check whose followers are being rehearsed. */
+  #held: Answer | null = null;
 
   constructor(init: QueryRunnerInit) {
     this.#init = init;
+    this.#rehearsals = new Rehearsals(init);
   }
 
   get #probation(): Probation {
@@ -110,6 +113,7 @@ export class QueryRunner {
       return links.send(link, { kind: 'answer', requestId: query.requestId, outcome, ...basis });
     const refusal = this.#begin(link, query, query.timeoutMs);
     if (refusal !== null) return this.decline(read, refusal);
+    if (query.burst !== undefined) return this.#checkBurst(read);
     if (query.wantsTables === true) {
       const [answer, details] = service.watched(query.operation, () =>
         service.answer(query, basis),
@@ -117,6 +121,22 @@ export class QueryRunner {
       links.send(link, answer.kind === 'answer' ? Object.assign(answer, details) : answer);
     } else links.send(link, service.answer(query, basis));
     this.#end(link, query);
+  }
+
+  #checkBurst({ link, query, basis, areExecuted = [] }: Read): void {
+    const { service, links } = this.#init;
+    const answer = service.answer(query, basis);
+    this.#end(link, query);
+    if (answer.kind !== 'answer' || answer.outcome.kind !== 'holds')
+      return links.send(link, answer);
+    this.#held = answer;
+    this.#rehearsals.run(query, [...areExecuted, true].indexOf(true));
+    this.#sendHeld(link, answer);
+  }
+
+  #sendHeld(link: LinkId, answer: Answer): void {
+    this.#held = null;
+    this.#init.links.send(link, { cleared: this.#rehearsals.cleared, ...answer });
   }
 
   /** Runs each query of a group within its own limits. After an overrun, continues with the next query. */
@@ -210,6 +230,11 @@ export class QueryRunner {
 
   /** Fails a query with an error that no front end retries. Returns false if the rest of its group has yet to run. */
   onOverrun(read: Read, what: string): boolean {
+    if (this.#held !== null) {
+      this.#rehearsals.onOverrun(what);
+      this.#sendHeld(read.link, this.#held);
+      return true;
+    }
     const { scheduler, operations, limitsOf } = this.#init;
     const group = this.#group?.read === read ? this.#group : null;
     const call = (group && read.query.calls?.[group.outcomes.length]) ?? read.query;

@@ -12,6 +12,7 @@ export interface ServiceWorkInit
   extends Pick<WorkQueueInit, 'acknowledge' | 'forget' | 'onExecuted' | 'peers'> {
   readonly operations: SlowOperations;
   readonly standings: Standings;
+  readonly mayRehearse: () => boolean;
 }
 
 export interface ServiceWork {
@@ -40,6 +41,7 @@ export function serviceWork(context: ReplicaContext, init: ServiceWorkInit): Ser
     limitsOf: (operation) => service.engine.service.limitsOf(operation),
     supervisor,
     operations,
+    mayRehearse: init.mayRehearse,
   });
   const queue: WorkQueue = new WorkQueue({
     ...{ ...context, ...init },

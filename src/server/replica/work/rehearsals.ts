@@ -1,0 +1,91 @@
+/**
+ * Checks the followers of a burst together with their first update (rule A27). The replica applies each update in a
+ * trial, so that the next check sees it. Any trouble ends the rehearsal, and the remaining followers are checked singly.
+ */
+
+import { FatalError } from '../../../base/errors.js';
+import { LIMITS } from '../../../base/limits.js';
+import type { Service } from '../../../engine/contract/define.js';
+import type { SlowOperations } from '../../../engine/limits/slow-operations.js';
+import type { Supervisor } from '../../../engine/limits/supervisor.js';
+import type { Scheduler } from '../../../platform/ports/scheduler.js';
+import type { Query } from '../../../wire/messages.js';
+import type { ServiceState } from '../state/service-state.js';
+
+/** An operation stays out of rehearsals for this long after it was slow or stopped. */
+const PAUSE_MS = 60_000;
+
+export interface RehearsalsInit {
+  readonly service: Pick<ServiceState, 'rehearse' | 'read'>;
+  readonly limitsOf: Service['limitsOf'];
+  readonly scheduler: Pick<Scheduler, 'monotonicMs'>;
+  readonly supervisor: Pick<Supervisor, 'allowQuery'>;
+  readonly operations: SlowOperations;
+  /** False while the replica may decline updates whose checks hold. The errors of lone updates are more exact. */
+  readonly mayRehearse: () => boolean;
+}
+
+export class Rehearsals {
+  /** How many followers have passed in the latest rehearsal, even if it was stopped. */
+  cleared = 0;
+  readonly #init: RehearsalsInit;
+  readonly #pauses = new Map<string, { readonly troubles: number; readonly untilMs: number }>();
+  #running = '';
+
+  constructor(init: RehearsalsInit) {
+    this.#init = init;
+  }
+
+  /** Rehearses up to `count` followers of a check that holds. */
+  run({ precondition, burst, operation, args, user }: Query, count: number): void {
+    const { service, scheduler, mayRehearse } = this.#init;
+    this.cleared = 0;
+    if (precondition === null || burst === undefined || !mayRehearse()) return;
+    const { session } = precondition;
+    let previous = { n: precondition.n, stamp: burst.stamp, operation, args, user };
+    try {
+      service.rehearse((apply) => {
+        const untilMs = scheduler.monotonicMs() + LIMITS.rehearsalMs;
+        for (const follower of burst.followers.slice(0, count)) {
+          if (this.#isPaused(previous.operation) || this.#isPaused(follower.operation)) return;
+          this.#limited(previous.operation, () => apply({ session, ...previous }));
+          const check = { precondition: { session, n: follower.n }, ...follower };
+          if (this.#limited(follower.operation, () => service.read(check)).kind !== 'holds') return;
+          this.cleared++;
+          previous = follower;
+          if (scheduler.monotonicMs() >= untilMs) return;
+        }
+      });
+    } catch (error) {
+      // The real run reports the service's error.
+      if (error instanceof FatalError) throw error;
+    }
+  }
+
+  onOverrun(what: string): void {
+    const line = `${this.#running} ${what} in a trial, so its checked updates travel singly for a while`;
+    this.#init.operations.onStopped(this.#running, line);
+  }
+
+  #limited<Result>(operation: string, work: () => Result): Result {
+    const { supervisor, scheduler, operations, limitsOf } = this.#init;
+    const { queryMs, applyMs } = limitsOf(operation);
+    const beganMs = scheduler.monotonicMs();
+    this.#running = operation;
+    supervisor.allowQuery(operation, Math.min(queryMs, applyMs, LIMITS.rehearsedCallMs));
+    const result = work();
+    operations.onRun(operation, scheduler.monotonicMs() - beganMs);
+    return result;
+  }
+
+  #isPaused(operation: string): boolean {
+    const { operations, scheduler } = this.#init;
+    const troubles =
+      (operations.slow.get(operation) ?? 0) + (operations.stopped.get(operation) ?? 0);
+    if (troubles === 0) return false;
+    const [pause, nowMs] = [this.#pauses.get(operation), scheduler.monotonicMs()];
+    if (pause?.troubles === troubles) return nowMs < pause.untilMs;
+    this.#pauses.set(operation, { troubles, untilMs: nowMs + PAUSE_MS });
+    return true;
+  }
+}
