@@ -95,10 +95,11 @@ function versionOf(plain: Service, isNext: boolean): Service {
       marked: {
         about: 'Lists the keys that have so many causal marks, each with its forced marks',
         args: z.object({ times: z.int() }),
+        // Odd counts follow an interval, and even counts a range.
         run: (db, { times }) =>
           db.all(
             `SELECT key, forced.n / ? AS forced FROM causal_marks AS causal LEFT JOIN forced_marks AS forced USING (key)
-             WHERE causal.n = ? ORDER BY key`,
+             WHERE ${times % 2 === 0 ? 'causal.n = ?2' : 'causal.n BETWEEN ?2 AND ?2'} ORDER BY key`,
             [once, times * once],
           ),
       },

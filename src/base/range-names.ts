@@ -32,7 +32,11 @@ export const tableOf = (name: string): string => upToSlash(name, 0);
 
 export const groupingOf = (name: string): string => upToSlash(name, name.indexOf('/') + 1);
 
-export const groupedColumnsOf = (name: string): string[] => name.split('/')[1]?.split(',') ?? [];
+export const groupedColumnsOf = (name: string): string[] =>
+  name
+    .split('/')[1]
+    ?.split(',')
+    .filter((column) => column !== '') ?? [];
 
 function upToSlash(name: string, from: number): string {
   const end = name.indexOf('/', from);

@@ -79,6 +79,11 @@ export type FrontendEvent = {
 /** For a watched query, the driver also gets the tables that it read. They are not sent to the client. */
 export type TrackedAnswer = Answered & { readonly tables?: readonly string[] };
 
+/** For a watched query that has refused, the driver also gets what the query read, and the state. */
+export type TrackedFailure = Failed & {
+  readonly basis?: Pick<TrackedAnswer, 'tables' | 'timestamp'>;
+};
+
 /** A replica had no time for a watched query, and has time again after `restMs` (rule A23). */
 export type Postponed = Failed & { readonly restMs: number };
 

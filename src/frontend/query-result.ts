@@ -4,6 +4,7 @@ import { digestOf } from '../base/digest.js';
 import type { ErrorCode } from '../base/errors.js';
 import { traceRequest } from '../base/followed-requests.js';
 import type { Outcome, RunDetails } from '../wire/messages.js';
+import type { TrackedFailure } from './events.js';
 import { startForced } from './on-forced.js';
 import { startUpdate } from './on-update.js';
 import { clearFollowers } from './rehearsed-followers.js';
@@ -33,7 +34,10 @@ export function deliver(
   [from, answer]: Given,
   guarantee: Guarantee,
 ): void {
-  if ('message' in outcome) return failRead(turn, call, id, CODES[outcome.kind], outcome.message);
+  if ('message' in outcome) {
+    const basis = tables && { tables, timestamp: answer.valueTimestamp };
+    return failRead(turn, call, id, CODES[outcome.kind], outcome.message, basis);
+  }
   const { client, isCheck, request, startedAtMs } = call;
   closeCall(turn, call);
   if (outcome.kind === 'postponed') {
@@ -82,9 +86,15 @@ export function failRead(
   id: number,
   code: ErrorCode,
   message: string,
+  basis?: TrackedFailure['basis'],
 ): void {
   // Whatever the check of a retry says, an earlier attempt may still take effect.
-  const failure = { code, message, definite: !call.isCheck || call.request.attempt === 1 };
+  const failure = {
+    code,
+    message,
+    definite: !call.isCheck || call.request.attempt === 1,
+    ...(basis && { basis }),
+  };
   const what = call.isCheck ? 'check' : 'query';
   traceRequest(turn, id, () => traceOfFailure(what, String(id), failure));
   replyFailed(turn, call, failure);

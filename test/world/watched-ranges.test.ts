@@ -4,6 +4,7 @@ import { expect } from 'chai';
 import * as z from 'zod';
 import { type Tap, TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
+import { refuse } from '../../src/base/refusal.js';
 import type { Client } from '../../src/client/api.js';
 import { defineService } from '../../src/engine/contract/define.js';
 import type { Message } from '../../src/wire/messages.js';
@@ -47,6 +48,28 @@ const service = defineService({
       run(db, args) {
         ran.add(args.list);
         return Number(db.get('SELECT count(*) AS n FROM notes WHERE list = ?', [args.list])?.['n']);
+      },
+    },
+    page: {
+      about: 'Counts the notes on one page of list 0',
+      args: list,
+      run(db, { list: page }) {
+        ran.add(page);
+        return db.all('SELECT id FROM notes WHERE list = 0 AND id >= ? AND id < ?', [
+          10 * page,
+          10 * page + 10,
+        ]).length;
+      },
+    },
+    first: {
+      about: 'The first note of a list',
+      args: list,
+      run(db, args) {
+        ran.add(args.list);
+        return (
+          db.get<{ id: number }>('SELECT id FROM notes WHERE list = ?', [args.list])?.id ??
+          refuse('none')
+        );
       },
     },
     owned: {
@@ -148,6 +171,43 @@ describe('watched ranges', function () {
     for (const number of [1, 2]) await write('note', { list: number, id: 1 });
     expect(await write('clear', { list: 2 })).to.deep.equal([2]);
     expect(shown).to.deep.equal([0, 1, 0]);
+  });
+
+  it('repeat only the page of a row', async () => {
+    await start();
+    const shown = await watchLists('page', 20);
+    expect(await write('note', { list: 0, id: 55 })).to.deep.equal([5]);
+    expect(await write('note', { list: 1, id: 55 })).to.deep.equal([]);
+    expect(shown[5]).to.equal(1);
+    expect(await write('clear', { list: 0 })).to.deep.equal([5]);
+    expect(shown[5]).to.equal(0);
+  });
+
+  it('repeat a page that changes between its answer and its follow', async () => {
+    let isLosing = true;
+    const onSend = (messages: readonly Message[]): boolean =>
+      !isLosing || messages.every(({ kind }) => kind !== 'follow-ranges');
+    await start(tapping('fe-1', { onSend }));
+    await world.until(writer.watchQuery('page', { list: 9 }).next());
+    await world.run(300);
+    const shown = await watchLists('page', 2);
+    await write('note', { list: 0, id: 15 });
+    isLosing = false;
+    await world.run(5000);
+    expect(shown).to.deep.equal([0, 1]);
+  });
+
+  it('repeat a query that refuses only if its rows change', async () => {
+    // A store keeps such a watch, while a client would end it.
+    await start({
+      wrapTransport: (_, transport) =>
+        new TappedTransport(transport, {
+          onReceive: (messages) => messages.every(({ kind }) => kind !== 'unwatch'),
+        }),
+    });
+    expect((await watchLists('first', 1))[0]).to.include({ code: 'REFUSED' });
+    expect(await write('note', { list: 1, id: 1 })).to.deep.equal([]);
+    expect(await write('note', { list: 0, id: 1 })).to.deep.equal([0]);
   });
 
   it('cost no message for each watch while nothing changes', async () => {

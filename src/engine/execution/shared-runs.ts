@@ -54,8 +54,12 @@ export class SharedRuns {
       }
       const reads = new Set<string>();
       const caller = observed(context, () => (hasReadCaller = true));
-      own = { args, value: tracking.recordReads(reads, () => run(caller)), reads };
-      tracking.addReads(reads);
+      try {
+        own = { args, value: tracking.recordReads(reads, () => run(caller)), reads };
+      } finally {
+        // A refusal depends on its reads too.
+        tracking.addReads(reads);
+      }
       return own.value;
     });
     if (known === undefined || value !== known.value) check(value);

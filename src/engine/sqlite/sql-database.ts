@@ -484,12 +484,14 @@ export class SqlDatabase implements StateDatabase {
         if (mayWrite && this.#isAtomic) write = this.#redo?.add(sql, params);
         // The redo list does not cover this write, so it must not share the updates' transaction.
         else if (mayWrite && this.#redo !== null) this.commit();
-        this.tracking.onRead(statement, params);
+        if (mayWrite) this.tracking.onRead(statement, params);
         resetClockReads();
         const result =
           mayWrite && this.tracking.recordsChanges && !(this.#isAtomic && this.isInTrial)
             ? this.tracking.onWrite(statement, params, use, prepared)
-            : use(prepared);
+            : !mayWrite && this.tracking.recordsReads
+              ? this.tracking.onSelect(statement, params, use, prepared)
+              : use(prepared);
         expectClockUnread();
         return result;
       } finally {

@@ -4,6 +4,7 @@ import type { SqlValue, TableTracking, WholeTableRead } from '../../platform/por
 import { ChangedRanges, type PendingWrite } from './ranges/changed-ranges.js';
 import { type Footprint, footprintOf } from './ranges/footprint.js';
 import { Layouts } from './ranges/layouts.js';
+import type { Returned } from './ranges/range-finder.js';
 import { ReadRanges } from './ranges/read-ranges.js';
 import { SideReader } from './ranges/side-reader.js';
 import { isEngineFailure, type SqlConnection, type SqlStatement } from './sql-engine.js';
@@ -73,6 +74,27 @@ export class TableTracker implements TableTracking {
     this.#read?.ranges.add(this.#reader, this.#footprintOf(statement), params);
   }
 
+  /** Runs a statement that only reads, and then records its ranges. Its last row can narrow them. */
+  onSelect<Input, Result>(
+    statement: SqlStatement,
+    params: readonly SqlValue[],
+    run: (input: Input) => Result,
+    input: Input,
+  ): Result {
+    let result: Result;
+    try {
+      result = run(input);
+    } catch (error) {
+      // The query may catch the error, which depends on the rows.
+      if (!isEngineFailure(error)) this.onRead(statement, params);
+      throw error;
+    }
+    const footprint = this.#footprintOf(statement);
+    const returned = footprint.limitedScan === null ? undefined : returnedIn(statement, result);
+    this.#read?.ranges.add(this.#reader, footprint, params, returned);
+    return result;
+  }
+
   /** Runs a writing statement. A write that is rolled back later still counts, which only costs a needless query. */
   onWrite<Input, Result>(
     statement: SqlStatement,
@@ -137,4 +159,14 @@ export class TableTracker implements TableTracking {
     }
     return footprint;
   }
+}
+
+/** Returns undefined unless `rows` is a list of rows. Of columns with one name, an object has only the last. */
+function returnedIn(statement: SqlStatement, rows: unknown): Returned | undefined {
+  if (!Array.isArray(rows) || rows.length === 0) return undefined;
+  const row = rows.at(-1) as unknown[] | Record<string, unknown>;
+  if (Array.isArray(row)) return { count: rows.length, last: row };
+  const names = statement.getColumnNames();
+  const last = names.map((name, at) => (names.lastIndexOf(name) === at ? row[name] : undefined));
+  return { count: rows.length, last };
 }

@@ -3,11 +3,13 @@
  * write. Triggers would be simpler, but they change the order in which SQLite visits rows, so replicas could diverge.
  */
 
+import { intervalName, isOrdered } from '../../../base/intervals.js';
 import { LIMITS } from '../../../base/limits.js';
 import { groupedColumnsOf, rangeName, tableOf } from '../../../base/range-names.js';
 import type { SqlValue } from '../../../platform/ports/database.js';
 import type { TableWrites } from './footprint.js';
-import { type Range, RangeFinder, type RowBudget } from './range-finder.js';
+import { isExact } from './key-values.js';
+import { fixedValueOf, type Range, RangeFinder, type RowBudget } from './range-finder.js';
 import type { SideReader } from './side-reader.js';
 
 interface Grouping {
@@ -82,8 +84,8 @@ export class ChangedRanges {
   #add(grouping: string, names: readonly string[] | null): void {
     const ranges = this.#changed.get(grouping) ?? new Set<string>();
     for (const name of names ?? []) ranges.add(name);
-    const isExact = names !== null && ranges.size <= LIMITS.changedRows;
-    this.#changed.set(grouping, isExact ? ranges : null);
+    const isListed = names !== null && ranges.size <= LIMITS.changedRows;
+    this.#changed.set(grouping, isListed ? ranges : null);
   }
 }
 
@@ -139,18 +141,27 @@ class GroupingChange {
   }
 
   /** Adds the one range that holds all rows of `range`, if the values of `range` determine it. */
-  #addFixed({ tree, values }: Range): boolean {
-    const fixed = this.grouping.columns.map(
-      (column) => values[tree.key.findIndex(({ name }) => name === column)],
+  #addFixed(range: Range): boolean {
+    const { tree, values } = range;
+    const fixed = this.grouping.columns.map((column) =>
+      isOrdered(this.grouping.name)
+        ? fixedValueOf(range, column)
+        : values[tree.key.findIndex(({ name }) => name === column)],
     );
     if (fixed.includes(undefined)) return false;
-    this.#names.push(rangeName(this.grouping.name, fixed));
+    this.#names.push(nameOfRow(this.grouping.name, fixed));
     return true;
   }
 
   #addRows(range: Range): boolean {
     const rows = this.#finder.rowsIn(range, this.grouping.columns);
-    for (const row of rows ?? []) this.#names.push(rangeName(this.grouping.name, row));
+    for (const row of rows ?? []) this.#names.push(nameOfRow(this.grouping.name, row));
     return rows !== null;
   }
+}
+
+function nameOfRow(grouping: string, values: readonly unknown[]): string {
+  if (!isOrdered(grouping)) return rangeName(grouping, values);
+  const position = isExact(values.at(-1)) ? values.at(-1) : undefined;
+  return intervalName(grouping, values.slice(0, -1), position, position);
 }

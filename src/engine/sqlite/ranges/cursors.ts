@@ -23,6 +23,10 @@ export interface Position {
   readonly mayBeNull: boolean;
 }
 
+const TWO_PASSES = /^Seek([GL]). Goto Seek\1. IfNot Idx\1. If Idx\1.$/;
+/** The seeks and the tests among those instructions. */
+const PASS_KEYS = [0, 2, 4, 6];
+
 export class Cursors {
   readonly program: readonly Instruction[];
   readonly predecessors: readonly (readonly number[])[];
@@ -72,8 +76,39 @@ export class Cursors {
     if (!STEPS.test(opcode))
       return [SEEKS, FINDS_KEY, FINDS_ROWID, SCANS].some((kind) => kind.test(opcode));
     // A step stays in its range if the next instruction tests the end of that range.
-    const check = this.program[p2];
+    const check = this.program[this.#isTwoPasses(p2 - 3) ? p2 + 1 : p2];
     return check?.p1 !== p1 || !check.opcode.startsWith(opcode === 'Next' ? 'IdxG' : 'IdxL');
+  }
+
+  /**
+   * For NULLS LAST and `min`, SQLite walks the NULLs and the other values of a range in two passes. If the seek begins
+   * such a pass, returns the number of key columns that both passes share.
+   */
+  sharedByPasses(at: number): number | undefined {
+    const first = [at, at - 2].find((each) => this.#isTwoPasses(each));
+    if (first === undefined) return undefined;
+    return Math.min(...PASS_KEYS.map((offset) => Number(this.program[first + offset]?.p4)));
+  }
+
+  #isTwoPasses(at: number): boolean {
+    const steps = this.program.slice(Math.max(at, 0), at + 7);
+    const [seek, skip, , ifSecond, , ifFirst] = steps;
+    return (
+      TWO_PASSES.test(steps.map(({ opcode }) => opcode).join(' ')) &&
+      PASS_KEYS.every(
+        (offset) => steps[offset]?.p1 === seek?.p1 && steps[offset]?.p3 === seek?.p3,
+      ) &&
+      skip?.p2 === at + 3 &&
+      ifSecond?.p2 === at + 6 &&
+      ifFirst?.p2 === at + 7
+    );
+  }
+
+  /** Whether the instruction can run more than once. */
+  mayRepeat(at: number): boolean {
+    const seen = new Set(this.predecessors[at]);
+    for (const from of seen) for (const earlier of this.predecessors[from] ?? []) seen.add(earlier);
+    return seen.has(at);
   }
 
   /** Returns the address at which the range of a seek is tested, before anything else uses the cursor. */

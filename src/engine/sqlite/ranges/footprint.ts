@@ -8,6 +8,7 @@ import type { Instruction } from '../../sql/program.js';
 import { Cursors } from './cursors.js';
 import { helpfulIndexOf } from './index-advice.js';
 import type { Layouts, Table, Tree } from './layouts.js';
+import { type LimitedScan, limitedScanOf } from './limited-scan.js';
 import {
   FINDS_KEY,
   FINDS_ROWID,
@@ -31,6 +32,7 @@ export interface TableWrites {
 export interface Footprint {
   readonly reads: readonly Access[];
   readonly writes: readonly TableWrites[];
+  readonly limitedScan: LimitedScan | null;
   /** The columns of a missing index with which the statement would need no scan of the table. */
   helpfulIndexOn(table: Table): readonly string[];
 }
@@ -67,6 +69,7 @@ export function footprintOf(reader: SideReader, layouts: Layouts, sql: string): 
   return {
     reads: found.reads,
     writes: [...found.writes.values()],
+    limitedScan: main?.limitedScan() ?? null,
     helpfulIndexOn: (table) => (main ? helpfulIndexOf(main.cursors, main.flow, table) : []),
   };
 }
@@ -129,7 +132,35 @@ class ProgramAnalysis {
       const tree = cursors.isMove(step) ? cursors.treeOf(step.p1, at) : undefined;
       if (tree !== undefined) this.#accesses.set(at, allRowsOf(tree));
     }
-    for (const [at, access] of this.#accesses) narrow(access, this.#keyAt(at, access.tree));
+    for (const [at, access] of this.#accesses) {
+      narrow(access, this.#keyAt(at, access.tree));
+      this.#noteWalk(at, access);
+    }
+  }
+
+  limitedScan(): LimitedScan | null {
+    return limitedScanOf(this.cursors, this.flow, this.#accesses);
+  }
+
+  #noteWalk(at: number, access: Access): void {
+    const { cursors, flow } = this;
+    const seek = cursors.program[at] as Instruction;
+    const field = access.key.length;
+    const column = access.tree.key[field];
+    if (
+      !SEEKS.test(seek.opcode) ||
+      column?.collation !== 'BINARY' ||
+      cursors.sharedByPasses(at) !== undefined
+    )
+      return;
+    const endAt = cursors.endCheckOf(at, seek);
+    if (endAt === undefined) return;
+    const boundAt = (address: number): Sources =>
+      Number(cursors.program[address]?.p4) > field
+        ? flow.sourcesOf(address, seek.p3 + field)
+        : null;
+    const ascends = seek.opcode.startsWith('SeekG') !== column.isDescending;
+    access.walk = { column: column.name, ascends, start: boundAt(at), end: boundAt(endAt) };
   }
 
   calls(): Call[] {
@@ -180,6 +211,8 @@ class ProgramAnalysis {
         ? fields(Number(p4), (field) => flow.sourcesOf(at, p3 + field))
         : fields(Infinity, (field) => flow.sourcesOf(at, p3, field));
     }
+    const shared = cursors.sharedByPasses(at);
+    if (shared !== undefined) return fields(shared, (field) => flow.sourcesOf(at, p3 + field));
     const end = SEEKS.test(opcode) ? cursors.endCheckOf(at, step) : undefined;
     if (end === undefined) return [];
     // A column is fixed if the start and the end of the range take it from one unchanged register.

@@ -10,6 +10,7 @@ export type Affinity = 'text' | 'numeric' | null;
 interface KeyColumn {
   readonly name: string;
   readonly collation: string;
+  readonly isDescending: boolean;
 }
 
 /** The b-tree of a table or an index. */
@@ -28,7 +29,7 @@ export interface Tree {
 const COLUMNS = 'SELECT name, type, pk, hidden FROM pragma_table_xinfo(?)';
 const INDEXES = `SELECT list.name, origin, sql FROM pragma_index_list(?) AS list
   LEFT JOIN sqlite_schema AS stored ON stored.name = list.name AND stored.type = 'index'`;
-const INDEX_FIELDS = 'SELECT cid, name, coll, key FROM pragma_index_xinfo(?)';
+const INDEX_FIELDS = 'SELECT cid, name, coll, key, [desc] FROM pragma_index_xinfo(?)';
 const VIRTUAL_COLUMN = 2;
 const ROWID_FIELD = -1;
 
@@ -66,17 +67,24 @@ export class Table {
   }
 
   #rowidTree(): Tree {
-    const key = leadingKey([{ name: this.rowid, collation: 'BINARY' }]);
+    const key = leadingKey([{ name: this.rowid, collation: 'BINARY', isDescending: false }]);
     const fields = this.storedColumns;
     return { table: this, fields, key, isPrimary: key.length > 0, condition: null };
   }
 
   #indexTree(reader: SideReader, index: string, sql: string | null): Tree {
-    const rows = reader.once(INDEX_FIELDS, [index]) as [number, string | null, string, number][];
-    const fields = rows.map(([position, name, collation, isKey]) => ({
+    const rows = reader.once(INDEX_FIELDS, [index]) as [
+      number,
+      string | null,
+      string,
+      number,
+      number,
+    ][];
+    const fields = rows.map(([position, name, collation, isKey, descends]) => ({
       name: position === ROWID_FIELD ? this.rowid : name,
       collation,
       isKey,
+      isDescending: descends === 1,
     }));
     const holdsRows = index === this.name;
     const sorted = holdsRows ? fields.filter(({ isKey }) => isKey === 1) : fields;
@@ -113,11 +121,13 @@ export class Layouts {
   }
 }
 
-function leadingKey(columns: readonly { name: string | null; collation: string }[]): KeyColumn[] {
+function leadingKey(
+  columns: readonly (Omit<KeyColumn, 'name'> & { name: string | null })[],
+): KeyColumn[] {
   const key: KeyColumn[] = [];
-  for (const { name, collation } of columns) {
+  for (const { name, collation, isDescending } of columns) {
     if (name === null || !canNameRange(name)) break;
-    key.push({ name, collation: collation.toUpperCase() });
+    key.push({ name, collation: collation.toUpperCase(), isDescending });
   }
   return key;
 }

@@ -1,11 +1,12 @@
 /** Collects the ranges that one run of a query reads. If they are too many, wider ranges replace them. */
 
+import { intervalName, orderedGroupingName } from '../../../base/intervals.js';
 import { LIMITS } from '../../../base/limits.js';
 import { groupingName, rangeName } from '../../../base/range-names.js';
 import type { SqlValue, WholeTableRead } from '../../../platform/ports/database.js';
 import type { Footprint } from './footprint.js';
 import type { Table } from './layouts.js';
-import { RangeFinder, type RowBudget } from './range-finder.js';
+import { type Range, RangeFinder, type Returned, type RowBudget } from './range-finder.js';
 import type { SideReader } from './side-reader.js';
 
 interface Grouping {
@@ -23,12 +24,20 @@ export class ReadRanges {
   readonly #budget: RowBudget = { rows: LIMITS.joinedRows };
   #rangeCount = 0;
 
-  add(reader: SideReader, footprint: Footprint, params: readonly SqlValue[]): void {
+  add(
+    reader: SideReader,
+    footprint: Footprint,
+    params: readonly SqlValue[],
+    returned?: Returned,
+  ): void {
     const finder = new RangeFinder(reader, params, this.#budget, footprint.writes);
+    if (footprint.limitedScan !== null && returned !== undefined)
+      finder.stopAt(footprint.limitedScan, returned);
     const accesses = footprint.reads.filter(({ tree }) => !this.#wholeTables.has(tree.table.name));
-    for (const { tree, values } of finder.rangesOf(accesses)) {
+    for (const { tree, values, bounds } of finder.rangesOf(accesses)) {
       const columns = tree.key.slice(0, values.length).map(({ name }) => name);
-      if (values.length > 0) this.#addRange(tree.table.name, columns, values);
+      if (bounds?.isStated === true) this.#addInterval(tree.table.name, columns, values, bounds);
+      else if (values.length > 0) this.#addRange(tree.table.name, columns, values);
       else this.#addScan(tree.table, footprint);
     }
     while (this.#rangeCount > 0 && this.#rangeCount + this.#wholeTables.size > LIMITS.watchedTables)
@@ -50,6 +59,18 @@ export class ReadRanges {
     this.#wholeTables.set(table.name, { table: table.name, helpfulIndex });
   }
 
+  #addInterval(
+    table: string,
+    columns: readonly string[],
+    values: readonly SqlValue[],
+    { column, low, high }: NonNullable<Range['bounds']>,
+  ): void {
+    const grouping = orderedGroupingName(table, [...columns, column]);
+    if (this.#widened.has(grouping)) this.#addRange(table, columns, values);
+    else
+      this.#keep(grouping, { table, columns }, intervalName(grouping, values, low, high), values);
+  }
+
   #addRange(table: string, columns: readonly string[], values: readonly SqlValue[]): void {
     if (this.#wholeTables.has(table)) return;
     if (columns.length === 0)
@@ -57,10 +78,19 @@ export class ReadRanges {
     const name = groupingName(table, columns);
     if (this.#widened.has(name))
       return this.#addRange(table, columns.slice(0, -1), values.slice(0, -1));
+    this.#keep(name, { table, columns }, rangeName(name, values), values);
+  }
+
+  #keep(
+    name: string,
+    { table, columns }: Omit<Grouping, 'ranges'>,
+    range: string,
+    values: readonly SqlValue[],
+  ): void {
     const grouping = this.#groupings.get(name) ?? { table, columns, ranges: new Map() };
     this.#groupings.set(name, grouping);
     this.#rangeCount -= grouping.ranges.size;
-    this.#rangeCount += grouping.ranges.set(rangeName(name, values), values).size;
+    this.#rangeCount += grouping.ranges.set(range, values).size;
   }
 
   #widenLargest(): void {

@@ -13,6 +13,15 @@ export interface Access {
   key: readonly (readonly Source[])[];
   /** Replaces `key` if the instruction only returns to rows that these accesses have found. */
   sameRowsAs: readonly Access[] | null;
+  /** Set if the instruction walks along the column after `key`, in the order of that column's bytes or numbers. */
+  walk?: Walk;
+}
+
+export interface Walk {
+  readonly column: string;
+  readonly ascends: boolean;
+  readonly start: Sources;
+  readonly end: Sources;
 }
 
 export interface ColumnOrigin {

@@ -5,7 +5,7 @@
 
 import { ERROR_CODES } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
-import type { TrackedAnswer } from '../../../frontend/events.js';
+import type { TrackedAnswer, TrackedFailure } from '../../../frontend/events.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { POLL_MS, QueryPace } from '../../../platform/runtime/query-pace.js';
@@ -185,7 +185,7 @@ export class SharedQuery {
     };
   }
 
-  end(run: Run, outcome: TrackedAnswer | Failed): void {
+  end(run: Run, outcome: TrackedAnswer | TrackedFailure): void {
     if (!this.isWatched) return;
     const nowMs = this.#host.scheduler.monotonicMs();
     const served = [...this.#waiting].filter(
@@ -201,15 +201,17 @@ export class SharedQuery {
         this.#host.answer(client, { ...outcome, requestId: request.requestId });
       }
     } else {
-      // A refusal is never shared: it has no timestamp, and may be older than what a session has seen.
+      // A refusal is never shared: it may be older than what a session has seen.
       const answer = outcome.kind === 'failed' ? null : outcome;
       const result = answer && resultOf(answer, run);
       this.#pace.onRun(run.beganMs, nowMs);
       this.#keep(result);
-      this.#follow(answer?.tables);
-      this.#timestamp = answer?.timestamp ?? VectorTimestamp.zero;
-      const dueAtMs = answer?.tables === undefined ? nowMs + POLL_MS : this.#dueAfter(run, nowMs);
-      this.#dueAtMs = Math.min(this.#dueAtMs, dueAtMs);
+      const basis = outcome.kind === 'failed' ? outcome.basis : outcome;
+      this.#follow(basis?.tables);
+      this.#timestamp = basis?.timestamp ?? VectorTimestamp.zero;
+      // A refusal is polled too, because a replica of 0.2.0 names only some of its ranges.
+      const pollAtMs = answer?.tables === undefined ? nowMs + POLL_MS : Infinity;
+      this.#dueAtMs = Math.min(this.#dueAtMs, pollAtMs, this.#dueAfter(run, nowMs));
       this.#notify(this.#hasLagged(answer, nowMs) ? null : result);
       for (const [watcher, asked] of served) this.#serve(watcher, asked, result);
     }

@@ -1,5 +1,6 @@
 /** Notifies front ends when a range that they follow has changed (rule A23). Without a follower, no write is tracked. */
 
+import { Intervals, withoutBounds } from '../../../base/intervals.js';
 import { LIMITS } from '../../../base/limits.js';
 import { groupingOf, inBatches } from '../../../base/range-names.js';
 import type { TableTracking } from '../../../platform/ports/database.js';
@@ -39,6 +40,7 @@ export class TableNotices implements DriverPart {
   readonly #init: TableNoticesInit;
   readonly #followers = new Map<LinkId, Follower>();
   readonly #followed = new Map<string, Followed>();
+  readonly #intervals = new Intervals();
   /** The last changes of ranges without a follower. A range may change between an answer and its `follow-ranges`. */
   readonly #unfollowed = new Map<string, VectorTimestamp>();
   /** Covers the changes that `#unfollowed` has dropped. */
@@ -91,8 +93,11 @@ export class TableNotices implements DriverPart {
   #begin(name: string, now: VectorTimestamp): Followed {
     const isGrouping = groupingOf(name) === name;
     if (isGrouping) this.#init.tracking?.follow(name, true);
-    // No change was tracked before a grouping had a follower.
-    const changedAt = isGrouping ? now : (this.#unfollowed.get(name) ?? this.#droppedAt);
+    this.#intervals.add(name);
+    // No change was tracked before a grouping had a follower. A new interval gets the last change of its range.
+    const changedAt = isGrouping
+      ? now
+      : (this.#unfollowed.get(withoutBounds(name)) ?? this.#droppedAt);
     const followed = { followers: new Set<Follower>(), changedAt };
     this.#followed.set(name, followed);
     return followed;
@@ -104,8 +109,10 @@ export class TableNotices implements DriverPart {
       follower.names.delete(name);
       if (followed?.followers.delete(follower) !== true || followed.followers.size > 0) continue;
       this.#followed.delete(name);
+      this.#intervals.delete(name);
       if (groupingOf(name) === name) this.#init.tracking?.follow(name, false);
-      else if (followed.changedAt !== null) this.#remember(name, followed.changedAt);
+      else if (followed.changedAt !== null && withoutBounds(name) === name)
+        this.#remember(name, followed.changedAt);
     }
   }
 
@@ -155,7 +162,7 @@ export class TableNotices implements DriverPart {
     if (names.length === 0) return false;
     const now = this.#init.valueTimestamp();
     const byFollower = new Map<Follower, string[]>();
-    for (const name of names) {
+    for (const name of this.#intervals.touchedBy(names)) {
       const followed = this.#followed.get(name);
       if (followed === undefined) this.#remember(name, now);
       else followed.changedAt = now;

@@ -16,9 +16,11 @@ const ACTIONS = ['CASCADE', 'CASCADE', 'SET NULL'];
 const CONFLICTS = ['', ' OR REPLACE', ' OR REPLACE', ' OR IGNORE', ' OR FAIL'];
 
 const PLAIN_VALUES: readonly SqlValue[] = [1, 2, 3, 'x', 'y'];
+const DENSE_VALUES: readonly SqlValue[] = [1, 2, 3, 3, 3, 3, 4, 5, 6, null];
 const ODD_VALUES: readonly SqlValue[] = [
   ...[null, null, '1', '2', '1.0', '01', ' 1', 'X', 'X', 'x ', 'x ', 1.5, '1.5', ''],
   ...[2 ** 40, 2 ** 53 + 2, '9007199254740993', 'x\ud800', 'x\0y', Uint8Array.of(1)],
+  ...[-1, 10, '\ufb01', '😀', `${'x'.repeat(60)}a`, `${'x'.repeat(60)}b`],
 ];
 const LITERALS = [
   '1',
@@ -37,13 +39,16 @@ export class GeneratedSql {
   readonly #random: Random;
   /** The column lists of each table's key and indexes, which most conditions use. */
   readonly #keys = new Map<string, string[][]>();
+  readonly #isDense: boolean;
   readonly #oddOneIn: number;
   #params: SqlValue[] = [];
   readonly schema: string;
 
-  constructor(random: Random) {
+  /** Dense tables hold small integers, so that a list has several pages. */
+  constructor(random: Random, isDense: boolean) {
+    this.#isDense = isDense;
     this.#random = random;
-    this.#oddOneIn = random.pick([2, 5, 50]);
+    this.#oddOneIn = isDense ? 20 : random.pick([2, 5, 50]);
     const statements = TABLES.flatMap((table) => this.#tableOf(table));
     if (random.chance(1, 6)) {
       const [event, row] = random.pick([
@@ -59,9 +64,10 @@ export class GeneratedSql {
 
   #tableOf(table: string): string[] {
     const random = this.#random;
-    const key = COLUMNS.slice(0, 1 + random.below(2));
-    const isStrict = random.chance(1, 10);
+    const key = COLUMNS.slice(0, this.#isDense ? 2 : 1 + random.below(2));
+    const isStrict = !this.#isDense && random.chance(1, 10);
     const parts = COLUMNS.map((column) => {
+      if (this.#isDense) return `${column} INTEGER`;
       const type = random.pick(isStrict ? ['INTEGER', 'TEXT', 'ANY', 'ANY'] : TYPES);
       return `${column} ${type}${random.pick(COLLATIONS)}`;
     });
@@ -138,6 +144,66 @@ export class GeneratedSql {
       () =>
         `WITH RECURSIVE w(v) AS (SELECT ${this.#value()} UNION SELECT ${column()} FROM w CROSS JOIN ${other} ON ${lookup} = v)
          SELECT * FROM w`,
+    ]);
+  }
+
+  /** Walks a key or an index in its order, between bounds or up to a limit, with or without a join. */
+  page(): Call {
+    const random = this.#random;
+    const [one, other] = [this.#table(), this.#table()];
+    const key = [...new Set([...this.#key(one), 'a', 'b'])];
+    const fixed = key.slice(0, random.chance(1, 5) ? 0 : 1);
+    const [sorted, next = 'p.d'] = key.slice(fixed.length).map((column) => `p.${column}`);
+    const bound = (sign: string): string => {
+      const comparison = `${sign}${random.pick(['', '='])}`;
+      if (random.chance(1, 2)) return 'true';
+      if (random.chance(3, 4)) return `${sorted} ${comparison} ${this.#value()}`;
+      return `(${sorted}, ${next}) ${comparison} (${this.#value()}, ${this.#value()})`;
+    };
+    const where = (): string => {
+      const filter = random.chance(1, 4) ? `p.${this.#column()} IS NOT ${this.#value()}` : 'true';
+      return [
+        ...fixed.map((column) => `p.${column} = ${this.#value()}`),
+        bound('>'),
+        bound('<'),
+        filter,
+      ].join(' AND ');
+    };
+    const order = random.pick([
+      '',
+      '',
+      '',
+      ' DESC',
+      ' DESC',
+      ' DESC',
+      ' NULLS LAST',
+      ' DESC NULLS FIRST',
+      `, p.${this.#column()}`,
+    ]);
+    const limit = (): string =>
+      random.chance(1, 3)
+        ? this.#parameter(random.pick([1, 2, -1, '1']))
+        : random.pick(['1', '1', '2', '9', '1 OFFSET 1']);
+    const rest = (grouping = ''): string =>
+      `WHERE ${where()} ${grouping} ORDER BY ${sorted}${order} LIMIT ${limit()}`;
+    const shown = random.pick([
+      'p.*',
+      'p.a, p.b',
+      `${sorted}`,
+      `p.${this.#column()}`,
+      `DISTINCT ${sorted}`,
+    ]);
+    const joined = this.#joined(other, 'q', 'p');
+    const join = `${random.pick(['CROSS JOIN', 'CROSS JOIN', this.#outer()])} ${other} q ON ${joined}`;
+    return this.#oneOf([
+      () => `SELECT ${shown} FROM ${one} p ${rest()}`,
+      () =>
+        `SELECT ${shown}, (SELECT group_concat(quote(d)) FROM ${other} q WHERE ${joined}) FROM ${one} p ${rest()}`,
+      () => `SELECT ${shown}, q.c AS qc, q.d AS qd FROM ${one} p ${join} ${rest()}`,
+      () => `SELECT ${shown}, q.* FROM ${one} p ${join} ${rest()}`,
+      () => `SELECT ${sorted}, count(q.d) FROM ${one} p ${join} ${rest('GROUP BY 1')}`,
+      () => `SELECT ${shown}, count(*) OVER () FROM ${one} p ${rest()}`,
+      () => `SELECT min(${sorted}) FROM ${one} p WHERE ${where()}`,
     ]);
   }
 
@@ -222,9 +288,8 @@ export class GeneratedSql {
   #value(): string {
     const random = this.#random;
     if (random.chance(1, 12)) return random.pick(LITERALS);
-    return this.#parameter(
-      random.pick(random.chance(1, this.#oddOneIn) ? ODD_VALUES : PLAIN_VALUES),
-    );
+    const plain = this.#isDense ? DENSE_VALUES : PLAIN_VALUES;
+    return this.#parameter(random.pick(random.chance(1, this.#oddOneIn) ? ODD_VALUES : plain));
   }
 
   #list(): string {

@@ -25,6 +25,9 @@ const SCHEMA = `
     list INTEGER REFERENCES lists ON DELETE CASCADE, id INTEGER, owner TEXT, title TEXT, PRIMARY KEY (list, id)
   ) WITHOUT ROWID;
   CREATE INDEX by_owner ON tasks (owner);
+  CREATE TABLE posts (id INTEGER PRIMARY KEY, room INTEGER, sent INTEGER, author TEXT) WITHOUT ROWID;
+  CREATE INDEX by_room ON posts (room, sent DESC);
+  INSERT INTO posts VALUES (1, 1, NULL, 'ann'), (2, 1, 20, 'bob'), (3, 1, 30, 'cy'), (4, 1, 40, 'gone');
   INSERT INTO users VALUES ('ann', 'Ann@x', 'Ann'), ('bob', 'bob@x', 'Bob'), ('cy', 'cy@x', 'Cy');
   INSERT INTO lists VALUES (1, 'home'), (2, 'work'), (3, 'shop');
   INSERT INTO tasks VALUES (1, 1, 'ann', 'cook'), (1, 2, 'bob', 'wash'), (1, 3, NULL, 'rest'), (2, 1, 'cy', 'call');
@@ -35,11 +38,44 @@ type Case = readonly [sql: string, params: readonly SqlValue[], names: string];
 const READS: readonly Case[] = [
   ['SELECT * FROM tasks WHERE list = ? ORDER BY id', [1], 'tasks/list/1'],
   ['SELECT * FROM tasks WHERE list = ? AND id = 2', ['1'], 'tasks/list,id/1,2'],
-  ['SELECT * FROM tasks WHERE list = ? AND id > ? ORDER BY id LIMIT 9', [1, 1], 'tasks/list/1'],
+  [
+    'SELECT * FROM tasks WHERE list = ? AND id > ? ORDER BY id LIMIT 9',
+    [1, 1],
+    'tasks/list,id,/1,\n[1,"\uffff"]',
+  ],
+  [
+    'SELECT * FROM tasks WHERE list = ? AND id > ? ORDER BY id LIMIT ?',
+    [1, 1, 1],
+    'tasks/list,id,/1,\n[1,2]',
+  ],
+  ['SELECT * FROM users WHERE id >= ? AND id < ?', ['b', 'c'], 'users/id,/\n["b","c"]'],
+  [
+    'SELECT * FROM posts WHERE room = ? AND sent BETWEEN 2 AND 5',
+    [1],
+    'posts/room,sent,/1,\n[2,5]',
+  ],
+  [
+    'SELECT * FROM posts WHERE room = ? AND (sent, id) < (5, 1) AND (sent, id) >= (2, 7)',
+    [1],
+    'posts/room,sent,/1,\n[2,5]',
+  ],
+  ['SELECT id FROM posts WHERE room = ? ORDER BY sent NULLS LAST', [1], 'posts/room/1'],
+  ['SELECT id FROM posts WHERE room = ? ORDER BY sent DESC NULLS FIRST', [1], 'posts/room/1'],
+  ['SELECT min(sent) FROM posts WHERE room = ?', [1], 'posts/room/1'],
+  [
+    'SELECT posts.id, name FROM posts JOIN users ON users.id = author WHERE room = ? ORDER BY sent DESC LIMIT 1',
+    [1],
+    'posts/room/1 users/id/gone users/id/cy',
+  ],
+  [
+    'SELECT sent, name FROM posts JOIN users ON users.id = author WHERE room = ? ORDER BY sent LIMIT 2',
+    [1],
+    'posts/room/1 users/id/ann users/id/bob',
+  ],
   [
     'SELECT * FROM tasks WHERE list = 1 AND id BETWEEN ?1 AND ?1 ORDER BY id DESC',
     [1],
-    'tasks/list/1',
+    'tasks/list,id,/1,\n[1,1]',
   ],
   ['SELECT max(id) FROM tasks WHERE list = ?', [1], 'tasks/list/1'],
   ['SELECT * FROM tasks WHERE owner = ? ORDER BY title', ['ann'], 'tasks/owner/ann'],

@@ -2,6 +2,7 @@
 
 import { expect } from 'chai';
 import { MemoryStore } from '../../../../lab/sim/memory-store.js';
+import { Intervals } from '../../../../src/base/intervals.js';
 import { SeededRandom } from '../../../../src/base/random.js';
 import { groupingOf } from '../../../../src/base/range-names.js';
 import { openPagedDatabase } from '../../../../src/engine/sqlite/pages/paged-database.js';
@@ -15,8 +16,8 @@ const ENGINES = {
 };
 
 const FIRST_SEED = Number(process.env['PROPERTY_SEED'] ?? 1) * 100_000;
-const SCHEMAS = 20;
-const [ROWS, WATCHERS, WRITES] = [12, 24, 30];
+const SCHEMAS = 30;
+const [ROWS, WATCHERS, WRITES] = [16, 48, 30];
 
 /** Returns the rows or the error of a statement. */
 function outcomeOf(db: StateDatabase, { sql, params }: Call): string {
@@ -48,9 +49,10 @@ class Watcher {
   }
 
   isNotifiedBy(changed: readonly string[]): boolean {
-    return [...this.#ranges].some(
-      (range) => changed.includes(range) || changed.includes(groupingOf(range)),
-    );
+    const intervals = new Intervals();
+    for (const range of this.#ranges) intervals.add(range);
+    const touched = intervals.touchedBy(changed);
+    return [...this.#ranges].some((range) => touched.has(range) || touched.has(groupingOf(range)));
   }
 
   /** Whether a watcher of whole tables would be notified. */
@@ -69,16 +71,21 @@ for (const [engine, open] of Object.entries(ENGINES)) {
       const counts = { changed: 0, spared: 0 };
       for (let n = 0; n < SCHEMAS; n++) {
         const seed = FIRST_SEED + 2 * n + Number(engine === 'on pages');
-        const generated = new GeneratedSql(new SeededRandom(seed));
+        const isDense = n % 3 === 0;
+        const generated = new GeneratedSql(new SeededRandom(seed), isDense);
         const [db, unwatched] = [await open(), await open()];
         const write = (call: Call): void =>
           void expect(outcomeOf(db, call), `seed ${seed}`).to.equal(outcomeOf(unwatched, call));
         for (const each of [db, unwatched]) each.exec(generated.schema);
         for (const table of TABLES)
           for (let row = 0; row < ROWS; row++) write(generated.insert(table));
-        const watchers = Array.from({ length: WATCHERS }, () => new Watcher(db, generated.query()));
+        const watchers = Array.from(
+          { length: WATCHERS },
+          (_, at) =>
+            new Watcher(db, at % 2 === 0 && !isDense ? generated.query() : generated.page()),
+        );
         for (let step = 0; step < WRITES; step++) {
-          const call = generated.write();
+          const call = isDense && step % 4 > 0 ? generated.insert() : generated.write();
           write(call);
           const changed = db.tracking?.takeChanged() ?? [];
           for (const watcher of watchers) {
