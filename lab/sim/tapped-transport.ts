@@ -12,6 +12,7 @@ import type {
 } from '../../src/platform/ports/transport.js';
 import { ForwardingConnection } from '../../src/platform/transport/forwarding-connection.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
+import { DeltaReader } from '../../src/wire/delta-frames.js';
 import type { Message } from '../../src/wire/messages.js';
 
 export interface Tap {
@@ -61,14 +62,14 @@ export class TappedTransport implements Transport {
 }
 
 class TappedConnection extends ForwardingConnection {
-  readonly #tap: Tap;
+  readonly #outgoing: TappedDirection;
 
   constructor(inner: Connection, tap: Tap, onEnded: () => void) {
     super(inner);
-    this.#tap = tap;
+    this.#outgoing = new TappedDirection(tap, 'onSend');
+    const incoming = new TappedDirection(tap, 'onReceive');
     inner.onFrame = (frame) => {
-      if (tap.onReceive?.(decodeFrame(frame)) === false) return;
-      for (const each of this.#changed(frame)) this.onFrame(each);
+      for (const each of incoming.pass(frame)) this.onFrame(each);
     };
     inner.onClose = (error) => {
       onEnded();
@@ -77,12 +78,34 @@ class TappedConnection extends ForwardingConnection {
   }
 
   override send(frame: Uint8Array): void {
-    if (this.#tap.onSend?.(decodeFrame(frame)) === false) return;
-    for (const each of this.#changed(frame)) this.inner.send(each);
+    for (const each of this.#outgoing.pass(frame)) this.inner.send(each);
+  }
+}
+
+class TappedDirection {
+  readonly #tap: Tap;
+  readonly #hook: 'onSend' | 'onReceive';
+  readonly #deltas = new DeltaReader();
+  /** After a dropped frame the tap passes whole frames, so that no later delta is lost with its base. */
+  #hasDropped = false;
+
+  constructor(tap: Tap, hook: 'onSend' | 'onReceive') {
+    this.#tap = tap;
+    this.#hook = hook;
   }
 
-  #changed(frame: Uint8Array): readonly Uint8Array[] {
-    const { change } = this.#tap;
-    return change === undefined ? [frame] : encodeFrames(decodeFrame(frame).map(change));
+  /** Returns the frames to pass on. */
+  pass(frame: Uint8Array): readonly Uint8Array[] {
+    const { change, [this.#hook]: keeps } = this.#tap;
+    if (change === undefined && keeps === undefined) return [frame];
+    const whole = this.#deltas.read(frame);
+    if (whole === null) return [frame];
+    const messages = decodeFrame(whole);
+    if (keeps?.(messages) === false) {
+      this.#hasDropped = true;
+      return [];
+    }
+    if (change !== undefined) return encodeFrames(messages.map(change));
+    return [this.#hasDropped ? whole : frame];
   }
 }

@@ -1,8 +1,9 @@
 /**
- * Sends heartbeats on every connection, with this replica's status and timestamp (rules H). An idle replica sends
- * fewer, because each heartbeat wakes its receiver.
+ * Sends heartbeats on every connection, with this replica's status and timestamp (rules H). Each receiver gets one
+ * a second, and further ones only with news, because each heartbeat wakes its receiver.
  */
 
+import { isSame } from '../base/same-values.js';
 import type { Heartbeat } from '../wire/messages.js';
 import type { LinkId } from './interface/events.js';
 import { trustedTime, wallAt } from './gossip/clocks.js';
@@ -17,12 +18,12 @@ import { HEARTBEAT_MS, QUIET_HEARTBEAT_MS } from './order/timing.js';
 import { onStanding, probePrimary } from './order/failure-detector.js';
 import type { ReplicaState, ReplicaTurn } from './state.js';
 
-export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {
+function heartbeatFor(turn: ReplicaTurn, link: LinkId): Heartbeat {
   const { state, nowMs } = turn;
   // Peers compare independent clocks. A front end may hear only this replica, so it gets the outcome.
   const wallMs = state.frontends.has(link) ? trustedTime(state, nowMs) : wallAt(state, nowMs);
   const laggard = absentLaggard(state);
-  send(turn, link, {
+  return {
     kind: 'heartbeat',
     status: state.status,
     counted: isCountedNow(state),
@@ -34,26 +35,63 @@ export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {
     promises: state.forced.durable.promises,
     isLogOverflowing: isLogOverflowing(state),
     ...(laggard === undefined ? {} : { absentLaggard: laggard }),
-  });
+  };
+}
+
+export function sendHeartbeat(turn: ReplicaTurn, link: LinkId): void {
+  const { state } = turn;
+  const heartbeat = heartbeatFor(turn, link);
+  state.lastHeartbeats.set(link, heartbeat);
+  send(turn, link, heartbeat);
   const latest = stampToExceed(state);
   if (state.stampHearers.has(link)) send(turn, link, { kind: 'applied', latest });
 }
 
+const linksOf = ({ frontends, peerByLink }: ReplicaState): LinkId[] => [
+  ...frontends.keys(),
+  ...peerByLink.keys(),
+];
+
 export function heartbeatAll(turn: ReplicaTurn): void {
-  for (const link of turn.state.frontends.keys()) sendHeartbeat(turn, link);
-  for (const link of turn.state.peerByLink.keys()) sendHeartbeat(turn, link);
+  for (const link of linksOf(turn.state)) sendHeartbeat(turn, link);
 }
 
-/** Sends the heartbeats if they are due. Returns whether they were. */
+/** Gossip this recent has reported the sender's timestamp. */
+const RECENT_GOSSIP_MS = 100;
+
+/** Whether a heartbeat would report more than the time. */
+function hasNewsFor(turn: ReplicaTurn, link: LinkId): boolean {
+  const { state, nowMs } = turn;
+  const { role, durable } = state.forced;
+  const peer = state.peerByLink.get(link);
+  // A heartbeat makes the backup ask again for what it lacks (rule B9).
+  if (role === 'primary' && peer !== undefined && peer.match < durable.op) return true;
+  const last = state.lastHeartbeats.get(link);
+  const next = heartbeatFor(turn, link);
+  const { wallMs, replicaTimestamp } = next;
+  if (last === undefined || !isSame({ ...last, wallMs, replicaTimestamp }, next)) return true;
+  if (last.replicaTimestamp.equals(replicaTimestamp)) return false;
+  // A busy primary may pause, and its backups do not count gossip as a sign of life (rule B7).
+  if (peer === undefined || role === 'primary') return true;
+  return newsOf(state) === state.toldNews || nowMs - peer.gossipAtMs > RECENT_GOSSIP_MS;
+}
+
+/** Sends the heartbeats that are due. Returns whether it was time to look. */
 export function heartbeatWhenDue(turn: ReplicaTurn): boolean {
   const { state, nowMs } = turn;
   const isDue = nowMs >= state.nextHeartbeatMs;
   if (isDue) {
     const news = newsOf(state);
-    const isQuiet = news === state.toldNews && !isAwaited(turn);
+    const isUrgent = isAwaited(turn);
+    const isQuiet = news === state.toldNews && !isUrgent;
+    const isForAll = isUrgent || nowMs + HEARTBEAT_MS > state.heartbeatAllAtMs;
+    const links = linksOf(state);
+    const receivers = isForAll ? links : links.filter((link) => hasNewsFor(turn, link));
+    for (const link of receivers) sendHeartbeat(turn, link);
+    if (receivers.length === links.length)
+      state.heartbeatAllAtMs = isQuiet ? quietUntil(turn) : nowMs + QUIET_HEARTBEAT_MS;
     state.toldNews = news;
-    state.nextHeartbeatMs = isQuiet ? quietUntil(turn) : nowMs + HEARTBEAT_MS;
-    heartbeatAll(turn);
+    state.nextHeartbeatMs = isQuiet ? state.heartbeatAllAtMs : nowMs + HEARTBEAT_MS;
     probePrimary(turn);
   }
   wakeBy(turn, state.nextHeartbeatMs);

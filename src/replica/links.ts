@@ -98,6 +98,7 @@ export function onLinkDown(turn: ReplicaTurn, link: LinkId): void {
   const { state } = turn;
   dropAskersOf(turn, link);
   dropOperatorsOf(turn, link);
+  state.lastHeartbeats.delete(link);
   state.forming.peers.delete(link);
   state.forming.outdatedFrontends.delete(link);
   if (state.frontends.delete(link)) {

@@ -12,9 +12,11 @@ import type { KeptResults } from '../log/results-table.js';
 import { NOTHING_COMPACTED } from '../log/update-log.js';
 import { ZERO_STAMP } from '../timestamp/stamp.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import type { Heartbeat } from '../wire/messages.js';
 import { toldEpoch } from './gossip/label.js';
 import { emptyGossipState, type GossipSnapshot } from './gossip/state.js';
 import type { Turn } from './gossip/turn.js';
+import type { LinkId } from './interface/events.js';
 import type { ReplicaIdentity, ReplicaTuning } from './interface/identity.js';
 import { emptyMembersState, type MembersState, unknownMember } from './members/state.js';
 import { emptyForcedState } from './order/state.js';
@@ -24,6 +26,9 @@ export type { ReplicaIdentity, ReplicaTuning } from './interface/identity.js';
 
 export interface ReplicaState extends MembersState {
   nextHeartbeatMs: number;
+  /** By this time every link gets a heartbeat, with or without news. */
+  heartbeatAllAtMs: number;
+  readonly lastHeartbeats: Map<LinkId, Heartbeat>;
   /** The news counter at the last heartbeat. */
   toldNews: number;
   /** The primary and the epoch that this replica last announced. */
@@ -88,6 +93,8 @@ export function emptyState(
     status: { value: 'ACTIVE', source: 'auto' },
     statusSinceMs: Number.NEGATIVE_INFINITY,
     nextHeartbeatMs: 0,
+    heartbeatAllAtMs: 0,
+    lastHeartbeats: new Map(),
     toldNews: 0,
     toldPrimary: null,
     toldEpoch: 0,

@@ -15,7 +15,7 @@ import { LIMITS } from '../base/limits.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { type Declaration, message } from './declaration.js';
-import { code, type Field, longText, openMap, whole as serial } from './fields.js';
+import { code, type Field, longText, oneOf, openMap, whole as serial } from './fields.js';
 import { OLDEST_PROTOCOL } from './versions.js';
 
 /** The cluster id of a front end that does not know its cluster yet. */
@@ -210,4 +210,6 @@ export const HELLO_MESSAGES = {
   /** Measures the round trip. The receiver repeats the serial in a `pong` (rule A20). */
   ping: message(112, [], { serial: serial() }, { since: 4 }),
   pong: message(113, [], { serial: serial() }, { since: 4 }),
+  /** Asks a server to send these frames as deltas (rule A37). */
+  'send-deltas': message(150, [], { scope: oneOf(['all', 'heartbeats', 'none']) }, { since: 7 }),
 };

@@ -46,18 +46,22 @@ describe('a front end with near and distant replicas', () => {
     expect(new Set(pairsOf(frontend))).to.have.all.keys('1+2');
   });
 
-  it('ignores jitter and bursts of load, and follows a longer route within a minute', () => {
+  it('ignores jitter and bursts of load, and follows a longer route after a minute', () => {
     const roundTrip = new RoundTrip();
     const random = new SeededRandom(1);
     let nowMs = 0;
     const sample = (ms: number): number | null => {
-      nowMs += 2000;
-      return roundTrip.onPong(roundTrip.nextPing(nowMs) ?? 0, nowMs + ms);
+      let serial: number | null = null;
+      while (serial === null) serial = roundTrip.nextPing((nowMs += 1000));
+      return roundTrip.onPong(serial, nowMs + ms);
     };
     for (let index = 0; index < 200; index++) {
       expect(sample(1 + random.below(index % 25 < 3 ? 4 : 500))).to.be.within(1, 4);
     }
+    sample(1);
+    const changedAtMs = nowMs;
     expect(Array.from({ length: 30 }, () => sample(80)).at(-1)).to.equal(80);
+    expect(nowMs - changedAtMs).to.equal(10_000 + 29 * 2000);
   });
 
   describe('whose fresh answer is distant', () => {

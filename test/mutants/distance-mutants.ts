@@ -1,8 +1,9 @@
-/** Bugs in how front ends treat distance and zones (rules A20, A21, B11). */
+/** Bugs in how front ends treat distance and zones (rules A20, A21, A37, B11). */
 
 import type * as routing from '../../src/frontend/routing.js';
 import type * as target from '../../src/frontend/target.js';
 import type * as zones from '../../src/frontend/zones.js';
+import type * as deltas from '../../src/wire/delta-frames.js';
 import type { Mutant } from './mutant.js';
 import { aroundFrontend, aroundReplica, wrap } from './wrappers.js';
 
@@ -10,6 +11,22 @@ const REGIONS = 'test/world/regions.test.ts';
 const NEAREST = 'test/frontend/nearest.test.ts';
 
 export const DISTANCE_MUTANTS: readonly Mutant[] = [
+  {
+    id: 'delta-on-any-base',
+    rule: 'A37',
+    about: 'a receiver applies a delta although the previous frame of its series was lost',
+    wrappers: [
+      wrap<typeof deltas>('src/wire/delta-frames.ts', {
+        DeltaReader: (DeltaReader) =>
+          class extends DeltaReader {
+            override read(frame: Uint8Array): Uint8Array | null {
+              return super.read(frame) ?? super.read(frame.with(2, (frame[2] ?? 0) - 1));
+            }
+          },
+      }),
+    ],
+    test: { file: 'test/wire/deltas.test.ts', title: 'never build a wrong frame' },
+  },
   {
     id: 'frontend-ignores-distance',
     rule: 'A20',

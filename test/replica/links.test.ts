@@ -47,6 +47,27 @@ describe('connections of a replica', () => {
     expect(linksOf(replica.wait(300), 'heartbeat')).to.deep.equal([1]);
   });
 
+  it('sends one heartbeat for one piece of news, and never pauses for more than a second', () => {
+    const cluster = new FormedCluster();
+    const primary = cluster.elect();
+    const [backup] = othersThan(cluster, primary) as [Name];
+    cluster.run(5000);
+    const times = new Set<number>();
+    cluster.onSend = ({ name }, { kind }) => {
+      if (name === backup && kind === 'heartbeat') times.add(cluster.time.nowMs);
+    };
+    for (let n = 1; n <= 10; n++) {
+      const askedAtMs = cluster.time.nowMs;
+      cluster.ask(primary, { n });
+      cluster.run(900);
+      expect([...times].some((atMs) => atMs > askedAtMs && atMs < askedAtMs + 350)).to.equal(true);
+    }
+    expect(times.size).to.be.at.most(12);
+    cluster.run(3000);
+    const pauses = [...times].map((atMs, at, all) => atMs - (all[at - 1] ?? atMs));
+    expect(Math.max(...pauses)).to.equal(1000);
+  });
+
   it('after a quiet time news are told within 300 ms, and once more after as long', () => {
     replica.peer(2);
     replica.wait(5000);

@@ -474,6 +474,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     digest,
   }),
   ping: of('ping', { serial: whole }),
+  'send-deltas': of('send-deltas', { scope: fc.constantFrom('all', 'heartbeats', 'none') }),
   pong: of('pong', { serial: whole }),
   'snapshot-turn': of('snapshot-turn', {
     step: fc.constantFrom('ask', 'grant'),

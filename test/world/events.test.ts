@@ -1,12 +1,12 @@
 /** A client that watches one front end gets the events of all front ends. */
 
 import { expect } from 'chai';
+import { TappedTransport } from '../../lab/sim/tapped-transport.js';
 import type { WorldInit } from '../../lab/sim/world.js';
 import type { Client } from '../../src/client/api.js';
 import { formatJson } from '../../src/platform/observe/json.js';
 import { isSentUpdate } from '../../src/platform/observe/ways.js';
-import type { Connection, Transport } from '../../src/platform/ports/transport.js';
-import { decodeFrame } from '../../src/wire/codec.js';
+import type { Transport } from '../../src/platform/ports/transport.js';
 import type { Message, TraceEvent } from '../../src/wire/messages.js';
 import { Regions } from './regions.js';
 import { startWorld, type World } from './world.js';
@@ -17,23 +17,15 @@ describe('the events of other front ends', () => {
   let sent: { readonly host: string; readonly message: Message }[];
   let keys = 0;
 
-  function spy(host: string, transport: Transport): Transport {
-    const spied = (connection: Connection): Connection => {
-      const send = connection.send.bind(connection);
-      connection.send = (frame) => {
-        for (const message of decodeFrame(frame)) {
+  const spy = (host: string, transport: Transport): Transport =>
+    new TappedTransport(transport, {
+      onSend: (messages) => {
+        for (const message of messages) {
           if (/^(?:watch|events)/.test(message.kind)) sent.push({ host, message });
         }
-        send(frame);
-      };
-      return connection;
-    };
-    return {
-      dial: async (address) => spied(await transport.dial(address)),
-      listen: (init) =>
-        transport.listen({ ...init, onConnection: (each) => init.onConnection(spied(each)) }),
-    };
-  }
+        return true;
+      },
+    });
 
   async function start(init: Partial<WorldInit> = {}): Promise<void> {
     sent = [];

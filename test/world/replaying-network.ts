@@ -7,6 +7,7 @@ import type {
   Transport,
 } from '../../src/platform/ports/transport.js';
 import { ForwardingConnection } from '../../src/platform/transport/forwarding-connection.js';
+import { DeltaReader } from '../../src/wire/delta-frames.js';
 
 export interface WrittenFrame {
   readonly from: string;
@@ -52,8 +53,10 @@ class ListeningConnection extends ForwardingConnection {
 
   constructor(inner: Connection, onFrame: (frame: Uint8Array) => void) {
     super(inner);
+    const deltas = new DeltaReader();
     inner.onFrame = (frame) => {
-      if (this.#isGreeted) onFrame(frame);
+      const whole = deltas.read(frame);
+      if (this.#isGreeted && whole !== null) onFrame(whole);
       this.#isGreeted = true;
       this.onFrame(frame);
     };

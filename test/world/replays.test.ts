@@ -25,7 +25,7 @@ describe('scenario 19: repeated gossip', function () {
     inScenes(async ({ world, work }) => {
       const { conditions, statistics } = world.network;
       Object.assign(conditions, { duplicatePerMille: 500, reorderPerMille: 500 });
-      for (let second = 0; second < 2; second++) await world.until(work());
+      for (let second = 0; second < 3; second++) await world.until(work());
       Object.assign(conditions, world.normalConditions);
       expect(Math.min(statistics.duplicated, statistics.reordered)).to.be.above(200);
     }));

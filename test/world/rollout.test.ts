@@ -269,17 +269,15 @@ describe('the roll-out of a service', function () {
   });
 
   it('lists the version of hearsay that each process runs', async () => {
-    const change =
-      (host: string) =>
-      (message: Message): Message => {
-        if (message.kind !== 'hello' || (message.role !== 'replica' && message.role !== 'frontend'))
-          return message;
-        const { hearsayVersion: _, ...unnamed } = message;
-        if (host.endsWith('-2')) return { ...message, hearsayVersion: '7.0.0' };
-        return host.endsWith('-3') ? { ...unnamed, protocol: [3, 5] } : message;
-      };
+    const change = (message: Message): Message => {
+      if (message.kind !== 'hello' || (message.role !== 'replica' && message.role !== 'frontend'))
+        return message;
+      const { hearsayVersion: _, ...unnamed } = message;
+      if (message.name.endsWith('-2')) return { ...message, hearsayVersion: '7.0.0' };
+      return message.name.endsWith('-3') ? { ...unnamed, protocol: [3, 5] } : message;
+    };
     await begin(1, {
-      wrapTransport: (host, inner) => new TappedTransport(inner, { change: change(host) }),
+      wrapTransport: (_, inner) => new TappedTransport(inner, { change }),
     });
     const status = await world.until((await world.client(['fe-1'])).status());
     const versions = [HEARSAY_VERSION, '7.0.0', '0.1.0'];

@@ -15,6 +15,7 @@ import { decodeFrame, encodeFrames } from '../../wire/codec.js';
 import { isKeyExchange } from '../../wire/key-exchange.js';
 import type { Hello, Message, Rejected } from '../../wire/messages.js';
 import { agreedVersion, OLDEST_PROTOCOL } from '../../wire/versions.js';
+import type { LinkDeltas } from './link-deltas.js';
 import { RoundTrip } from './round-trip.js';
 import type { LinkTrouble } from './trouble-log.js';
 
@@ -37,6 +38,8 @@ export interface LinkHandlers {
     nowMs(): number;
     onMeasured(link: LinkId, roundTripMs: number, isSettled: boolean): void;
   };
+  /** Set by servers, so that a browser's bundle lacks this code (rule A37). */
+  readonly Deltas?: typeof LinkDeltas;
   /** There is something to send: call `flush` once the present input has been taken in. */
   onDirty(): void;
 }
@@ -57,6 +60,7 @@ interface Link {
   /** The zone in the peer's hello. */
   zone: string | null;
   roundTrip: RoundTrip | null;
+  deltas: LinkDeltas | null;
 }
 
 const CLOSE_KINDS: Partial<Record<Rejected['code'], CloseReason['kind']>> = {
@@ -108,6 +112,7 @@ export class Links {
       version: OLDEST_PROTOCOL,
       zone: null,
       roundTrip: null,
+      deltas: null,
     };
     this.#links.set(link.id, link);
     connection.onFrame = (frame) => this.#onFrame(link, frame);
@@ -170,9 +175,10 @@ export class Links {
       // Both replicas of a pair get the same requests.
       if (last === null || !isEncodingOf(last, messages, version))
         last = { messages, version, frames: framesOf(messages, version, this.#handlers) };
-      for (const frame of last.frames) {
+      for (const whole of last.frames) {
         // Frames that would be cut off anyhow are not queued on top.
         if (link.connection.bufferedBytes > LIMITS.bufferedBytes) break;
+        const frame = link.deltas?.encode(whole, messages) ?? whole;
         if (link.role !== null) this.sent.bytes[link.role] += frame.length;
         this.sent.frames++;
         link.connection.send(frame);
@@ -223,7 +229,8 @@ export class Links {
   #onFrame(link: Link, frame: Uint8Array): void {
     let messages: Message[];
     try {
-      messages = decodeFrame(frame);
+      const whole = link.deltas === null ? frame : link.deltas.decode(frame);
+      messages = whole === null ? [] : decodeFrame(whole);
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       return this.reject(link.id, isKeyExchange(frame) ? KEYLESS : error);
@@ -244,17 +251,19 @@ export class Links {
     const { kind } = message;
     if (kind === 'ping') return this.send(link.id, { kind: 'pong', serial: message.serial });
     if (kind === 'pong') return this.#onPong(link, message.serial);
+    if (kind === 'send-deltas' && link.deltas !== null) return link.deltas.onRequest(message);
     // A heartbeat has woken this process anyway, so pings need no timer.
     if (kind === 'heartbeat') this.measure(link.id);
     this.#handlers.onMessage(link.id, message, from);
   }
 
-  #onPong({ id, roundTrip }: Link, serial: number): void {
+  #onPong({ id, roundTrip, deltas }: Link, serial: number): void {
     const { roundTrips } = this.#handlers;
     if (roundTrips === undefined || roundTrip === null) return;
     const estimateMs = roundTrip.onPong(serial, roundTrips.nowMs());
     if (estimateMs === null) return;
-    if (!roundTrip.isSettled) this.measure(id);
+    if (roundTrip.isSettled) deltas?.onMeasured(estimateMs);
+    else this.measure(id);
     roundTrips.onMeasured(id, estimateMs, roundTrip.isSettled);
   }
 
@@ -279,6 +288,9 @@ export class Links {
     const isRoutine = refusal?.code === 'UNAVAILABLE' && hello.role !== 'joiner';
     if (refusal !== null) return this.reject(link.id, refusal, isRoutine);
     link.role = hello.role;
+    const { Deltas } = this.#handlers;
+    if (Deltas !== undefined && hello.role !== 'client')
+      link.deltas = new Deltas((request) => this.send(link.id, request));
     link.connection.accepted();
   }
 

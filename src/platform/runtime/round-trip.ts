@@ -3,9 +3,13 @@
  * the minimum of the recent samples. An average would make a busy neighbour look distant, and routes would flap.
  */
 
-/** With one sample every two seconds, a longer route shows after a minute. A shorter route shows at once. */
+/** With one sample every two seconds, a longer route shows after a minute. A shorter route shows at the next sample. */
 const SAMPLES = 30;
 const INTERVAL_MS = 2000;
+
+/** A sample within a quarter of the estimate, or within the slack, confirms it. The next ping then waits longer. */
+const CONFIRMED_INTERVAL_MS = 10_000;
+const SLACK_MS = 5;
 
 /** A new connection takes this many samples without a pause, because a starting process answers slowly. */
 const FIRST_SAMPLES = 4;
@@ -34,8 +38,12 @@ export class RoundTrip {
   /** Returns the new estimate, rounded to 0.1 ms, or null if the pong answers no open ping. */
   onPong(serial: number, nowMs: number): number | null {
     if (serial !== this.#serial || this.#sentAtMs === null) return null;
-    if (this.#samplesMs.push(nowMs - this.#sentAtMs) > SAMPLES) this.#samplesMs.shift();
-    this.#dueAtMs = this.isSettled ? this.#sentAtMs + INTERVAL_MS : nowMs;
+    const sampleMs = nowMs - this.#sentAtMs;
+    const beforeMs = Math.min(...this.#samplesMs);
+    const confirms = Math.abs(sampleMs - beforeMs) <= Math.max(SLACK_MS, beforeMs / 4);
+    const intervalMs = confirms ? CONFIRMED_INTERVAL_MS : INTERVAL_MS;
+    if (this.#samplesMs.push(sampleMs) > SAMPLES) this.#samplesMs.shift();
+    this.#dueAtMs = this.isSettled ? this.#sentAtMs + intervalMs : nowMs;
     this.#sentAtMs = null;
     return Math.round(10 * Math.min(...this.#samplesMs)) / 10;
   }

@@ -74,6 +74,8 @@ export function follow(turn: OrderTurn, peer: OrderPeer, view: Ballot): boolean 
   if (forced.primary !== peer.name || !isSameBallot(forced.primaryView, view)) {
     forced.primary = peer.name;
     forced.primaryView = view;
+    // A request for an earlier view's log must not delay the request for this one.
+    forced.stateAskedAtMs = Number.NEGATIVE_INFINITY;
     trace(turn, () => ({ event: 'follows', to: peer.name, detail: `view ${view.n}` }));
     for (const pending of forced.pending.values()) {
       pending.forwardedAtMs = Number.NEGATIVE_INFINITY;

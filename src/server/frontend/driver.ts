@@ -15,6 +15,7 @@ import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { Connection, Listener } from '../../platform/ports/transport.js';
 import { CoreLoop } from '../../platform/runtime/core-loop.js';
 import { type LinkId, Links } from '../../platform/runtime/links.js';
+import { LinkDeltas } from '../../platform/runtime/link-deltas.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { FrontendHello, Hello, MemberAddress } from '../../wire/messages.js';
 import { PROTOCOL_VERSIONS, versionMismatch } from '../../wire/versions.js';
@@ -77,6 +78,7 @@ export class FrontendDriver {
       onMessage: (link, message) => onMessage(this.#parts, link, message),
       onDown: (link) => this.#onDown(link),
       onTrouble: (trouble) => troubles.tell(trouble),
+      Deltas: LinkDeltas,
       roundTrips: {
         nowMs: () => this.#loop.nowMs(),
         onMeasured: (link, roundTripMs) =>

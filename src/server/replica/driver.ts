@@ -14,6 +14,7 @@ import type { ReplicaState } from '../../replica/state.js';
 import { startReplica, step } from '../../replica/step.js';
 import { CoreLoop } from '../../platform/runtime/core-loop.js';
 import { type LinkId, Links } from '../../platform/runtime/links.js';
+import { LinkDeltas } from '../../platform/runtime/link-deltas.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Hello, Message } from '../../wire/messages.js';
@@ -119,6 +120,7 @@ export class ReplicaDriver {
       },
       onDown: (link) => this.#onDown(link),
       onTrouble: (trouble) => troubles.tell(trouble),
+      Deltas: LinkDeltas,
       roundTrips: {
         nowMs: () => loop.nowMs(),
         onMeasured: (link, roundTripMs) =>

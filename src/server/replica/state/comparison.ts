@@ -7,7 +7,7 @@ import { compareNames } from '../../../base/ids.js';
 import type { EventSink } from '../../../platform/ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../../../platform/ports/scheduler.js';
 import { isMember, isMemberIn } from '../../../replica/gossip/label.js';
-import type { Peer } from '../../../replica/gossip/state.js';
+import { isDistant, type Peer } from '../../../replica/gossip/state.js';
 import type { LinkId } from '../../../platform/runtime/links.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import type { StateCheck, StateCut } from '../../../wire/messages.js';
@@ -32,6 +32,9 @@ const SLICE_MS = 5;
 const BUSY_PAUSE_MS = 45;
 /** Each millisecond of work is followed by this much rest: comparing takes 1% of the time at most. */
 const REST_FACTOR = 100;
+/** Every pair of members exchanges hashes. So each distant member beyond the first few adds this much rest. */
+const DISTANT_REST_MS = 10_000;
+const FEW_DISTANT = 2;
 /** A process that has just started has more urgent work. */
 const START_REST_MS = 3000;
 /** The rest after a copy has failed, so that the warning stays rare. */
@@ -58,6 +61,8 @@ interface Exchange {
   /** When the peer's rest ends. */
   restedAtMs?: number;
 }
+
+const isConnectedAfar = (peer: Peer): boolean => peer.link !== null && isDistant(peer);
 
 export class StateComparison implements DriverPart {
   readonly kinds = ['state-check', 'state-cut'] as const;
@@ -274,6 +279,8 @@ export class StateComparison implements DriverPart {
     this.#wasInterrupted = result === 'lost' && this.isHashing;
     this.#endReading();
     if (result === 'lost') return true;
+    const distant = this.#otherMembers().filter(isConnectedAfar).length;
+    this.#restedAtMs += DISTANT_REST_MS * Math.max(0, distant - FEW_DISTANT);
     this.#results.noteOwn(result, reading.beganMs);
     this.#compare();
     return true;
