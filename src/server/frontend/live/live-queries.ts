@@ -168,8 +168,11 @@ export class LiveQueries {
         queue.delete(query);
         return query.end(run, outcome);
       }
+      const nowMs = this.#init.scheduler.monotonicMs();
+      // A query that is postponed again and again may be running at every periodic check.
+      query.expire(nowMs);
       queue.add(query, false);
-      queue.rest(query, this.#init.scheduler.monotonicMs() + restMs);
+      queue.rest(query, nowMs + restMs);
     });
   }
 
