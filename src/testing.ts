@@ -7,6 +7,7 @@
 import { HearsayError } from './base/errors.js';
 import { upgradeService } from './compat/service.js';
 import type { Service } from './engine/contract/define.js';
+import { noteFormatters } from './engine/environment/formatters.js';
 import type { Workload } from './tools/kit/workload.js';
 
 export { checkConvergence } from './tools/kit/check-convergence.js';
@@ -14,6 +15,9 @@ export type { ConvergenceOptions } from './tools/kit/check-convergence.js';
 export type { Random } from './base/random.js';
 export type { ConvergenceSummary, RandomUpdate } from './tools/kit/convergence/kit.js';
 export type { AskOf, PromisesOf, UpdateOf, Workload } from './tools/kit/workload.js';
+
+// A test imports this module before its service, whose file may construct formatters.
+noteFormatters();
 
 export interface SimulationOptions {
   /** The first seed: a whole number, which decides everything that happens. @default 1 */
@@ -53,12 +57,15 @@ export async function simulate<Known extends Service>(
   const count = wholeNumber('seeds', options.seeds ?? (options.seed === undefined ? SEEDS : 1), 1);
   const { playService } = await import('../lab/own-service/play.js');
   const { trappingLeftovers } = await import('./tools/kit/leftover-trap.js');
+  const { limitingCalls } = await import('./tools/kit/time-limit.js');
   const sum = { seeds: 0, updates: 0, denied: 0, queries: 0, faults: 0 };
   let refusal: string | null = null;
   await trappingLeftovers(async (watch) => {
     const watched = watch(upgradeService(service));
     for (let seed = first; seed < first + count; seed++) {
-      const played = await playService(watched, workload, seed);
+      const played = await limitingCalls(watched, (limited) =>
+        playService(limited, workload, seed),
+      );
       sum.seeds++;
       sum.updates += played.updates;
       sum.denied += played.denied;
@@ -66,7 +73,7 @@ export async function simulate<Known extends Service>(
       sum.faults += played.faults;
       refusal ??= played.refusal;
     }
-  });
+  }, workload.allowLeftovers);
   if (sum.updates > 0) return sum;
   throw new HearsayError(
     'INVALID',

@@ -18,6 +18,7 @@ import { STANDARD_LIMITS } from '../../src/base/service-limits.js';
 import type { ApplyContext } from '../../src/engine/contract/contract.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { containLeftovers } from '../../src/engine/environment/leftovers.js';
+import { guardOwnProcess } from '../../src/engine/environment/process-guard.js';
 import { expectFoundable } from '../../src/engine/contract/founding.js';
 import { openSqlDatabase } from '../../src/engine/sqlite/sql-database.js';
 import { REALMS } from '../base/realms.js';
@@ -333,6 +334,10 @@ async function exercise(service: Service, plan: Plan, calls: readonly Call[], se
 }
 
 describe('a generated service', () => {
+  let unguard: () => void;
+  before(() => void (unguard = guardOwnProcess()));
+  after(() => unguard());
+
   it('is refused, or gives each acknowledged update one effect everywhere, also in a replay', async () => {
     let [runsWithEffect, lateFailures] = [0, 0];
     const listener = { onLeft: () => {}, onUncaught: () => void lateFailures++ };

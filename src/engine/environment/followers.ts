@@ -4,7 +4,7 @@
  */
 
 import { GLOBALS } from './globals.js';
-import { globalAt, type Method, replaceGlobal, standIn } from './replace-global.js';
+import { globalAt, type Method, replaceClass, replaceGlobal } from './replace-global.js';
 import { keptRandom, keptTimeMs } from './update-time.js';
 
 interface Zoned {
@@ -72,11 +72,9 @@ let hasDateFollower = false;
 export function installDateFollower(): void {
   if (hasDateFollower) return;
   hasDateFollower = true;
-  replaceGlobal('Date', (real: DateConstructor) =>
-    standIn(real, {
-      apply: () => new real(real.now()).toString(),
-      construct: (_, given, kind) =>
-        Reflect.construct(real, given.length === 0 ? [real.now()] : given, kind) as Date,
-    }),
-  );
+  replaceClass<DateConstructor>('Date', {
+    apply: (real) => new real(real.now()).toString(),
+    construct: (real, given, kind) =>
+      Reflect.construct(real, given.length === 0 ? [real.now()] : given, kind) as Date,
+  });
 }

@@ -4,7 +4,14 @@
  */
 
 import { GLOBALS } from './globals.js';
-import { globalAt, type Method, replaceGlobal, standIn } from './replace-global.js';
+import {
+  globalAt,
+  type Method,
+  replaceClass,
+  replaceMember,
+  type Undo,
+  undoAll,
+} from './replace-global.js';
 
 type Class = (new (...args: unknown[]) => object) & { readonly prototype: object };
 
@@ -14,6 +21,7 @@ const recipes = new WeakMap<object, (locale: string | undefined) => object>();
 interface Substitution {
   readonly locale: string | undefined;
   readonly twins: WeakMap<object, object>;
+  readonly onUnknown: (formatter: object) => void;
 }
 
 let substitution: Substitution | null = null;
@@ -22,20 +30,29 @@ let substitution: Substitution | null = null;
 export const withDefaultLocale = (locales: unknown, locale: string | undefined): unknown =>
   locale === undefined ? locales : [locales ?? [], locale].flat();
 
-/** Affects the whole process. Call it once, before the service's file constructs a formatter. */
-export function noteFormatters(): void {
-  for (const path of GLOBALS.formatter) {
-    replaceGlobal(path, (real: Class) =>
-      standIn(real, {
-        apply: (_, self, args) => note(real, args, Reflect.apply(real, self, args) as object),
-        construct: (_, args, kind) =>
-          note(real, args, Reflect.construct(real, args, kind) as object),
-      }),
-    );
-    const prototype = Object(globalAt(`${path}.prototype`)) as object;
-    for (const name of Object.getOwnPropertyNames(prototype))
-      if (name !== 'constructor') divert(prototype, name);
+const noted = new Set<string>();
+
+/** Affects the whole process. Call it before the service's file constructs a formatter of these classes. */
+export function noteFormatters(paths: readonly string[] = GLOBALS.formatter): void {
+  for (const path of paths.filter((each) => !noted.has(each))) {
+    noted.add(path);
+    replaceClass<Class>(path, {
+      apply: (real, self, args) => note(real, args, Reflect.apply(real, self, args) as object),
+      construct: (real, args, kind) =>
+        note(real, args, Reflect.construct(real, args, kind) as object),
+    });
+    for (const [prototype, name] of membersOf(path, 'get')) divertGetter(prototype, name);
   }
+}
+
+function membersOf(
+  path: string,
+  kind: 'get' | 'value',
+): (readonly [prototype: object, name: string])[] {
+  const prototype = Object(globalAt(`${path}.prototype`)) as object;
+  return Object.entries(Object.getOwnPropertyDescriptors(prototype))
+    .filter(([name, descriptor]) => name !== 'constructor' && kind in descriptor)
+    .map(([name]) => [prototype, name]);
 }
 
 function note(real: Class, [locales, options]: readonly unknown[], formatter: object): object {
@@ -48,13 +65,10 @@ function note(real: Class, [locales, options]: readonly unknown[], formatter: ob
   return formatter;
 }
 
-/** Lets a method use the formatter's twin. `format` and `compare` are getters, whose result a service may keep. */
-function divert(prototype: object, name: string): void {
-  const real = Reflect.getOwnPropertyDescriptor(prototype, name) as Record<'value' | 'get', Method>;
+/** Lets `format` or `compare` use the formatter's twin. A service may keep their result from its import. */
+function divertGetter(prototype: object, name: string): void {
+  const real = Reflect.getOwnPropertyDescriptor(prototype, name) as Record<'get', Method>;
   const bound = new WeakMap<object, Method>();
-  function value(this: unknown, ...args: unknown[]): unknown {
-    return real.value.apply(twinOf(this), args);
-  }
   function get(this: object): Method {
     const own = real.get.call(this) as Method;
     const ofTwin = (): Method => real.get.call(twinOf(this)) as Method;
@@ -62,21 +76,35 @@ function divert(prototype: object, name: string): void {
     bound.set(this, method);
     return method;
   }
-  Reflect.defineProperty(prototype, name, 'get' in real ? { get } : { value });
+  Reflect.defineProperty(prototype, name, { get });
 }
+
+const onTwin = (real: Method): Method =>
+  function (...args) {
+    return real.apply(twinOf(this), args);
+  };
 
 function twinOf(formatter: unknown): unknown {
   if (substitution === null) return formatter;
-  const [{ locale, twins }, key] = [substitution, Object(formatter) as object];
+  const [{ locale, twins, onUnknown }, key] = [substitution, Object(formatter) as object];
   const twin = twins.get(key) ?? recipes.get(key)?.(locale) ?? key;
   twins.set(key, twin);
+  if (twin === key) onUnknown(key);
   return twin;
 }
 
-/** Lets all formatters act as if they were constructed now, with this default locale. Returns a function that ends this. */
-export function renewFormatters(locale: string | undefined): () => void {
-  substitution = { locale, twins: new WeakMap() };
-  return () => {
-    substitution = null;
-  };
+/**
+ * Lets all formatters act as if they were constructed now, with this default locale. `onUnknown` receives those that
+ * were constructed before their class was noted.
+ */
+export function renewFormatters(
+  locale: string | undefined,
+  onUnknown: Substitution['onUnknown'],
+): Undo {
+  substitution = { locale, twins: new WeakMap(), onUnknown };
+  const methods = GLOBALS.formatter.flatMap((path) => membersOf(path, 'value'));
+  return undoAll([
+    ...methods.map(([prototype, name]) => replaceMember(prototype, name, onTwin)),
+    () => void (substitution = null),
+  ]);
 }

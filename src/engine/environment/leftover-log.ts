@@ -10,7 +10,7 @@ import type { Service } from '../contract/define.js';
 import { faultWords } from '../../base/failure-text.js';
 import { installDateFollower } from './followers.js';
 import { containLeftovers, type LeftoverListener, titleOf } from './leftovers.js';
-import { guardProcess, LOADING } from './process-guard.js';
+import { guardOwnProcess, LOADING, mayBeOfProgram } from './process-guard.js';
 import { runAs } from './service-calls.js';
 
 type Sink = Pick<EventSink, 'say'>;
@@ -23,7 +23,7 @@ export const withLoggedLeftovers = (service: Service, sink = STDERR): Service =>
 
 /** Runs the import of a service file, whose top level may start timers and connections too. */
 export function asServiceFile<Module>(load: () => Promise<Module>): Promise<Module> {
-  guardProcess();
+  guardOwnProcess();
   installDateFollower();
   const { onUncaught } = logTo(STDERR);
   return runAs({ part: LOADING, operation: null, onUncaught, created: null }, load);
@@ -43,7 +43,8 @@ function logTo(sink: Sink): LeftoverListener {
     },
     onUncaught(call, error) {
       const [place, words] = [titleOf(call), faultWords(error)];
-      const line = `background work of the service failed: ${words} (started by ${place})`;
+      const whose = mayBeOfProgram(call) ? 'this program or of the service' : 'the service';
+      const line = `background work of ${whose} failed: ${words} (started by ${place})`;
       troubles.tell({ level: 'warn', place, words, line }, 'service');
     },
   };

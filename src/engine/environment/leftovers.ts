@@ -3,7 +3,7 @@
 import type { Outside } from '../contract/contract.js';
 import type { Service } from '../contract/define.js';
 import { isUnfulfilled } from '../contract/returned-values.js';
-import { FINALIZER, guardProcess, PROCESS_LISTENER } from './process-guard.js';
+import { FINALIZER, listenersOfService, PROCESS_LISTENER } from './process-guard.js';
 import { type Resource, runAs, type ServiceCall } from './service-calls.js';
 
 export interface LeftoverListener {
@@ -36,11 +36,10 @@ export function containLeftovers(
   given: Service,
   { onLeft, onUncaught }: LeftoverListener,
 ): Service {
-  guardProcess();
   const service = originals.get(given) ?? given;
 
   const start = <Result>(part: string, operation: string | null, work: () => Result): Result =>
-    runAs({ part, operation, onUncaught, created: null }, work);
+    runAs({ part, operation, onUncaught, created: null, mayWait: true }, work);
 
   function complete<Result>(part: string, operation: string | null, work: () => Result): Result {
     const call: ServiceCall = { part, operation, onUncaught, created: null };
@@ -98,10 +97,16 @@ export const titleOf = ({ part, operation }: ServiceCall): string =>
 
 /** Names the first resource that outlives its call. */
 function wordsOf(created: readonly Resource[]): string | undefined {
-  const left = created.find(
-    ({ type, value }) => type in WORDS && (type !== 'PROMISE' || isUnfulfilled(value)),
-  );
+  const left = created.find((resource) => resource.type in WORDS && goesOn(resource));
   return left === undefined ? undefined : WORDS[left.type];
+}
+
+function goesOn({ type, value }: Resource): boolean {
+  if (type === 'PROMISE') return isUnfulfilled(value);
+  if (type === PROCESS_LISTENER) return listenersOfService().includes(value);
+  if (type !== 'Timeout' && type !== 'Immediate') return true;
+  // A timer without a reference need never fire. Tracing libraries and caches tidy up with such timers.
+  return Reflect.get(value, '_destroyed') !== true && (value as NodeJS.Timeout).hasRef();
 }
 
 /** The request is hearsay's own work. Only the promise that `look` receives belongs to the service. */

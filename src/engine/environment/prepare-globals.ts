@@ -5,5 +5,6 @@ import { noteFormatters } from './formatters.js';
 
 export function prepareGlobals(): void {
   installFollowers();
-  noteFormatters();
+  // `hearsay/testing` notes the other classes. A missing time zone is too common to depend on the order of imports.
+  noteFormatters(['Intl.DateTimeFormat']);
 }

@@ -6,11 +6,22 @@
 
 /* oxlint-disable no-restricted-globals -- this file guards the real process */
 
-import { intercepted, type Method, replaceGlobal, standIn } from './replace-global.js';
+import { realProcess } from './real-process.js';
+import {
+  intercepted,
+  type Method,
+  replaceClass,
+  replaceGlobal,
+  replaceMember,
+  sharedChange,
+  type Undo,
+  undoAll,
+} from './replace-global.js';
 import {
   callOfPromise,
   callOfUncaught,
   currentCall,
+  hasUnfinishedWork,
   keepGuarded,
   noteCreated,
   runAs,
@@ -28,56 +39,105 @@ export const FINALIZER = 'Finalizer';
 const emitter: NodeJS.EventEmitter = process;
 const listenerCalls = new WeakMap<object, ServiceCall>();
 const eventsOfService = new Set<string | symbol>();
-let guardedEmit: Method | null = null;
+let isGuarded = false;
+let isOwned = false;
+let guardedEmit: unknown = null;
+let unguardErrors: Undo | null = null;
+let unguardListeners: Undo | null = null;
 
-/** Affects the whole process. Further calls do nothing. */
-export function guardProcess(): void {
-  if (guardedEmit !== null) return;
-  guardListeners();
+keepGuarded(guardErrors, restoreEmit);
+
+/** Guards a process that also runs the user's program, until the returned function is called. */
+export const guardProcess = sharedChange(() => {
+  isGuarded = true;
+  if (unguardListeners === null) {
+    unguardErrors?.();
+    unguardListeners = guardListeners();
+  }
   guardErrors();
-  keepGuarded(guardErrors);
-  replaceGlobal('process.exit', (real: Method) =>
-    intercepted(real, (proceed) => {
-      const part = currentCall()?.part;
-      if (part === undefined || part === LOADING || part === LISTENING) return proceed();
-      throw new Error('service code may not call process.exit: throw an error instead');
-    }),
-  );
-  replaceGlobal('FinalizationRegistry', (real: FinalizationRegistryConstructor) =>
-    standIn(real, {
-      construct: (_, [cleanUp], kind) =>
+  return undoAll([
+    replaceGlobal('process.exit', guardedExit),
+    replaceClass<FinalizationRegistryConstructor>('FinalizationRegistry', {
+      construct: (real, [cleanUp], kind) =>
         Reflect.construct(real, [guardedFinalizer(cleanUp as Method)], kind) as object,
     }),
-  );
+    () => {
+      isGuarded = false;
+      restoreEmit();
+    },
+  ]);
+});
+
+/** Like `guardProcess`, for a process in which no program can share a connection with the service. */
+export const guardOwnProcess = sharedChange(() => {
+  isOwned = true;
+  return undoAll([guardProcess(), () => void (isOwned = false)]);
+});
+
+/** Whether the program's own code may be running, although this call has started the work. */
+export const mayBeOfProgram = (call: ServiceCall): boolean => call.isShared === true && !isOwned;
+
+function certainCall(): ServiceCall | undefined {
+  const call = currentCall();
+  return call === undefined || mayBeOfProgram(call) ? undefined : call;
 }
+
+const guardedExit = (real: Method): Method =>
+  intercepted(real, (proceed) => {
+    const part = certainCall()?.part;
+    if (part === undefined || part === LOADING || part === LISTENING) return proceed();
+    throw new Error('service code may not call process.exit: throw an error instead');
+  });
 
 /** Packages such as signal-exit replace `process.emit` by what they found at their import, so this runs repeatedly. */
 function guardErrors(): void {
-  if (Reflect.get(process, 'emit') === guardedEmit) return;
-  guardedEmit = interceptEmit((proceed, event, args) => takesError(event, args) || proceed());
-}
-
-function guardListeners(): void {
-  interceptEmit((proceed, event, args) => {
-    if (event === 'newListener') noteListener(args[0] as string, args[1] as Method);
-    return eventsOfService.has(event) ? emitToEach(event, args) : proceed();
-  });
-  // Node.js emits `newListener` only if that event has a listener.
-  emitter.on('newListener', () => {});
-}
-
-function interceptEmit(
-  around: (proceed: () => unknown, event: string | symbol, args: readonly unknown[]) => unknown,
-): Method {
-  const emit = intercepted(Reflect.get(process, 'emit') as Method, (proceed, [event, ...args]) =>
-    around(proceed, event as string | symbol, args),
+  if (Reflect.get(realProcess, 'emit') === guardedEmit) return;
+  unguardErrors = interceptEmit(
+    realProcess,
+    (proceed, event, args) => takesError(event, args) || proceed(),
   );
-  Reflect.set(process, 'emit', emit);
-  return emit;
+  guardedEmit = Reflect.get(realProcess, 'emit');
 }
+
+function guardListeners(): Undo {
+  // Node.js emits `newListener` only if that event has a listener.
+  const ignore = (): void => {};
+  emitter.on('newListener', ignore);
+  return undoAll([
+    () => void emitter.off('newListener', ignore),
+    interceptEmit(emitter, (proceed, event, args) => {
+      if (event === 'newListener') noteListener(args[0] as string, args[1] as Method);
+      return eventsOfService.has(event) ? emitToEach(event, args) : proceed();
+    }),
+  ]);
+}
+
+/** Work and listeners of the service can outlive its cluster, and then still need the guard. */
+function restoreEmit(): void {
+  if (isGuarded || hasUnfinishedWork() || listenersOfService().length > 0) return;
+  unguardErrors?.();
+  unguardListeners?.();
+  guardedEmit = unguardErrors = unguardListeners = null;
+  eventsOfService.clear();
+}
+
+export const listenersOfService = (): object[] =>
+  [...eventsOfService]
+    .flatMap((event) => emitter.listeners(event))
+    .filter((listener) => listenerCalls.has(listener));
+
+const interceptEmit = (
+  owner: object,
+  around: (proceed: () => unknown, event: string | symbol, args: readonly unknown[]) => unknown,
+): Undo =>
+  replaceMember(owner, 'emit', (real: Method) =>
+    intercepted(real, (proceed, [event, ...args]) =>
+      around(proceed, event as string | symbol, args),
+    ),
+  );
 
 function guardedFinalizer(cleanUp: Method): Method {
-  const call = currentCall();
+  const call = certainCall();
   if (call === undefined) return cleanUp;
   noteCreated(FINALIZER, cleanUp);
   return (held) => callBack(call, () => cleanUp(held));
@@ -94,10 +154,25 @@ function callBack(call: ServiceCall | undefined, callback: () => unknown): void 
 
 /** Whether the event concerns an error of service code, which its call has then received. */
 function takesError(event: string | symbol, [error, origin]: readonly unknown[]): boolean {
-  if (event === 'uncaughtExceptionMonitor') return callOfUncaught(origin) !== undefined;
-  if (event === 'rejectionHandled') return callOfPromise(error) !== undefined;
-  if (event === 'uncaughtException') return report(callOfUncaught(origin), error);
-  return event === 'unhandledRejection' && report(callOfPromise(origin), error);
+  switch (event) {
+    case 'uncaughtExceptionMonitor':
+      return unlessHeard(callOfUncaught(origin), event) !== undefined;
+    case 'rejectionHandled':
+      return unlessHeard(callOfPromise(error), event) !== undefined;
+    case 'uncaughtException':
+      return report(unlessHeard(callOfUncaught(origin), event), error);
+    case 'unhandledRejection':
+      // Without a listener of this event, Node.js reports the rejection as an exception.
+      return report(unlessHeard(callOfPromise(origin), event, 'uncaughtException'), error);
+    default:
+      return false;
+  }
+}
+
+/** An error that may be the program's goes to the program's listeners. Without one, it must not end the process. */
+function unlessHeard(call: ServiceCall | undefined, ...events: string[]): ServiceCall | undefined {
+  const isHeard = events.some((event) => realProcess.listenerCount(event) > 0);
+  return call !== undefined && mayBeOfProgram(call) && isHeard ? undefined : call;
 }
 
 function report(call: ServiceCall | undefined, error: unknown): boolean {
@@ -106,7 +181,7 @@ function report(call: ServiceCall | undefined, error: unknown): boolean {
 }
 
 function noteListener(event: string | symbol, listener: Method): void {
-  const call = currentCall();
+  const call = certainCall();
   if (call === undefined) return;
   listenerCalls.set(listener, call);
   eventsOfService.add(event);

@@ -1,6 +1,7 @@
 /** Replaces globals and their members by path, such as `Math.random`. */
 
 export type Method = (this: unknown, ...args: unknown[]) => unknown;
+export type Undo = () => void;
 
 /** Returns undefined if this Node.js lacks the path. */
 export const globalAt = (path: string): unknown =>
@@ -10,12 +11,20 @@ export const globalAt = (path: string): unknown =>
  * Replaces the value at `path`, or each result of its getter. Returns a function that undoes this. Does nothing if
  * this Node.js lacks the path, or the program has frozen it.
  */
-export function replaceGlobal<Value>(path: string, change: (real: Value) => unknown): () => void {
+export function replaceGlobal<Value>(path: string, change: (real: Value) => unknown): Undo {
   const dot = path.lastIndexOf('.');
   const owner = Object(dot < 0 ? globalThis : globalAt(path.slice(0, dot))) as object;
-  const name = path.slice(dot + 1);
+  return replaceMember(owner, path.slice(dot + 1), change);
+}
+
+/** Like `replaceGlobal`. The undo keeps a later replacement, such as a spy of the program. */
+export function replaceMember<Value>(
+  owner: object,
+  name: string,
+  change: (real: Value) => unknown,
+): Undo {
   const own = Reflect.getOwnPropertyDescriptor(owner, name);
-  const real = own ?? Reflect.getOwnPropertyDescriptor(Object(Reflect.getPrototypeOf(owner)), name);
+  const real = descriptorOf(owner, name);
   if (real === undefined) return () => {};
   const read = Reflect.get(real, 'get') as (() => Value) | undefined;
   function get(this: unknown): unknown {
@@ -23,20 +32,50 @@ export function replaceGlobal<Value>(path: string, change: (real: Value) => unkn
   }
   const changed = read === undefined ? { value: change(real.value as Value) } : { get };
   Reflect.defineProperty(owner, name, { ...real, ...changed });
-  return () =>
-    void (own === undefined
-      ? Reflect.deleteProperty(owner, name)
-      : Reflect.defineProperty(owner, name, own));
+  return () => {
+    const present: unknown = Reflect.getOwnPropertyDescriptor(owner, name)?.value;
+    if (typeof present === 'function' && present !== changed.value) return;
+    if (own === undefined) Reflect.deleteProperty(owner, name);
+    else Reflect.defineProperty(owner, name, own);
+  };
 }
 
-/** Returns a constructor that stands in for `real`, also as the `constructor` of its instances. */
-export function standIn<Class extends { readonly prototype: object }>(
-  real: Class,
+const descriptorOf = (owner: object | null, name: string): PropertyDescriptor | undefined =>
+  owner === null
+    ? undefined
+    : (Reflect.getOwnPropertyDescriptor(owner, name) ??
+      descriptorOf(Reflect.getPrototypeOf(owner), name));
+
+export const undoAll =
+  (undos: readonly Undo[]): Undo =>
+  () => {
+    for (const undo of undos.toReversed()) undo();
+  };
+
+/** Lets overlapping users share one change of the process. The first user makes it, and the last one undoes it. */
+export function sharedChange(change: () => Undo): () => Undo {
+  const users = new Set<Undo>();
+  let undo: Undo;
+  return () => {
+    if (users.size === 0) undo = change();
+    const release = (): void => {
+      if (users.delete(release) && users.size === 0) undo();
+    };
+    users.add(release);
+    return release;
+  };
+}
+
+/** Replaces a class by a proxy, also as the `constructor` of its instances. */
+export function replaceClass<Class extends object>(
+  path: string,
   handler: ProxyHandler<Class>,
-): Class {
-  const value = new Proxy(real, handler);
-  Reflect.defineProperty(real.prototype, 'constructor', { value });
-  return value;
+): Undo {
+  if (globalAt(path) === undefined) return () => {};
+  return undoAll([
+    replaceGlobal(path, (real: Class) => new Proxy(real, handler)),
+    replaceGlobal(`${path}.prototype.constructor`, () => globalAt(path)),
+  ]);
 }
 
 /**

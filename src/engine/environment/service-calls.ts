@@ -8,6 +8,7 @@
 /* oxlint-disable no-restricted-globals -- this file follows the real event loop */
 
 import { createHook, executionAsyncResource } from 'node:async_hooks';
+import { offerStop } from '../limits/signals.js';
 
 export interface ServiceCall {
   /** The function of the service, such as `apply`. */
@@ -18,6 +19,10 @@ export interface ServiceCall {
   readonly onUncaught: (call: ServiceCall, error: unknown) => void;
   /** What the function itself has created, before it returned. */
   created: Resource[] | null;
+  /** The function may be `async`, so it may use the program's pools and queues. */
+  readonly mayWait?: boolean;
+  /** The work runs in a callback of something that the program may use too, such as a connection. */
+  readonly isShared?: boolean;
 }
 
 /** An asynchronous resource of Node.js. */
@@ -28,6 +33,8 @@ export interface Resource {
 
 /** These resources end with their first callback. Timers, sockets and the rest count until they are collected. */
 const CALLS_BACK_ONCE = /^(?:TickObject|Immediate|Microtask|(?:WRITE|SHUTDOWN)WRAP)$|REQ/;
+/** These run the one callback that their creator gave. Other resources call listeners, which any code can add. */
+const TIMERS: ReadonlySet<string> = new Set(['Timeout', 'Immediate', 'TickObject', 'Microtask']);
 /** All listeners of a signal share one resource. A file handle has no callback, nor has the resolver of `node:dns`. */
 const OF_NO_CALL: ReadonlySet<string> = new Set(['SIGNALWRAP', 'FILEHANDLE', 'DNSCHANNEL']);
 
@@ -44,12 +51,14 @@ let isHookOn = false;
 /** A resolved promise may still have to call the `then` of its value, so the hook stays on for the rest of that turn. */
 let isLingering = false;
 let renewGuard = (): void => {};
+let onIdle = (): void => {};
 
 const hook = createHook({
   init(id, type, _, value) {
     const call = currentCall();
     if (call === undefined || OF_NO_CALL.has(type)) return;
-    origins.set(value, call);
+    if (type === 'PROMISE') offerStop();
+    origins.set(value, isPrivate(type, call) ? call : { ...call, isShared: true });
     unfinished.set(id, CALLS_BACK_ONCE.test(type));
     collected.register(value, id);
     if (type === 'Microtask') microtasks.add(value);
@@ -69,10 +78,17 @@ const hook = createHook({
   promiseResolve: finish,
 });
 
-/** Calls `renew` whenever work of the service starts or may continue, and so before that work can fail. */
-export function keepGuarded(renew: () => void): void {
+/** A queue runs the callbacks of all its users from the timer of the first one. */
+const isPrivate = (type: string, { mayWait }: ServiceCall): boolean =>
+  type === 'PROMISE' || (TIMERS.has(type) && mayWait !== true);
+
+/** Calls `renew` whenever work of the service starts or may continue, and `relax` when all such work has ended. */
+export function keepGuarded(renew: () => void, relax: () => void): void {
   renewGuard = renew;
+  onIdle = relax;
 }
+
+export const hasUnfinishedWork = (): boolean => isHookOn;
 
 /** Adds a resource to the call on the stack, if there is one. */
 export function noteCreated(type: string, value: object): void {
@@ -95,6 +111,7 @@ function turnOffIfIdle(): void {
   hook.disable();
   isHookOn = false;
   ofLastMicrotask = undefined;
+  onIdle();
 }
 
 /** Runs `work` as service code. With null, runs hearsay's own code, which must not inherit the current call. */

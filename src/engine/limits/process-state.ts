@@ -3,33 +3,36 @@
 import { syncBuiltinESMExports } from 'node:module';
 import timers from 'node:timers';
 import timerPromises from 'node:timers/promises';
-import { intercepted, type Method } from '../environment/replace-global.js';
+import {
+  intercepted,
+  type Method,
+  replaceMember,
+  sharedChange,
+  type Undo,
+  undoAll,
+} from '../environment/replace-global.js';
 import { shielded } from './signals.js';
-
-/**
- * Makes each write to stdout and stderr indivisible. A stream that was stopped in a write would queue all later text.
- * The console still formats its arguments unshielded, because that can call service code.
- */
-export function shieldOutput(): void {
-  for (const stream of [process.stdout, process.stderr]) shield(stream, 'write');
-}
 
 const TIMER_FUNCTIONS = ['Timeout', 'Interval', 'Immediate'].flatMap((kind) => [
   `set${kind}`,
   `clear${kind}`,
 ]);
 
-/** Makes setting and clearing a timer indivisible. A stop in the lists of Node.js would lose the server's timers too. */
-export function shieldTimers(): void {
+/**
+ * Makes writes to stdout and stderr, and the setting and clearing of timers, indivisible. A stream that was stopped in a
+ * write would queue all later text. A stop in the lists of timers would lose the server's timers too. The console still
+ * formats its arguments unshielded, because that can call service code.
+ */
+export const shieldProcess = sharedChange(() => {
+  const undos = [process.stdout, process.stderr].map((stream) => shield(stream, 'write'));
   for (const owner of [globalThis, timers, timerPromises])
-    for (const name of TIMER_FUNCTIONS) shield(owner, name);
+    for (const name of TIMER_FUNCTIONS) undos.push(shield(owner, name));
   syncBuiltinESMExports();
-}
+  return undoAll([syncBuiltinESMExports, ...undos]);
+});
 
-function shield(owner: object, name: string): void {
-  const real: unknown = Reflect.get(owner, name);
-  if (typeof real === 'function') Reflect.set(owner, name, intercepted(real as Method, shielded));
-}
+const shield = (owner: object, name: string): Undo =>
+  replaceMember(owner, name, (real: Method | undefined) => real && intercepted(real, shielded));
 
 /** What Node.js and libraries change for a moment, and set back in a `finally` block. */
 export class ProcessState {

@@ -7,8 +7,10 @@
 export const [STATE, MS, KIBIBYTES, COUNTS_STORAGE, EXCESS, IS_PARKED] = [0, 1, 2, 3, 4, 5];
 /** Set while the inspector's port is open, so that a debugger may pause the run. */
 export const IS_INSPECTED = 6;
+/** The latest run that has called `offerStop`. */
+export const OFFERING_RUN = 7;
 /** The operation of a run that may be long, one character in each word. */
-export const [NAME_LENGTH, NAME] = [7, 8];
+export const [NAME_LENGTH, NAME] = [8, 9];
 export const NAME_LENGTH_MAX = 32;
 const WORDS = NAME + NAME_LENGTH_MAX;
 
@@ -39,8 +41,20 @@ export const changePhase = (words: Int32Array, run: number, from: number, to: nu
 /** Never returns. The watchdog has decided to stop the run, and its order is on the way. */
 export function awaitStop(run: number): never {
   Atomics.store(signals, STATE, run | STOPPING);
-  Atomics.notify(signals, STATE);
-  for (;;) Atomics.wait(signals, STATE, run | STOPPING, 1);
+  for (;;) {
+    Atomics.notify(signals, STATE);
+    Atomics.wait(signals, STATE, run | STOPPING, 1);
+  }
+}
+
+/**
+ * Lets an overdue run be stopped here. The watchdog waits a moment for that, because a stop while V8 reports a rejected
+ * promise is lost or aborts the process.
+ */
+export function offerStop(): void {
+  const state = Atomics.load(signals, STATE);
+  Atomics.store(signals, OFFERING_RUN, runOf(state));
+  if (phaseOf(state) === STOPPING) awaitStop(runOf(state));
 }
 
 /** Runs `section` to its end, even if the limited work around it is overdue. It must call no service code. */

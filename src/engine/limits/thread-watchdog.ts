@@ -10,9 +10,10 @@ import { runInThisContext } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
 import { thrownText } from '../../base/errors.js';
 import type { Allowance, Excess, Watchdog } from '../../platform/ports/watchdog.js';
+import { inAsyncScope } from './async-scope.js';
 import { keepThreadRunning } from './keep-thread.js';
 import { NOTICE_AFTER_MS, shareName } from './long-run-notice.js';
-import { ProcessState, shieldOutput, shieldTimers } from './process-state.js';
+import { ProcessState } from './process-state.js';
 import {
   awaitStop,
   changePhase,
@@ -36,7 +37,7 @@ const INT32_MAX = 2 ** 31 - 1;
 
 let ofThread: ThreadWatchdog | null = null;
 
-/** Returns the watchdog of this thread. If it cannot stop code, it runs all work without limits. */
+/** Returns the watchdog of this thread, which needs `shieldProcess`. If it cannot stop code, it runs all work without limits. */
 export const threadWatchdog = (): ThreadWatchdog => (ofThread ??= new ThreadWatchdog());
 
 class ThreadWatchdog implements Watchdog {
@@ -62,8 +63,6 @@ class ThreadWatchdog implements Watchdog {
       this.whyOff = `the inspector of Node.js cannot be used (${thrownText(error)})`;
       return;
     }
-    shieldOutput();
-    shieldTimers();
     keepThreadRunning((failure) => {
       if (failure === this.whyOff) return;
       this.whyOff = failure;
@@ -99,12 +98,16 @@ class ThreadWatchdog implements Watchdog {
     signals[IS_INSPECTED] = debuggerUrl() === undefined ? 0 : 1;
     this.#batch = batch;
     this.#isArmed = true;
-    this.#session.post('Runtime.evaluate', this.#call);
+    const hasEnded = inAsyncScope(() => {
+      this.#session.post('Runtime.evaluate', this.#call);
+      // The scope's repair sets a timer, which would wait for another stop.
+      return phaseOf(Atomics.exchange(signals, STATE, this.#run | IDLE)) !== STOPPING;
+    });
     this.#isArmed = false;
     const thrown = this.#thrown;
     this.#thrown = null;
     if (thrown !== null) throw thrown.error;
-    if (phaseOf(Atomics.exchange(signals, STATE, this.#run | IDLE)) !== STOPPING) return null;
+    if (hasEnded) return null;
     Atomics.notify(signals, STATE);
     before.restore();
     if (signals[EXCESS] !== MEMORY) return 'time';

@@ -1,6 +1,7 @@
 /** The watchdog's thread. It samples the main thread's limited work, and stops work that exceeds its allowance. */
 
 import { Session } from 'node:inspector';
+import { performance } from 'node:perf_hooks';
 import { parentPort, workerData } from 'node:worker_threads';
 import { NOTICE_AFTER_MS, writeNotice } from './long-run-notice.js';
 import { MemoryGrowth } from './memory-growth.js';
@@ -17,6 +18,7 @@ import {
   KIBIBYTES,
   MEMORY,
   MS,
+  OFFERING_RUN,
   phaseOf,
   RUNNING,
   runOf,
@@ -26,10 +28,13 @@ import {
   TIME,
 } from './signals.js';
 
-/** Time is counted in samples, so a paused process uses none. */
 const SAMPLE_MS = 20;
+/** A wait ends up to 16 ms late on Windows. A longer delay is a pause of the process, and does not count. */
+const SAMPLE_MAX_MS = 36;
 /** After this many samples without new work, the thread sleeps until the main thread wakes it. */
 const SAMPLES_BEFORE_PARKING = 5;
+/** How long a run that creates promises may take to offer its stop. A garbage collection can delay that. */
+const OFFER_MS = 250;
 
 const signals = workerData as Int32Array;
 const read = (word: number): number => Atomics.load(signals, word);
@@ -42,7 +47,9 @@ async function follow(run: number): Promise<void> {
   let isNoticed = false;
   let growth = new MemoryGrowth();
   for (;;) {
+    const beganMs = performance.now();
     sleep();
+    const sampleMs = Math.min(performance.now() - beganMs, SAMPLE_MAX_MS);
     const thread = probe === null ? 'running' : await probe.sample();
     const state = read(STATE);
     if (runOf(state) !== run || phaseOf(state) === IDLE) return probe?.close();
@@ -52,7 +59,7 @@ async function follow(run: number): Promise<void> {
       growth = new MemoryGrowth();
       continue;
     }
-    if (phaseOf(state) !== IN_STORAGE || read(COUNTS_STORAGE) === 1) usedMs += SAMPLE_MS;
+    if (phaseOf(state) !== IN_STORAGE || read(COUNTS_STORAGE) === 1) usedMs += sampleMs;
     if (thread === 'unknown') continue;
     if (growth.sampleBytes() > read(KIBIBYTES) * 1024) stop(run, MEMORY);
     else if (usedMs >= read(MS)) stop(run, TIME);
@@ -71,6 +78,7 @@ function stop(run: number, excess: number): void {
   if ([SHIELDED, IN_STORAGE].some((phase) => changePhase(signals, run, phase, DUE)))
     while (read(STATE) === (run | DUE)) Atomics.wait(signals, STATE, run | DUE);
   else changePhase(signals, run, RUNNING, STOPPING);
+  if (read(OFFERING_RUN) === run) Atomics.wait(signals, STATE, run | STOPPING, OFFER_MS);
   if (read(STATE) === (run | STOPPING)) session.post('Runtime.terminateExecution');
   while (read(STATE) === (run | STOPPING)) Atomics.wait(signals, STATE, run | STOPPING);
   // A session that stayed open would delay the exit of the process.

@@ -69,6 +69,9 @@ const DECODER = new TextDecoder('utf-8', { ignoreBOM: true });
 /** The modules that databases share, by edition. */
 const shared = new Map<number, Promise<SqlJsModule>>();
 
+/** Gives later databases new modules. Call it after a stop of code that may have been running in a shared one. */
+export const discardSharedModules = (): void => shared.clear();
+
 export async function loadSqlJs({
   edition = 1,
   isInterruptible = false,

@@ -30,6 +30,8 @@ type Init = (config: object) => Promise<SqlJsStatic>;
 
 /** A statement in the constructor of files, in which `k` is the module. */
 const FILE_CREATED = 'this.rdev=c;';
+/** Names the file of a database. A test may have made `Math.random` constant, so a counter takes its place. */
+const FILE_NUMBER = '4294967295*Math.random()';
 const OTHER_VERSION = 'sql.js is not the version that hearsay pins: run npm install';
 
 let compiled: { readonly newInit: () => Init; readonly module: object } | null = null;
@@ -39,9 +41,12 @@ function compile(): NonNullable<typeof compiled> {
   const require = createRequire(import.meta.url);
   const filename = require.resolve('sql.js');
   const source = readFileSync(filename, 'utf8');
-  assert(source.includes(FILE_CREATED), OTHER_VERSION);
+  assert(source.includes(FILE_CREATED) && source.includes(FILE_NUMBER), OTHER_VERSION);
+  const adapted = source
+    .replace(FILE_CREATED, '$&k.onFile?.(this);')
+    .replace(FILE_NUMBER, '++fileCount');
   const script = compileFunction(
-    `${source.replace(FILE_CREATED, '$&k.onFile?.(this);')}\nreturn initSqlJs;`,
+    `let fileCount = 0; ${adapted}\nreturn initSqlJs;`,
     ['require', '__filename', '__dirname', 'module', 'exports'],
     { filename },
   ) as (...given: unknown[]) => Init;

@@ -17,6 +17,8 @@ import { TokenGate } from '../../platform/access/token-gate.js';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { isName, type Name, NAME_FORM } from '../../base/ids.js';
 import { printable } from '../../base/printable.js';
+import { type Undo, undoAll } from '../../engine/environment/replace-global.js';
+import { shieldProcess } from '../../engine/limits/process-state.js';
 import { shielded } from '../../engine/limits/signals.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { openDiscovery, SeedList } from '../../platform/discovery/open.js';
@@ -202,8 +204,11 @@ async function openSinks(
   };
 }
 
-/** Logs whenever the limits on service code go off or on again. Returns a function that ends this. */
-export const logLimitsOff = ({ alert }: Sinks): (() => void) =>
+/** Prepares the process for stops of service code, until the returned function is called. */
+export const useLimits = (sinks: Sinks): Undo => undoAll([shieldProcess(), logLimitsOff(sinks)]);
+
+/** Logs whenever the limits on service code go off or on again. */
+const logLimitsOff = ({ alert }: Sinks): Undo =>
   threadWatchdog().follow((whyOff) =>
     alert(
       whyOff === null

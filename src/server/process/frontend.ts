@@ -15,7 +15,7 @@ import { FRONTEND_METRICS, OperationMeter } from '../frontend/metrics.js';
 import { serveMetrics } from './serve-metrics.js';
 import { announceReadiness } from '../shared/announce.js';
 import type { FrontendOptions, Running } from '../shared/options.js';
-import { logLimitsOff, membersOf, openAdapters, readiness } from './adapters.js';
+import { membersOf, openAdapters, readiness, useLimits } from './adapters.js';
 import { AccessWarnings } from '../frontend/access-warnings.js';
 import { FrontendDriver } from '../frontend/driver.js';
 import { httpOutside } from '../frontend/outside.js';
@@ -107,9 +107,9 @@ export async function runFrontend(options: FrontendOptions): Promise<Running> {
     frontend: driver.here,
     waves: new Waves(scheduler),
   });
-  const stopLoggingLimits = hasLookups ? logLimitsOff(sinks) : null;
+  const releaseLimits = hasLookups ? useLimits(sinks) : null;
   const release = async (): Promise<void> => {
-    stopLoggingLimits?.();
+    releaseLimits?.();
     accessWarnings?.close();
     await discovery?.close();
     await sinks.close();

@@ -28,7 +28,7 @@ import { EditionWarnings } from '../../engine/execution/edition-warnings.js';
 import { serveMetrics } from './serve-metrics.js';
 import { announceReadiness } from '../shared/announce.js';
 import type { ReplicaOptions, Running } from '../shared/options.js';
-import { logLimitsOff, membersOf, openAdapters, readiness } from './adapters.js';
+import { membersOf, openAdapters, readiness, useLimits } from './adapters.js';
 import { prepareInitialState } from './initial-state.js';
 import type { LifeComponents, RestoredBackup, WantedCluster } from '../replica/life/components.js';
 import { ReplicaLife } from '../replica/life/life.js';
@@ -63,11 +63,11 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   const waitsFor = (): string | null => (opened === null ? 'its start' : opened.waitsFor);
   const isReady = readiness(scheduler, waitsFor, () => life?.isOfUse === true);
 
-  const stopLoggingLimits = logLimitsOff(sinks);
+  const releaseLimits = useLimits(sinks);
   let released: Promise<void> | null = null;
   const release = (): Promise<void> => {
     released ??= (async () => {
-      stopLoggingLimits();
+      releaseLimits();
       loopDelay.close();
       await discovery?.close();
       await sinks.close();

@@ -17,6 +17,7 @@ import { writeFileAtomically } from '../../platform/files/atomic-file.js';
 import type { Backup } from '../../server/storage/backup-file.js';
 import { openPagedDatabase, UNSAVED_LIMITS } from '../../engine/sqlite/pages/paged-database.js';
 import { ScratchStore } from '../../engine/sqlite/pages/scratch-store.js';
+import { shieldProcess } from '../../engine/limits/process-state.js';
 import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { inputName, loadBackup, writing } from '../cli/backups.js';
 import { loadService } from '../service-file/own-service.js';
@@ -143,6 +144,7 @@ async function openReplay(
   const options = { edition: service.edition, isInterruptible: true };
   const database = await openPagedDatabase(store, UNSAVED_LIMITS, transfer.newSpool, options);
   transfer.onEnd(() => database.close());
+  transfer.onEnd(shieldProcess());
   return Replay.open({
     ...{ service, database, state: base.state },
     watchdog: threadWatchdog(),

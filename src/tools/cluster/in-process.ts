@@ -16,6 +16,7 @@ import type { Running } from '../../server/shared/options.js';
 import { upgradeService } from '../../compat/service.js';
 import type { Service } from '../../engine/contract/define.js';
 import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
+import { guardProcess } from '../../engine/environment/process-guard.js';
 import { expectNodeForServers } from '../../platform/transport/bun.js';
 import { findFreePorts, firstPortsOf } from '../cli/ports.js';
 import type { Cluster, ClusterOptions } from './api.js';
@@ -54,8 +55,10 @@ export async function startInProcess(
   const random = new SystemRandom();
   const unlock = data === null ? null : await lockDataFolder(data);
   let cluster: LocalCluster<InProcessRunner> | undefined;
+  const unguard = guardProcess();
   const close = async (): Promise<void> => {
     await cluster?.stop();
+    unguard();
     await unlock?.();
   };
   try {

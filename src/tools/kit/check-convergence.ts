@@ -12,6 +12,8 @@ export interface ConvergenceOptions<Known extends Service = Service>
   readonly seed?: number;
   /** What holds in every state, whatever came before it. @default nothing is promised */
   readonly promises?: PromisesOf<Known>;
+  /** Accepts promises, timers and sockets that service code leaves behind, unless they fail. @default false */
+  readonly allowLeftovers?: boolean;
 }
 
 /**
@@ -24,11 +26,13 @@ export async function checkConvergence<Known extends Service>(
   { earlier, ...options }: ConvergenceOptions<Known>,
 ): Promise<ConvergenceSummary> {
   const { trappingLeftovers } = await import('./leftover-trap.js');
-  return trappingLeftovers((watch) =>
-    check(watch(upgradeService(given)), {
-      ...options,
-      ...(earlier && { earlier: watch(upgradeService(earlier)) }),
-    }),
+  return trappingLeftovers(
+    (watch) =>
+      check(watch(upgradeService(given)), {
+        ...options,
+        ...(earlier && { earlier: watch(upgradeService(earlier)) }),
+      }),
+    options.allowLeftovers,
   );
 }
 

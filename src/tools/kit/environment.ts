@@ -1,24 +1,16 @@
 /** Gives the convergence kit both builds of SQLite, the globals of other machines, and a way to stop endless code. */
 
-import { url as debuggerUrl } from 'node:inspector';
 import { uptime } from 'node:process';
-import { createContext, Script } from 'node:vm';
 import { assert } from '../../base/assert.js';
-import { LIMITS } from '../../base/limits.js';
 import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Environment } from './convergence/variation.js';
 import type { Service } from '../../engine/contract/define.js';
+import { noteFormatters } from '../../engine/environment/formatters.js';
 import type { PageStore } from '../../engine/sqlite/pages/page-file.js';
 import { openPagedDatabase } from '../../engine/sqlite/pages/paged-database.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
+import { endsWithin, stepLimitMsOf } from './time-limit.js';
 import { withVariedGlobals } from './varied-globals.js';
-
-/** Returns how long one update may take with its check and the promises. */
-const stepLimitMsOf = (service: Service): number =>
-  Math.max(
-    LIMITS.applyMs,
-    ...service.operations.map(({ name }) => service.limitsOf(name).applyMs),
-  ) + LIMITS.queryMs;
 
 /** Each timeout starts a thread, so one timeout covers the steps that begin within this time. */
 const SLICE_MS = 100;
@@ -38,8 +30,6 @@ export class ProcessEnvironment implements Environment {
   readonly under = withVariedGlobals;
   readonly #databases: ReadonlyMap<Service, Builds>;
   readonly #limitMs: number;
-  readonly #context = createContext({ slice: () => {} });
-  readonly #slice = new Script('slice()');
   #isInterrupted = false;
 
   /** Each database has a WebAssembly module of its own, because an interruption damages the module. */
@@ -47,6 +37,7 @@ export class ProcessEnvironment implements Environment {
     services: readonly Service[],
     limitMs = Math.max(...services.map(stepLimitMsOf)),
   ): Promise<ProcessEnvironment> {
+    noteFormatters();
     const databases = new Map<Service, Builds>();
     for (const service of services) {
       const options = { edition: service.edition, isInterruptible: true };
@@ -76,18 +67,9 @@ export class ProcessEnvironment implements Environment {
       do hasMore = step();
       while (hasMore && uptime() * 1000 < endMs);
     };
-    Object.assign(this.#context, { slice });
-    // A developer may pause service code at a breakpoint.
-    const options = debuggerUrl() === undefined ? { timeout: this.#limitMs + SLICE_MS } : {};
-    try {
-      // oxlint-disable-next-line no-unmodified-loop-condition -- `slice` changes it
-      while (hasMore) this.#slice.runInContext(this.#context, { ...options, displayErrors: false });
-      return true;
-    } catch (error) {
-      if (Reflect.get(Object(error), 'code') !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw error;
-      this.#isInterrupted = true;
-      return false;
-    }
+    while (endsWithin(this.#limitMs + SLICE_MS, slice)) if (!hasMore) return true;
+    this.#isInterrupted = true;
+    return false;
   }
 
   /** Leaves damaged modules to the garbage collector. */

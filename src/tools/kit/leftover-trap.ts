@@ -5,22 +5,27 @@ import { thrownText } from '../../base/errors.js';
 import { faultWords } from '../../base/failure-text.js';
 import type { Service } from '../../engine/contract/define.js';
 import { containLeftovers, titleOf } from '../../engine/environment/leftovers.js';
+import { guardProcess } from '../../engine/environment/process-guard.js';
 import {
   intercepted,
   type Method,
   replaceGlobal,
+  sharedChange,
+  undoAll,
 } from '../../engine/environment/replace-global.js';
 import { runAs, type ServiceCall } from '../../engine/environment/service-calls.js';
 import { LeftoverError } from './convergence/report.js';
 
-const REMEDY = 'get outside data in a lookup, and act on updates by following the change feed';
+const REMEDY =
+  'get outside data in a lookup, and act on updates by following the change feed, or set allowLeftovers if the work is harmless';
 
 /** Runs a test of the services that `watch` returns. Rejects if one of their functions leaves work behind. */
 export async function trappingLeftovers<Result>(
   test: (watch: (service: Service) => Service) => Promise<Result>,
+  allowLeftovers = false,
 ): Promise<Result> {
-  const trap = new LeftoverTrap();
-  if (running++ === 0) restoreConsole = replaceGlobal('console', apartFromCalls);
+  const trap = new LeftoverTrap(allowLeftovers);
+  const restore = undoAll([guardProcess(), separateConsole()]);
   try {
     const result = await test((service) => trap.watch(service));
     await trap.close();
@@ -28,13 +33,11 @@ export async function trappingLeftovers<Result>(
   } catch (error) {
     throw trap.causeOf(error);
   } finally {
-    if (--running === 0) restoreConsole();
+    restore();
   }
 }
 
-/** Tests may overlap, and share the console. */
-let running = 0;
-let restoreConsole = (): void => {};
+const separateConsole = sharedChange(() => replaceGlobal('console', apartFromCalls));
 
 /** The console of a test runner may set a timer, as Vitest's does. That timer is not the service's. */
 const apartFromCalls = (real: Console): Console =>
@@ -49,6 +52,11 @@ const apartFromCalls = (real: Console): Console =>
 class LeftoverTrap {
   #first: LeftoverError | null = null;
   #isClosed = false;
+  readonly #allowLeftovers: boolean;
+
+  constructor(allowLeftovers: boolean) {
+    this.#allowLeftovers = allowLeftovers;
+  }
 
   /** Returns a service whose functions throw LeftoverError if they leave work behind. */
   watch(service: Service): Service {
@@ -71,7 +79,8 @@ class LeftoverTrap {
     return first === null || thrownText(failure).includes(first.message) ? failure : first;
   }
 
-  #onLeft(call: ServiceCall, what: string): never {
+  #onLeft(call: ServiceCall, what: string): void {
+    if (this.#allowLeftovers) return;
     // An interval would keep the test's process alive.
     for (const { type, value } of call.created ?? [])
       if (type === 'Timeout') clearTimeout(value as NodeJS.Timeout);

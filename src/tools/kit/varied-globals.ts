@@ -3,10 +3,15 @@
 import { env } from 'node:process';
 import { renewFormatters, withDefaultLocale } from '../../engine/environment/formatters.js';
 import { GLOBALS } from '../../engine/environment/globals.js';
-import { type Method, replaceGlobal } from '../../engine/environment/replace-global.js';
+import { realProcess } from '../../engine/environment/real-process.js';
+import {
+  type Method,
+  replaceGlobal,
+  type Undo,
+  undoAll,
+} from '../../engine/environment/replace-global.js';
+import { useZone } from './time-zone.js';
 import { LOCALES, type Variation } from './convergence/variation.js';
-
-type Undo = () => void;
 
 /** 400 days, 7 hours, 11 minutes and 13.017 seconds, so that every field of a date changes. */
 const LATER_MS = ((400 * 24 + 7) * 60 + 11) * 60_000 + 13_017;
@@ -14,18 +19,36 @@ const LATER_MS = ((400 * 24 + 7) * 60 + 11) * 60_000 + 13_017;
 /** The names of these zones have the opposite sign. */
 const ZONES = { west: 'Etc/GMT+12', east: 'Etc/GMT-14' } as const;
 
+const FIXED_ZONE =
+  'cannot change the time zone, so it misses local dates: run the test in a process, not in a worker thread';
+const EARLY_FORMATTER =
+  "cannot vary the locale of a formatter of Intl: import 'hearsay/testing' before the service";
+
 export function withVariedGlobals<Result>(
   variations: readonly Variation[],
   work: () => Result,
 ): Result {
   const undos = variations.flatMap(vary);
   const locale = LOCALES.find((each) => variations.includes(each));
-  if (undos.length > 0) undos.push(renewFormatters(locale));
+  const unknown = new Set<object>();
+  if (undos.length > 0) undos.push(renewFormatters(locale, (formatter) => unknown.add(formatter)));
   try {
     return work();
   } finally {
-    for (const undo of undos.toReversed()) undo();
+    undoAll(undos)();
+    if ([...unknown].some(hasDefaultLocale)) warnOnce(EARLY_FORMATTER);
   }
+}
+
+const hasDefaultLocale = (formatter: object): boolean =>
+  (formatter as Partial<Intl.Collator>).resolvedOptions?.().locale ===
+  new Intl.Collator().resolvedOptions().locale;
+
+const warned = new Set<string>();
+
+function warnOnce(warning: string): void {
+  if (!warned.has(warning)) realProcess.emitWarning(`checkConvergence ${warning}`);
+  warned.add(warning);
 }
 
 function vary(variation: Variation): Undo[] {
@@ -42,22 +65,12 @@ function vary(variation: Variation): Undo[] {
       ];
     case 'west':
     case 'east':
-      return [useZone(ZONES[variation])];
+      return [useZone(ZONES[variation], () => warnOnce(FIXED_ZONE))];
     case 'ar-EG':
     case 'da-DK':
     case 'tr-TR':
       return GLOBALS.locale.map((path) => useLocale(path, variation));
   }
-}
-
-/** Has no effect in a worker thread, where Node ignores a change of TZ. */
-function useZone(zone: string): Undo {
-  const own = env['TZ'];
-  env['TZ'] = zone;
-  return () => {
-    if (own === undefined) delete env['TZ'];
-    else env['TZ'] = own;
-  };
 }
 
 function useLocale(path: string, locale: string): Undo {

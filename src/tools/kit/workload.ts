@@ -65,4 +65,6 @@ export interface Workload<Known extends Service = Service> {
   readonly promises?: PromisesOf<Known>;
   /** Initial data for the service's `seed`. @default none: the tables are empty at first */
   readonly source?: Source;
+  /** Accepts promises, timers and sockets that service code leaves behind, unless they fail. @default false */
+  readonly allowLeftovers?: boolean;
 }

@@ -13,7 +13,8 @@ import type { Service } from '../../../src/engine/contract/define.js';
 import { withLoggedLeftovers } from '../../../src/engine/environment/leftover-log.js';
 import { containLeftovers, titleOf } from '../../../src/engine/environment/leftovers.js';
 import { Engine } from '../../../src/engine/engine.js';
-import { replaceGlobal } from '../../../src/engine/environment/replace-global.js';
+import { guardOwnProcess } from '../../../src/engine/environment/process-guard.js';
+import { replaceGlobal, type Undo } from '../../../src/engine/environment/replace-global.js';
 import { currentCall } from '../../../src/engine/environment/service-calls.js';
 import { restoreRealTime } from '../../../src/engine/environment/update-time.js';
 import { openSqlDatabase, type SqlDatabase } from '../../../src/engine/sqlite/sql-database.js';
@@ -58,7 +59,10 @@ const LEFTOVERS: Readonly<Record<string, () => unknown>> = {
 
 describe('what service code leaves behind', () => {
   let database: SqlDatabase;
+  let unguard: Undo;
 
+  before(() => void (unguard = guardOwnProcess()));
+  after(() => unguard());
   beforeEach(async () => {
     database = await openSqlDatabase({ edition: 2 });
     sampleService('apply', () => {}).createTables(database);
@@ -216,6 +220,31 @@ describe('the kit, on what service code leaves behind', () => {
 
   it('accepts an async helper that has ended', async () => {
     expect(await reportOn('apply', async () => {})).to.equal('nothing found');
+  });
+
+  const HARMLESS: Readonly<Record<string, () => unknown>> = {
+    'a cleared timer': () => clearTimeout(setTimeout(fail, 1e6)),
+    'a cleared immediate': () => clearImmediate(setImmediate(fail)),
+    'a timer without a reference, as tracing sets it': () => setTimeout(() => {}).unref(),
+    'a removed listener': () => process.on('warning', fail).off('warning', fail),
+  };
+  for (const [what, code] of Object.entries(HARMLESS)) {
+    it(`accepts ${what}`, async () => {
+      expect(await reportOn('apply', code)).to.equal('nothing found');
+    });
+  }
+
+  it('accepts other work with allowLeftovers, unless it fails', async () => {
+    const allowing = { ...workload, allowLeftovers: true, histories: 1, updates: 3 };
+    const [harmless, failing] = [
+      sampleService('apply', () => void sleep(1)),
+      sampleService('apply', () => void reject()),
+    ];
+    expect(await messageOf(checkConvergence(harmless, allowing))).to.equal('nothing found');
+    expect(await messageOf(simulate(harmless, allowing, { seed: 1 }))).to.equal('nothing found');
+    expect(await messageOf(checkConvergence(failing, allowing))).to.contain(
+      'work behind that fails',
+    );
   });
 
   it('names a leftover that only the first call leaves', async () => {

@@ -15,6 +15,7 @@ const PRELUDE = `
   import { closeSync, openSync } from 'node:fs';
   import { setTimeout as sleep } from 'node:timers/promises';
   let { threadWatchdog } = await import('${WATCHDOG}');
+  (await import('${urlOf('engine/limits/process-state.js')}')).shieldProcess();
   const spin = (ms = Infinity) => { for (const end = performance.now() + ms; performance.now() < end; ); };
   const limited = (work, ms = 60) => threadWatchdog().supervise(() =>
     threadWatchdog().limit({ ms, bytes: 2 ** 25, countsStorage: false }, work));
@@ -75,6 +76,56 @@ describe('the watchdog of a process', () => {
         console.log(excess, isFinished, await promisify(setTimeout)(1, 'fired'));
       }`).ended;
     expect(stdout).to.equal('time true fired\n'.repeat(3));
+  });
+
+  it('leaves the async context intact after a stop in bound functions', async () => {
+    const { stdout } = await start(`
+      const { AsyncLocalStorage, AsyncResource } = await import('node:async_hooks');
+      const caller = new AsyncLocalStorage();
+      const nested = (depth) => AsyncResource.bind(() => (depth === 0 ? spin() : nested(depth - 1)))();
+      const bound = AsyncResource.bind(() => {}, 'sample', {});
+      process.on('uncaughtExceptionMonitor', console.log);
+      for (const work of [spin, () => nested(40), () => { for (;;) bound(); }])
+        for (const schedule of [setImmediate, queueMicrotask, (next) => sleep(1).then(next)])
+          await new Promise((resolve) => schedule(() =>
+            resolve(console.log(limited(() => caller.run('ann', work), 20), caller.getStore()))));
+      console.log(await caller.run('bob', () => sleep(1).then(() => caller.getStore())));`).ended;
+    expect(stdout).to.equal(`${'time undefined\n'.repeat(9)}bob\n`);
+  });
+
+  it('stops service code that rejects promises or enters a context all the time', async () => {
+    const { stdout } = await start(`
+      const { AsyncResource } = await import('node:async_hooks');
+      await import('${urlOf('engine/environment/process-guard.js')}');
+      const { abandonCall, runAs } = await import('${urlOf('engine/environment/service-calls.js')}');
+      limited(spin);
+      for (const step of [() => Promise.reject(), AsyncResource.bind(() => {})])
+        for (let count = 0; count < 8; count++) {
+          console.log(limited(() => runAs({ onUncaught() {} }, () => { for (;;) step(); }), 10) !== null);
+          abandonCall();
+          await sleep(1);
+        }`).ended;
+    expect(stdout).to.equal('true\n'.repeat(16));
+  });
+
+  it('counts the delay of a coarse timer, but not a pause of the process', async () => {
+    const inThread = (waitMs: number): string => `
+      let waits = 0;
+      performance.now = () => waits * ${waitMs};
+      Atomics.wait = (_, __, ___, ms) => (ms === undefined ? process.exit(waits) : waits++);
+      import('${urlOf('engine/limits/watchdog-main.js')}');`;
+    const { stdout } = await start(`
+      const { Worker } = await import('node:worker_threads');
+      const { signals, KIBIBYTES, MS, SHIELDED, STATE } = await import('${urlOf('engine/limits/signals.js')}');
+      const counts = [];
+      for (const code of ${JSON.stringify([20, 31, 60_000].map(inThread))}) {
+        Object.assign(signals, { [STATE]: SHIELDED, [MS]: 2000, [KIBIBYTES]: 2 ** 30 });
+        const thread = new Worker(code, { eval: true, workerData: signals, execArgv: [], stdout: true, stderr: true });
+        counts.push(await new Promise((resolve) => thread.on('exit', resolve)));
+      }
+      signals[STATE] = 0;
+      console.log(counts.join());`).ended;
+    expect(stdout).to.equal('100,65,56\n');
   });
 
   it('stops code that never ends while the console formats it', async () => {
