@@ -8,6 +8,7 @@ import { MUTANTS } from './mutants.js';
 /** Each of these rules needs a mutant. */
 const NEEDED: readonly Rule[] = [
   ...(['A1', 'A2', 'A5', 'A8', 'A9', 'A10', 'A13', 'A14', 'B6', 'B10', 'D'] as const),
+  ...(['A17', 'A18', 'A19', 'A24', 'A25', 'A26'] as const),
 ];
 
 const compiled = (file: string): string =>
@@ -38,7 +39,7 @@ describe('mutants', () => {
     expect(new Set(ids).size).to.equal(ids.length);
   });
 
-  it('break each rule that a violation stood behind', () => {
+  it('break each rule that needs a mutant', () => {
     const broken = new Set(MUTANTS.map(({ rule }) => rule));
     expect(NEEDED.filter((rule) => !broken.has(rule))).to.deep.equal([]);
   });

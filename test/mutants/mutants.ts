@@ -16,6 +16,7 @@ import { OFFLINE_MUTANTS } from './offline-mutants.js';
 import { PERMISSION_MUTANTS } from './permission-mutants.js';
 import { REPLICA_MUTANTS } from './replica-mutants.js';
 import { REQUEST_MUTANTS } from './request-mutants.js';
+import { SAFEGUARD_MUTANTS } from './safeguard-mutants.js';
 import { TABLE_MUTANTS } from './table-mutants.js';
 
 export const MUTANTS: readonly Mutant[] = [
@@ -27,6 +28,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...FORCED_REQUEST_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
   ...IDENTITY_MUTANTS,
+  ...SAFEGUARD_MUTANTS,
   ...TABLE_MUTANTS,
   ...CHECKPOINT_MUTANTS,
   ...BURST_MUTANTS,
