@@ -32,6 +32,7 @@ const LONG_JOBS = [
   'world/',
   'chaos/run.',
   'soak/round.',
+  'compat/',
   'engine/',
   'integration/',
   'tooling/',

@@ -44,6 +44,10 @@ describe('the table of releases', () => {
 });
 
 describe('the version that processes report', () => {
+  it('has a row in the table of releases, and so needs a frozen protocol', () => {
+    expect(Object.keys(RELEASES).findLast((name) => name !== 'next')).to.equal(HEARSAY_VERSION);
+  });
+
   it('is that of the package, and leads the changelog', () => {
     for (const file of ['package.json', 'package-lock.json'])
       expect(JSON.parse(read(file)), file).to.have.property('version', HEARSAY_VERSION);
@@ -52,15 +56,6 @@ describe('the version that processes report', () => {
 });
 
 describe('a new message or field', () => {
-  it('does not reach released peers', () => {
-    expect([3, 4, 5, 6].map((protocol) => sizeOf(protocol).join(' '))).to.deep.equal([
-      '59 228',
-      '73 267',
-      '82 308',
-      '84 327',
-    ]);
-  });
-
   it('has a version that this program speaks', () => {
     expect(sizeOf(NEWEST_PROTOCOL)).to.deep.equal(sizeOf(Number.POSITIVE_INFINITY));
   });

@@ -17,7 +17,7 @@ import type { ClientUpdate, Message } from '../../../src/wire/messages.js';
 import { ROOT } from '../../docs/pages.js';
 import { HearsayProcess } from './hearsay-process.js';
 
-const RELEASED = join(ROOT, 'test/tools/cli/released-data/kv-members.tar.gz');
+const RELEASED = join(ROOT, 'test/compat/releases/12d5f3d1/kv-members.tar.gz');
 
 const PATIENCE_MS = 30_000;
 

@@ -17,6 +17,8 @@ export interface Ended {
 }
 
 export class HearsayProcess {
+  /** A subclass may run another build. */
+  static readonly program: string = PROGRAM;
   static readonly #all = new Set<HearsayProcess>();
 
   readonly ended: Promise<Ended>;
@@ -28,7 +30,7 @@ export class HearsayProcess {
   /** Starts `hearsay WORDS…` at the head of its own process group, as a shell does in a terminal. */
   constructor(...words: readonly string[]) {
     this.#line = words.join(' ');
-    this.#child = spawn(process.execPath, [PROGRAM, ...words], { detached: true });
+    this.#child = spawn(process.execPath, [new.target.program, ...words], { detached: true });
     HearsayProcess.#all.add(this);
     // The encoding keeps a character whole that comes in two pieces.
     this.#child.stdout?.setEncoding('utf8').on('data', (text: string) => {

@@ -1,4 +1,4 @@
-/** Data that the released version wrote are opened whole, and go on. */
+/** The data of the first release open whole, and the line mode prints what that release printed. */
 
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -8,11 +8,11 @@ import { expect } from 'chai';
 import { type Service, startCluster } from '../../../src/index.js';
 import { serviceByName } from '../../../src/services/registry.js';
 import { ROOT } from '../../docs/pages.js';
-import { HearsayProcess } from './hearsay-process.js';
+import { HearsayProcess } from '../../tools/cli/hearsay-process.js';
 import { postcodesIo } from '../../services/hungry/small-data.js';
 import { PostcodeSite } from '../../integration/support/postcode-site.js';
 
-const RELEASED = join(ROOT, 'test/tools/cli/released-data');
+const RELEASED = join(ROOT, 'test/compat/releases/12d5f3d1');
 
 const NAMES = readdirSync(RELEASED).flatMap((file) => /^(.*)\.txt$/.exec(file)?.[1] ?? []);
 
@@ -33,7 +33,7 @@ function expected(name: string): { readonly user: string; readonly runs: readonl
   return { user, runs };
 }
 
-describe('data of the released version', function () {
+describe('the data of 12d5f3d1', function () {
   this.timeout(180_000);
   let data: string;
   let site: PostcodeSite;
@@ -76,7 +76,7 @@ describe('data of the released version', function () {
         const given = await answersOf(serviceByName(name.split('-')[0] ?? ''), user, lines);
         expect(given).to.deep.equal(answers);
       }
-      // Who cannot use its directory puts it away and takes a copy of the others.
+      // A replica that cannot read its folder sets the folder aside, and copies a peer.
       expect(replicas()).to.deep.equal(before);
     });
   }

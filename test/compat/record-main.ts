@@ -1,0 +1,39 @@
+/** `npm run record`: freezes the protocol, the data and the public interface of the version that is being released. */
+
+import { cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { HEARSAY_VERSION } from '../../src/compat/capabilities.js';
+import { FRAMES_FILE, sampleFrames } from './frames.js';
+import { Installation } from './installation.js';
+import {
+  asRecord,
+  currentInterface,
+  INTERFACE_FILE,
+  recordedInterface,
+} from './interface/interface.js';
+import { recorded } from './releases.js';
+import { recordFixtures } from './stored/record.js';
+
+const target = recorded(HEARSAY_VERSION);
+if (existsSync(target)) {
+  console.error(
+    `${HEARSAY_VERSION} is recorded already, and must not change: raise the version first`,
+  );
+  process.exit(1);
+}
+
+const facts = [...recordedInterface(), ...(await currentInterface())];
+const installation = new Installation();
+try {
+  const folder = installation.path('recorded');
+  mkdirSync(folder);
+  writeFileSync(join(folder, FRAMES_FILE), gzipSync(JSON.stringify(sampleFrames())));
+  for (const state of ['memory', 'disk'] as const)
+    await recordFixtures(installation, folder, state);
+  cpSync(folder, target, { recursive: true });
+  writeFileSync(INTERFACE_FILE, asRecord(facts));
+  console.log(`wrote ${target} and ${INTERFACE_FILE}`);
+} finally {
+  await installation.close();
+}

@@ -1,0 +1,174 @@
+/** Writes the fixtures of a release with this build: killed replicas, a backup, an archive and an offline store. */
+
+import { execFileSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { reservePort, reservePorts } from '../../../lab/processes/ports.js';
+import type { Client } from '../../../src/client/api.js';
+import { connectForCommand } from '../../../src/client/connect.js';
+import { openStore } from '../../../src/offline-node.js';
+import type { Optimistic } from '../../../src/offline/api.js';
+import { type HearsayProcess, until } from '../../tools/cli/hearsay-process.js';
+import { agreedIdentity, feedOf, PATIENT } from '../answers.js';
+import type { Installation } from '../installation.js';
+import type { Call, Device, Fixture } from './fixture.js';
+import { awaited } from './visit-store.js';
+
+const SERVICE = { name: 'till' };
+const TEXT = 'Zoë 😀 東京 "x"';
+
+/** Omits the logs for people, which name the machine. */
+function pack(source: string, folder: string, name: string): string {
+  const file = `${name}.tar.gz`;
+  const omitted = ['./log', 'LOG', 'LOG.old'].map((each) => `--exclude=${each}`);
+  execFileSync('tar', [
+    '-czf',
+    join(folder, file),
+    '--numeric-owner',
+    ...omitted,
+    '-C',
+    source,
+    '.',
+  ]);
+  return file;
+}
+
+async function end(process: HearsayProcess, signal: NodeJS.Signals): Promise<void> {
+  process.kill(signal);
+  await process.ended;
+}
+
+/** Sells one tea, among updates of every kind. The update `spoil` fails. */
+async function writeRound(client: Client, round: number): Promise<void> {
+  const id = `${TEXT} ${round}`;
+  await Promise.all([
+    client.update('put', { id, title: 'First' }),
+    client.update('rename', { id, title: TEXT }),
+    client.update('remove', { id: 'gone' }),
+    client.update('note', { text: TEXT }),
+    client.update('compute', { x: round + 0.5 }),
+  ]);
+  await client.update('charge', { card: 'a', amount: 10 });
+  await client.update('pay', { sale: id, item: 'tea', total: 3 });
+  await client.update('spoil', { id }).catch(() => {});
+}
+
+/** Leaves a cached answer, a refused update, and two unsent updates that sell 100 teas each. */
+async function recordDevice(
+  installation: Installation,
+  folder: string,
+  state: string,
+  url: string,
+): Promise<Device> {
+  const { optimistic } = await installation.load<{ optimistic: Optimistic }>('./optimistic.mjs');
+  const options = { user: 'ann', order: 'dependencies', cacheVersion: 1 } as const;
+  const storage = installation.path(`${state}-device`);
+  const query = ['sold', { id: 'tea' }] as const;
+  let store = await openStore(url, { ...options, storage, optimistic });
+  await store.outcome(await store.update('sell', { id: 7 }));
+  await awaited(store.query(...query), ({ guarantee }) => guarantee === 'fresh');
+  await store.close();
+  store = await openStore(`ws://127.0.0.1:${await reservePort()}`, {
+    ...options,
+    storage,
+    optimistic,
+  });
+  const first = await store.update('sell', { id: 'tea', by: 100 });
+  const second = await store.update('sell', { id: 'tea', by: 100 }, { dependsOn: first });
+  const { pending, failed } = store.status.get();
+  await store.close();
+  const offline = { status: { pending, failed }, answer: { value: 202, guarantee: 'cached' } };
+  const outcomes = { [first]: 'done', [second]: 'done' };
+  return {
+    storage: pack(storage, folder, `${state}-device`),
+    users: [{ options, query, offline, retried: [], outcomes }],
+  };
+}
+
+/** A snapshot holds the first round, and only the journal holds the second. */
+export async function recordFixtures(
+  installation: Installation,
+  folder: string,
+  state: 'memory' | 'disk',
+): Promise<void> {
+  const [data, archive] = [installation.path(state), installation.path(`${state}-archive`)];
+  const ports = await reservePorts(2);
+  const flags = [
+    '--init',
+    '--service',
+    installation.serviceFile(SERVICE),
+    '--data',
+    data,
+    '--state',
+    state,
+  ];
+  const first = await installation.serve('rm-1', ports, flags);
+  const client = await connectForCommand([first.url], { ...PATIENT, user: 'ann' });
+  try {
+    // The first is never sent, and is older than a stored remove. The second has taken effect.
+    const prepared = [
+      await client.prepare('sell', { id: 'gone' }),
+      await client.prepare('sell', { id: 'once' }),
+    ] as const;
+    await client.send(prepared[1]);
+    await writeRound(client, 1);
+    await end(first.process, 'SIGTERM');
+
+    const { process, url } = await installation.serve('rm-1', ports, flags);
+    const archiver = installation.start('archive', archive, '--frontend', url);
+    await until('the archive to begin', () => /begins at/.exec(archiver.stdout + archiver.stderr));
+    const earlier = await feedOf(client);
+    await writeRound(client, 2);
+    const device = await recordDevice(installation, folder, state, url);
+    const feed = await feedOf(client);
+    await until('the archive to catch up', async () => {
+      const { updates } = JSON.parse(await installation.run('verify', archive, '--json')) as {
+        updates: number;
+      };
+      return updates === feed.length - earlier.length || null;
+    });
+    await end(archiver, 'SIGTERM');
+    const stored: Call[] = [['ann', 'all', {}, (await client.query('all')).value]];
+    const failed = (await client.failedUpdatesAt('rm-1', '')).updates.map((each) => ({
+      ...each,
+      error: undefined,
+    }));
+    const identity = await agreedIdentity(client);
+    await end(process, 'SIGKILL');
+    const file = pack(data, folder, state);
+
+    // A backup saves a snapshot, so it follows the kill.
+    const last = await installation.serve('rm-1', ports, flags);
+    await installation.run('backup', join(folder, `${state}.hearsay`), '--frontend', url);
+    await end(last.process, 'SIGKILL');
+
+    const common = {
+      service: SERVICE,
+      states: { 'rm-1': state },
+      openedAtMs: Date.now() + 60_000,
+      stored,
+      failed,
+    };
+    const sold = Object.entries({ tea: 202, once: 1, gone: 0 }).map(
+      ([id, count]): Call => ['ann', 'sold', { id }, count],
+    );
+    const restored = { ...common, isRestored: true, last: stored };
+    const fixtures: Record<string, Fixture> = {
+      killed: {
+        file,
+        ...common,
+        identity,
+        prepared,
+        device,
+        last: sold,
+        feed: feed.map((each) => ({ ...each, error: undefined })),
+      },
+      backup: { file: `${state}.hearsay`, ...restored },
+      archive: { file: pack(archive, folder, `${state}-archive`), ...restored },
+    };
+    for (const [name, fixture] of Object.entries(fixtures))
+      writeFileSync(join(folder, `${state}-${name}.json`), `${JSON.stringify(fixture)}\n`);
+  } finally {
+    await client.close();
+  }
+}

@@ -1,0 +1,46 @@
+/** The data of every release open whole. first-release.integration.test.ts covers the first release. */
+
+import { mkdirSync } from 'node:fs';
+import { expect } from 'chai';
+import { LonePostgres } from '../../../bench/beside/lone-postgres.js';
+import { executablePath } from '../../tools/page/browser.js';
+import { Installation } from '../installation.js';
+import { recorded, RELEASED } from '../releases.js';
+import { fixturesIn, openFixture } from './open-fixture.js';
+import { recordFixtures } from './record.js';
+
+describe('the data', () => {
+  let installation: Installation;
+  let postgres: LonePostgres | null = null;
+
+  before(() => {
+    installation = new Installation();
+  });
+
+  after(async () => {
+    await installation.close();
+    await postgres?.close();
+  });
+
+  for (const [release] of RELEASED.slice(1)) {
+    const folder = recorded(release);
+    const fixtures = fixturesIn(folder);
+    expect(fixtures, `${release} lacks fixtures: run "npm run record"`).to.have.length.above(5);
+    for (const [name, fixture] of fixtures) {
+      it(`of ${release} open whole: ${name}`, async function () {
+        if (fixture.device?.databases && executablePath === undefined) this.skip();
+        if (fixture.postgres && (postgres ??= await LonePostgres.start()) === null) this.skip();
+        await openFixture({ folder, installation, postgres }, fixture);
+      });
+    }
+  }
+
+  it('of this build can be recorded for a release, and open whole', async () => {
+    const folder = installation.path('recorded');
+    mkdirSync(folder);
+    await recordFixtures(installation, folder, 'disk');
+    expect(fixturesIn(folder)).to.have.length(3);
+    for (const [, fixture] of fixturesIn(folder))
+      await openFixture({ folder, installation }, fixture);
+  });
+});

@@ -1,0 +1,53 @@
+/** Opens one user's stored part, first without a cluster and then with one. This file also runs in a browser. */
+
+import type { openStore } from '../../../src/offline-node.js';
+import type { Optimistic, Readable } from '../../../src/offline/api.js';
+import type { StoredUser } from './fixture.js';
+
+export interface Visit extends StoredUser {
+  readonly storage: string;
+  readonly url: string;
+  /** An address at which nothing listens. */
+  readonly nowhere: string;
+}
+
+export async function awaited<Value>(
+  readable: Readable<Value>,
+  isWanted: (value: Value) => boolean,
+): Promise<Value> {
+  let unsubscribe = (): void => {};
+  await new Promise<void>((resolve) => {
+    const look = (): void => void (isWanted(readable.get()) && resolve());
+    unsubscribe = readable.subscribe(look);
+    look();
+  });
+  const value = readable.get();
+  unsubscribe();
+  return value;
+}
+
+export async function visitStore(
+  open: typeof openStore,
+  optimistic: Optimistic,
+  visit: Visit,
+): Promise<unknown> {
+  const options = { ...visit.options, storage: visit.storage, optimistic, timeoutMs: 60_000 };
+  let store = await open(visit.nowhere, options);
+  const offline = { status: store.status.get(), answer: store.query(...visit.query).get() };
+  await store.close();
+
+  store = await open(visit.url, options);
+  for (const id of visit.retried) {
+    // A store learns from the cluster that a restore has lost an update.
+    await awaited(store.status, ({ failed }) => failed.some((each) => each.id === id));
+    await store.retry(id);
+  }
+  const outcomes: Record<string, string> = {};
+  for (const id of Object.keys(visit.outcomes)) outcomes[id] = (await store.outcome(id)).outcome;
+  await store.close();
+
+  store = await open(visit.nowhere, options);
+  const { pending } = store.status.get();
+  await store.close();
+  return { offline, outcomes, pending };
+}
