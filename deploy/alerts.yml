@@ -157,6 +157,24 @@ groups:
             Client errors are not counted. docs/reference/errors.md explains the outcomes; `hearsay status` shows which replicas are
             missing.
 
+      - alert: HearsayBacklogOnDisk
+        expr: max by (job) (hearsay_backlog_bytes) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value | humanize1024 }}B of updates wait on disk for a member'
+          description: Updates continue while the disks have room. `hearsay status` names the member. Bring it back.
+
+      - alert: HearsayBacklogFillsDisk
+        expr: delta(hearsay_backlog_bytes[1d]) * 7 > hearsay_disk_free_bytes
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: The backlog will fill the disk of {{ $labels.process }} within a week
+          description: Updates then fail. Bring back the member that `hearsay status` names, or enlarge the disk.
+
       - alert: HearsayLogDoesNotShrink
         expr: >-
           min_over_time(hearsay_log_records[10m]) / hearsay_log_records_max > 0.8
@@ -167,5 +185,5 @@ groups:
         annotations:
           summary: The log of {{ $labels.process }} stays at {{ $value | humanizePercentage }} of its limit
           description: >-
-            A record stays until every member has it. Restart or retire the missing member: at twice
+            The replica cannot move to its disk what a member lacks. Free space, or bring the member back: at twice
             the limit, replicas accept no updates.

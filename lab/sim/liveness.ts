@@ -127,6 +127,7 @@ function remains({ replicas }: World): string | null {
       (origin) => !origin.startsWith('!') && !origins.has(origin),
     );
     if (closed !== undefined) return `timestamps of ${name} still name ${closed}`;
+    if ((driver?.figures.backlog.bytes ?? 0) > 0) return `${name} still has a backlog`;
   }
   return null;
 }

@@ -42,6 +42,8 @@ export interface Plan {
   readonly snapshotEvery: number;
   /** Records that a log keeps for a member that lacks them; null: as in production. */
   readonly logLimit: number | null;
+  /** Without a backlog, full logs decline updates and retire a member. */
+  readonly keepsBacklog: boolean;
   /** Hot keys and cells get large values, and the logs a small byte limit. */
   readonly hasLargeValues: boolean;
   /** Clients also watch some of their queries. */
@@ -128,6 +130,7 @@ export function drawPlan(seed: number): Plan {
     gossipIntervalMs: random.pick([200, 1000]),
     snapshotEvery: random.pick([5, 30, 50_000]),
     logLimit: members === 'founded' ? random.pick([null, 40, 200]) : null,
+    keepsBacklog: random.child('backlog').chance(3, 4),
     hasLargeValues,
     hasWatches: random.child('watches-206577').chance(1, 3),
     hasBursts: service === 'kv' && random.child('bursts').chance(1, 2),

@@ -120,6 +120,7 @@ class Run {
     const { gossipIntervalMs, logLimit, sites, minZones } = plan;
     const tuning = {
       gossipIntervalMs,
+      keepsBacklog: plan.keepsBacklog,
       ...(members === 'listed' ? { formingMs: plan.formingMs } : {}),
       ...(logLimit === null ? {} : { logLimit }),
       ...(plan.hasLargeValues ? { logBytesLimit: LOG_BYTES_LIMIT } : {}),

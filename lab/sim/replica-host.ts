@@ -22,6 +22,7 @@ import {
   ReplicaLife,
 } from '../../src/server/replica/life/life.js';
 import type { StateDatabase } from '../../src/platform/ports/database.js';
+import type { DiskSpace } from '../../src/platform/ports/disk-space.js';
 import type { Scheduler } from '../../src/platform/ports/scheduler.js';
 import type { Beginning, Residence } from '../../src/platform/ports/replica-place.js';
 import { DEFAULT_TUNING, type ReplicaTuning } from '../../src/replica/state.js';
@@ -90,6 +91,8 @@ export class ReplicaHost extends Host {
   diskSpeed: DiskSpeed = NORMAL_SPEED;
   /** While set, every write fails with it. */
   writeFault: string | null = null;
+  /** The space on its disk; null if the disk never fills. */
+  space: DiskSpace | null = null;
   /** Cluster versions that its program can run: those of the next start. */
   versions: readonly [number, number] = CLUSTER_VERSIONS;
   /** Its next start is by the command of a founder, which names other addresses or does not. */
@@ -221,6 +224,7 @@ export class ReplicaHost extends Host {
         transport,
         keepConnected: keepConnected(name, transport, scheduler),
         place: this.#place,
+        measureDisk: () => this.space,
         ...this.#stateStorage(process),
         service,
         sink: sinkOf(name),
@@ -396,6 +400,7 @@ export class ReplicaHost extends Host {
     const random = this.#random.child(`disk-${this.#random.nonce(4)}`);
     disk.beforeWrite = () => {
       this.#onAction();
+      if (disk.backlog.size > 0) this.surroundings.features.add('backlog');
       if (this.writeFault !== null) return Promise.reject(new Error(this.writeFault));
       const delayMs = this.diskSpeed.leastMs + random.below(this.diskSpeed.spreadMs);
       return new Promise((resolve) => {

@@ -75,8 +75,8 @@ export const LIMITS = {
    */
   quotaBytesMax: 3 * 1024 * 1024 * 1024,
   /**
-   * Updates kept for an absent member, once for each record, and their arguments (at most an eighth of the heap).
-   * Beyond: a single absent member is retired; at twice the limit, OVERLOADED.
+   * Updates of the logs in memory, once for each record, and their arguments (at most an eighth of the heap).
+   * Beyond: from half the limit, they wait on disk; at twice the limit, OVERLOADED.
    */
   logRecords: 250_000,
   logBytes: 256 * 1024 * 1024,
@@ -227,6 +227,13 @@ export const LIMITS = {
   uncommittedBytes: 256 * 1024,
   /** Compacted logs kept in a file for a joiner. A larger state allows its own size. Beyond: the join restarts. */
   archiveBytes: 1024 * 1024 * 1024,
+  /** A segment of the backlog for absent members. Beyond: the next segment begins. */
+  backlogSegmentUpdates: 16_384,
+  backlogSegmentBytes: 4 * 1024 * 1024,
+  /** Such segments in memory, while members catch up. Beyond: the oldest is read again. */
+  backlogSegmentsRead: 4,
+  /** Fetches that wait for such a segment. Beyond: the peer retries. */
+  backlogFetches: 256,
   /** Uncompared state hashes for each member. Beyond: the oldest is dropped. */
   stateHashes: 8,
   /** Aborted recoveries reported to peers. Beyond: the oldest is dropped. */

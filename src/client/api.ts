@@ -2,6 +2,7 @@
 
 /// <reference lib="esnext.disposable" preserve="true" />
 
+import type { PeerLag } from '../base/peer-lag.js';
 import type { Change, ChangesOptions } from '../wire/history/change.js';
 import type { ChangeBatch } from '../wire/history/batch.js';
 import type { OperationDescription } from '../base/operation-description.js';
@@ -176,6 +177,10 @@ export interface MemberStatus extends ProcessVersions {
   readonly logRecords: number | null;
   /** Records that some member holds and this member lacks. */
   readonly lagRecords: number | null;
+  /** How far each other member is behind this member. Absent if the member is unreachable or runs an older release. */
+  readonly peerLags?: readonly PeerLag[];
+  /** The updates that this member keeps on disk for other members. Absent in the same cases. */
+  readonly backlog?: { readonly bytes: number; readonly isDamaged: boolean };
   /** Causal updates whose `apply` failed at this member, and that wait for a retry or a discard. */
   readonly failedUpdates?: number | null;
   /** Null if the replica keeps no history. While `isCopying`, a peer may have older history that this replica lacks. */

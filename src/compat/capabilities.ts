@@ -48,6 +48,7 @@ const CAPABILITIES = {
     rebuild: '14286d9', // C6
     resolutions: '14286d9', // A19
     groups: '3ff2e899', // A22
+    backlog: 'next', // A38
   },
 } as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;
 

@@ -236,6 +236,12 @@ export class UpdateLog {
     return first;
   }
 
+  /** The number of an origin's records below a position, compacted or not. */
+  countBefore(origin: Origin, position: number): number {
+    const records = this.#origins.get(origin);
+    return records === undefined ? 0 : records.compacted + countBelow(records.positions, position);
+  }
+
   /** Returns up to `most` records in these ranges and before position `end`, in log order. */
   inRanges(ranges: readonly MissingRange[], end: number, most: number): LogRecord[] {
     const found: number[] = [];
@@ -314,7 +320,7 @@ export class UpdateLog {
       // The new log need not know a forgotten origin whose records all lie below `base`.
       const last = records.positions.at(-1) ?? -1;
       if (records.isForgotten && last < base) continue;
-      collected.push([origin, records.compacted + countBelow(records.positions, base)]);
+      collected.push([origin, this.countBefore(origin, base)]);
     }
     return { base, collected: VectorTimestamp.of(collected), bodies: this.#sharedAt(base) };
   }

@@ -26,6 +26,7 @@ import { onQueryArrival } from './gossip/queries.js';
 import { refuseFalseRepeat } from './gossip/repeats.js';
 import { resubmit } from './gossip/resubmit.js';
 import { resumeRequest } from './gossip/resume.js';
+import { onSearched } from './gossip/spilled-updates.js';
 import { executeStable, recordsDurable } from './gossip/stability.js';
 import type { Label, Ticket } from './gossip/state.js';
 import { fetchBeforeEarly, fetchForEarly, storeReady } from './gossip/store.js';
@@ -135,6 +136,11 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       forced.savedUpTo = Math.max(forced.savedUpTo, event.forced);
       return compact(turn);
     }
+    case 'backlog-changed':
+      Object.assign(state.backlog, event.extent, { isDiskFull: event.isDiskFull });
+      return compact(turn);
+    case 'backlog-searched':
+      return onSearched(state, event.verdicts);
     case 'tick':
       excusePause(turn, nowMs - state.wakeAtMs);
       state.wakeAtMs = Number.POSITIVE_INFINITY;

@@ -3,8 +3,8 @@
 import { type ForcedEntry, ForcedLog, type KeptOrder } from '../log/forced-log.js';
 import type { Configuration } from '../log/membership.js';
 import { causalPart } from '../timestamp/vector-timestamp.js';
-import { compactableUpdates } from './gossip/compaction.js';
-import { compactableEntries } from './order/committed.js';
+import { releasedUpdates } from './gossip/compaction.js';
+import { releasedEntries } from './order/committed.js';
 import type { ReplicaState, SnapshotState } from './state.js';
 
 /** How much of both logs may be compacted once the snapshot is durable (event `snapshot-saved`). */
@@ -28,12 +28,12 @@ export const reflectedBytes = ({ log, value, forced }: ReplicaState): number =>
  */
 export function snapshotOf(state: ReplicaState): SnapshotState {
   const { forced, log } = state;
-  const entry = compactableEntries(state);
+  const entry = releasedEntries(state);
   forced.givenUpTo = Math.max(forced.givenUpTo, entry);
   return {
     ...stateOf(state),
     forced: keptOrder(state, entry),
-    log: log.keptAt(compactableUpdates(state)),
+    log: log.keptAt(releasedUpdates(state)),
   };
 }
 

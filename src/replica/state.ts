@@ -54,6 +54,7 @@ export const DEFAULT_TUNING: ReplicaTuning = {
   resultTtlMs: RESULT_TTL_MS,
   logLimit: LIMITS.logRecords,
   logBytesLimit: LIMITS.logBytes,
+  keepsBacklog: true,
   quotaBytes: LIMITS.quotaBytes,
   recoversPair: false,
   formingMs: null,

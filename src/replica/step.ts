@@ -10,7 +10,7 @@ import type { ForcedTransition } from '../log/forced-log.js';
 import { isAlias, type LogRecord, type TravellingRecord } from '../log/record.js';
 import type { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import type { ReplicaEffect } from './interface/effects.js';
-import type { ReplicaEvent } from './interface/events.js';
+import type { BacklogExtent, ReplicaEvent } from './interface/events.js';
 import { advance, isAboutRecords, resume, route } from './layers.js';
 import { restoreForced } from './order/restore.js';
 import { writeLog } from './order/write-log.js';
@@ -34,6 +34,8 @@ export interface Recovered {
   readonly transitions: readonly ForcedTransition[];
   /** A part of the disk is gone: this replica may have promised or acknowledged something that it has forgotten. */
   readonly hasForgotten: boolean;
+  /** @default the backlog is empty */
+  readonly backlog?: BacklogExtent;
   /** The event `resubmit` will bring updates of an earlier identity (rule D7). @default false */
   readonly willResubmit?: boolean;
 }
@@ -47,6 +49,7 @@ export function startReplica(
   random: Random,
 ): { state: ReplicaState; effects: ReplicaEffect[] } {
   const state = emptyState(self, tuning, recovered.snapshot, random);
+  Object.assign(state.backlog, recovered.backlog);
   state.mustRecover = recovered.mustRecover;
   if (recovered.willResubmit === true)
     state.compaction.resubmittedLength = Number.POSITIVE_INFINITY;

@@ -261,7 +261,7 @@ export const REPLICA_FLAGS = {
   ),
   logLimit: flag(
     '--log-limit N',
-    `keep this many records for members that are away (default: ${LIMITS.logRecords})`,
+    `updates to keep in memory for absent members; more wait on disk (default: ${LIMITS.logRecords})`,
     wholeNumber(100, 100_000_000),
   ),
   keepHistoryMs: flag(

@@ -29,7 +29,7 @@ const large = (n: number): UpdateBody => body(n, { args });
 
 /** A replica whose log has reached twice its limit, with four updates. */
 function filled(): TestReplica {
-  const replica = connectedReplica({ tuning: { logBytesLimit: 2 * BYTES } });
+  const replica = connectedReplica({ tuning: { logBytesLimit: 2 * BYTES, keepsBacklog: false } });
   for (let n = 1; n <= 4; n++) replica.update(large(n));
   replica.durable();
   replica.hears(2, ts({ 'rm-1': 4 }));

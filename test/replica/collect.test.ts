@@ -167,7 +167,7 @@ describe('collecting the update log (A13)', () => {
   });
 
   it('names a member that keeps the log too long for 10 s, but not the next identity of its name', () => {
-    const replica = new TestReplica({ tuning: { logLimit: 2 } }).peers();
+    const replica = new TestReplica({ tuning: { logLimit: 2, keepsBacklog: false } }).peers();
     replica.frontend();
     for (let n = 1; n <= 3; n++) replica.update(body(n));
     replica.durable();
@@ -192,7 +192,7 @@ describe('collecting the update log (A13)', () => {
   });
 
   it('takes no new update once it holds twice the limit, but knows those that it has', () => {
-    const replica = new TestReplica({ tuning: { logLimit: 2 } }).peers();
+    const replica = new TestReplica({ tuning: { logLimit: 2, keepsBacklog: false } }).peers();
     replica.frontend();
     for (let n = 1; n <= 4; n++) replica.update(body(n));
     replica.durable();
@@ -201,7 +201,7 @@ describe('collecting the update log (A13)', () => {
     const { code, message } = sent(replica.update(body(5)), 'declined');
     expect(code).to.equal('OVERLOADED');
     expect(message).to.equal(
-      'rm-1 holds 4 updates that rm-3 lack, and accepts no more; bring them back, or retire them',
+      'rm-1 holds 4 updates that rm-3 lack, and accepts no more; bring them back',
     );
     sent(replica.update(body(4)), 'acknowledged');
     save(replica);

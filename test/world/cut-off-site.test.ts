@@ -23,7 +23,10 @@ let acknowledged: number;
 async function cutOff(site: readonly string[], replicas: number): Promise<void> {
   world = new World({
     ...{ seed: 1, service: kv, replicas, frontends: 2, trace: false },
-    ...{ tuning: { logLimit: LOG_LIMIT, recoversPair: true }, snapshotEvery: 10 },
+    ...{
+      tuning: { logLimit: LOG_LIMIT, keepsBacklog: false, recoversPair: true },
+      snapshotEvery: 10,
+    },
   });
   await world.start();
   local = await clientAt('fe-1', 'fe-2');

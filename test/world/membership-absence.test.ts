@@ -9,16 +9,21 @@ describe('an absent replica', function () {
   this.timeout(120_000);
 
   it('scenario 20: is retired at the limit of the log, and rejoins', () =>
-    inScenes([1, 2], 3, { tuning: { logLimit: 60 }, snapshotEvery: 20 }, async (scene, seed) => {
-      const { world, crowd } = scene;
-      const host = world.replica(`rm-${seed}`);
-      await world.until(crowd.work(300));
-      await world.until(host.crash());
-      await world.until(crowd.work(3000));
-      await world.until(scene.becomes('the retirement', () => world.membershipCounts.left === 1));
-      await world.until(crowd.work(500));
-      await world.until(Promise.all([crowd.work(1000), scene.rejoin(host)]));
-    }));
+    inScenes(
+      [1, 2],
+      3,
+      { tuning: { logLimit: 60, keepsBacklog: false }, snapshotEvery: 20 },
+      async (scene, seed) => {
+        const { world, crowd } = scene;
+        const host = world.replica(`rm-${seed}`);
+        await world.until(crowd.work(300));
+        await world.until(host.crash());
+        await world.until(crowd.work(3000));
+        await world.until(scene.becomes('the retirement', () => world.membershipCounts.left === 1));
+        await world.until(crowd.work(500));
+        await world.until(Promise.all([crowd.work(1000), scene.rejoin(host)]));
+      },
+    ));
 
   it('that an operator has retired rejoins, and resubmits the update that only it held', () =>
     inScenes([1, 2], 3, {}, async (scene) => {

@@ -144,6 +144,7 @@ export class MemoryDisk {
     number,
     { readonly head: Uint8Array; readonly content: Uint8Array }
   >();
+  readonly backlog: MemoryDisk['segments'] = new Map();
   damage: JournalDamage | null = null;
   /** While set, all reading fails with it (`EIO: i/o error, read`). */
   readFault: string | null = null;
@@ -192,6 +193,7 @@ export class MemoryDisk {
     for (const [throughGroup, bytes] of this.snapshots) other.snapshots.set(throughGroup, bytes);
     for (const [key, value] of this.metadata) other.metadata.set(key, value);
     for (const [number, segment] of this.segments) other.segments.set(number, segment);
+    for (const [number, segment] of this.backlog) other.backlog.set(number, segment);
     other.damage = this.damage;
   }
 

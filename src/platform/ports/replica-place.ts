@@ -5,7 +5,7 @@
 
 import type { ByteSource, Spool } from '../../base/byte-source.js';
 import type { UpdateBody } from '../../log/record.js';
-import type { HistoryStore } from './history-store.js';
+import type { SegmentStore } from './segment-store.js';
 import type { Journal } from './journal.js';
 
 /** The identity of a replica's data, for all their life. */
@@ -25,7 +25,8 @@ export interface Residence {
   readonly identity: Identity;
   /** Closing the journal lets go of the lock. */
   readonly journal: Journal;
-  readonly history: HistoryStore;
+  readonly history: SegmentStore;
+  readonly backlog: SegmentStore;
 }
 
 export interface Beginning {

@@ -5,11 +5,14 @@
  * No further record of an update can arrive after its body is compacted. A replica creates a record only for an
  * update that it does not know. So a member that reports a record creates no more for that update, and its report
  * includes those it created earlier. A report counts only once the local state covers it (`covered`).
+ *
+ * A record in the backlog on disk leaves without those reports (rule A38).
  */
 
 import { describeBytes } from '../../base/bytes.js';
-import type { MemberId, Name } from '../../base/ids.js';
-import { orderedIn } from '../../log/forced-log.js';
+import type { MemberId, Name, Origin } from '../../base/ids.js';
+import { clusterSupports } from '../../compat/capabilities.js';
+import { FORCED_ORIGIN, orderedIn } from '../../log/forced-log.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Fetched } from '../../wire/messages.js';
 import { isMember } from './label.js';
@@ -20,7 +23,7 @@ import type { Turn } from './turn.js';
 /** A member that begins to catch up within this time is not retired. */
 const PATIENCE_MS = 10_000;
 
-/** Compacts the records that all members hold and a snapshot reflects. */
+/** Compacts the records that all members or the backlog hold, and that a snapshot reflects. */
 export function compactRecords(turn: Turn): void {
   const { state } = turn;
   const { log, peers, compaction, durableLength } = state;
@@ -31,7 +34,7 @@ export function compactRecords(turn: Turn): void {
   }
   updateLaggards(turn);
   for (const { covered } of holdersOf(state)) log.heldByAll(covered);
-  log.compact(Math.min(compactableUpdates(state), compaction.savedLength, durableLength));
+  log.compact(Math.min(releasedUpdates(state), compaction.savedLength, durableLength));
   for (const peer of peers.values()) {
     peer.sentUpTo = Math.max(peer.sentUpTo, log.base);
     peer.completeUpTo = Math.max(peer.completeUpTo, log.base);
@@ -58,6 +61,20 @@ export function compactableUpdates(state: GossipState): number {
   return Math.max(Math.min(upTo, log.firstUncovered(value)), log.base);
 }
 
+/** Like `compactableUpdates`, but a record also counts if the backlog has it. */
+export function releasedUpdates(state: GossipState): number {
+  const { log, backlog, value } = state;
+  const compactable = compactableUpdates(state);
+  if (backlog.upTo.size === 0) return compactable;
+  const get = (origin: Origin): number =>
+    Math.max(backlog.upTo.get(origin), log.countBefore(origin, compactable));
+  return Math.min(log.firstUncovered({ get }), log.firstUncovered(value));
+}
+
+/** Whether this replica moves records to its backlog. A member of an earlier release could not hold a long one. */
+export const keepsBacklog = ({ tuning, membership }: GossipState): boolean =>
+  tuning.keepsBacklog && clusterSupports(membership.configuration.version, 'backlog');
+
 /** The members whose lack of old records has kept the log longer than its limit for a while. */
 export const laggards = ({ compaction, peers }: GossipState): readonly Peer[] =>
   [...compaction.laggards].flatMap(([name, sinceMs]) => {
@@ -80,9 +97,11 @@ function updateLaggards({ state, nowMs }: Turn): void {
   }
 }
 
-function lacksTooMuch({ log, forced, tuning }: GossipState, peer: Peer): boolean {
-  const position = log.firstUncovered(peer.covered);
-  const seq = Math.max(orderedIn(peer.timestamp), forced.log.base);
+function lacksTooMuch(state: GossipState, peer: Peer): boolean {
+  const { log, forced, tuning, backlog } = state;
+  if (keepsBacklog(state) && !backlog.isDiskFull) return false;
+  const position = log.firstUncovered(peer.covered.merge(backlog.upTo));
+  const seq = Math.max(orderedIn(peer.timestamp), backlog.upTo.get(FORCED_ORIGIN), forced.log.base);
   return (
     Math.max(log.sizeFrom(position), forced.log.lastUpdate - seq) > tuning.logLimit ||
     log.bytesFrom(position) + forced.log.bytesAfter(seq) > tuning.logBytesLimit
@@ -110,7 +129,8 @@ export function whyLogIsFull(state: GossipState, count: number): string | null {
   }
   const names = [...compaction.laggards.keys()];
   const lacking = names.length === 0 ? 'have to be saved' : `${names.join(' and ')} lack`;
-  const advice = names.length === 0 ? '' : '; bring them back, or retire them';
+  const onDisk = state.backlog.isDiskFull ? ', or free space on its disk' : '';
+  const advice = names.length === 0 ? '' : `; bring them back${onDisk}`;
   return `${self.name} holds ${held} that ${lacking}, and accepts no more${advice}`;
 }
 
@@ -123,11 +143,36 @@ export const isLogOverflowing = (state: GossipState): boolean => fullness(state)
 /** Whether compaction must not wait any longer. The logs decline updates at twice their limit. */
 export const isLogNearlyFull = (state: GossipState): boolean => fullness(state) >= 1.5;
 
-/** Whether a learner must fetch nothing until its next snapshot has made room. An archive could fill its memory. */
-export const awaitsRoom = (state: GossipState): boolean =>
-  !isMember(state) && fullness(state) >= 2 && compactableUpdates(state) > state.log.base;
+/** Whether to fetch nothing until a snapshot has made room. A peer's archive or backlog could fill the memory. */
+export function awaitsRoom(state: GossipState): boolean {
+  const { log, forced, value, backlog } = state;
+  if (!isLogNearlyFull(state)) return false;
+  if (!keepsBacklog(state))
+    return !isMember(state) && fullness(state) >= 2 && compactableUpdates(state) > log.base;
+  // Only what has executed can leave the memory. The rest may need this very fetch.
+  const base = { length: log.base, forced: forced.log.base };
+  const lastEntry = Math.min(forced.executed, orderedIn(value.value()));
+  const executed = { length: log.firstUncovered(value), forced: lastEntry };
+  return fullnessBetween(state, base, executed) >= (backlog.isDiskFull ? 3.5 : 1.5);
+}
 
-function fullness(state: GossipState): number {
+/** A position in the update log, and an entry of the forced log. */
+type Positions = Readonly<Record<'length' | 'forced', number>>;
+
+/** The size of a part of the logs in memory, as a multiple of the nearest limit. */
+export function fullnessBetween(state: GossipState, from: Positions, to: Positions): number {
+  const { log, forced, tuning } = state;
+  const updates = log.sizeFrom(from.length) - log.sizeFrom(to.length);
+  const bytesAt = (at: Positions): number =>
+    log.bytesBefore(at.length) + forced.log.bytesUpTo(at.forced);
+  return Math.max(
+    Math.max(updates, to.forced - from.forced) / tuning.logLimit,
+    (bytesAt(to) - bytesAt(from)) / tuning.logBytesLimit,
+  );
+}
+
+/** The same for the whole logs. */
+export function fullness(state: GossipState): number {
   const { log, forced, tuning } = state;
   const count = Math.max(log.size, forced.log.lastUpdate - forced.log.base);
   return Math.max(count / tuning.logLimit, logBytes(state) / tuning.logBytesLimit);
@@ -136,7 +181,7 @@ function fullness(state: GossipState): number {
 function whyPeerIsFull({ peerByLink }: GossipState): string | null {
   for (const peer of peerByLink.values()) {
     if (!peer.isLogOverflowing) continue;
-    return `the log of ${peer.name} is full; check its disk and its connections to all members, or retire it`;
+    return `the log of ${peer.name} is full; check its disk and its connections to all members`;
   }
   return null;
 }
@@ -157,7 +202,7 @@ export const isBehindLog = ({ log, forced }: GossipState, { timestamp }: Peer): 
   !log.collected.leq(timestamp) ||
   orderedIn(timestamp) < Math.min(forced.log.base, forced.log.lastUpdate);
 
-/** Returns what each other member holds, and each connected learner that the logs can still serve. */
+/** Returns what each other member holds, and each connected learner that the logs or the backlog may serve. */
 export function holdersOf(state: GossipState): Holder[] {
   const members = membersOf(state);
   const rows: Holder[] = members.map(({ id, peer }) =>
@@ -165,7 +210,8 @@ export function holdersOf(state: GossipState): Holder[] {
   );
   const known = new Set(members.map(({ peer }) => peer));
   for (const peer of state.peers.values()) {
-    if (peer.link !== null && !known.has(peer) && !isBehindLog(state, peer)) rows.push(peer);
+    if (peer.link === null || known.has(peer)) continue;
+    if (state.backlog.upTo.size > 0 || !isBehindLog(state, peer)) rows.push(peer);
   }
   return rows;
 }

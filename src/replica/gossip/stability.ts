@@ -9,6 +9,7 @@ import { traceRequest } from '../../base/followed-requests.js';
 import { type LogRecord, numberOf, type UpdateBody, updatesIn } from '../../log/record.js';
 import type { HeldBody } from '../../log/update-log.js';
 import { laterStamp } from '../../timestamp/stamp.js';
+import { awaitsSearch, takeVerdict } from './spilled-updates.js';
 import type { GossipState, Ticket } from './state.js';
 import { type Turn } from './turn.js';
 
@@ -37,6 +38,7 @@ export function executeStable(turn: Turn): Ticket[] {
   const { state } = turn;
   const woken: Ticket[] = [];
   state.unexecuted.take((record) => {
+    if (awaitsSearch(state, record)) return false;
     execute(turn, record);
     woken.push(...state.waiting.release(record.origin, record.seq));
     return true;
@@ -74,10 +76,12 @@ function execute(turn: Turn, record: LogRecord): void {
 }
 
 /** Whether an update has executed as part of another body, which may be compacted (rules A5, A22). */
-function wasExecuted({ executed, log }: GossipState, update: UpdateBody): boolean {
+function wasExecuted(state: GossipState, update: UpdateBody): boolean {
+  const { executed, log } = state;
   const { session, n } = update;
   if (!executed.has(session, n)) return false;
   const isExecuted = (held: HeldBody): boolean => held.executed;
-  // A faulty client may have used the same number for another update that is still in the log (A6).
-  return log.holding(update).some(isExecuted) || !log.withNumber(session, n).some(isExecuted);
+  if (log.holding(update).some(isExecuted)) return true;
+  // A faulty client may have used the same number for another update that is in the backlog or the log (A6).
+  return takeVerdict(state, update) ?? !log.withNumber(session, n).some(isExecuted);
 }

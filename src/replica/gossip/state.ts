@@ -30,7 +30,7 @@ import type { Ballot } from '../../timestamp/ballot.js';
 import type { Stamp } from '../../timestamp/stamp.js';
 import { TimestampBuilder, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { MemberAddress, Query, Update } from '../../wire/messages.js';
-import type { LinkId, Offer } from '../interface/events.js';
+import type { BacklogExtent, LinkId, Offer } from '../interface/events.js';
 import type { ReplicaIdentity, ReplicaTuning } from '../interface/identity.js';
 
 /** Another member, whether or not it can be reached now. */
@@ -168,6 +168,7 @@ export interface OrderSeen {
     /** The entries after `base` are in memory. */
     readonly base: number;
     readonly lastUpdate: number;
+    bytesUpTo(seq: number): number;
     bytesAfter(seq: number): number;
   };
   /** The log on disk: its last update, committed or not, and whether the replica may have forgotten entries. */
@@ -216,6 +217,15 @@ export interface CompactionState {
   nextFloorMs: number;
   /** The log's length after the resubmission (rule D7); infinite until then, and 0 with nothing to resubmit. */
   resubmittedLength: number;
+}
+
+/** What the core knows of the records and entries that wait for peers on disk (rule A38). */
+interface BacklogState extends BacklogExtent {
+  readonly isDiskFull: boolean;
+  /** A stable record waits for the event `backlog-searched`. */
+  isSearchDue: boolean;
+  /** The unused results of the last search. */
+  verdicts: Map<string, boolean>;
 }
 
 /** Estimates of the time, as offsets from the monotonic clock; see `clocks.ts`. */
@@ -280,6 +290,7 @@ export interface GossipState {
   /** What the journal held before it was damaged. The directory counts as intact once this is fetched again. */
   mustRecover: VectorTimestamp | null;
   readonly compaction: CompactionState;
+  readonly backlog: BacklogState;
   /** The requests that the event log follows. */
   readonly inGossipLog: FollowedRequests;
   nextFetchSerial: number;
@@ -346,6 +357,13 @@ export function emptyGossipState(
       horizonMs: 0,
       resubmittedLength: 0,
       nextFloorMs: Number.NEGATIVE_INFINITY,
+    },
+    backlog: {
+      after: VectorTimestamp.zero,
+      upTo: VectorTimestamp.zero,
+      isDiskFull: false,
+      isSearchDue: false,
+      verdicts: new Map(),
     },
     delayMs: 0,
     inGossipLog: new FollowedRequests(),

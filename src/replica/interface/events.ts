@@ -140,10 +140,24 @@ export type ReplicaEvent = {
   | { readonly kind: 'rebuild'; readonly donor: MemberId }
   /** A durable snapshot reflects the update log and the forced log up to these positions. */
   | { readonly kind: 'snapshot-saved'; readonly length: number; readonly forced: number }
+  /** The backlog has grown or shrunk, or its disk has reached or left the reserve (rule A38). */
+  | {
+      readonly kind: 'backlog-changed';
+      readonly extent: BacklogExtent;
+      readonly isDiskFull: boolean;
+    }
+  /** Whether each doubtful update has executed, by its key. */
+  | { readonly kind: 'backlog-searched'; readonly verdicts: ReadonlyMap<string, boolean> }
   /** A periodic reading of the wall clock (rules A31, H). */
   | { readonly kind: 'clock'; readonly wallMs: number }
   /** The time asked for with a `wake` effect has come. */
   | { readonly kind: 'tick' }
 );
+
+/** Between these counts, the backlog durably has all that a member may lack. Entries count under `!0`. */
+export interface BacklogExtent {
+  readonly after: VectorTimestamp;
+  readonly upTo: VectorTimestamp;
+}
 
 export type ReplicaCounterpart = Extract<Counterpart, { role: 'replica' }>;

@@ -13,10 +13,12 @@ export interface ReplicaTuning {
   readonly gossipPauseMs: number;
   /** How long results of forced operations are kept; the same at all replicas. @default 24 hours */
   readonly resultTtlMs: number;
-  /** Held records beyond which a member that lacks them is retired (rule A13). @default `LIMITS.logRecords` */
+  /** Bounds the updates of each log in memory (rule A13). @default `LIMITS.logRecords` */
   readonly logLimit: number;
   /** Like `logLimit`, for the bytes of both logs. @default `LIMITS.logBytes` */
   readonly logBytesLimit: number;
+  /** Whether records that wait for a peer move to the disk (rule A38). False without a data directory. */
+  readonly keepsBacklog: boolean;
   /** The size of the state at which updates that add data are refused (rule A18); may be infinite. */
   readonly quotaBytes: number;
   /**

@@ -2,7 +2,7 @@
 
 import { isReservedOrigin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import { asManyAsFit, type ForcedEntry, orderedIn } from '../../log/forced-log.js';
+import { asManyAsFit, FORCED_ORIGIN, type ForcedEntry, orderedIn } from '../../log/forced-log.js';
 import { type Ballot, isLater, isSameBallot, laterBallot } from '../../timestamp/ballot.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import { holdersOf, keepsAll } from '../gossip/compaction.js';
@@ -69,20 +69,21 @@ function proofOfLaterView(
   return { view: { n: log.lnv.n + 1, owner: state.self.memberId } };
 }
 
-/** Compacts committed entries that all other members hold durably and a durable local snapshot reflects (rule A13). */
+/** Compacts committed entries that all other members or the backlog hold, and a durable local snapshot reflects (rule A13). */
 export function compactEntries({ state }: OrderTurn): void {
   const { forced, peers } = state;
-  const entry = Math.min(compactableEntries(state), forced.savedUpTo, forced.durable.commit);
+  const entry = Math.min(releasedEntries(state), forced.savedUpTo, forced.durable.commit);
   if (entry <= forced.log.base) return;
   forced.log.compact(entry);
   forced.durable.compact(entry);
   for (const peer of peers.values()) peer.sentEntries = Math.max(peer.sentEntries, entry);
 }
 
-/** Returns the last entry that all peers hold durably and the local state reflects. */
-export function compactableEntries(state: OrderState): number {
+/** Returns the last entry that all peers or the backlog hold durably, and that the local state reflects. */
+export function releasedEntries(state: OrderState): number {
   if (keepsAll(state)) return state.forced.log.base;
   let upTo = state.forced.executed;
   for (const { timestamp } of holdersOf(state)) upTo = Math.min(upTo, orderedIn(timestamp));
-  return Math.max(upTo, state.forced.log.base);
+  const inBacklog = Math.min(state.backlog.upTo.get(FORCED_ORIGIN), state.forced.executed);
+  return Math.max(upTo, inBacklog, state.forced.log.base);
 }

@@ -118,6 +118,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
           ...DEFAULT_TUNING,
           logLimit,
           logBytesLimit: logBytesLimit(),
+          keepsBacklog: data !== null,
           quotaBytes,
           gossip: options.gossip,
           gossipIntervalMs: options.gossipIntervalMs,

@@ -6,6 +6,7 @@ import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import { foundedCluster } from '../shared/handshake.js';
 import { EventLog } from '../shared/event-log.js';
 import { Admission } from './admission.js';
+import type { StoredBacklog } from './backlog/backlog.js';
 import { EventRelay } from './event-relay.js';
 import type { RecoveredReplica } from './disk/recovery.js';
 import { ReplicaDisk } from './disk/disk.js';
@@ -32,6 +33,7 @@ import type { Standings } from './work/standings.js';
 /** What a start has read from the data directory. */
 export interface Recovery {
   readonly recovered: RecoveredReplica;
+  readonly backlog: StoredBacklog;
   readonly standings: Standings;
   readonly rollout: Rollout;
   readonly history: RecoveredHistory;
@@ -50,7 +52,7 @@ export type Assembly = ReturnType<typeof assemble>;
 export function assemble(
   components: ReplicaComponents,
   context: ReplicaContext,
-  { recovered, standings, rollout, history }: Recovery,
+  { recovered, backlog, standings, rollout, history }: Recovery,
   { troubles, operations, address, report }: Driver,
 ) {
   const { init, state, service, loop, links, scheduler, sink } = context;
@@ -98,7 +100,13 @@ export function assemble(
     },
   });
   const feed = new ChangeFeed(context, history);
-  const disk = new ReplicaDisk(context, recovered, () => comparison.isHashing, feed.history);
+  const disk = new ReplicaDisk(
+    context,
+    recovered,
+    backlog,
+    () => comparison.isHashing,
+    feed.history,
+  );
   const eventLog = new EventLog({ ...context, host: init.name });
   const eventRelay = new EventRelay({ ...context, host: init.name });
   const { schemaHash, visibleStatements } = components.service;

@@ -9,7 +9,7 @@ import type { StateDatabase } from '../../platform/ports/database.js';
 import type { DiskSpace } from '../../platform/ports/disk-space.js';
 import type { FollowDisturbance } from '../../platform/ports/disturbance.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
-import type { HistoryStore } from '../../platform/ports/history-store.js';
+import type { SegmentStore } from '../../platform/ports/segment-store.js';
 import type { Journal } from '../../platform/ports/journal.js';
 import type { Scheduler } from '../../platform/ports/scheduler.js';
 import type { HttpAnswer, KeepConnected, Transport } from '../../platform/ports/transport.js';
@@ -40,7 +40,8 @@ export interface ReplicaComponents {
   readonly keepConnected: KeepConnected;
   readonly journal: Journal;
   /** @default the replica keeps no history */
-  readonly history?: HistoryStore;
+  readonly history?: SegmentStore;
+  readonly backlog: SegmentStore;
   readonly database: StateDatabase;
   readonly loading?: StateLoading;
   /** Temporary storage for logs that a joiner needs. @default in memory */

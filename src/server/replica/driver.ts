@@ -19,6 +19,7 @@ import { pause } from '../../platform/runtime/retry.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Hello, Message } from '../../wire/messages.js';
 import { assemble, type Assembly, type Recovery } from './assembly.js';
+import { recoverBacklog, unreadableBacklog } from './backlog/backlog.js';
 import { type EndEffect, followMembers, perform, reviewRollout } from './effects.js';
 import { recoverReplica } from './disk/recovery.js';
 import { identityEnd } from './succession/own-updates.js';
@@ -63,16 +64,21 @@ export class ReplicaDriver {
     components.service.bringForward(database);
     await database.recovery?.prepare();
     const standings = await Standings.read(journal);
+    const backlog = await recoverBacklog(components, recovered.snapshot);
     const identity = identityOf(init, recovered.snapshot);
     const nowMs = components.scheduler.monotonicMs();
     const random = components.random.child('core');
-    const found = { ...recovered, willResubmit: (init.resubmit ?? []).length > 0 };
+    const found = {
+      ...recovered,
+      backlog: backlog.segments.extent,
+      willResubmit: (init.resubmit ?? []).length > 0,
+    };
     const keepsHistory = components.history !== undefined && init.keepHistoryMs !== undefined;
     const tuning = keepsHistory ? { ...init.tuning, keepsHistory } : init.tuning;
     const { state, effects } = startReplica(identity, tuning, found, nowMs, random);
     const history = await recoverHistory(components, init, state, recovered.snapshot);
     const rollout = await Rollout.open(components, state, effects);
-    const recovery = { recovered, standings, rollout, history };
+    const recovery = { recovered, backlog, standings, rollout, history };
     const driver = new ReplicaDriver(components, init, state, recovery);
     if (init.tuning.trace) driver.#replica.eventLog.note({ event: STARTED });
     driver.#replica.work.queue.replay(() => driver.#loop.perform(effects));
@@ -226,7 +232,8 @@ export class ReplicaDriver {
 
   async #release(): Promise<void> {
     await this.#listener?.close();
-    // The journal's lock also guards the history, and a state on disk.
+    // The journal's lock also guards the history, the backlog, and a state on disk.
+    await this.#replica.backlog.close();
     if (this.#replica.feed.history !== null) await this.#replica.history?.close();
     this.#replica.service.close();
     await this.#replica.journal.close();
@@ -283,6 +290,7 @@ export class ReplicaDriver {
     if (message.kind === 'fetch') disk.hold.onFetch(link, message);
     const nowMs = loop.nowMs();
     meter?.countMessage(link, message, state, nowMs);
+    if (message.kind === 'fetch' && disk.backlog.takeFetch(link, message)) return;
     loop.handle({ kind: 'message', link, message, nowMs });
   }
 
@@ -314,9 +322,13 @@ export class ReplicaDriver {
   /** Ends this identity, and passes the updates that only it has to the next identity. */
   async #end(effect: EndEffect): Promise<void> {
     if (this.#loop.isStopped) return;
-    const end = identityEnd(this.#replica.state, effect);
-    this.#replica.sink.say(end.reason === 'removed' ? 'info' : 'warn', end.message);
-    this.#stop(end.message);
+    const { state, disk, sink, init } = this.#replica;
+    sink.say(effect.reason === 'removed' ? 'info' : 'warn', effect.message);
+    this.#stop(effect.message);
+    const end = await identityEnd(state, effect, disk.backlog.segments.contents()).catch(
+      unreadableBacklog,
+    );
+    if (end instanceof FatalError) return init.onHalt(end);
     await this.#release();
     this.#replica.init.onEnd?.(end, this.#replica.rebuilder.donor);
   }

@@ -149,7 +149,7 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   ),
   gauge(
     'hearsay_log_records_max',
-    'Length of the update log at which a member that lacks its records is retired.',
+    'The limit of the update log in memory. At twice this length, updates fail.',
     ({ figures }) => figures.logLimit,
   ),
   gauge(
@@ -159,8 +159,13 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
   ),
   gauge(
     'hearsay_log_max_bytes',
-    'Size of the logs at which a member that lacks them is retired.',
+    'The limit of both logs in memory. At twice this size, updates fail.',
     ({ figures }) => figures.logBytesLimit,
+  ),
+  gauge(
+    'hearsay_backlog_bytes',
+    'Size of the updates that wait on disk for absent or lagging members.',
+    ({ figures }) => figures.backlog.bytes,
   ),
   gauge(
     'hearsay_state_bytes',

@@ -1,7 +1,7 @@
 /** The report of a replica for `hearsay status`, and its figures for /metrics. */
 
-import { oldestStampMs } from '../../log/record.js';
-import { isReservedOrigin, type Name, nameOf } from '../../base/ids.js';
+import { nameOf } from '../../base/ids.js';
+import type { PeerLag } from '../../base/peer-lag.js';
 import { HEARSAY_VERSION } from '../../compat/capabilities.js';
 import { clockAheadMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
 import { logBytes } from '../../replica/gossip/compaction.js';
@@ -9,7 +9,6 @@ import { floorAheadMs } from '../../replica/gossip/horizon.js';
 import { isMember, toldEpoch } from '../../replica/gossip/label.js';
 import { waitsFor } from '../../replica/members/operators.js';
 import type { ReplicaState } from '../../replica/state.js';
-import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import type { Assembly } from './assembly.js';
 
 /** Describes what a membership change or this start waits for; null if nothing. */
@@ -43,6 +42,8 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     editionDiffersFrom: rollout.peers.membersOfOtherEdition,
     rebuildsFrom: replica.rebuilder.donor,
     logRecords: state.log.size,
+    backlog: replica.disk.backlog.report,
+    peerLags: replica.disk.backlog.progress.lags,
     history: replica.feed.report,
     failedUpdates: service.failedCount,
     disk: replica.disk.reserve.reading,
@@ -74,7 +75,7 @@ export type ReplicaFigures = Readonly<ReturnType<typeof replicaFigures>>;
 /** Reads all figures at one moment. The table in metrics.ts explains each. */
 export function replicaFigures(replica: Assembly) {
   const { state, service, links, journal, scheduler, comparison, work, updates } = replica;
-  const { writer, donor, reserve } = replica.disk;
+  const { writer, donor, reserve, backlog } = replica.disk;
   const history = replica.feed.report;
   return {
     epoch: state.label.epoch,
@@ -94,6 +95,7 @@ export function replicaFigures(replica: Assembly) {
       bytes: history.bytes,
       ageMs: Math.max(0, scheduler.wallMs() - history.sinceMs),
     },
+    backlog: backlog.report,
     logBytes: logBytes(state),
     logBytesLimit: state.tuning.logBytesLimit,
     waitingRequests: state.waitingById.size,
@@ -109,7 +111,7 @@ export function replicaFigures(replica: Assembly) {
     earlyRecords: state.early.size,
     outstandingFetches: state.fetches.size,
     fetches: state.nextFetchSerial - 1,
-    members: memberLags(state, scheduler.wallMs()),
+    members: backlog.progress.lags.map((lag) => memberLag(lag, scheduler.wallMs())),
     comparisons: comparison.members,
     unacknowledgedUpdates: state.unacknowledged.size,
     connections: links.size,
@@ -126,7 +128,7 @@ export function replicaFigures(replica: Assembly) {
 }
 
 export interface MemberLag {
-  readonly name: Name;
+  readonly name: string;
   readonly isConnected: boolean;
   /** Records, and entries of the forced log, that are durable here and not known to be there. */
   readonly records: number;
@@ -134,29 +136,7 @@ export interface MemberLag {
   readonly seconds: number;
 }
 
-/** How far each other member is behind this replica, by its latest heartbeat. */
-function memberLags(state: ReplicaState, wallMs: number): MemberLag[] {
-  const durable = state.durable.value();
-  return state.membership.configuration.members.flatMap(({ name }) => {
-    const peer = state.peers.get(name);
-    if (peer === undefined) return [];
-    const missing = durable.missingFrom(peer.timestamp);
-    const records = missing.reduce((sum, { from, to }) => sum + to - from + 1, 0);
-    const oldestMs = Math.min(wallMs, ...missing.map((range) => stampMsOf(state, range)));
-    const seconds = (wallMs - oldestMs) / 1000;
-    return [{ name, isConnected: peer.link !== null, records, seconds }];
-  });
-}
-
-/** The write time of the first update in a range; Infinity if it was compacted. */
-function stampMsOf({ log, forced }: ReplicaState, { origin, from, to }: MissingRange): number {
-  if (!isReservedOrigin(origin)) {
-    if (!log.contains(origin, from)) return Number.POSITIVE_INFINITY;
-    return oldestStampMs(log.heldBy(origin, from).body);
-  }
-  for (let seq = Math.max(from, forced.log.base + 1); seq <= to; seq++) {
-    const entry = forced.log.at(seq);
-    if (entry?.kind === 'update') return entry.body.stamp.physicalMs;
-  }
-  return Number.POSITIVE_INFINITY;
+function memberLag({ name, absentSinceMs, records, oldestMs }: PeerLag, wallMs: number): MemberLag {
+  const seconds = Math.max(0, wallMs - (oldestMs ?? wallMs)) / 1000;
+  return { name, isConnected: absentSinceMs === null, records, seconds };
 }

@@ -15,7 +15,7 @@ import type {
   ReplicaPlace,
   Residence,
 } from '../../platform/ports/replica-place.js';
-import { MemoryHistory } from './memory-history.js';
+import { MemorySegments } from './memory-segments.js';
 import { MemoryDisk, MemoryJournal } from '../../platform/journal/memory-journal.js';
 
 /** An identity and its disk. */
@@ -90,6 +90,11 @@ export class MemoryPlace implements ReplicaPlace {
   #opened(): Residence | null {
     if (this.present === null) return null;
     const { identity, disk } = this.present;
-    return { identity, journal: new MemoryJournal(disk), history: new MemoryHistory(disk) };
+    return {
+      identity,
+      journal: new MemoryJournal(disk),
+      history: new MemorySegments(disk, disk.segments),
+      backlog: new MemorySegments(disk, disk.backlog),
+    };
   }
 }

@@ -28,7 +28,7 @@ import {
   writeFileAtomically,
 } from '../../platform/files/atomic-file.js';
 import { FileSpool } from '../../platform/files/file-bytes.js';
-import { HistoryFolder } from './history-folder.js';
+import { SegmentFolder } from './segment-folder.js';
 import { MOVE_AWAY } from '../../platform/journal/group-recovery.js';
 import { type LevelJournal, openLevelJournal } from '../../platform/journal/level-journal.js';
 import { attempt, reasonOf } from '../../platform/files/remedies.js';
@@ -112,8 +112,8 @@ export class ReplicaDirectory implements ReplicaPlace {
   }
 }
 
-function residenceOf({ identity, journal, history }: DataDirectory): Residence | null {
-  return identity === null ? null : { identity, journal, history };
+function residenceOf({ identity, journal, history, backlog }: DataDirectory): Residence | null {
+  return identity === null ? null : { identity, journal, history, backlog };
 }
 
 async function renameDurably(from: string, to: string): Promise<void> {
@@ -138,6 +138,7 @@ function freshName(path: string): string {
 const IDENTITY_FILE = 'hearsay.json';
 const JOURNAL_FOLDER = 'journal';
 const HISTORY_FOLDER = 'history';
+const BACKLOG_FOLDER = 'backlog';
 const FORMAT = 1;
 
 export const hasIdentity = (path: string): boolean => existsSync(join(path, IDENTITY_FILE));
@@ -190,14 +191,16 @@ export async function openDataDirectory(init: DataDirectoryInit): Promise<DataDi
 
 export class DataDirectory {
   readonly journal: LevelJournal;
-  readonly history: HistoryFolder;
+  readonly history: SegmentFolder;
+  readonly backlog: SegmentFolder;
   readonly #init: DataDirectoryInit;
   #identity: Identity | null;
 
   constructor(init: DataDirectoryInit, journal: LevelJournal, identity: Identity | null) {
     this.#init = init;
     this.journal = journal;
-    this.history = new HistoryFolder(join(init.path, HISTORY_FOLDER));
+    this.history = new SegmentFolder(join(init.path, HISTORY_FOLDER));
+    this.backlog = new SegmentFolder(join(init.path, BACKLOG_FOLDER));
     this.#identity = identity;
   }
 

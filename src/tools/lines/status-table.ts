@@ -9,6 +9,7 @@ import type {
   PlainTimestamp,
   ProcessVersions,
 } from '../../client/api.js';
+import { lagNotes } from '../../client/lag-notes.js';
 import {
   absenceNotes,
   clockWarnings,
@@ -40,6 +41,7 @@ export function statusTable(service: string, status: ClusterStatus): string {
     ...aligned(rows),
     ...siteLines(status),
     ...versionLines(status),
+    ...lagLines(members),
     ...waits(members),
     ...majorityNotes(members),
     ...failures(members),
@@ -105,6 +107,11 @@ function describeService({ serviceVersion, serviceDigest, protocol }: ProcessVer
   if (serviceVersion === undefined) return 'unknown version';
   const code = serviceDigest?.slice(0, HASH_SHOWN) ?? 'earlier release';
   return `service version ${serviceVersion} (${code}), protocol ${protocol ?? '-'}`;
+}
+
+function lagLines(members: readonly MemberStatus[]): string[] {
+  const lines = lagNotes(members);
+  return lines.length === 0 ? [] : ['', ...lines];
 }
 
 function failures(members: readonly MemberStatus[]): string[] {

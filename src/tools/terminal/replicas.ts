@@ -4,6 +4,7 @@
  */
 
 import type { ClusterStatus, MemberStatus } from '../../client/api.js';
+import { lagNotes } from '../../client/lag-notes.js';
 import { clockWarnings, roleOf, statusOf } from '../../client/member-notes.js';
 import { clip, type Line, pad, type Role, span, wrap } from './line.js';
 import { only, type Step } from './request.js';
@@ -132,7 +133,9 @@ function headLines({ clusterId, epoch, view, members }: ClusterStatus, columns: 
         ? [span('   no primary', 'warning')]
         : [span('   view ', 'faint'), span(`${view.n}`), span(' led by ', 'faint'), span(primary)]),
     ],
-    ...clockWarnings(members).flatMap((warning) => wrap(warning, columns, 'warning')),
+    ...[...lagNotes(members), ...clockWarnings(members)].flatMap((warning) =>
+      wrap(warning, columns, 'warning'),
+    ),
     ...[...waits].flatMap((words) => wrap(`waits for ${words}`, columns, 'warning')),
     [],
   ];

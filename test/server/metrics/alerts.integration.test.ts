@@ -27,6 +27,7 @@ const free = of('hearsay_disk_free_bytes', 'process="rm-1"');
 const diskLow = of('hearsay_disk_low', 'process="rm-1"');
 const log = of('hearsay_log_records', 'process="rm-1"');
 const logBytes = of('hearsay_log_bytes', 'process="rm-1"');
+const backlog = of('hearsay_backlog_bytes', 'process="rm-1"');
 const state = of('hearsay_state_bytes', 'process="rm-1"');
 const quota = of('hearsay_state_quota_bytes', 'process="rm-1"');
 const waiting = of('hearsay_journal_waiting_records', 'process="rm-1"');
@@ -64,6 +65,7 @@ const WELL: SeriesOfValues = {
   [of('hearsay_log_records_max', 'process="rm-1"')]: '100x40',
   [logBytes]: '75x40',
   [of('hearsay_log_max_bytes', 'process="rm-1"')]: '100x40',
+  [backlog]: '0x40',
   [state]: '79x40',
   [quota]: '100x40',
   [waiting]: '3x40',
@@ -166,6 +168,12 @@ const CASES: readonly Case[] = [
   },
   { when: 'a state nears its quota', but: { [state]: '81x40' }, fires: ['HearsayQuotaNearlyUsed'] },
   { when: 'there is no quota', but: { [quota]: '0x40' }, fires: [] },
+  { when: 'a backlog stays', but: { [backlog]: '5x40' }, fires: ['HearsayBacklogOnDisk'] },
+  {
+    when: 'a backlog grows fast',
+    but: { [backlog]: '5+1x40' },
+    fires: ['HearsayBacklogFillsDisk', 'HearsayBacklogOnDisk'],
+  },
   { when: 'a log stays large', but: { [logBytes]: '90x40' }, fires: ['HearsayLogDoesNotShrink'] },
   { when: 'a log stays long', but: { [log]: '90x40' }, fires: ['HearsayLogDoesNotShrink'] },
 ];

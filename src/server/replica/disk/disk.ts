@@ -3,11 +3,16 @@
 import { HearsayError } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import type { LinkId } from '../../../replica/interface/events.js';
-import { isLogNearlyFull } from '../../../replica/gossip/compaction.js';
+import {
+  awaitsRoom,
+  fullnessBetween,
+  isLogNearlyFull,
+} from '../../../replica/gossip/compaction.js';
 import { isWriteAwaited } from '../../../replica/gossip/stability.js';
 import {
   snapshotForBackup,
   snapshotForJoiner,
+  type Reflected,
   reflectedBy,
   reflectedBytes,
   snapshotOf,
@@ -18,6 +23,7 @@ import { describeForming } from '../../../replica/members/forming.js';
 import type { Message } from '../../../wire/messages.js';
 import { declined } from '../state/service-state.js';
 import type { ReplicaContext } from '../components.js';
+import { Backlog, type StoredBacklog } from '../backlog/backlog.js';
 import type { History } from '../history/history.js';
 import { DiskReserve } from './disk-reserve.js';
 import { JournalWriter } from './journal-writer.js';
@@ -53,14 +59,17 @@ export class ReplicaDisk implements DriverPart {
   readonly writer: JournalWriter;
   readonly donor: SnapshotDonor;
   readonly reserve: DiskReserve;
+  readonly backlog: Backlog;
   readonly #snapshots: SnapshotSaver;
   readonly #reclaimer: SpaceReclaimer;
   #isSnapshotRequested = false;
+  #lastTaken: Reflected;
   #savedFailures = { count: 0, atMs: Number.NEGATIVE_INFINITY };
 
   constructor(
     context: ReplicaContext,
     recovered: RecoveredReplica,
+    stored: StoredBacklog,
     isHashing: () => boolean,
     history: History | null = null,
   ) {
@@ -82,6 +91,11 @@ export class ReplicaDisk implements DriverPart {
       onAcquired: () => loop.flushSoon(),
     });
     this.hold = new LogHold(context);
+    this.backlog = new Backlog(context, stored, {
+      disk: () => this.reserve.reading,
+      requestSnapshot: () => void this.#requestSnapshot(),
+    });
+    this.#lastTaken = { length: state.compaction.savedLength, forced: state.forced.savedUpTo };
     this.writer = new JournalWriter({
       journal,
       scheduler,
@@ -105,18 +119,22 @@ export class ReplicaDisk implements DriverPart {
       onFailure,
       onSaved: (reflected) => {
         this.lock.release();
+        this.backlog.onSnapshotSaved();
         this.hold.onSaved(reflected);
       },
       mayTake: () => this.#mayCopy(),
       take: () => {
         this.#savedFailures = { count: service.failures, atMs: scheduler.monotonicMs() };
         this.#isSnapshotRequested = false;
+        this.#lastTaken = reflectedBy(state);
+        this.backlog.onSnapshotTaken();
         history?.cut();
         const historySaved = history === null ? undefined : () => history.closed.saved();
         return { ...takeOwn(context, writer), historySaved };
       },
       isFull: () =>
         service.isFull ||
+        this.#holdsUpFetches(context) ||
         this.#hasUnsavedFailure(context) ||
         (this.#isSnapshotRequested && !writer.isGroupDue),
       bytesApartMost: () => this.reserve.snapshotAfterBytes,
@@ -157,6 +175,11 @@ export class ReplicaDisk implements DriverPart {
     this.#isSnapshotRequested = true;
     this.writer.writeGroup();
     return true;
+  }
+
+  /** Second records and retries fill the logs too, but the regular interval counts only executed updates. */
+  #holdsUpFetches({ state }: ReplicaContext): boolean {
+    return awaitsRoom(state) && fullnessBetween(state, this.#lastTaken, reflectedBy(state)) >= 1;
   }
 
   /** After a crash a fixed service would replay the update with another outcome than its client got (rule A19). */
@@ -217,6 +240,7 @@ export class ReplicaDisk implements DriverPart {
     this.donor.serve();
     try {
       this.reserve.eachSecond();
+      this.backlog.eachSecond();
       this.#reclaimer.eachSecond();
     } catch (error) {
       this.#context.loop.fail(error);
@@ -226,6 +250,7 @@ export class ReplicaDisk implements DriverPart {
   /** `executed` counts the updates executed since the start. */
   flush(executed: number): void {
     this.writer.flush();
+    this.backlog.flush();
     this.#snapshots.saveWhenDue(executed, this.writer.appended);
     if (this.#queued.size > 0) {
       if (!this.#mayCopy()) return;
@@ -246,6 +271,7 @@ export class ReplicaDisk implements DriverPart {
   /** Saves a last snapshot; all that was written must be durable. */
   async finish(executed: number): Promise<void> {
     await this.#snapshots.finish(executed);
+    await this.backlog.progress.save().catch(this.#context.onWriteFailure);
   }
 }
 

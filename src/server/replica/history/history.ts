@@ -8,7 +8,7 @@ import { hasExecutions, type HistoryEntry, rangeOf } from '../../../wire/history
 import { type Position, Positions } from '../../../wire/history/position.js';
 import type { ReadableSegment } from './reader.js';
 import { encodeSegment, type Segment, type SegmentHead } from '../../../wire/history/segment.js';
-import type { HistoryStore } from '../../../platform/ports/history-store.js';
+import type { SegmentStore } from '../../../platform/ports/segment-store.js';
 import { TimestampBuilder } from '../../../timestamp/vector-timestamp.js';
 import type { ReplicaContext } from '../components.js';
 import { Recorder } from './recorder.js';
@@ -22,7 +22,7 @@ const SEGMENT_SHARE = 1 / 16;
 
 export interface HistoryInit {
   readonly keepMs: number;
-  readonly store: HistoryStore;
+  readonly store: SegmentStore;
   readonly snapshot: Position;
   readonly recovered: ClosedSegment[];
   /** Called after damage has shortened the history. */

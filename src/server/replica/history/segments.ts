@@ -10,7 +10,7 @@ import {
   type Segment,
   type SegmentHead,
 } from '../../../wire/history/segment.js';
-import type { HistoryStore } from '../../../platform/ports/history-store.js';
+import type { SegmentStore } from '../../../platform/ports/segment-store.js';
 
 /** Segments that are copied from a peer get the numbers below the first. */
 const FIRST_NUMBER = 1_000_000_000;
@@ -29,7 +29,7 @@ export interface ClosedSegment {
  * log records the later updates again, perhaps in another order. Without a snapshot, removes all segments.
  */
 export async function recoverSegments(
-  store: HistoryStore,
+  store: SegmentStore,
   positions: Positions,
   snapshot: Position | null,
 ): Promise<ClosedSegment[]> {
@@ -60,7 +60,7 @@ export async function recoverSegments(
 }
 
 export interface SegmentsInit {
-  readonly store: HistoryStore;
+  readonly store: SegmentStore;
   readonly onWriteFailure: (error: unknown) => void;
   readonly onDamage: (segment: ClosedSegment) => void;
 }

@@ -7,10 +7,12 @@ import type { ReplicaState } from '../../../replica/state.js';
 
 /** Whether enough members hold an executed record durably. An executed forced update is committed. */
 export function isShared(state: ReplicaState, origin: Origin, seq: number): boolean {
-  const { membership, peers, durable, log, self } = state;
+  const { membership, peers, durable, log, backlog, self } = state;
   if (isReservedOrigin(origin) || membership.dropped.has(origin)) return true;
   // Without gossip, records stay at one replica on purpose (rule A16).
-  if (seq <= log.collected.get(origin) || state.gossip === 'off') return true;
+  if (state.gossip === 'off') return true;
+  const isInBacklog = backlog.after.get(origin) < seq && seq <= backlog.upTo.get(origin);
+  if (seq <= log.collected.get(origin) && !isInBacklog) return true;
   let holders = 0;
   for (const { name, id } of membership.configuration.members) {
     const peer = peers.get(name);

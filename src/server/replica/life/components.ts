@@ -9,7 +9,8 @@ import type { AddressSource } from '../../../platform/runtime/address-book.js';
 import type { MemberAddress } from '../../../wire/messages.js';
 import type { ReplicaComponents, ReplicaSettings } from '../components.js';
 
-export interface LifeComponents extends Omit<ReplicaComponents, 'journal' | 'database'> {
+export interface LifeComponents
+  extends Omit<ReplicaComponents, 'journal' | 'backlog' | 'database'> {
   readonly place: ReplicaPlace;
   /** The database for the state of this identity. */
   readonly openDatabase: (member: MemberId) => Promise<StateDatabase>;

@@ -343,6 +343,7 @@ export class ReplicaLife {
           transport: this.#door.transport(),
           journal,
           history: residence.history,
+          backlog: residence.backlog,
           database,
           loading,
           newSpool: () => place.newSpool(),

@@ -7,18 +7,43 @@ import { keyOf, type LogRecord, type UpdateBody } from '../../../log/record.js';
 import type { ReplicaEffect } from '../../../replica/interface/effects.js';
 import { compactableUpdates } from '../../../replica/gossip/compaction.js';
 import type { ReplicaState } from '../../../replica/state.js';
+import type { BacklogContents } from '../../../wire/backlog.js';
 import type { IdentityEnd } from '../components.js';
 
 /** Describes the end of an identity, and what the next identity inherits. */
-export function identityEnd(
+export async function identityEnd(
   state: ReplicaState,
   { reason, message, finals }: Extract<ReplicaEffect, { kind: 'end' }>,
-): IdentityEnd {
+  backlog: AsyncIterable<BacklogContents>,
+): Promise<IdentityEnd> {
   const others = [...state.peers.values()].map(({ name, address }) => ({ name, address }));
   // Other replicas of a cut-off site may be retired too, and this log may hold the last copy of their records.
   const wasCutOff = reason === 'retired' || state.membership.isRetired(state.self.memberId);
-  const records = unsharedUpdates(state, finals, wasCutOff ? compactableUpdates(state) : undefined);
-  return { reason, message, records, lost: lostForcedUpdates(state, finals), others };
+  const newer = unsharedUpdates(state, finals, wasCutOff ? compactableUpdates(state) : undefined);
+  const older = await unsharedInBacklog(state, finals, wasCutOff, backlog);
+  const lost = [...older.lost, ...lostForcedUpdates(state, finals)];
+  return { reason, message, records: [...older.records, ...newer], lost, others };
+}
+
+/** Selects from the part of the logs that only the backlog has (rule A38). */
+async function unsharedInBacklog(
+  { log, forced, membership, self }: ReplicaState,
+  finals: readonly Final[],
+  withPeers: boolean,
+  backlog: AsyncIterable<BacklogContents>,
+): Promise<Pick<IdentityEnd, 'records' | 'lost'>> {
+  const counts = new Map(finals.map(({ origin, final }) => [origin, final]));
+  const lastKept = counts.get(membership.order) ?? Number.POSITIVE_INFINITY;
+  const isWanted = ({ origin, seq }: LogRecord): boolean =>
+    !log.contains(origin, seq) &&
+    !membership.dropped.has(origin) &&
+    (memberOf(origin) === self.memberId ? seq > (counts.get(origin) ?? 0) : withPeers);
+  const [records, lost]: [LogRecord[][], UpdateBody[][]] = [[], []];
+  for await (const { records: all, entries } of backlog) {
+    records.push(all.filter(isWanted));
+    lost.push(bodiesIn(entries.filter(({ seq }) => lastKept < seq && seq <= forced.log.base)));
+  }
+  return { records: records.flat(), lost: lost.flat() };
 }
 
 /**

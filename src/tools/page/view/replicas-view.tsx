@@ -2,6 +2,7 @@
 
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { MemberStatus } from '../../../browser.js';
+import { backlogNotes, lagNote } from '../../../client/lag-notes.js';
 import {
   absenceNotes,
   clockWarnings,
@@ -60,11 +61,13 @@ export function ReplicasView({ cluster }: { cluster: Cluster }) {
           <p>{DIVERGENCE_REMEDY}</p>
         </div>
       )}
-      {[...absenceNotes(members), ...clockWarnings(members)].map((warning) => (
-        <p key={warning} class="trouble">
-          {warning}
-        </p>
-      ))}
+      {[...absenceNotes(members), ...backlogNotes(members), ...clockWarnings(members)].map(
+        (warning) => (
+          <p key={warning} class="trouble">
+            {warning}
+          </p>
+        ),
+      )}
       {sitesOf(cluster).map((site) => (
         <SiteView key={site.zone} cluster={cluster} site={site} />
       ))}
@@ -206,6 +209,7 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
     }
     await cluster.look();
   };
+  const lag = lagNote(cluster.status?.members ?? [], name);
   const isGone = status.value === 'UNREACHABLE';
   return (
     <li class={isGone || status.value === 'OFFLINE' ? 'gone' : ''} data-replica={name}>
@@ -234,6 +238,7 @@ function ReplicaView({ cluster, member }: { cluster: Cluster; member: MemberStat
         </select>
       </div>
       {valueTS === null ? <p class="timestamp">unknown</p> : <Timestamp entries={valueTS} />}
+      {lag === null ? null : <p class="hint">{lag}</p>}
       {waitsFor === null ? null : <p class="hint">waits for {waitsFor}</p>}
       <Buttons cluster={cluster} name={name} breaks={FAULTS} switches={['silent', 'cutOff']} />
       {trouble === null ? null : <p class="trouble">{trouble}</p>}

@@ -1,12 +1,12 @@
 /**
- * Stores a history as one file for each segment. A file begins with the length of the head and the checksums of head
+ * Stores each segment as one file. A file begins with the length of the head and the checksums of head
  * and content, so a start reads only the heads.
  */
 
 import { open, readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
-import type { HistoryStore, StoredSegment } from '../../platform/ports/history-store.js';
+import type { SegmentStore, StoredSegment } from '../../platform/ports/segment-store.js';
 import {
   ifMissing,
   isUnfinished,
@@ -18,7 +18,7 @@ const PREFIX_BYTES = 12;
 const SUFFIX = '.segment';
 const NAME = /^\d{1,15}\.segment$/;
 
-export class HistoryFolder implements HistoryStore {
+export class SegmentFolder implements SegmentStore {
   readonly #path: string;
   #exists = false;
   #isClosed = false;
@@ -86,7 +86,7 @@ export class HistoryFolder implements HistoryStore {
   }
 
   #change(run: () => Promise<void>): Promise<void> {
-    if (this.#isClosed) return Promise.reject(new Error('the history is closed'));
+    if (this.#isClosed) return Promise.reject(new Error('the segments are closed'));
     this.#changing = run();
     return this.#changing;
   }

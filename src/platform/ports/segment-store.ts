@@ -1,4 +1,4 @@
-/** Stores the segments of a replica's history by number. A segment never changes. Make one call at a time. */
+/** Stores the segments of a replica's history or backlog by number. A segment never changes. Make one change at a time. */
 
 export interface StoredSegment {
   readonly number: number;
@@ -8,7 +8,7 @@ export interface StoredSegment {
   readonly bytes: number;
 }
 
-export interface HistoryStore {
+export interface SegmentStore {
   /** Returns the heads of all segments, in ascending order. */
   list(): Promise<readonly StoredSegment[]>;
   /** Returns a segment's content, or null if it is missing or damaged. */

@@ -1,0 +1,64 @@
+/** Describes absent and lagging members for `status`, the terminal and the page (rule A38). */
+
+import { describeBytes } from '../base/bytes.js';
+import type { PeerLag } from '../base/peer-lag.js';
+import type { MemberStatus } from './api.js';
+
+type Reporter = Pick<MemberStatus, 'name' | 'peerLags' | 'backlog'>;
+
+/** Returns a sentence for each absent or lagging member, and for the backlogs on disk. */
+export const lagNotes = (members: readonly Reporter[]): string[] => [
+  ...members.flatMap(({ name }) => {
+    const note = lagNote(members, name);
+    return note === null ? [] : [`${name} is ${note}`];
+  }),
+  ...backlogNotes(members),
+];
+
+/** Describes one member as its peers see it; null if it is connected and up to date. */
+export function lagNote(members: readonly Reporter[], name: string): string | null {
+  const lags = members
+    .flatMap(({ peerLags = [] }) => peerLags.filter((lag) => lag.name === name))
+    .toSorted((one, other) => other.records - one.records);
+  const connected = lags.filter(({ absentSinceMs }) => absentSinceMs === null);
+  if (connected.length > 0) return catchUpNote(connected.find(({ catchUp }) => catchUp !== null));
+  // The peer that has lost the member last has its newest report.
+  const [last] = lags.toSorted((one, other) => sinceOf(other) - sinceOf(one));
+  return last === undefined ? null : `absent since ${timeOf(sinceOf(last))}, and ${lacks(last)}`;
+}
+
+const sinceOf = ({ absentSinceMs }: PeerLag): number => absentSinceMs ?? 0;
+
+function catchUpNote(lag: PeerLag | undefined): string | null {
+  if (lag?.catchUp == null) return null;
+  const { sinceMs, received } = lag.catchUp;
+  const percent = Math.floor((100 * received) / (received + lag.records));
+  return `catching up since ${timeOf(sinceMs)} (${percent}% done), and ${lacks(lag)}`;
+}
+
+function lacks({ records, oldestMs }: PeerLag): string {
+  if (records === 0) return 'lacks nothing';
+  const count = `lacks ${records.toLocaleString('en-US')} record${records === 1 ? '' : 's'}`;
+  return oldestMs === null ? count : `${count} from ${timeOf(oldestMs)} on`;
+}
+
+function timeOf(ms: number): string {
+  const date = new Date(ms);
+  if (Number.isNaN(date.getTime())) return 'an unknown time';
+  return `${date.toISOString().slice(0, -':00.000Z'.length).replace('T', ' ')} UTC`;
+}
+
+export function backlogNotes(members: readonly Reporter[]): string[] {
+  const sizes = members.flatMap(({ name, backlog }) =>
+    backlog === undefined || backlog.bytes === 0
+      ? []
+      : [`${describeBytes(backlog.bytes)} at ${name}`],
+  );
+  const damages = members
+    .filter(({ backlog }) => backlog?.isDamaged === true)
+    .map(
+      ({ name }) =>
+        `the backlog of ${name} is damaged: keep its data directory, and see "A backlog is damaged" in docs/operating/emergencies.md`,
+    );
+  return sizes.length === 0 ? damages : [`backlog on disk: ${sizes.join(', ')}`, ...damages];
+}

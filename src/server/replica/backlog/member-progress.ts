@@ -1,0 +1,173 @@
+/**
+ * Tracks since when each other member is absent, what it lacks, and how it catches up. An absence can outlast many
+ * starts, so the journal's metadata keep each member's last report.
+ */
+
+import { isReservedOrigin, type MemberId, type Name } from '../../../base/ids.js';
+import type { PeerLag } from '../../../base/peer-lag.js';
+import type { Member } from '../../../log/membership.js';
+import { oldestStampMs } from '../../../log/record.js';
+import type { Journal } from '../../../platform/ports/journal.js';
+import { type MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { decodeSightings, encodeSightings, type Sighting } from '../../../wire/backlog.js';
+import type { ReplicaContext } from '../components.js';
+import { listedAs } from './fetch-answer.js';
+import type { BacklogSegments } from './segments.js';
+
+const SIGHTINGS = 'members-seen';
+
+/** A shorter absence is not stored, and a member that takes less time to get a record does not lag. */
+const NOTABLE_MS = 5000;
+
+/** The reports of connected members are stored this often, for the case of a crash. */
+const SAVE_EVERY_MS = 10 * 60_000;
+
+export async function readSightings(journal: Journal): Promise<readonly Sighting[]> {
+  // Without these reports, a replica only keeps its backlog longer.
+  const bytes = await journal.readMeta(SIGHTINGS).catch(() => null);
+  return bytes === null ? [] : decodeSightings(bytes);
+}
+
+/** A connected member's way to `target`, which this replica held at `targetAtMs`. */
+interface Pursuit {
+  readonly sinceMs: number;
+  readonly from: VectorTimestamp;
+  readonly target: VectorTimestamp;
+  readonly targetAtMs: number;
+  readonly isLagging: boolean;
+}
+
+export class MemberProgress {
+  readonly #context: ReplicaContext;
+  readonly #segments: BacklogSegments;
+  #sightings: Map<MemberId | null, Sighting>;
+  #pursuits = new Map<Name, Pursuit>();
+  readonly #startedAtMs: number;
+  #saved: { readonly atMs: number; readonly absent: string };
+
+  constructor(context: ReplicaContext, segments: BacklogSegments, stored: readonly Sighting[]) {
+    this.#context = context;
+    this.#segments = segments;
+    this.#sightings = new Map(stored.map((sighting) => [sighting.id, sighting]));
+    this.#startedAtMs = context.scheduler.wallMs();
+    this.#saved = { atMs: context.scheduler.monotonicMs(), absent: '' };
+  }
+
+  eachSecond(): void {
+    const { scheduler, onWriteFailure } = this.#context;
+    this.#look();
+    const [atMs, wallMs] = [scheduler.monotonicMs(), scheduler.wallMs()];
+    const absent = [...this.#sightings.values()]
+      .flatMap((sighting) => (wallMs - sighting.atMs >= NOTABLE_MS ? [sighting.id] : []))
+      .join();
+    if (absent === this.#saved.absent && atMs - this.#saved.atMs < SAVE_EVERY_MS) return;
+    this.#saved = { atMs, absent };
+    this.save().catch(onWriteFailure);
+  }
+
+  async save(): Promise<void> {
+    if (this.#sightings.size === 0) return;
+    const bytes = encodeSightings([...this.#sightings.values()]);
+    await this.#context.journal.writeMeta(SIGHTINGS, bytes);
+  }
+
+  /** Returns the latest report that the state covers (rule A13) of each other member and connected learner. */
+  coveredReports(): VectorTimestamp[] {
+    const { membership, self, value, peerByLink } = this.#context.state;
+    const members = membership.electorates.flatMap((each) => each.members);
+    const reports = members.flatMap((member) => {
+      if (member.id === self.memberId) return [];
+      const stored = this.#sightings.get(member.id)?.covered ?? VectorTimestamp.zero;
+      return [this.#peerOf(member)?.covered ?? (stored.leq(value) ? stored : VectorTimestamp.zero)];
+    });
+    return [...reports, ...[...peerByLink.values()].map(({ covered }) => covered)];
+  }
+
+  /** How far each other member is behind this replica, by its latest report. */
+  get lags(): PeerLag[] {
+    const durable = this.#context.state.durable.value();
+    return this.#others.map((member) => {
+      const peer = this.#peerOf(member);
+      const seen = this.#sightings.get(member.id);
+      const held = peer?.timestamp ?? seen?.held ?? VectorTimestamp.zero;
+      const missing = durable.missingFrom(held);
+      const oldestMs = Math.min(...missing.map((range) => this.#writeTimeOf(range)));
+      const isConnected = peer?.link != null;
+      const pursuit = isConnected ? this.#pursuits.get(member.name) : undefined;
+      const records = countOf(missing);
+      return {
+        name: member.name,
+        absentSinceMs: isConnected ? null : (seen?.atMs ?? this.#startedAtMs),
+        records,
+        oldestMs: Number.isFinite(oldestMs) ? oldestMs : null,
+        catchUp:
+          pursuit?.isLagging === true && records > 0
+            ? {
+                sinceMs: pursuit.sinceMs,
+                received: Math.max(0, countOf(durable.missingFrom(pursuit.from)) - records),
+              }
+            : null,
+      };
+    });
+  }
+
+  get #others(): Member[] {
+    const { membership, self } = this.#context.state;
+    return membership.configuration.members.filter(({ name }) => name !== self.name);
+  }
+
+  /** Returns the peer, if this start has met the member. */
+  #peerOf({ name, id }: Member) {
+    const peer = this.#context.state.peers.get(name);
+    return peer?.memberId != null && (id === null || peer.memberId === id) ? peer : undefined;
+  }
+
+  #look(): void {
+    const wallMs = Math.max(0, Math.floor(this.#context.scheduler.wallMs()));
+    const [sightings, pursuits] = [new Map<MemberId, Sighting>(), new Map<Name, Pursuit>()];
+    for (const member of this.#others) {
+      const { id, name } = member;
+      const [peer, seen] = [this.#peerOf(member), this.#sightings.get(id)];
+      if (peer?.link != null) pursuits.set(name, this.#pursuitOf(name, peer.timestamp, wallMs));
+      if (id === null) continue;
+      sightings.set(id, {
+        id,
+        atMs: peer?.link == null ? (seen?.atMs ?? wallMs) : wallMs,
+        held: peer?.timestamp ?? seen?.held ?? VectorTimestamp.zero,
+        covered: peer?.covered ?? seen?.covered ?? VectorTimestamp.zero,
+      });
+    }
+    this.#sightings = sightings;
+    this.#pursuits = pursuits;
+  }
+
+  /** Under load a member always lacks the newest records. It lags until it reaches a target within a short time. */
+  #pursuitOf(name: Name, held: VectorTimestamp, wallMs: number): Pursuit {
+    const { state, scheduler } = this.#context;
+    const [target, targetAtMs] = [state.durable.value(), scheduler.monotonicMs()];
+    const fresh = { sinceMs: wallMs, from: held, target, targetAtMs, isLagging: false };
+    const pursuit = this.#pursuits.get(name);
+    if (pursuit === undefined) return fresh;
+    const isLate = targetAtMs - pursuit.targetAtMs >= NOTABLE_MS;
+    if (!state.membership.normalise(pursuit.target).timestamp.leq(held))
+      return isLate ? { ...pursuit, isLagging: true } : pursuit;
+    return isLate ? { ...pursuit, target, targetAtMs } : fresh;
+  }
+
+  /** Returns about the write time of the first update in a range; infinity if this replica lacks the record. */
+  #writeTimeOf({ origin, from, to }: MissingRange): number {
+    const { log, forced } = this.#context.state;
+    if (log.contains(origin, from)) return oldestStampMs(log.heldBy(origin, from).body);
+    const segment = this.#segments.find((each) => (each === listedAs(origin) ? from : undefined));
+    if (segment !== undefined && segment.oldestMs <= segment.newestMs) return segment.oldestMs;
+    if (!isReservedOrigin(origin)) return Number.POSITIVE_INFINITY;
+    for (let seq = Math.max(from, forced.log.base + 1); seq <= to; seq++) {
+      const entry = forced.log.at(seq);
+      if (entry?.kind === 'update') return entry.body.stamp.physicalMs;
+    }
+    return Number.POSITIVE_INFINITY;
+  }
+}
+
+const countOf = (ranges: readonly MissingRange[]): number =>
+  ranges.reduce((sum, { from, to }) => sum + to - from + 1, 0);
