@@ -103,6 +103,8 @@ export function drawPlan(seed: number): Plan {
   // No seed that a test names draws devices from this stream.
   const offline = random.child('offline-6');
   const devices = offline.chance(1, 3) ? offline.pick([1, 1, 1, 2]) : 0;
+  const backlog = random.child('backlog');
+  const keepsBacklog = backlog.chance(3, 4);
   const plan: Plan = {
     seed,
     minZones: 1,
@@ -130,7 +132,9 @@ export function drawPlan(seed: number): Plan {
     gossipIntervalMs: random.pick([200, 1000]),
     snapshotEvery: random.pick([5, 30, 50_000]),
     logLimit: members === 'founded' ? random.pick([null, 40, 200]) : null,
-    keepsBacklog: random.child('backlog').chance(3, 4),
+    keepsBacklog,
+    // A run is short, so only a tiny limit sends an ordinary absence to the disk.
+    ...(keepsBacklog && members === 'founded' && backlog.chance(1, 2) ? { logLimit: 16 } : {}),
     hasLargeValues,
     hasWatches: random.child('watches-206577').chance(1, 3),
     hasBursts: service === 'kv' && random.child('bursts').chance(1, 2),

@@ -1,5 +1,6 @@
 /** All mutants. A test or a seed must find each of them (`npm run sim:mutants`). */
 
+import { BACKLOG_MUTANTS } from './backlog-mutants.js';
 import { BURST_MUTANTS } from './burst-mutants.js';
 import { GROUP_MUTANTS } from './group-mutants.js';
 import { CHECKPOINT_MUTANTS } from './checkpoint-mutants.js';
@@ -31,6 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SAFEGUARD_MUTANTS,
   ...TABLE_MUTANTS,
   ...CHECKPOINT_MUTANTS,
+  ...BACKLOG_MUTANTS,
   ...BURST_MUTANTS,
   ...GROUP_MUTANTS,
   ...OFFLINE_MUTANTS,

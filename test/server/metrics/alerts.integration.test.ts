@@ -183,7 +183,7 @@ describe('alert rules', () => {
     const rules = [...read('deploy/alerts.yml').matchAll(/- alert: (\w+)/g)].map(
       ([, name]) => name,
     );
-    expect(rules).to.have.length(15);
+    expect(rules).to.have.length(17);
     expect(new Set(CASES.flatMap(({ fires }) => fires))).to.deep.equal(new Set(rules));
   });
 
