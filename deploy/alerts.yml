@@ -113,13 +113,13 @@ groups:
           description: At the quota, updates that add data fail. Delete data, or restart the replicas with a larger --quota.
 
       - alert: HearsayClockWrong
-        expr: abs(hearsay_clock_ahead_seconds) > 10 or hearsay_floor_ahead_seconds > 0
+        expr: abs(hearsay_clock_ahead_seconds) > 10 or hearsay_floor_ahead_seconds > 0 or abs(hearsay_clock_doubted_seconds) > 0
         for: 2m
         labels:
           severity: warning
         annotations:
           summary: The clock of {{ $labels.process }} is or was off by {{ $value | humanizeDuration }}
-          description: Set the clock right. `hearsay status` shows whether the replica rejects updates.
+          description: Check the clock. `hearsay status` shows whether the replica rejects or misdates updates, and the remedy.
 
       # The process decides when a renewal is due, because that depends on the lifetime of the certificate.
       - alert: HearsayCertificateExpiresSoon

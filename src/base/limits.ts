@@ -20,6 +20,11 @@ export const LIMITS = {
   timeoutMs: 60_000,
   /** A write time's lead over the members' median clock. Beyond: INVALID. */
   stampAheadMs: 60_000,
+  /**
+   * The downtime that a replica believes if it starts without a peer; `--max-downtime` sets it. Beyond: write times
+   * continue from the data, with a warning.
+   */
+  downtimeMs: 22 * 3_600_000,
   /** A token. Identity providers add kilobytes of claims. Beyond: rejected. */
   tokenLength: 16 * 1024,
   /** A user's claims as JSON. They travel with each query. Beyond: TOO_LARGE. */

@@ -18,6 +18,15 @@ export function show(value: unknown): string {
 export const shortened = (text: string, length: number): string =>
   text.length <= length ? text : `${text.slice(0, length)}…`;
 
+const HOUR_MS = 3_600_000;
+const DAY_MS = 24 * HOUR_MS;
+
+/** A length of time in rounded words. */
+export function span(ms: number): string {
+  if (ms >= 2 * DAY_MS) return `${Math.round(ms / DAY_MS)} days`;
+  return ms >= 2 * HOUR_MS ? `${Math.round(ms / HOUR_MS)} hours` : `${Math.ceil(ms / 1000)} s`;
+}
+
 /** "did you mean average?", or the whole list when no name is near. `names` must not be empty. */
 export function alternatives(wrong: string, names: readonly string[]): string {
   const near = names.filter((name) => isNear(wrong, name));

@@ -3,14 +3,13 @@
  * diverged states (rule A17).
  */
 
+import { doubtedClockNote } from '../base/doubted-clock.js';
+import { span } from '../base/phrases.js';
 import { recoveryCommand } from '../base/recovery-command.js';
 import type { MemberStatus } from './api.js';
 
 /** A clock that is further than this from the others' is wrong. */
 const CLOCK_WRONG_MS = 10_000;
-
-const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 
 /** Names the replicas whose updates the cluster awaits (rule D10). */
 export const absenceNotes = (members: readonly MemberStatus[]): string[] =>
@@ -40,7 +39,8 @@ export function clockWarnings(members: readonly MemberStatus[]): string[] {
   return [...members.flatMap(wrongClock), ...floorsAhead(members), ...stampsAhead(members)];
 }
 
-function wrongClock({ name, clockAheadMs }: MemberStatus): string[] {
+function wrongClock({ name, clockAheadMs, clockDoubtedMs = 0 }: MemberStatus): string[] {
+  if (clockDoubtedMs !== 0) return [doubtedClockNote(name, clockDoubtedMs)];
   if (clockAheadMs === null || Math.abs(clockAheadMs) <= CLOCK_WRONG_MS) return [];
   const side = clockAheadMs > 0 ? 'ahead of' : 'behind';
   return [
@@ -67,11 +67,6 @@ function stampsAhead(members: readonly MemberStatus[]): string[] {
   return [
     `write times are ${span(aheadMs)} ahead of the clocks; updates work, but check the clocks`,
   ];
-}
-
-function span(ms: number): string {
-  if (ms >= 2 * DAY_MS) return `${Math.round(ms / DAY_MS)} days`;
-  return ms >= 2 * HOUR_MS ? `${Math.round(ms / HOUR_MS)} hours` : `${Math.ceil(ms / 1000)} s`;
 }
 
 export type StateReport = Pick<

@@ -51,6 +51,7 @@ export const DEFAULT_TUNING: ReplicaTuning = {
   gossip: 'on',
   gossipIntervalMs: 1000,
   gossipPauseMs: 20,
+  maxDowntimeMs: LIMITS.downtimeMs,
   resultTtlMs: RESULT_TTL_MS,
   logLimit: LIMITS.logRecords,
   logBytesLimit: LIMITS.logBytes,

@@ -264,6 +264,11 @@ export const REPLICA_FLAGS = {
     `updates to keep in memory for absent members; more wait on disk (default: ${LIMITS.logRecords})`,
     wholeNumber(100, 100_000_000),
   ),
+  maxDowntimeMs: flag(
+    '--max-downtime DURATION',
+    `after a start without a peer, believe a clock that shows up to this much downtime (default: ${LIMITS.downtimeMs / HOUR_MS}h)`,
+    keepingTime,
+  ),
   keepHistoryMs: flag(
     '--keep-history DURATION',
     'keep executed updates this long for "hearsay changes", such as 7d (default: keep none)',

@@ -21,7 +21,7 @@ const LOGICAL_MAX = 2 ** 32 - 1;
 export const PHYSICAL_MAX_MS = 36 ** 9 - 1;
 
 /**
- * A clock that no second clock confirms is believed up to this far ahead of the stored data. It is half of the
+ * A front end believes a replica's time up to this far ahead of its own clock and the stored data. It is half of the
  * time for which results are kept, so a stamp by such a clock expires no recent update.
  */
 export const UNCONFIRMED_LEAD_MS = 12 * 3_600_000;

@@ -6,7 +6,6 @@
  */
 
 import { LIMITS } from '../../base/limits.js';
-import { UNCONFIRMED_LEAD_MS } from '../../timestamp/stamp.js';
 import type { GossipState, Peer } from './state.js';
 import type { Turn } from './turn.js';
 
@@ -35,7 +34,12 @@ export function trustedTime(
   if (provenOffsetMs === null) return wallMs;
   // A replica that starts alone cannot tell a long downtime from a clock that is ahead.
   const provenMs = Math.floor(nowMs + provenOffsetMs);
-  return wallMs - provenMs <= UNCONFIRMED_LEAD_MS ? wallMs : provenMs;
+  return wallMs - provenMs <= state.tuning.maxDowntimeMs ? wallMs : provenMs;
+}
+
+/** How far this replica's clock is ahead of the trusted time while no member can decide between them, ms. Else 0. */
+export function clockDoubtedMs(state: GossipState, nowMs: number): number {
+  return heardOffsets(state).length > 0 ? 0 : wallAt(state, nowMs) - trustedTime(state, nowMs);
 }
 
 /** Returns the trusted time without recent jumps ahead. Replicas on one machine agree on a wrong clock, too. */

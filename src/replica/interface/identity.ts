@@ -11,6 +11,8 @@ export interface ReplicaTuning {
   readonly gossipIntervalMs: number;
   /** The least time between two gossip messages to a peer that asks for nothing, ms; 0: none. */
   readonly gossipPauseMs: number;
+  /** Until the replica hears a member, it believes its clock up to this far ahead of its data (rule A31). */
+  readonly maxDowntimeMs: number;
   /** How long results of forced operations are kept; the same at all replicas. @default 24 hours */
   readonly resultTtlMs: number;
   /** Bounds the updates of each log in memory (rule A13). @default `LIMITS.logRecords` */

@@ -122,6 +122,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
           quotaBytes,
           gossip: options.gossip,
           gossipIntervalMs: options.gossipIntervalMs,
+          maxDowntimeMs: options.maxDowntimeMs ?? DEFAULT_TUNING.maxDowntimeMs,
           recoversPair: options.ownsAll || options.members.length > 0,
           trace: options.gossipLog === 'on',
         },

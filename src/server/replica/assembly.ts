@@ -1,6 +1,6 @@
 /** Builds the parts of a replica's driver, and connects them with each other. */
 
-import { clockAheadMs } from '../../replica/gossip/clocks.js';
+import { clockAheadMs, clockDoubtedMs } from '../../replica/gossip/clocks.js';
 import { queueLength } from '../../replica/load.js';
 import type { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import { foundedCluster } from '../shared/handshake.js';
@@ -153,6 +153,7 @@ export function assemble(
     eventLog,
     eventRelay,
     { eachSecond: () => clockWarning.check(clockAheadMs(state)) },
+    { eachSecond: () => clockWarning.checkDoubt(clockDoubtedMs(state, scheduler.monotonicMs())) },
   ];
   return {
     ...context,

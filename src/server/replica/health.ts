@@ -1,5 +1,6 @@
 /** Tracks the health of a replica: its load, which decides its status, and its clock (rules H). */
 
+import { doubtedClockNote } from '../../base/doubted-clock.js';
 import type { Random } from '../../base/random.js';
 import type { EventSink } from '../../platform/ports/event-sink.js';
 import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
@@ -9,6 +10,9 @@ import type { ReplicaStatus, SetStatus, StatusValue } from '../../wire/messages.
 /** How often the load is sampled while the status is about to change, and otherwise. */
 const CHANGING_PERIOD_MS = 300;
 const CALM_PERIOD_MS = 1000;
+
+/** A starting replica doubts its clock for up to this many checks before it has reached its peers. */
+const DOUBTS_BEFORE_WARNING = 3;
 
 interface StatusKeeperInit {
   readonly scheduler: Scheduler;
@@ -158,10 +162,20 @@ export class ClockWarning {
   #wasWrong = false;
   /** The difference in the latest log line; 0 if the clock was right. */
   #loggedMs = 0;
+  /** The checks in a row that found the clock doubted. */
+  #doubts = 0;
 
   constructor(name: string, sink: Pick<EventSink, 'say'>) {
     this.#name = name;
     this.#sink = sink;
+  }
+
+  checkDoubt(doubtedMs: number): void {
+    if (doubtedMs === 0 && this.#doubts >= DOUBTS_BEFORE_WARNING)
+      this.#sink.say('info', `${this.#name} knows the time again`);
+    this.#doubts = doubtedMs === 0 ? 0 : this.#doubts + 1;
+    if (this.#doubts === DOUBTS_BEFORE_WARNING)
+      this.#sink.say('warn', doubtedClockNote(this.#name, doubtedMs));
   }
 
   /** `aheadMs` is null while no other member is heard. */

@@ -132,6 +132,11 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     ({ figures }) => figures.clockAheadMs / 1000,
   ),
   gauge(
+    'hearsay_clock_doubted_seconds',
+    'How far the clock here is ahead of the time that this replica uses, while it hears no member; negative: behind.',
+    ({ figures }) => figures.clockDoubtedMs / 1000,
+  ),
+  gauge(
     'hearsay_floor_ahead_seconds',
     'How far the oldest write time that this replica accepts is in the future. Above 0, causal updates expire here.',
     ({ figures }) => figures.floorAheadMs / 1000,

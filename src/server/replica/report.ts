@@ -3,7 +3,7 @@
 import { nameOf } from '../../base/ids.js';
 import type { PeerLag } from '../../base/peer-lag.js';
 import { HEARSAY_VERSION } from '../../compat/capabilities.js';
-import { clockAheadMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
+import { clockAheadMs, clockDoubtedMs, stampsAheadMs } from '../../replica/gossip/clocks.js';
 import { logBytes } from '../../replica/gossip/compaction.js';
 import { floorAheadMs } from '../../replica/gossip/horizon.js';
 import { isMember, toldEpoch } from '../../replica/gossip/label.js';
@@ -50,6 +50,7 @@ export function replicaReport(replica: Assembly, withHash: boolean): Record<stri
     limitsOff: watchdog?.whyOff ?? null,
     counted: state.counted,
     clockAheadMs: clockAheadMs(state),
+    clockDoubtedMs: clockDoubtedMs(state, loop.nowMs()),
     floorAheadMs: floorAheadMs(state, loop.nowMs()),
     stampsAheadMs: stampsAheadMs(state, loop.nowMs()),
     role: state.forced.role === 'primary' ? 'primary' : 'backup',
@@ -106,6 +107,7 @@ export function replicaFigures(replica: Assembly) {
     viewNumber: state.forced.log.view.n,
     isPrimary: state.forced.role === 'primary',
     clockAheadMs: clockAheadMs(state) ?? 0,
+    clockDoubtedMs: clockDoubtedMs(state, scheduler.monotonicMs()),
     floorAheadMs: floorAheadMs(state, scheduler.monotonicMs()),
     stampsAheadMs: stampsAheadMs(state, scheduler.monotonicMs()),
     earlyRecords: state.early.size,

@@ -21,6 +21,7 @@ const up = of('up', 'instance="10.0.0.1:7200"');
 const lag = of('hearsay_member_lag_seconds', 'process="rm-1",member="rm-2"');
 const diverged = of('hearsay_member_diverged', 'process="rm-1",member="rm-2"');
 const clock = of('hearsay_clock_ahead_seconds', 'process="rm-1"');
+const doubted = of('hearsay_clock_doubted_seconds', 'process="rm-1"');
 const floor = of('hearsay_floor_ahead_seconds', 'process="rm-1"');
 const primary = of('hearsay_primary', 'process="rm-1"');
 const free = of('hearsay_disk_free_bytes', 'process="rm-1"');
@@ -112,6 +113,7 @@ const CASES: readonly Case[] = [
   },
   { when: 'states differ', but: { [diverged]: '1x40' }, fires: ['HearsayReplicasDiverged'] },
   { when: 'a clock is behind', but: { [clock]: '-11x40' }, fires: ['HearsayClockWrong'] },
+  { when: 'a clock is doubted', but: { [doubted]: '90000x40' }, fires: ['HearsayClockWrong'] },
   { when: 'a floor is ahead', but: { [floor]: '3600x40' }, fires: ['HearsayClockWrong'] },
   {
     when: 'a certificate is due for renewal',
