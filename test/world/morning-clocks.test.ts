@@ -20,7 +20,7 @@ const service = defineService({
     price: {
       about: 'Returns the price and its time',
       args: z.object({}),
-      run: (db) => db.get('SELECT price, atMs FROM prices'),
+      run: (db) => db.get('SELECT price, atMs FROM prices') ?? null,
     },
   },
   updates: {
