@@ -11,6 +11,7 @@ import type {
   Transport,
 } from '../../src/platform/ports/transport.js';
 import { ForwardingConnection } from '../../src/platform/transport/forwarding-connection.js';
+import { SliceReader } from '../../src/server/shared/pacing/slice-reader.js';
 import { decodeFrame, encodeFrames } from '../../src/wire/codec.js';
 import { DeltaReader } from '../../src/wire/delta-frames.js';
 import type { Message } from '../../src/wire/messages.js';
@@ -61,6 +62,12 @@ export class TappedTransport implements Transport {
   }
 }
 
+/** A tap sees the messages of a sliced frame in place of its last slice. */
+function unsliced(reader: SliceReader, messages: readonly Message[]): readonly Message[] {
+  const frame = messages[0]?.kind === 'slice' ? reader.read(messages[0]) : null;
+  return frame === null ? messages : decodeFrame(frame);
+}
+
 class TappedConnection extends ForwardingConnection {
   readonly #outgoing: TappedDirection;
 
@@ -86,6 +93,7 @@ class TappedDirection {
   readonly #tap: Tap;
   readonly #hook: 'onSend' | 'onReceive';
   readonly #deltas = new DeltaReader();
+  readonly #slices = new SliceReader();
   /** After a dropped frame the tap passes whole frames, so that no later delta is lost with its base. */
   #hasDropped = false;
 
@@ -101,7 +109,7 @@ class TappedDirection {
     const whole = this.#deltas.read(frame);
     if (whole === null) return [frame];
     const messages = decodeFrame(whole);
-    if (keeps?.(messages) === false) {
+    if (keeps?.(unsliced(this.#slices, messages)) === false) {
       this.#hasDropped = true;
       return [];
     }

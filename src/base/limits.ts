@@ -188,6 +188,8 @@ export const LIMITS = {
   reconnectMaxMs: 2000,
   /** Output that a peer has not read. Beyond: closed. */
   bufferedBytes: 32 * 1024 * 1024,
+  /** One slice of a frame between servers. Beyond: another slice. */
+  sliceBytes: 64 * 1024,
   /** Announced front ends. They fit into one message. Beyond: omitted. */
   frontendsTold: 256,
   /** A service's deflated signature. Three fit into a hello. Beyond: schemas are omitted. */

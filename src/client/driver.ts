@@ -193,6 +193,8 @@ export class SessionDriver {
           this.#loop.handle({ kind: 'message', message, nowMs: this.#loop.nowMs() });
         else if (message.kind === 'failed') this.batches.end(message.requestId, errorOf(message));
         return;
+      case 'in-transit':
+        return this.#loop.handle({ kind: 'heard', nowMs: this.#loop.nowMs() });
       case 'changes':
         return this.batches.onPiece(message);
       case 'frontends': {

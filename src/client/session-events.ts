@@ -86,6 +86,7 @@ export type SessionEvent = {
   | { readonly kind: 'cluster-changed'; readonly session: SessionId; readonly why: string }
   /** The session's cluster was restored from a backup. */
   | { readonly kind: 'cluster-restored'; readonly why: string }
+  | { readonly kind: 'heard' }
   | { readonly kind: 'message'; readonly message: SessionMessage }
   /** The list of front ends has changed. */
   | { readonly kind: 'frontends'; readonly hasOthers: boolean }

@@ -73,6 +73,9 @@ export function stepSession(state: SessionState, event: SessionEvent): SessionEf
     case 'cluster-restored':
       onClusterRestored(turn, event.why);
       break;
+    case 'heard':
+      state.lastHeardMs = event.nowMs;
+      break;
     case 'message':
       onMessage(turn, event.message);
       break;

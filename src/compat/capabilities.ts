@@ -39,6 +39,7 @@ const CAPABILITIES = {
     postponedRuns: '0.2.0', // A23
     checkedBursts: '0.2.0', // A27
     hearsayVersion: '0.2.0',
+    pacing: 'next', // A36
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {

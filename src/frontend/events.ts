@@ -43,6 +43,13 @@ export type FrontendEvent = {
     }
   | { readonly kind: 'replica-down'; readonly link: LinkId }
   | { readonly kind: 'round-trip'; readonly link: LinkId; readonly roundTripMs: number }
+  /** A transfer to or from a distant replica has begun, progressed or ended (rule A36). */
+  | {
+      readonly kind: 'flow';
+      readonly link: LinkId;
+      readonly isSending: boolean;
+      readonly isReceiving: boolean;
+    }
   /** The front end has left its cluster for another cluster, which its clients have not seen. */
   | { readonly kind: 'cluster-left' }
   /** A replica has reported its configuration. It always does so before it answers in that epoch (rules C). */
@@ -94,5 +101,6 @@ export type FrontendEffect =
       readonly client: LinkId;
       readonly message: Updated | TrackedAnswer | Failed | Postponed | Restamp;
     }
+  | { readonly kind: 'in-transit'; readonly client: LinkId }
   | { readonly kind: 'wake'; readonly atMs: number }
   | { readonly kind: 'trace'; readonly trace: Trace };

@@ -21,6 +21,7 @@ import {
   type PendingForced,
   type Replica,
 } from './state.js';
+import { isInTransit } from './transfers.js';
 import {
   describeReach,
   fail,
@@ -204,7 +205,7 @@ export function tickForced(turn: Turn, pending: PendingForced): void {
   forgiveDeclined(pending, nowMs);
   if (nowMs >= pending.hedgeAtMs) {
     pending.hedgeAtMs = nowMs + Math.max(state.hedgeAfterMs, ASK_AGAIN_MS);
-    askMore(turn, pending, 1);
+    if (!isInTransit(turn, pending)) askMore(turn, pending, 1);
   }
   advanceForced(turn, pending);
 }

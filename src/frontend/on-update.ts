@@ -43,6 +43,7 @@ import {
   type PendingUpdate,
   type Replica,
 } from './state.js';
+import { isInTransit } from './transfers.js';
 import {
   closeCall,
   newAsking,
@@ -292,7 +293,7 @@ export function tickUpdate(turn: Turn, pending: PendingUpdate): void {
   }
   if (nowMs >= pending.hedgeAtMs) {
     pending.hedgeAtMs = nowMs + state.hedgeAfterMs;
-    askMore(turn, pending, 1);
+    if (!isInTransit(turn, pending)) askMore(turn, pending, 1);
   }
   advanceUpdate(turn, pending);
 }

@@ -80,6 +80,9 @@ export interface Replica {
   /** How long updates have waited for the replica beyond the round trip, and when. 0 unless it lags (rules H). */
   lagMs: number;
   laggedAtMs: number;
+  /** Until when slices count as in transit to the replica, and when waiting clients last got a notice (rule A36). */
+  sendsUntilMs: number;
+  noticedAtMs: number;
   /** What any replica had reported by this replica's last heartbeat, and whether it lacked the previous such set. */
   shouldHold: VectorTimestamp;
   isBehind: boolean;
@@ -455,6 +458,8 @@ export function unknownReplica(name: Name): Replica {
     rankedMs: Number.POSITIVE_INFINITY,
     lagMs: 0,
     laggedAtMs: 0,
+    sendsUntilMs: Number.NEGATIVE_INFINITY,
+    noticedAtMs: Number.NEGATIVE_INFINITY,
     shouldHold: VectorTimestamp.zero,
     isBehind: false,
     tier: 0,

@@ -57,6 +57,7 @@ import {
 } from './state.js';
 import { hearClock, hearStamp, newRestamping, plausibleTime } from './stamps.js';
 import { assignTiers, onRoundTrip } from './tiers.js';
+import { onFlow } from './transfers.js';
 import {
   callsOf,
   closeCall,
@@ -83,6 +84,9 @@ export function step(state: FrontendState, event: FrontendEvent): FrontendEffect
       break;
     case 'replica-down':
       onReplicaDown(turn, event.link);
+      break;
+    case 'flow':
+      onFlow(turn, event);
       break;
     case 'round-trip':
       onRoundTrip(state, event.link, event.roundTripMs);

@@ -318,15 +318,21 @@ export const bytesOfEntry = (entry: ForcedEntry): number =>
   entry.kind === 'update' ? bytesOf(entry.body.args) : 0;
 
 /** Returns as many entries as fit into one message, and at least one. */
-export function asManyAsFit(entries: readonly ForcedEntry[]): readonly ForcedEntry[] {
+export function asManyAsFit(
+  entries: readonly ForcedEntry[],
+  mostWeight: number = LIMITS.gossipBytes,
+): readonly ForcedEntry[] {
   let bytes = 0;
   for (const [index, entry] of entries.entries()) {
     if (index === LIMITS.gossipRecords) return entries.slice(0, index);
-    if (entry.kind === 'update') bytes += weightOf(entry.body) + weightOfPast(entry.prev);
-    if (index > 0 && bytes > LIMITS.gossipBytes) return entries.slice(0, index);
+    bytes += weightOfEntry(entry);
+    if (index > 0 && bytes > mostWeight) return entries.slice(0, index);
   }
   return entries;
 }
+
+export const weightOfEntry = (entry: ForcedEntry): number =>
+  entry.kind === 'update' ? weightOf(entry.body) + weightOfPast(entry.prev) : 0;
 
 export const bodiesIn = (entries: readonly ForcedEntry[]): UpdateBody[] =>
   entries.flatMap((entry) => (entry.kind === 'update' ? [entry.body] : []));

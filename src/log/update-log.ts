@@ -337,12 +337,13 @@ export class UpdateLog {
     return [...bodies];
   }
 
-  /** The bodies of all updates that were executed. */
-  executedBodies(): RecordBody[] {
+  /** The bodies of all executed updates, except those that a compaction up to `base` would free. */
+  executedBodies(base: number = this.#base): RecordBody[] {
     const bodies = new Set<RecordBody>();
     for (const updates of this.#updates.values()) {
       for (const held of updates.values()) {
-        for (const { body, executed } of held) if (executed) bodies.add(body);
+        for (const { body, executed, positions } of held)
+          if (executed && (positions.at(-1) ?? base) >= base) bodies.add(body);
       }
     }
     return [...bodies];

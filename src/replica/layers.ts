@@ -22,6 +22,7 @@ import {
   switchGossip,
 } from './gossip/gossip.js';
 import { afterFetched, onFetch, onFetched } from './gossip/on-fetch.js';
+import { onOffer, onPulling, tendPulls } from './gossip/pull.js';
 import { onQueryArrival } from './gossip/queries.js';
 import { refuseFalseRepeat } from './gossip/repeats.js';
 import { resubmit } from './gossip/resubmit.js';
@@ -30,6 +31,7 @@ import { onSearched } from './gossip/spilled-updates.js';
 import { executeStable, recordsDurable } from './gossip/stability.js';
 import type { Label, Ticket } from './gossip/state.js';
 import { fetchBeforeEarly, fetchForEarly, storeReady } from './gossip/store.js';
+import { onFlow } from './gossip/transfers.js';
 import { onUpdates } from './gossip/updates.js';
 import { cancelWaiting, expireWaiting } from './gossip/waiting.js';
 import {
@@ -85,11 +87,14 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
   const { state, nowMs } = turn;
   switch (event.kind) {
     case 'link-up':
-      return onLinkUp(turn, event.link, event.counterpart);
+      return onLinkUp(turn, event.link, event.counterpart, event.batchBytes);
     case 'link-down':
       return onLinkDown(turn, event.link);
     case 'round-trip':
-      return onRoundTrip(turn, event.link, event.roundTripMs);
+      return onRoundTrip(turn, event.link, event.roundTripMs, event.isSettled);
+    case 'flow':
+      onFlow(turn, event);
+      return tendPulls(turn);
     case 'update': {
       const { link, request, body, objection, wallMs } = event;
       if (!isTaken(turn, link, request.requestId, 'update')) return;
@@ -158,7 +163,7 @@ const ABOUT_RECORDS: ReadonlySet<MessageEvent['message']['kind']> = new Set([
 /** Whether an event concerns only the gossip layer, unless a higher layer waits for records. */
 export function isAboutRecords(event: ReplicaEvent): boolean {
   if (event.kind === 'update') return event.ordering === 'causal';
-  if (event.kind === 'group') return true;
+  if (event.kind === 'group' || event.kind === 'flow') return true;
   if (event.kind === 'durable') return event.transitions === 0;
   return event.kind === 'message' && ABOUT_RECORDS.has(event.message.kind);
 }
@@ -240,6 +245,7 @@ function onTick(turn: ReplicaTurn): void {
   antiEntropy(turn);
   if (heartbeatWhenDue(turn)) tendMembership(turn);
   expireWaiting(turn);
+  tendPulls(turn);
   retryFetches(turn);
   fetchForEarly(turn);
 }
@@ -283,6 +289,10 @@ function onPeerMessage(turn: ReplicaTurn, peer: MemberPeer, message: PeerMessage
       return onGossip(turn, peer, message);
     case 'gossip-acknowledged':
       return onGossipAcknowledged(turn, peer, message);
+    case 'offer':
+      return onOffer(turn, peer, message.upTo);
+    case 'pulling':
+      return onPulling(turn, peer, message.upTo);
     case 'fetch':
       return onFetch(turn, peer, message, committedIn(turn, message.ranges));
     case 'fetched': {

@@ -6,7 +6,10 @@ import type { Counterpart, LinkId } from './interface/events.js';
 import { updateCounted } from './gossip/counted.js';
 import { refetchFrom, retryFetches } from './gossip/fetch.js';
 import { gossipToAll, startOver } from './gossip/gossip.js';
+import { tendPulls } from './gossip/pull.js';
+import { isDistant } from './gossip/state.js';
 import { noteTold } from './gossip/timestamp-table.js';
+import { noTransfers } from './gossip/transfers.js';
 import { dropWaitingOf } from './gossip/waiting.js';
 import { endQuiet, sendHeartbeat } from './heartbeat.js';
 import { areBothForming, noteStart, objectionTo, refuseStart } from './members/fence.js';
@@ -21,7 +24,12 @@ import { dropAskersOf } from './order/pending.js';
 import { onPrimaryGone, probePrimary } from './order/failure-detector.js';
 import type { ReplicaTurn } from './state.js';
 
-export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpart): void {
+export function onLinkUp(
+  turn: ReplicaTurn,
+  link: LinkId,
+  counterpart: Counterpart,
+  batchBytes: number | null = null,
+): void {
   const { state } = turn;
   if (counterpart.role === 'frontend') {
     const { name, address, stamps } = counterpart;
@@ -73,6 +81,7 @@ export function onLinkUp(turn: ReplicaTurn, link: LinkId, counterpart: Counterpa
   peer.uncovered = null;
   noteTold(turn, peer);
   peer.gossipAtMs = 0;
+  peer.transfers = noTransfers(batchBytes);
   peer.inFlight = [];
   peer.owedSerial = null;
   peer.sentUpTo = state.durableLength;
@@ -115,15 +124,25 @@ export function onLinkDown(turn: ReplicaTurn, link: LinkId): void {
   peer.inFlight = [];
   peer.owedSerial = null;
   trace(turn, () => ({ event: 'disconnected', to: peer.name }));
+  peer.transfers = noTransfers();
+  tendPulls(turn);
   refetchFrom(turn, peer.name);
   probePrimary(turn);
   endQuiet(turn);
   forgetStrangers(state);
 }
 
-export function onRoundTrip({ state }: ReplicaTurn, link: LinkId, roundTripMs: number): void {
+export function onRoundTrip(
+  { state }: ReplicaTurn,
+  link: LinkId,
+  roundTripMs: number,
+  isSettled = true,
+): void {
   const peer = state.peerByLink.get(link);
-  if (peer !== undefined) peer.roundTripMs = roundTripMs;
+  if (peer === undefined) return;
+  // The first pings on a thin link wait behind hellos.
+  const knownMs = !isSettled && isDistant(peer) ? peer.roundTripMs : null;
+  peer.roundTripMs = Math.min(roundTripMs, knownMs ?? roundTripMs);
 }
 
 /** A new connection, perhaps of a new start, perhaps with a new disk. */
@@ -132,6 +151,7 @@ function onPeerStart(
   peer: MemberPeer,
   { memberId, origin }: Extract<Counterpart, { role: 'replica' }>,
 ): void {
+  peer.stateDueAtMs = Number.NEGATIVE_INFINITY;
   peer.sentEntries = turn.state.forced.durable.op;
   if (peer.origin !== origin) {
     forgetVotesOf(turn, peer.name);

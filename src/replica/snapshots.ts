@@ -3,7 +3,7 @@
 import { type ForcedEntry, ForcedLog, type KeptOrder } from '../log/forced-log.js';
 import type { Configuration } from '../log/membership.js';
 import { causalPart } from '../timestamp/vector-timestamp.js';
-import { releasedUpdates } from './gossip/compaction.js';
+import { compactableUpdates, releasedUpdates } from './gossip/compaction.js';
 import { releasedEntries } from './order/committed.js';
 import type { ReplicaState, SnapshotState } from './state.js';
 
@@ -54,7 +54,11 @@ export function snapshotForJoiner(state: ReplicaState): SnapshotState {
       ...{ ...order, entries, view, lnv: view },
       ...{ mayVote: true, promises: 0, notes: [], halted: '' },
     },
-    log: { base: 0, collected: causalPart(value.value()), bodies: log.executedBodies() },
+    log: {
+      base: 0,
+      collected: causalPart(value.value()),
+      bodies: log.executedBodies(compactableUpdates(state)),
+    },
   };
 }
 

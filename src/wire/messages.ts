@@ -50,6 +50,7 @@ import { HELLO_MESSAGES } from './hello-messages.js';
 import { offeredUpdate, record } from './log-fields.js';
 import { MEMBERSHIP_MESSAGES } from './membership-messages.js';
 import { HISTORY_MESSAGES } from './history-messages.js';
+import { PACING_MESSAGES } from './pacing-messages.js';
 import { OVERRUN_MESSAGES } from './overrun-messages.js';
 
 const STATUS_VALUES = ['ACTIVE', 'OVERLOADED', 'OFFLINE'] as const;
@@ -291,6 +292,9 @@ export const MESSAGES = {
   /** Updates may have changed the answers to queries. */
   moved: message(81, 'frontend > client', {}),
 
+  /** A request or its answer is crossing a thin link, so the front end does not count as silent (rule A36). */
+  'in-transit': message(145, 'frontend > client', {}, { since: 7 }),
+
   /** A watch's answer has changed. Sent at most once after each query of the watch. */
   'answer-changed': message(82, 'frontend > client', { id: whole() }, { since: 4 }),
 
@@ -527,9 +531,17 @@ export const MESSAGES = {
       fields<MissingRange>({ origin, from: whole(1), to: whole(1) }),
       4 * LIMITS.timestampEntries,
     ),
+    /** The ranges are all that the sender lacks of an offer. */
+    isPull: since(7, optional(flag)),
   }),
 
-  /** The requested records that the sender holds durably, always with their bodies. */
+  /** The receiver should pull what it lacks of these records and entries (rule A36). */
+  offer: message(143, 'replica > replica', { upTo: timestamp }, { since: 7 }),
+
+  /** The sender is pulling these records from distant peers. An empty timestamp ends the announcement. */
+  pulling: message(144, 'replica > replica', { upTo: timestamp }, { since: 7 }),
+
+  /** The requested records that the sender holds durably. Only a pull gets aliases. */
   fetched: message(44, 'replica > replica', {
     serial: whole(),
     replicaTimestamp: timestamp,
@@ -629,6 +641,7 @@ export const MESSAGES = {
   ),
 
   ...HELLO_MESSAGES,
+  ...PACING_MESSAGES,
   ...FORCED_MESSAGES,
   ...MEMBERSHIP_MESSAGES,
   ...OVERRUN_MESSAGES,

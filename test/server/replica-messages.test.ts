@@ -24,7 +24,15 @@ const FROM_FRONTENDS: readonly MessageKind[] = [
   ] as const),
 ];
 const FROM_REPLICAS: readonly MessageKind[] = [
-  ...(['heartbeat', 'gossip', 'gossip-acknowledged', 'fetch', 'fetched'] as const),
+  ...([
+    'heartbeat',
+    'gossip',
+    'gossip-acknowledged',
+    'fetch',
+    'fetched',
+    'offer',
+    'pulling',
+  ] as const),
   ...(['forward', 'forwarded', 'pre-vote', 'vote', 'vote-answered'] as const),
   ...(['prepare', 'prepare-ok', 'nack', 'get-state', 'state', 'handover'] as const),
   ...(['frozen', 'claim-granted', 'claim-refused', 'retired', 'leave', 'state-check'] as const),

@@ -1,4 +1,5 @@
 import { expect } from 'chai';
+import { UNPACED } from '../../src/platform/runtime/pacing.js';
 import { MemorySpool } from '../../src/base/byte-source.js';
 import type { Name } from '../../src/base/ids.js';
 import { LIMITS } from '../../src/base/limits.js';
@@ -12,7 +13,7 @@ const NEW = { kind: 'get-snapshot', resume: null } as const;
 
 describe('SnapshotDonor', () => {
   /** A donor whose state is filled with the number of times that it was taken. */
-  function open() {
+  function open(batchBytes: readonly number[] = []) {
     const scheduler = new VirtualScheduler();
     const sent: { readonly link: number; readonly part: SnapshotPart }[] = [];
     const answers: (BackupPart | Declined)[] = [];
@@ -34,6 +35,7 @@ describe('SnapshotDonor', () => {
       durable: () => log.durable,
       onFailure: (error) => expect.fail(String(error)),
       links: {
+        flowOf: (link) => ({ ...UNPACED, batchBytes: batchBytes[link] ?? null }),
         reject: (_, error) => rejections.push(error.message),
         send: (link, part) => {
           if (part.kind === 'snapshot-part') sent.push({ link, part });
@@ -60,6 +62,17 @@ describe('SnapshotDonor', () => {
       expect(whole).to.have.length(LIMITS.snapshotPartBytes * 2 + 10);
       return;
     }
+  });
+
+  it('hashes a snapshot that two links share in pieces of different sizes', () => {
+    const { donor, scheduler, sent } = open([100_000, 300_000]);
+    const download = new SnapshotDownload(() => new MemorySpool());
+    donor.onRequest(0, download.request);
+    do {
+      donor.onRequest(1, download.request);
+      pass(scheduler, 10);
+    } while (download.take(sent.at(-1)?.part ?? expect.fail('no piece')) === null);
+    expect(sent.map(({ part }) => part.offset)).to.deep.equal([0, 0, 300_000, 600_000, 900_000]);
   });
 
   it('shows nothing before the log is durable that it reflects', () => {

@@ -17,6 +17,7 @@ import type { Hello, Message, Rejected } from '../../wire/messages.js';
 import { agreedVersion, OLDEST_PROTOCOL } from '../../wire/versions.js';
 import type { LinkDeltas } from './link-deltas.js';
 import { RoundTrip } from './round-trip.js';
+import { type Flow, type LinkPacer, type PacedLink, UNPACED } from './pacing.js';
 import type { LinkTrouble } from './trouble-log.js';
 
 export type LinkId = number;
@@ -31,6 +32,10 @@ export interface LinkHandlers {
   onDown?(link: LinkId): void;
   /** The peer has rejected this process. The link closes next. */
   onRejected?(link: LinkId, rejected: Rejected): void;
+  /** Set by servers. Returns null if links to that role are not paced (rule A36). */
+  newPacer?(link: PacedLink, role: Hello['role']): LinkPacer | null;
+  /** A transfer on a paced link has begun, progressed or ended. */
+  onFlow?(link: LinkId, flow: Flow): void;
   /** Receives protocol errors and lost connections, for the log. */
   onTrouble?(trouble: LinkTrouble): void;
   /** If set, each link that carries heartbeats is measured, and `measure` measures any other link. */
@@ -48,6 +53,7 @@ interface Link {
   readonly id: LinkId;
   readonly connection: Connection;
   outbox: Message[];
+  pacer: LinkPacer | null;
   /** The size of the answers to queries in the outbox. */
   answerBytes: number;
   /** The role of the other end, once its hello was accepted. */
@@ -82,6 +88,8 @@ export class Links {
   #dirty: Link[] = [];
   /** The answers that are given in the place of older peers. They arrive at the end of a flush. */
   readonly #replies: [Link, Message][] = [];
+  /** The links whose pacer has queued data during this flush. */
+  readonly #queued: Link[] = [];
   #nextId: LinkId = 1;
 
   /** Counts of what was sent since the start, bytes by the role of the receiver: for metrics. */
@@ -105,6 +113,7 @@ export class Links {
       id: this.#nextId++,
       connection,
       outbox: [],
+      pacer: null,
       answerBytes: 0,
       role: null,
       name: null,
@@ -137,6 +146,10 @@ export class Links {
     return this.#links.get(id)?.zone ?? null;
   }
 
+  flowOf(id: LinkId): Flow {
+    return this.#links.get(id)?.pacer?.flow ?? UNPACED;
+  }
+
   /** Sends a ping if one is due. */
   measure(id: LinkId): void {
     const link = this.#links.get(id);
@@ -160,7 +173,7 @@ export class Links {
   isCongested(id: LinkId): boolean {
     const link = this.#links.get(id);
     if (link === undefined) return false;
-    return link.answerBytes + link.connection.bufferedBytes >= LIMITS.queueBytes;
+    return link.answerBytes + unsentBytes(link) >= LIMITS.queueBytes;
   }
 
   /** Sends the queued messages: one frame per link, or several if they exceed the frame limits. */
@@ -175,23 +188,34 @@ export class Links {
       // Both replicas of a pair get the same requests.
       if (last === null || !isEncodingOf(last, messages, version))
         last = { messages, version, frames: framesOf(messages, version, this.#handlers) };
-      for (const whole of last.frames) {
-        // Frames that would be cut off anyhow are not queued on top.
-        if (link.connection.bufferedBytes > LIMITS.bufferedBytes) break;
-        const frame = link.deltas?.encode(whole, messages) ?? whole;
-        if (link.role !== null) this.sent.bytes[link.role] += frame.length;
-        this.sent.frames++;
-        link.connection.send(frame);
-      }
+      const urgent = link.pacer?.take(messages, last.frames) ?? null;
+      const frames = urgent === null ? last.frames : framesOf(urgent, version, this.#handlers);
+      for (const frame of frames)
+        this.#sendFrame(link, link.deltas?.encode(frame, urgent ?? messages) ?? frame);
+      link.pacer?.pump();
+      if (urgent !== null) this.#queued.push(link);
       this.sent.messages += messages.length;
-      if (link.connection.bufferedBytes > LIMITS.bufferedBytes) {
+      if (unsentBytes(link) > LIMITS.bufferedBytes) {
         this.reject(link.id, new HearsayError('OVERLOADED', 'this connection reads too slowly'));
       }
     }
     this.#dirty = [];
+    while (this.#queued.length > 0) this.#reportFlow(this.#queued.pop() as Link);
     if (this.#replies.length === 0) return;
     for (const [{ id, role }, reply] of this.#replies.splice(0))
       if (role !== null && this.#links.has(id)) this.#handlers.onMessage(id, reply, role);
+  }
+
+  #sendFrame({ connection, role }: Link, frame: Uint8Array): void {
+    // Frames that would be cut off anyhow are not queued on top.
+    if (connection.bufferedBytes > LIMITS.bufferedBytes) return;
+    if (role !== null) this.sent.bytes[role] += frame.length;
+    this.sent.frames++;
+    connection.send(frame);
+  }
+
+  #reportFlow({ id }: Link): void {
+    if (this.#links.has(id)) this.#handlers.onFlow?.(id, this.flowOf(id));
   }
 
   /** Sends the reason, then closes. UNAVAILABLE is routine and is logged as a detail, not as a warning. */
@@ -208,7 +232,9 @@ export class Links {
   }
 
   close(id: LinkId, reason: CloseReason): void {
-    this.#links.get(id)?.connection.close(reason);
+    const link = this.#links.get(id);
+    if (link?.isRejected === false) link.pacer?.drain();
+    link?.connection.close(reason);
   }
 
   /** Ends a link at once, without waiting for a silent peer to confirm. */
@@ -227,15 +253,17 @@ export class Links {
   }
 
   #onFrame(link: Link, frame: Uint8Array): void {
-    let messages: Message[];
+    let messages: readonly Message[];
+    let joined: readonly Message[] | null;
     try {
       const whole = link.deltas === null ? frame : link.deltas.decode(frame);
       messages = whole === null ? [] : decodeFrame(whole);
+      joined = link.pacer?.receive(messages) ?? null;
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       return this.reject(link.id, isKeyExchange(frame) ? KEYLESS : error);
     }
-    for (const message of messages) {
+    for (const message of joined ?? messages) {
       if (!this.#links.has(link.id) || link.isRejected) return;
       if (message.kind === 'rejected') this.#onRejected(link, message);
       else if (message.kind === 'hello') this.#onHello(link, message);
@@ -245,6 +273,7 @@ export class Links {
         this.reject(link.id, new HearsayError('INVALID', what));
       }
     }
+    if (joined !== null) this.#reportFlow(link);
   }
 
   #onMessage(link: Link, message: Message, from: Hello['role']): void {
@@ -257,13 +286,15 @@ export class Links {
     this.#handlers.onMessage(link.id, message, from);
   }
 
-  #onPong({ id, roundTrip, deltas }: Link, serial: number): void {
+  #onPong({ id, roundTrip, deltas, pacer }: Link, serial: number): void {
     const { roundTrips } = this.#handlers;
     if (roundTrips === undefined || roundTrip === null) return;
     const estimateMs = roundTrip.onPong(serial, roundTrips.nowMs());
     if (estimateMs === null) return;
-    if (roundTrip.isSettled) deltas?.onMeasured(estimateMs);
-    else this.measure(id);
+    if (roundTrip.isSettled) {
+      deltas?.onMeasured(estimateMs);
+      pacer?.onRoundTrip(estimateMs);
+    } else this.measure(id);
     roundTrips.onMeasured(id, estimateMs, roundTrip.isSettled);
   }
 
@@ -283,6 +314,7 @@ export class Links {
     link.name = hello.role === 'client' ? null : hello.name;
     link.zone = 'zone' in hello ? (hello.zone ?? null) : null;
     link.version = agreedVersion(hello.protocol);
+    if (supports(link.version, 'pacing')) link.pacer = this.#newPacer(link, hello.role);
     const refusal = this.#handlers.onHello(link.id, hello);
     // A joiner that wants another cluster was given a wrong address, and the operator should see that.
     const isRoutine = refusal?.code === 'UNAVAILABLE' && hello.role !== 'joiner';
@@ -292,6 +324,14 @@ export class Links {
     if (Deltas !== undefined && hello.role !== 'client')
       link.deltas = new Deltas((request) => this.send(link.id, request));
     link.connection.accepted();
+  }
+
+  #newPacer(link: Link, role: Hello['role']): LinkPacer | null {
+    const paced: PacedLink = {
+      encode: (messages) => framesOf(messages, link.version, this.#handlers),
+      send: (frame) => this.#sendFrame(link, frame),
+    };
+    return this.#handlers.newPacer?.(paced, role) ?? null;
   }
 
   #onClose(link: Link, error: string | null): void {
@@ -310,6 +350,9 @@ export class Links {
     this.#handlers.onTrouble?.({ level, place: name ?? remote, words, line: `${who}${words}` });
   }
 }
+
+const unsentBytes = ({ connection, pacer }: Link): number =>
+  connection.bufferedBytes + (pacer?.queuedBytes ?? 0);
 
 /** A client waits for the frame to its front end, so that frame leaves before the turn's gossip. */
 const frontendsFirst = (one: Link, other: Link): number =>

@@ -5,12 +5,13 @@
 
 import { NEAR_MS } from '../../base/distance.js';
 import { trace } from '../../base/followed-requests.js';
-import { isReservedOrigin, memberOf, type Name, type Origin } from '../../base/ids.js';
+import { memberOf, type Name, type Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import { withoutVoid } from './closed-origins.js';
 import { awaitsRoom } from './compaction.js';
 import { isDistant, type OutstandingFetch, type Peer } from './state.js';
+import { heldOf, isReceiving, isUnderWay } from './transfers.js';
 import { describeRanges, messageId, send, type Turn, wakeBy } from './turn.js';
 
 /** After this long, plus the round trip to a distant peer, a fetch tries another peer. */
@@ -76,10 +77,16 @@ function ask(turn: Turn, fetches: readonly OutstandingFetch[]): void {
     const peer = choosePeer(turn, fetch);
     fetch.askedAtMs = turn.nowMs;
     fetch.askNearAtMs = Number.POSITIVE_INFINITY;
-    fetch.peer = peer?.name ?? null;
+    // A thin link must not carry the same records twice (rule A36).
+    const waits =
+      peer !== null &&
+      (isDistant(peer) || isReceiving(turn, peer)) &&
+      isUnderWay(turn, fetch.origin);
+    fetch.peer = waits ? null : (peer?.name ?? null);
     wakeBy(turn, lateAtMs(turn, fetch));
     if (peer === null) continue;
     fetch.tried.push(peer.name);
+    if (waits) continue;
     const asked = byPeer.get(peer) ?? [];
     asked.push(fetch);
     byPeer.set(peer, asked);
@@ -111,9 +118,15 @@ function askNearPeers(turn: Turn, fetches: readonly OutstandingFetch[]): void {
   }
 }
 
-function sendFetch(turn: Turn, peer: Peer, fetches: readonly OutstandingFetch[]): void {
+/** Returns the serial of the request, or null if none was sent. */
+export function sendFetch(
+  turn: Turn,
+  peer: Peer,
+  fetches: readonly Pick<MissingRange, 'origin' | 'to'>[],
+  isPull = false,
+): number | null {
   const { state } = turn;
-  if (peer.link === null || awaitsRoom(state)) return;
+  if (peer.link === null || awaitsRoom(state)) return null;
   const ranges = fetches.map(({ origin, to }) => ({ origin, from: heldOf(turn, origin) + 1, to }));
   const serial = state.nextFetchSerial++;
   trace(turn, () => ({
@@ -123,7 +136,8 @@ function sendFetch(turn: Turn, peer: Peer, fetches: readonly OutstandingFetch[])
     before: state.durable.value(),
     detail: `asks for ${describeRanges(ranges)}`,
   }));
-  send(turn, peer.link, { kind: 'fetch', serial, ranges });
+  send(turn, peer.link, { kind: 'fetch', serial, ranges, ...(isPull && { isPull }) });
+  return serial;
 }
 
 /** Whether a peer has reported some of the missing records. */
@@ -198,11 +212,6 @@ export function refetchFrom(turn: Turn, gone: Name): void {
     // A cut may have shortened the range, or the records may have arrived by another route.
     [...turn.state.fetches.values()].filter((fetch) => fetch.peer === gone && !isOver(turn, fetch)),
   );
-}
-
-/** Returns how many records of an origin are here. For the forced log this includes no-ops, unlike timestamps. */
-function heldOf({ state }: Turn, origin: Origin): number {
-  return isReservedOrigin(origin) ? state.forced.log.commit : state.received.get(origin);
 }
 
 function isOver(turn: Turn, fetch: OutstandingFetch): boolean {

@@ -5,6 +5,8 @@
  * - Anti-entropy: periodically and after each hello, a replica sends all that the peer is known to lack, of any
  *   origin.
  *
+ * On a paced connection, more than one batch is offered instead, and the peer pulls it (rule A36).
+ *
  * Records are sent in log order, which is causal. A record is sent as an alias if the receiver has the body, or
  * gets it from the replica that the front end named first.
  */
@@ -14,10 +16,13 @@ import { LIMITS } from '../../base/limits.js';
 import { isAlias, type LogRecord, type TravellingRecord } from '../../log/record.js';
 import { weightOfPast } from '../../log/update-log.js';
 import type { Gossip, GossipAcknowledged } from '../../wire/messages.js';
+import { ALIAS_WEIGHT } from './batches.js';
 import { toldEpoch } from './label.js';
+import { isPulling, mustPull, offerAgain, offerAll, prefersOffers } from './offers.js';
 import { isDistant, type Peer } from './state.js';
 import { storeArrived } from './store.js';
 import { hear } from './timestamp-table.js';
+import { batchWeightFor } from './transfers.js';
 import { howMany, messageId, send, type Turn, wakeBy } from './turn.js';
 
 /** A gossip message that is not acknowledged after this long counts as lost. */
@@ -32,8 +37,8 @@ const STREAM_PAUSE_MS = 4;
 /** A delayed acknowledgement usually leaves with other work within this time, which saves a wake-up. */
 const ACKNOWLEDGEMENT_SLACK_MS = 15;
 
-/** An upper bound on the encoded size of an alias without its `prev`, in bytes. */
-const ALIAS_WEIGHT = 128;
+/** The weight that 64 kbit/s carry in a millisecond. An older peer reports no progress within a message. */
+const THIN_WEIGHT_A_MS = 24;
 
 /** While more out-of-order records than this wait, acknowledgements are withheld to slow the sender. */
 const EARLY_RECORDS_HIGH = LIMITS.earlyRecords / 4;
@@ -60,12 +65,15 @@ function hasRoom(peer: Peer): boolean {
   const { inFlight, roundTripMs } = peer;
   if (inFlight.length === 0) return true;
   if (!isDistant(peer) || inFlight.length * STREAM_PAUSE_MS > 3 * (roundTripMs ?? 0)) return false;
-  return inFlight.reduce((sum, { bytes }) => sum + bytes, 0) < LIMITS.gossipBytes;
+  return weightInFlight(peer) < batchWeightFor(peer);
 }
+
+const weightInFlight = ({ inFlight }: Peer): number =>
+  inFlight.reduce((sum, { bytes }) => sum + bytes, 0);
 
 function gossipTo(turn: Turn, peer: Peer): void {
   const { state, nowMs } = turn;
-  if (peer.link === null || !hasRoom(peer)) return;
+  if (peer.link === null || !hasRoom(peer) || isPulling(turn, peer)) return;
   const isHurried = nowMs < peer.hurriesUntilMs && !isDistant(peer);
   if (nowMs < peer.gossipAtMs && !isHurried) {
     if (peer.sentUpTo < state.durableLength) wakeBy(turn, peer.gossipAtMs);
@@ -73,6 +81,8 @@ function gossipTo(turn: Turn, peer: Peer): void {
   }
   const records: TravellingRecord[] = [];
   let bytes = 0;
+  const offeredWeight =
+    peer.transfers.batchBytes === null ? Number.POSITIVE_INFINITY : batchWeightFor(peer);
   let position = peer.sentUpTo;
   for (; position < state.durableLength; position++) {
     const record = state.log.at(position);
@@ -80,6 +90,7 @@ function gossipTo(turn: Turn, peer: Peer): void {
     const travelling = asSent(turn, peer, record, position);
     bytes += isAlias(travelling) ? ALIAS_WEIGHT : state.log.heldAt(position).weight;
     bytes += weightOfPast(record.prev);
+    if (bytes > offeredWeight) return offerAll(turn, peer);
     if (records.length > 0 && bytes > LIMITS.gossipBytes) break;
     records.push(travelling);
     if (records.length === LIMITS.gossipRecords) {
@@ -196,21 +207,46 @@ export function antiEntropy(turn: Turn): void {
   if (nowMs >= state.nextAntiEntropyMs) {
     state.nextAntiEntropyMs = nowMs + state.tuning.gossipIntervalMs;
     for (const peer of state.peers.values()) {
-      peer.inFlight = peer.inFlight.filter(
-        ({ sentAtMs }) => nowMs - sentAtMs < ACKNOWLEDGEMENT_TIMEOUT_MS,
-      );
-      if (hasRoom(peer)) startOver(turn, peer, state.antiEntropyLength);
+      forgetLost(turn, peer);
+      repair(turn, peer);
     }
+    state.antiEntropyTimestamp = state.durable.value();
     state.antiEntropyLength = state.durableLength;
   }
   gossipToAll(turn);
   wakeBy(turn, state.nextAntiEntropyMs);
 }
 
+function forgetLost({ nowMs }: Turn, peer: Peer): void {
+  const { isSending, batchBytes } = peer.transfers;
+  if (isSending) return;
+  const isBlind = batchBytes === null && isDistant(peer);
+  const transferMs = isBlind ? weightInFlight(peer) / THIN_WEIGHT_A_MS : 0;
+  const roundTripsMs = isDistant(peer) ? 2 * (peer.roundTripMs ?? 0) : 0;
+  const timeoutMs = ACKNOWLEDGEMENT_TIMEOUT_MS + roundTripsMs + transferMs;
+  peer.inFlight = peer.inFlight.filter(({ sentAtMs }) => nowMs - sentAtMs < timeoutMs);
+}
+
+/** Offers or sends again what the peer has lacked for a whole period. */
+function repair(turn: Turn, peer: Peer): void {
+  const { log, antiEntropyLength, antiEntropyTimestamp } = turn.state;
+  if (mustPull(turn, peer)) return offerAgain(turn, peer, turn.state.durable.value());
+  if (prefersOffers(turn, peer) || isPulling(turn, peer) || peer.transfers.isSending) {
+    if (log.firstUncovered(peer.timestamp) < antiEntropyLength)
+      offerAgain(turn, peer, antiEntropyTimestamp);
+    return;
+  }
+  const waitedMs = turn.nowMs - (peer.inFlight[0]?.sentAtMs ?? turn.nowMs);
+  if (hasRoom(peer) && waitedMs < ACKNOWLEDGEMENT_TIMEOUT_MS)
+    startOver(turn, peer, antiEntropyLength);
+}
+
 /** Goes back to the first record the peer is not known to have; sends all it lacks below `length`. */
 export function startOver(turn: Turn, peer: Peer, length: number): void {
+  if (mustPull(turn, peer)) return offerAll(turn, peer);
   const uncovered = turn.state.log.firstUncovered(peer.timestamp);
   if (uncovered >= length) return;
+  if (prefersOffers(turn, peer)) return offerAll(turn, peer);
   peer.sentUpTo = Math.min(peer.sentUpTo, uncovered);
   peer.completeUpTo = length;
 }

@@ -1,18 +1,19 @@
 /** Answers fetches, and stores fetched records (rule A12). */
 
 import { trace } from '../../base/followed-requests.js';
-import { LIMITS } from '../../base/limits.js';
 import type { ForcedEntry } from '../../log/forced-log.js';
-import type { LogRecord } from '../../log/record.js';
-import { weightOfPast } from '../../log/update-log.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Fetch, Fetched } from '../../wire/messages.js';
-import { onCompacted } from './compaction.js';
+import { fetchedBatch, pulledBatch } from './batches.js';
+import { isBehindLog, onCompacted } from './compaction.js';
 import { goOnFetching } from './fetch.js';
 import { toldEpoch } from './label.js';
+import { offer, prefersOffers, resumeAfter } from './offers.js';
+import { onPulled } from './pull.js';
 import type { Peer } from './state.js';
 import { storeArrived } from './store.js';
 import { hear } from './timestamp-table.js';
+import { batchWeightFor } from './transfers.js';
 import { describeRanges, howMany, messageId, send, type Turn } from './turn.js';
 
 /**
@@ -22,28 +23,29 @@ import { describeRanges, howMany, messageId, send, type Turn } from './turn.js';
 const HURRY_MS = 1000;
 
 /**
- * Sends a peer the requested records that are durable here, with bodies and in log order. Includes any requested
+ * Sends a peer the requested records that are durable here, in log order. Includes any requested
  * entries of the forced log.
  */
 export function onFetch(
   turn: Turn,
   peer: Peer,
   message: Fetch,
-  entries: readonly ForcedEntry[],
+  committed: readonly ForcedEntry[],
 ): void {
   const { state } = turn;
   if (peer.link === null) return;
   const { ranges } = message;
+  const isPull = message.isPull === true;
+  if (isPull) peer.transfers.served = ranges;
   // A peer also fetches an alias whose body is late. Earlier aliases would only make it wait and fetch more often.
-  if (!ranges.every((range) => wasGossiped(turn, peer, range)))
+  if (!isPull && !ranges.every((range) => wasGossiped(turn, peer, range)))
     peer.hurriesUntilMs = turn.nowMs + HURRY_MS;
-  const records: LogRecord[] = [];
-  let bytes = 0;
-  for (const record of state.log.inRanges(ranges, state.durableLength, LIMITS.gossipRecords)) {
-    bytes += state.log.heldBy(record.origin, record.seq).weight + weightOfPast(record.prev);
-    if (records.length > 0 && bytes > LIMITS.gossipBytes) break;
-    records.push(record);
-  }
+  const mostWeight = batchWeightFor(peer);
+  const select = isPull ? pulledBatch : fetchedBatch;
+  const { records, entries, weight } = select(state, ranges, committed, mostWeight);
+  if (!isPull && weight > mostWeight && isBetterPulled(turn, peer, ranges))
+    return offer(turn, peer, state.durable.value());
+  if (isPull) resumeAfter(turn, peer, records);
   trace(turn, () => ({
     event: 'fetch answered',
     id: messageId(peer.origin, message.serial),
@@ -61,6 +63,15 @@ export function onFetch(
   });
 }
 
+/** Whether a long answer should become an offer. If a pull has just failed to deliver these records, it should not. */
+function isBetterPulled(turn: Turn, peer: Peer, ranges: readonly MissingRange[]): boolean {
+  if (!prefersOffers(turn, peer) || isBehindLog(turn.state, peer)) return false;
+  const { served, isSending } = peer.transfers;
+  if (isSending) return true;
+  const starts = new Map(served.map(({ origin, from }) => [origin, from]));
+  return ranges.every(({ origin, from }) => starts.get(origin) !== from);
+}
+
 /** Whether eager gossip has already sent a range to the peer. A local record is always the first of its update. */
 function wasGossiped({ state }: Turn, peer: Peer, { origin, to }: MissingRange): boolean {
   if (origin !== state.self.origin || !state.log.contains(origin, to)) return false;
@@ -72,12 +83,17 @@ function wasGossiped({ state }: Turn, peer: Peer, { origin, to }: MissingRange):
 export interface Before {
   readonly received: VectorTimestamp;
   readonly length: number;
+  readonly commit: number;
 }
 
 /** Stores the records that a peer has answered with. */
 export function onFetched(turn: Turn, peer: Peer, message: Fetched): Before {
   const { state } = turn;
-  const before = { received: state.received.value(), length: state.log.length };
+  const before = {
+    received: state.received.value(),
+    length: state.log.length,
+    commit: state.forced.log.commit,
+  };
   peer.epoch = message.epoch;
   hear(turn, peer, message.replicaTimestamp);
   storeArrived(turn, peer, message.records);
@@ -96,6 +112,8 @@ export function afterFetched(turn: Turn, peer: Peer, message: Fetched, before: B
     after: state.received.value(),
     detail: `${describeArrived(message)}, ${state.log.length - before.length} new`,
   }));
+  const wasUseful = state.log.length > before.length || state.forced.log.commit > before.commit;
+  onPulled(turn, peer, message.serial, wasUseful);
   goOnFetching(turn, peer, before.received);
 }
 

@@ -32,6 +32,7 @@ import { TimestampBuilder, VectorTimestamp } from '../../timestamp/vector-timest
 import type { MemberAddress, Query, Update } from '../../wire/messages.js';
 import type { BacklogExtent, LinkId, Offer } from '../interface/events.js';
 import type { ReplicaIdentity, ReplicaTuning } from '../interface/identity.js';
+import { noTransfers, type Transfers } from './transfers.js';
 
 /** Another member, whether or not it can be reached now. */
 export interface Peer {
@@ -67,6 +68,7 @@ export interface Peer {
   completeUpTo: number;
   /** The gossip messages that await its acknowledgement, oldest first. */
   inFlight: { readonly serial: number; readonly sentAtMs: number; readonly bytes: number }[];
+  transfers: Transfers;
   /** The size of the gossip since the last message that needed an acknowledgement. */
   unacknowledgedBytes: number;
   /** The earliest time for the next gossip message. The pause batches records. */
@@ -297,6 +299,10 @@ export interface GossipState {
   nextAntiEntropyMs: number;
   /** The durable length at the last round of anti-entropy: what is newer is still on its way. */
   antiEntropyLength: number;
+  /** `replicaTS` at that round. */
+  antiEntropyTimestamp: VectorTimestamp;
+  /** Until this time, a distant front end counts as sending a large request. */
+  receivesUpdateUntilMs: number;
   /** The wall clock minus the monotonic clock, ms; null before the first reading. */
   wallOffsetMs: number | null;
   readonly time: TimeState;
@@ -370,6 +376,8 @@ export function emptyGossipState(
     nextFetchSerial: 1,
     nextAntiEntropyMs: 0,
     antiEntropyLength: 0,
+    antiEntropyTimestamp: VectorTimestamp.zero,
+    receivesUpdateUntilMs: Number.NEGATIVE_INFINITY,
     wallOffsetMs: null,
     time: { agreedOffsetMs: null, provenOffsetMs: null, probation: null },
     wakeAtMs: Number.POSITIVE_INFINITY,
@@ -395,6 +403,7 @@ export const unknownPeer = (name: Name, address: string): Peer => ({
   sentUpTo: 0,
   completeUpTo: 0,
   inFlight: [],
+  transfers: noTransfers(),
   unacknowledgedBytes: 0,
   gossipAtMs: 0,
   hurriesUntilMs: 0,

@@ -94,9 +94,29 @@ export type ReplicaEvent = {
   /** Monotonic milliseconds: only differences mean anything. */
   readonly nowMs: number;
 } & (
-  | { readonly kind: 'link-up'; readonly link: LinkId; readonly counterpart: Counterpart }
+  | {
+      readonly kind: 'link-up';
+      readonly link: LinkId;
+      readonly counterpart: Counterpart;
+      /** As in `flow`. @default null */
+      readonly batchBytes?: number | null;
+    }
   | { readonly kind: 'link-down'; readonly link: LinkId }
-  | { readonly kind: 'round-trip'; readonly link: LinkId; readonly roundTripMs: number }
+  | {
+      readonly kind: 'round-trip';
+      readonly link: LinkId;
+      readonly roundTripMs: number;
+      /** False for the first samples of a connection. @default true */
+      readonly isSettled?: boolean;
+    }
+  /** A transfer on a paced connection has begun, progressed or ended (rule A36). */
+  | {
+      readonly kind: 'flow';
+      readonly link: LinkId;
+      readonly batchBytes: number | null;
+      readonly isSending: boolean;
+      readonly isReceiving: boolean;
+    }
   | (Offer & {
       readonly kind: 'update';
       readonly link: LinkId;

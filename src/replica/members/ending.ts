@@ -10,6 +10,7 @@ import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Retired } from '../../wire/membership-messages.js';
 import { awaitsRoom } from '../gossip/compaction.js';
 import { fetchMissing } from '../gossip/fetch.js';
+import { awaitsTransfer } from '../gossip/transfers.js';
 import { primaryHeard, stepBack } from '../order/follow.js';
 import { isElector } from '../order/quorum.js';
 import type { OrderPeer } from '../order/state.js';
@@ -142,7 +143,7 @@ export function beginAnewWhenBehind(turn: MembersTurn): void {
     ending.lastResort = null;
   }
   if (nowMs - ending.progressAtMs < (isLearner ? BEHIND_MS : MEMBER_BEHIND_MS)) return;
-  if (!hasFetchedInVain(turn, ahead)) return;
+  if (awaitsTransfer(turn) || !hasFetchedInVain(turn, ahead)) return;
   const what = isLearner ? 'took its snapshot too long ago' : 'runs on an older copy of its disk';
   const message = `${self.name} ${what}: the records it lacks were compacted; it rejoins as a new member`;
   turn.effects.push({ kind: 'end', reason: 'behind', message, finals: finalsKnownTo(state) });

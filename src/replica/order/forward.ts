@@ -3,6 +3,7 @@
 import { traceRequest } from '../../base/followed-requests.js';
 import type { Name } from '../../base/ids.js';
 import { numberOf } from '../../log/record.js';
+import { isReceiving } from '../gossip/transfers.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { hearsPrimary } from './follow.js';
 import type { OrderTurn, PendingForced } from './state.js';
@@ -20,9 +21,12 @@ export function forward(turn: OrderTurn, pending: PendingForced): void {
   const peer = to === null ? undefined : state.peers.get(to);
   if (peer === undefined || peer.link === null) return;
   pending.forwardedAtMs = nowMs;
+  wakeBy(turn, nowMs + FORWARD_AGAIN_MS);
+  // The update, or its entry, may still be in transit (rule A36).
+  const isBusy = peer.transfers.isSending || isReceiving(turn, peer);
+  if (isBusy && pending.forwardedTo.at(-1) === peer.name) return;
   pending.wasForwardedTwice = pending.forwardedTo.length > 0;
   if (pending.forwardedTo.at(-1) !== peer.name) pending.forwardedTo.push(peer.name);
-  wakeBy(turn, nowMs + FORWARD_AGAIN_MS);
   const { session, n, stamp, operation, args, user } = pending.body;
   const { prev, alternative, answered } = pending;
   traceRequest(turn, pending.body, () => ({

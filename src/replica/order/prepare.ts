@@ -13,7 +13,7 @@ import { send } from '../gossip/turn.js';
 import { appendEarly, owe } from './backup.js';
 import { follow } from './follow.js';
 import { heldByQuorum } from './quorum.js';
-import { askForState } from './state-transfer.js';
+import { askForState, shouldPullEntries } from './state-transfer.js';
 import type { OrderPeer, OrderTurn } from './state.js';
 import { commitTo } from './write-log.js';
 
@@ -24,6 +24,11 @@ export function prepareAll(turn: OrderTurn): void {
   for (const peer of state.peers.values()) {
     if (peer.link === null) continue;
     if (peer.sentEntries >= forced.durable.op && !forced.commitUntold) continue;
+    if (shouldPullEntries(turn, peer, Math.max(peer.match, peer.standing?.commit ?? 0))) {
+      // A majority commits faster than this peer's link carries. The next heartbeat makes the peer catch up.
+      peer.sentEntries = forced.durable.op;
+      continue;
+    }
     const entries = asManyAsFit(forced.durable.slice(peer.sentEntries + 1, forced.durable.op));
     const { view, op } = forced.durable;
     const { commit } = forced.log;

@@ -2,10 +2,13 @@
 
 import { trace } from '../../base/followed-requests.js';
 import { LIMITS } from '../../base/limits.js';
-import { asManyAsFit, type ForcedEntry } from '../../log/forced-log.js';
+import { asManyAsFit, type ForcedEntry, orderedIn } from '../../log/forced-log.js';
 import { isLater, isSameBallot, laterBallot } from '../../timestamp/ballot.js';
 import type { GetState, State } from '../../wire/forced-messages.js';
 import { fetchMissing } from '../gossip/fetch.js';
+import { offer, prefersOffers } from '../gossip/offers.js';
+import { isDistant } from '../gossip/state.js';
+import { batchWeightFor, isReceiving, isUnderWay } from '../gossip/transfers.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { appendEarly, holdsPast, owe } from './backup.js';
 import { storeCommitted } from './committed.js';
@@ -18,14 +21,45 @@ export function askForState(turn: OrderTurn, peer: OrderPeer, takeOver: boolean)
   const { state, nowMs } = turn;
   const { forced } = state;
   if (peer.link === null || nowMs - forced.stateAskedAtMs < STATE_PAUSE_MS) return;
+  if (isStateUnderWay(turn, peer)) return;
+  requestState(turn, peer, takeOver);
+}
+
+/** Whether the entries, or records that they wait for, are in transit. Heartbeats overtake both (rule A36). */
+function isStateUnderWay(turn: OrderTurn, peer: OrderPeer): boolean {
+  const { forced, membership, received } = turn.state;
+  if (turn.nowMs < peer.stateDueAtMs || isReceiving(turn, peer)) return true;
+  if (!isDistant(peer)) return false;
+  const needed = forced.stateNeeds?.missingFrom(received) ?? [];
+  return (
+    isUnderWay(turn, membership.order) || needed.some(({ origin }) => isUnderWay(turn, origin))
+  );
+}
+
+function requestState(turn: OrderTurn, peer: OrderPeer, takeOver: boolean): void {
+  const { state, nowMs } = turn;
+  const { forced } = state;
+  if (peer.link === null) return;
   forced.stateAskedAtMs = nowMs;
+  if (isDistant(peer)) peer.stateDueAtMs = nowMs + 3 * (peer.roundTripMs ?? 0);
   send(turn, peer.link, { kind: 'get-state', after: forced.log.commit, takeOver });
+}
+
+/** Whether a distant peer with the entries up to `held` lacks more than a batch of committed entries (rule A36). */
+export function shouldPullEntries(turn: OrderTurn, peer: OrderPeer, held: number): boolean {
+  if (!prefersOffers(turn, peer)) return false;
+  const { durable } = turn.state.forced;
+  const last = Math.min(durable.commit, orderedIn(turn.state.durable.value()));
+  if (held < durable.base || held >= last) return false;
+  return durable.bytesUpTo(last) - durable.bytesUpTo(held) > batchWeightFor(peer);
 }
 
 /** Answers from what is durable: committed entries first, the rest only as a whole. */
 export function onGetState(turn: OrderTurn, peer: OrderPeer, { after, takeOver }: GetState): void {
   const { durable, role } = turn.state.forced;
   if (peer.link === null) return;
+  if (!takeOver && shouldPullEntries(turn, peer, after))
+    return offer(turn, peer, turn.state.durable.value());
   const { lnv, op, commit } = durable;
   let entries = asManyAsFit(durable.slice(after + 1, after + LIMITS.gossipRecords));
   const end = after + entries.length;
@@ -39,6 +73,8 @@ export function onState(turn: OrderTurn, peer: OrderPeer, message: State): void 
   const { forced } = state;
   const { log } = forced;
   const { after, entries, op, lnv, commit, takeOver, isPrimary } = message;
+  peer.stateDueAtMs = Number.NEGATIVE_INFINITY;
+  forced.stateNeeds = null;
   if (commit > Math.max(after, log.commit) && entries[0]?.seq !== after + 1) {
     // The peer joined with a snapshot above these entries. Older members still have them.
     const missing = { origin: state.membership.order, from: log.commit + 1, to: commit };
@@ -60,10 +96,7 @@ export function onState(turn: OrderTurn, peer: OrderPeer, message: State): void 
     appendEarly(turn);
     if (takeOver) tryAgainSoon(turn);
   } else if (isWhole) adopt(turn, peer, message);
-  if (!isWhole && log.commit > commitBefore) {
-    forced.stateAskedAtMs = Number.NEGATIVE_INFINITY;
-    askForState(turn, peer, takeOver);
-  }
+  if (!isWhole && log.commit > commitBefore) requestState(turn, peer, takeOver);
 }
 
 const isSequence = (after: number, entries: readonly ForcedEntry[]): boolean =>
@@ -80,7 +113,8 @@ function adopt(turn: OrderTurn, peer: OrderPeer, message: State): void {
   } else if (isLater(log.view, lnv) || lnv.owner !== peer.memberId) return;
   if (after > log.commit) return;
   const tail = entries.filter(({ seq }) => seq > log.commit);
-  for (const entry of tail) if (!holdsPast(turn, entry)) return;
+  forced.stateNeeds = tail.find((entry) => !holdsPast(turn, entry))?.prev ?? null;
+  if (forced.stateNeeds !== null) return;
   const { op } = log;
   writeLog(turn, {
     keep: log.commit,

@@ -45,6 +45,8 @@ export interface OrderPeer extends Peer {
   answeredAtMs: number;
   /** Entries up to this one were sent to it on this connection, or need not be. */
   sentEntries: number;
+  /** Until this time, the answer to a `get-state` is awaited from it. */
+  stateDueAtMs: number;
 }
 
 /** A connection that waits for the answer to a forced update: of a front end, or of a replica that forwarded it. */
@@ -135,6 +137,8 @@ export interface ForcedState {
   /** This candidate was asked by the primary to stand. */
   isSuccessor: boolean;
   stateAskedAtMs: number;
+  /** The dependencies that kept this replica from adopting the last log that it was sent. */
+  stateNeeds: VectorTimestamp | null;
   /** Entries of this view that arrived before they could be appended, by number. */
   readonly early: Map<number, ForcedEntry>;
   /** Entries executed, no-ops included; and the last update and the last view among them. */
@@ -207,6 +211,7 @@ export function emptyForcedState(ttlMs: number, kept: KeptResults, log: KeptForc
     handedOverAtMs: Number.NEGATIVE_INFINITY,
     isSuccessor: false,
     stateAskedAtMs: Number.NEGATIVE_INFINITY,
+    stateNeeds: null,
     early: new Map(),
     executed: 0,
     executedView: ZERO_BALLOT,
@@ -239,5 +244,6 @@ export function unheardOf(peer: Peer): OrderPeer {
     match: 0,
     answeredAtMs: Number.NEGATIVE_INFINITY,
     sentEntries: 0,
+    stateDueAtMs: Number.NEGATIVE_INFINITY,
   };
 }

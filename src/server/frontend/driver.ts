@@ -19,6 +19,7 @@ import { LinkDeltas } from '../../platform/runtime/link-deltas.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { FrontendHello, Hello, MemberAddress } from '../../wire/messages.js';
 import { PROTOCOL_VERSIONS, versionMismatch } from '../../wire/versions.js';
+import { Pacer } from '../shared/pacing/pacer.js';
 import { figuresOf, type FrontendFigures } from './metrics.js';
 import { LocalClients } from './local-clients.js';
 import { FrontendCluster } from './cluster.js';
@@ -84,6 +85,9 @@ export class FrontendDriver {
         onMeasured: (link, roundTripMs) =>
           this.#loop.handle({ kind: 'round-trip', link, roundTripMs, nowMs: this.#loop.nowMs() }),
       },
+      newPacer: (link, role) => (role === 'replica' ? new Pacer(link, scheduler, true) : null),
+      onFlow: (link, flow) =>
+        this.#loop.handle({ kind: 'flow', link, nowMs: this.#loop.nowMs(), ...flow }),
       onDirty: () => this.#loop.flushSoon(),
     });
     this.#cluster = new FrontendCluster({
@@ -289,6 +293,9 @@ export class FrontendDriver {
         case 'reply':
           if (effect.message.kind !== 'restamp') this.#cluster.onReply(effect.message);
           this.#parts.answer(effect.client, effect.message);
+          break;
+        case 'in-transit':
+          this.#links.send(effect.client, { kind: 'in-transit' });
           break;
         case 'wake':
           this.#loop.wakeAt(effect.atMs);

@@ -71,7 +71,8 @@ export function assemble(
     },
     seeds,
     onLinkUp: (link, counterpart) => {
-      loop.handle({ kind: 'link-up', link, counterpart, nowMs: loop.nowMs() });
+      const { batchBytes } = context.links.flowOf(link);
+      loop.handle({ kind: 'link-up', link, counterpart, batchBytes, nowMs: loop.nowMs() });
       if (counterpart.role === 'replica') feed.onPeerUp();
       else eventRelay.onFrontendUp(link, counterpart.name);
     },

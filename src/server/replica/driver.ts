@@ -18,6 +18,7 @@ import { LinkDeltas } from '../../platform/runtime/link-deltas.js';
 import { pause } from '../../platform/runtime/retry.js';
 import { TroubleLog } from '../../platform/runtime/trouble-log.js';
 import type { Hello, Message } from '../../wire/messages.js';
+import { Pacer } from '../shared/pacing/pacer.js';
 import { assemble, type Assembly, type Recovery } from './assembly.js';
 import { recoverBacklog, unreadableBacklog } from './backlog/backlog.js';
 import { type EndEffect, followMembers, perform, reviewRollout } from './effects.js';
@@ -129,9 +130,12 @@ export class ReplicaDriver {
       Deltas: LinkDeltas,
       roundTrips: {
         nowMs: () => loop.nowMs(),
-        onMeasured: (link, roundTripMs) =>
-          loop.handle({ kind: 'round-trip', link, roundTripMs, nowMs: loop.nowMs() }),
+        onMeasured: (link, roundTripMs, isSettled) =>
+          loop.handle({ kind: 'round-trip', link, roundTripMs, isSettled, nowMs: loop.nowMs() }),
       },
+      newPacer: (link, role) =>
+        role === 'client' ? null : new Pacer(link, scheduler, role === 'frontend'),
+      onFlow: (link, flow) => loop.handle({ kind: 'flow', link, nowMs: loop.nowMs(), ...flow }),
       onDirty: () => loop.flushSoon(),
     });
     const onWriteFailure = (error: unknown): void => {

@@ -11,6 +11,7 @@ import { decodeFrame, encodeFrames, PROTOCOL_VERSIONS } from '../../wire/codec.j
 import type { Message, ReplicaHello } from '../../wire/messages.js';
 import { agreedVersion, OLDEST_PROTOCOL } from '../../wire/versions.js';
 import { serviceIdentity } from './handshake.js';
+import { Pacer } from './pacing/pacer.js';
 
 /** How long a replica may take to answer a hello. */
 const HELLO_MS = 3000;
@@ -132,6 +133,7 @@ export class Conversation {
   version: number = OLDEST_PROTOCOL;
   readonly #connection: Connection;
   readonly #scheduler: Scheduler;
+  readonly #pacer: Pacer;
   readonly #arrived: Message[] = [];
   #end: HearsayError | null = null;
   /** Wakes `hear`. */
@@ -140,6 +142,13 @@ export class Conversation {
   constructor(connection: Connection, scheduler: Scheduler) {
     this.#connection = connection;
     this.#scheduler = scheduler;
+    this.#pacer = new Pacer(
+      {
+        encode: (messages) => encodeFrames(messages, this.version),
+        send: (frame) => connection.send(frame),
+      },
+      scheduler,
+    );
     connection.onFrame = (frame) => this.#onFrame(frame);
     connection.onClose = (error) => {
       this.#end ??= error === null ? CLOSED : new HearsayError('UNAVAILABLE', error);
@@ -151,25 +160,21 @@ export class Conversation {
     for (const frame of encodeFrames([message], this.version)) this.#connection.send(frame);
   }
 
-  /** The next message. Rejects with HearsayError: TIMEOUT, or what ended the connection. */
+  /** The next message. Rejects with HearsayError: TIMEOUT after `withinMs` of silence, or what ended the connection. */
   async hear(withinMs: number): Promise<Message> {
     let isLate = false;
-    const timer = this.#scheduler.after(withinMs, () => {
-      isLate = true;
-      this.#onArrival();
-    });
-    try {
-      for (;;) {
-        const message = this.#arrived.shift();
-        if (message !== undefined) return message;
-        if (this.#end !== null) throw this.#end;
-        if (isLate) throw new HearsayError('TIMEOUT', `no answer within ${withinMs / 1000} s`);
-        await new Promise<void>((resolve) => {
-          this.#onArrival = resolve;
-        });
-      }
-    } finally {
-      timer.cancel();
+    for (;;) {
+      const message = this.#arrived.shift();
+      if (message !== undefined) return message;
+      if (this.#end !== null) throw this.#end;
+      if (isLate) throw new HearsayError('TIMEOUT', `no answer within ${withinMs / 1000} s`);
+      isLate = await new Promise<boolean>((resolve) => {
+        const timer = this.#scheduler.after(withinMs, () => resolve(true));
+        this.#onArrival = () => {
+          timer.cancel();
+          resolve(false);
+        };
+      });
     }
   }
 
@@ -181,7 +186,8 @@ export class Conversation {
 
   #onFrame(frame: Uint8Array): void {
     try {
-      this.#arrived.push(...decodeFrame(frame));
+      const messages = decodeFrame(frame);
+      this.#arrived.push(...(this.#pacer.receive(messages) ?? messages));
     } catch (error) {
       if (!(error instanceof HearsayError)) throw error;
       this.#end ??= error;

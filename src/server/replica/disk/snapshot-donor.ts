@@ -8,6 +8,7 @@ import { digestOf, RunningHash } from '../../../base/digest.js';
 import { HearsayError } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import type { Scheduler } from '../../../platform/ports/scheduler.js';
+import type { Flow } from '../../../platform/runtime/pacing.js';
 import type { LinkId } from '../../../replica/interface/events.js';
 import type {
   BackupPart,
@@ -29,6 +30,9 @@ const OFFERED_MS = 10_000;
 const KEPT_MS = 60_000;
 /** The same once its only receiver has got the last piece. A held snapshot keeps the state from shrinking. */
 const KEPT_AFTER_END_MS = 3000;
+/** A slow download is dear to repeat. Its snapshot is kept for this many times its duration so far, up to an hour. */
+const KEPT_DURATIONS = 10;
+const KEPT_MOST_MS = 3_600_000;
 const HELD_MOST = 2;
 /** For this long after a request, an unfinished download keeps its snapshot from being displaced. */
 const ACTIVE_MS = 5000;
@@ -54,6 +58,7 @@ export interface SnapshotDonorInit {
   readonly links: {
     send(link: LinkId, part: SnapshotPart | BackupPart | Declined): void;
     reject(link: LinkId, error: HearsayError): void;
+    flowOf(link: LinkId): Flow;
   };
   /** The state itself cannot be read. */
   readonly onFailure: (error: unknown) => void;
@@ -79,7 +84,10 @@ interface Held {
   sent: 'none' | 'middle' | 'last';
   /** When the snapshot was taken; once it is hashed, when hashing ended. */
   sinceMs: number;
+  /** The latest request, or the latest time at which a piece was in transit. */
   askedAtMs: number;
+  /** The links on which a piece may be in transit. */
+  readonly links: Set<LinkId>;
   readonly running: RunningHash;
   hashed: number;
   /** The SHA-256, once all bytes are hashed. */
@@ -179,8 +187,11 @@ export class SnapshotDonor {
   serve(): void {
     const nowMs = this.#init.scheduler.monotonicMs();
     for (const held of this.#held) {
-      const keptMs = held.sent === 'last' && !held.isShared ? KEPT_AFTER_END_MS : KEPT_MS;
-      if (nowMs - held.askedAtMs > keptMs) this.#drop(held);
+      for (const link of held.links) {
+        if (this.#init.links.flowOf(link).isSending) held.askedAtMs = nowMs;
+        else held.links.delete(link);
+      }
+      if (nowMs - held.askedAtMs > keptMsOf(held)) this.#drop(held);
     }
     for (const [link, wanted] of this.#waiting) {
       const { held } = wanted;
@@ -215,6 +226,7 @@ export class SnapshotDonor {
     const held: Held = {
       ...{ taken, isBackup, isStreamed, sent: 'none', sinceMs: nowMs, askedAtMs: nowMs },
       ...{ running: new RunningHash(), hashed: 0, digest: null, isShared: false },
+      links: new Set(),
       hash: isStreamed ? digestOf(new TextEncoder().encode(`${origin} ${this.#serial++}`)) : null,
     };
     this.#held = [...this.#held, held];
@@ -258,7 +270,9 @@ export class SnapshotDonor {
 
   #send(link: LinkId, { requestId, offset, held }: Wanted, hash: string): void {
     const size = held.taken.bytes.length;
-    const bytes = readPiece(held, offset, LIMITS.snapshotPartBytes);
+    const batchBytes = this.#init.links.flowOf(link).batchBytes ?? LIMITS.snapshotPartBytes;
+    const bytes = readPiece(held, offset, Math.min(batchBytes, LIMITS.snapshotPartBytes));
+    held.links.add(link);
     held.sent = offset + bytes.length < size ? 'middle' : 'last';
     const piece = {
       hash,
@@ -276,13 +290,22 @@ export class SnapshotDonor {
   }
 }
 
-/** Reads a piece, and hashes it if it is the next one. */
+function keptMsOf({ sent, isShared, sinceMs, askedAtMs }: Held): number {
+  const durationMs = sent === 'none' ? 0 : askedAtMs - sinceMs;
+  // The last piece of a slow download may be lost too.
+  if (sent === 'last' && !isShared)
+    return Math.max(KEPT_AFTER_END_MS, Math.min(durationMs, KEPT_MOST_MS));
+  return Math.max(KEPT_MS, Math.min(KEPT_DURATIONS * durationMs, KEPT_MOST_MS));
+}
+
+/** Reads a piece, and hashes its new bytes. The pieces of a resumed or shared download may overlap earlier pieces. */
 function readPiece(held: Held, offset: number, length: number): Uint8Array {
   const { bytes } = held.taken;
   const piece = bytes.subarray(offset, offset + length);
-  if (offset !== held.hashed || held.digest !== null) return piece;
-  held.running.update(piece);
-  held.hashed += piece.length;
+  if (offset > held.hashed || held.digest !== null) return piece;
+  const unhashed = piece.subarray(held.hashed - offset);
+  held.running.update(unhashed);
+  held.hashed += unhashed.length;
   if (held.hashed === bytes.length) held.digest = held.running.finish();
   return piece;
 }

@@ -21,7 +21,7 @@ interface Request {
   readonly link: LinkId;
   readonly peer: MemberId | null;
   readonly pieces: SegmentPiece[];
-  readonly sentMs: number;
+  sentMs: number;
 }
 
 export class HistoryCopier {
@@ -52,6 +52,7 @@ export class HistoryCopier {
   advance(): void {
     const { links, loop } = this.#context;
     if (this.#request !== null) {
+      if (links.flowOf(this.#request.link).isReceiving) this.#request.sentMs = loop.nowMs();
       const { link, sentMs } = this.#request;
       if (this.#context.state.peerByLink.has(link) && loop.nowMs() - sentMs < ANSWER_MS) return;
       this.#request = null;

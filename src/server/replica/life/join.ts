@@ -17,6 +17,7 @@ import type { ByteSource } from '../../../base/byte-source.js';
 import { FatalError, HearsayError, thrownText } from '../../../base/errors.js';
 import type { Name } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
+import { supports } from '../../../compat/capabilities.js';
 import { isDuplicateName } from '../../../compat/wording.js';
 import type { AddressSource } from '../../../platform/runtime/address-book.js';
 import { pause } from '../../../platform/runtime/retry.js';
@@ -31,6 +32,8 @@ import type { SnapshotDownload } from './snapshot-download.js';
 const PAUSE_MS = 500;
 /** A member makes a snapshot and waits for its disk before the first piece. */
 const PIECE_MS = 30_000;
+/** An older member sends a piece as one frame, which takes 66 s at 64 kbit/s. */
+const UNSLICED_PIECE_MS = 120_000;
 const STOPPING = 'this process is stopping';
 /** The longest quote of a peer's reason. */
 const WHY_LENGTH = 200;
@@ -143,9 +146,10 @@ export class Joiner {
   }
 
   async #downloadSnapshot({ name }: ReplicaHello, conversation: Conversation): Promise<ByteSource> {
+    const silenceMs = supports(conversation.version, 'pacing') ? PIECE_MS : UNSLICED_PIECE_MS;
     for (;;) {
       conversation.say(this.#init.download.request);
-      const answer = await conversation.hear(PIECE_MS);
+      const answer = await conversation.hear(silenceMs);
       if (answer.kind === 'rejected') throw new HearsayError(answer.code, answer.message);
       if (answer.kind !== 'snapshot-part') {
         throw new HearsayError('INVALID', `${name} answered with ${answer.kind}`);
