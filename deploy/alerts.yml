@@ -26,8 +26,8 @@ groups:
         annotations:
           summary: '{{ $labels.member }} is unreachable'
           description: >-
-            Restart the replica. If its disk is lost, start it with --replace; if it will not come back, remove it with
-            `hearsay retire {{ $labels.member }}`.
+            Restart the replica. If its disk is lost, start it with --replace, which gives up the updates that only it held.
+            If it will not come back, remove it with `hearsay retire {{ $labels.member }}`.
 
       - alert: HearsayNoPrimary
         expr: sum by (job) (hearsay_primary) == 0
@@ -59,6 +59,36 @@ groups:
           summary: 'Failed updates wait for an operator: {{ $value }}'
           description: List them with `hearsay failed`. Fix the service and retry them, or discard them.
 
+      - alert: HearsayUpdatesUnsettled
+        expr: hearsay_unsettled_updates > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'Acknowledged updates wait for an operator at {{ $labels.process }}: {{ $value }}'
+          description: They returned too late to merge. List and resubmit them with `hearsay unsettled`.
+
+      - alert: HearsayReplicaAwaited
+        expr: max by (job) (hearsay_awaited_replicas) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The cluster awaits the updates of a retired replica
+          description: >-
+            Tombstones and sessions grow until the replica returns. `hearsay status` names it.
+            `hearsay retire NAME --force` ends the wait, and gives up the updates that only this replica holds.
+
+      - alert: HearsayTimestampsLong
+        expr: max by (job) (hearsay_timestamp_entries) > 256
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Timestamps name {{ $value }} starts
+          description: >-
+            Upgrade and connect every member, or retire it. At 1,280 starts, a restarted replica accepts no updates.
+
       - alert: HearsayReplicasDiverged
         expr: max by (job) (hearsay_member_diverged) == 1
         labels:
@@ -67,7 +97,7 @@ groups:
           summary: Replicas have different states after the same updates
           description: >-
             Clients get different answers. `hearsay status` names the replicas. Fix the service, then run
-            `hearsay rebuild NAME --from PEER`.
+            `hearsay rebuild NAME --from PEER`, which replaces the state of NAME.
 
       - alert: HearsayDiskSlow
         expr: >-

@@ -290,6 +290,13 @@ export class InvariantBook {
         this.counts.settled += change.finals.length;
         for (const { origin, final } of change.finals) this.#finals.set(origin, { final, seq });
         return this.#activate(change.epoch, change.cut);
+      case 'seal':
+        for (const [origin, { final }] of this.#membership.settled) {
+          if (before.settled.has(origin)) continue;
+          this.counts.settled++;
+          this.#finals.set(origin, { final, seq });
+        }
+        return null;
       case 'drop':
         this.counts.dropped += change.origins.length;
         return null;

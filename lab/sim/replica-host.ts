@@ -24,7 +24,7 @@ import {
 import type { StateDatabase } from '../../src/platform/ports/database.js';
 import type { DiskSpace } from '../../src/platform/ports/disk-space.js';
 import type { Scheduler } from '../../src/platform/ports/scheduler.js';
-import type { Beginning, Residence } from '../../src/platform/ports/replica-place.js';
+import type { Beginning, ReplicaPlace, Residence } from '../../src/platform/ports/replica-place.js';
 import { DEFAULT_TUNING, type ReplicaTuning } from '../../src/replica/state.js';
 import { MemoryDisk } from '../../src/platform/journal/memory-journal.js';
 import type { Restored } from '../../src/server/storage/initial-state.js';
@@ -148,6 +148,11 @@ export class ReplicaHost extends Host {
     return this.#place.disk;
   }
 
+  /** Includes the disk of the next identity, while the present one stands in. */
+  get disks(): MemoryDisk[] {
+    return this.#place.disks;
+  }
+
   /** While set, all reading fails with it. */
   get readFault(): string | null {
     return this.disk?.readFault ?? null;
@@ -265,18 +270,22 @@ export class ReplicaHost extends Host {
     const { edition } = this.service;
     const usesPages = this.#init.usesPages();
     // A dead process must not touch the pages of its successor.
-    const disk = (): MemoryDisk => (process.isAlive ? this.disk : null) ?? new MemoryDisk();
+    const disk = (place: ReplicaPlace): MemoryDisk =>
+      (process.isAlive && place instanceof MemoryPlace ? place.disk : null) ?? new MemoryDisk();
     return {
-      openDatabase: async (member) => {
+      openDatabase: async (member, place) => {
         const database = await (usesPages
-          ? openPages(disk(), edition)
+          ? openPages(disk(place), edition)
           : this.#init.openDatabase(member, edition));
-        process.databases.push(database);
+        // The last database is that of the serving identity.
+        if (place === this.#place) process.databases.push(database);
+        else process.databases.unshift(database);
+        if (place !== this.#place) features.add('stand-in');
         if (usesPages) features.add('pages');
         if (database.kept?.head?.length) features.add('restart from pages');
         return database;
       },
-      openFormerState: async () => (usesPages ? null : openFormerPages(disk())),
+      openFormerState: async (_, place) => (usesPages ? null : openFormerPages(disk(place))),
     };
   }
 
@@ -383,9 +392,10 @@ export class ReplicaHost extends Host {
     const process = this.#process;
     this.#actionsLeft = null;
     this.end();
-    this.disk?.crash(
-      pending === 'kept' ? 'kept' : () => this.#random.pick(['kept', 'lost', 'torn'] as const),
-    );
+    for (const disk of this.disks)
+      disk.crash(
+        pending === 'kept' ? 'kept' : () => this.#random.pick(['kept', 'lost', 'torn'] as const),
+      );
     this.#process = null;
     if (process === null) return;
     process.isAlive = false;
@@ -419,11 +429,17 @@ export const addressOf = (machine: Name): string => `${machine}:${REPLICA_PORT}`
 
 /** Places whose disks are looked at from their beginning. */
 class AuditedPlace extends MemoryPlace {
+  readonly #newDisk: () => MemoryDisk;
   readonly #init: ReplicaHostInit;
 
   constructor(init: ReplicaHostInit, newDisk: () => MemoryDisk) {
     super(newDisk);
     this.#init = init;
+    this.#newDisk = newDisk;
+  }
+
+  protected override newPlace(): MemoryPlace {
+    return new AuditedPlace(this.#init, this.#newDisk);
   }
 
   override async begin(beginning: Beginning): Promise<Residence> {

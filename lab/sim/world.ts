@@ -264,7 +264,7 @@ export class World {
   }
 
   #disksBesides(hosts: readonly ReplicaHost[]): MemoryDisk[] {
-    return this.replicas.flatMap((host) => (hosts.includes(host) ? [] : (host.disk ?? [])));
+    return this.replicas.flatMap((host) => (hosts.includes(host) ? [] : host.disks));
   }
 
   /** One that has left is to run again; its directory is empty. */

@@ -85,8 +85,8 @@ export const LIMITS = {
    */
   logRecords: 250_000,
   logBytes: 256 * 1024 * 1024,
-  /** Time for that member to return (rule D10). Beyond: its updates older than a day go to `unsettled.json`. */
-  absenceMs: 7 * 24 * 3_600_000,
+  /** Starts with updates that an absent member has not confirmed (rule D11). Beyond: OVERLOADED after a restart. */
+  openOrigins: 1280,
   /** Default size of the change feed's history. Beyond: the oldest is dropped. */
   historyBytes: 1024 * 1024 * 1024,
   /** Forced results kept for retries. Beyond: a retry of the oldest large result is EXPIRED. */
@@ -164,10 +164,10 @@ export const LIMITS = {
   /** Depth in a frame, which wraps answers and arguments. Beyond: closed with TOO_LARGE. */
   frameNesting: 128,
   /**
-   * Entries of a timestamp: three members with 341 restarts each. Closed origins free entries. Beyond: closed with
+   * Entries of a timestamp: `openOrigins`, and room for the other side of a cut. Beyond: closed with
    * TOO_LARGE.
    */
-  timestampEntries: 1024,
+  timestampEntries: 2048,
   /** Streams on a WebSocket, as in released peers. Beyond: closed. */
   socketLanes: 2048,
   /** Connections that owe their hello, and likewise their TLS handshake. Beyond: the oldest is closed. */
@@ -176,7 +176,7 @@ export const LIMITS = {
   newcomers: 64,
   /** Time and input before a hello is accepted: twice a hello with a full timestamp. Beyond: closed. */
   helloMs: 5000,
-  helloBytes: 128 * 1024,
+  helloBytes: 192 * 1024,
   /** Time to connect. Beyond: dialled again. */
   dialMs: 5000,
   /** A peer's silence, despite pings. Beyond: closed. */
@@ -211,7 +211,9 @@ export const LIMITS = {
   groupQueryBytes: 256 * 1024,
   /** One gossip or fetch message. Beyond: another message. */
   gossipRecords: 2000,
-  gossipBytes: 512 * 1024,
+  gossipBytes: 448 * 1024,
+  /** Unsettled updates in one message. Beyond: another message. */
+  unsettledBatch: 1000,
   /** One piece of a snapshot. Beyond: another message. */
   snapshotPartBytes: 512 * 1024,
   /** Out-of-order records in memory. Beyond: fetched later. */

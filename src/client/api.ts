@@ -7,6 +7,7 @@ import type { Change, ChangesOptions } from '../wire/history/change.js';
 import type { ChangeBatch } from '../wire/history/batch.js';
 import type { OperationDescription } from '../base/operation-description.js';
 import type { Service, TypedService } from '../engine/contract/define.js';
+import type { UnsettledPage, UnsettledRequest } from '../wire/membership-messages.js';
 import type { FailedUpdatesPage } from '../wire/failed-updates.js';
 import type {
   BackupPart,
@@ -223,8 +224,12 @@ export interface MemberStatus extends ProcessVersions {
    * following ones are absent if the member cannot be reached or runs an older release.
    */
   readonly differsFrom?: readonly string[];
-  /** Replicas that were retired at the log's limit, and whose updates are not merged yet. */
+  /** Replicas that were retired in their absence, and whose updates are not merged yet. */
   readonly awaited?: readonly string[];
+  /** Updates that returned too late to merge, and wait here for `hearsay unsettled`. */
+  readonly unsettledUpdates?: number;
+  /** The replica is retired, and serves its site alone until its next identity has caught up. */
+  readonly standsIn?: boolean;
   /** Members at equal positions must have equal state hashes. */
   readonly statePosition?: string;
   /** Members whose service has another `edition`. */
@@ -405,6 +410,11 @@ export interface BackupClient extends Client {
   changeBatches(options?: ChangesOptions): AsyncIterableIterator<ChangeBatch>;
   /** A page of the failed updates at the replica `name`. `after` is empty, or `next` of the previous page. */
   failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage>;
+  /** Lists, resubmits or discards unsettled updates at the replica `name`. */
+  unsettledAt(
+    name: string,
+    request: Pick<UnsettledRequest, 'action' | 'ids' | 'from'>,
+  ): Promise<UnsettledPage>;
 }
 
 /** The parameters after an operation's name. The arguments are optional if the operation requires none. */

@@ -12,6 +12,7 @@ import { needsTrimming } from '../timestamp/past.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
 import { copyArguments } from '../wire/arguments.js';
 import { durabilityOf } from '../wire/client-update.js';
+import type { UnsettledPage, UnsettledRequest } from '../wire/membership-messages.js';
 import type { FailedUpdatesPage } from '../wire/failed-updates.js';
 import type {
   BackupPart,
@@ -276,6 +277,14 @@ export class SessionClient implements PageClient, BackupClient {
   async failedUpdatesAt(name: string, after: string): Promise<FailedUpdatesPage> {
     const page = { kind: 'get-failed-updates', name: nameOf(name), after } as const;
     return this.#ask((requestId) => ({ ...page, requestId }));
+  }
+
+  async unsettledAt(
+    name: string,
+    request: Pick<UnsettledRequest, 'action' | 'ids' | 'from'>,
+  ): Promise<UnsettledPage> {
+    const message = { kind: 'unsettled', name: nameOf(name), ...request } as const;
+    return this.#ask((requestId) => ({ ...message, requestId }));
   }
 
   async retire(name: string, options: { readonly force?: boolean } = {}): Promise<MembersChange> {

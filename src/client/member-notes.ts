@@ -5,18 +5,41 @@
 
 import { doubtedClockNote } from '../base/doubted-clock.js';
 import { span } from '../base/phrases.js';
+import { LIMITS } from '../base/limits.js';
 import { recoveryCommand } from '../base/recovery-command.js';
 import type { MemberStatus } from './api.js';
 
 /** A clock that is further than this from the others' is wrong. */
 const CLOCK_WRONG_MS = 10_000;
 
-/** Names the replicas whose updates the cluster awaits (rule D10). */
-export const absenceNotes = (members: readonly MemberStatus[]): string[] =>
-  [...new Set(members.flatMap(({ awaited = [] }) => awaited))].map(
-    (name) =>
-      `${name} was retired at the log's limit, and its updates merge when it returns; if it is gone for good, run: hearsay retire ${name}`,
-  );
+/** Describes awaited replicas, returning sites, unsettled updates and long timestamps (rules D10 to D13). */
+export const absenceNotes = (members: readonly MemberStatus[]): string[] => [
+  ...[...new Set(members.flatMap(({ awaited = [] }) => awaited))].map((name) =>
+    members.some((member) => member.name === name)
+      ? `${name} has returned, and its updates are being merged`
+      : awaitedNote(name),
+  ),
+  ...members.flatMap(({ name, standsIn }) =>
+    standsIn === true
+      ? `${name} was retired in its absence, and serves its site alone until it has rejoined; its log shows the progress`
+      : [],
+  ),
+  ...members.flatMap(({ name, unsettledUpdates: count = 0 }) =>
+    count > 0 ? `unsettled updates: ${count} at ${name}; "hearsay unsettled" lists them` : [],
+  ),
+  ...originNotes(members),
+];
+
+export const awaitedNote = (name: string): string =>
+  `${name} was retired in its absence, and the cluster keeps its tombstones until ${name} returns with its updates; to give those updates up, run: hearsay retire ${name} --force`;
+
+function originNotes(members: readonly MemberStatus[]): string[] {
+  const count = Math.max(0, ...members.map(({ valueTS }) => Object.keys(valueTS ?? {}).length));
+  if (count <= LIMITS.openOrigins / 5) return [];
+  return [
+    `timestamps name ${count} starts, and at ${LIMITS.openOrigins} a restarted replica accepts no updates; upgrade and connect every member, or retire it`,
+  ];
+}
 
 /** Names the remedies while too few members answer. If all missing members have new disks, `waitsFor` does that. */
 export function majorityNotes(members: readonly MemberStatus[]): string[] {
@@ -24,10 +47,12 @@ export function majorityNotes(members: readonly MemberStatus[]): string[] {
   const lost = members.filter((member) => silent.includes(member) || member.isMember === false);
   const survivors = members.filter((member) => !lost.includes(member));
   if (silent.length === 0 || survivors.length === 0 || survivors.length > lost.length) return [];
+  // The front end of a returning site ignores the other members, which may well have a majority.
+  if (members.some(({ standsIn }) => standsIn === true)) return [];
   const namesOf = (some: readonly MemberStatus[]): string[] => some.map(({ name }) => name);
   return [
     `no majority answers: start or reconnect ${namesOf(silent).join(', ')}`,
-    `only if the missing disks are gone for good, run: ${recoveryCommand(namesOf(survivors), namesOf(lost))}`,
+    `only if the missing disks are gone for good, with the updates that only they held, run: ${recoveryCommand(namesOf(survivors), namesOf(lost))}`,
   ];
 }
 
@@ -75,7 +100,7 @@ export type StateReport = Pick<
 >;
 
 export const DIVERGENCE_REMEDY =
-  'Make every update of the service deterministic and every causal update commute. Then run: hearsay rebuild NAME --from PEER';
+  'Make every update of the service deterministic and every causal update commute. To replace the state of NAME, run: hearsay rebuild NAME --from PEER';
 
 /** Returns one sentence for each member that stands out, beginning with the member that differs from most others. */
 export function divergences(members: readonly StateReport[]): string[] {

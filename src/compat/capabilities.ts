@@ -40,6 +40,7 @@ const CAPABILITIES = {
     checkedBursts: '0.2.0', // A27
     hearsayVersion: '0.2.0',
     pacing: 'next', // A36
+    unsettledUpdates: 'next', // D13
   },
   /** What every member can do, once the cluster version has risen. */
   cluster: {
@@ -50,6 +51,7 @@ const CAPABILITIES = {
     resolutions: '14286d9', // A19
     groups: '3ff2e899', // A22
     backlog: 'next', // A38
+    seals: 'next', // D11
   },
 } as const satisfies Record<string, Record<string, keyof typeof RELEASES>>;
 

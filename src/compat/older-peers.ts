@@ -56,6 +56,7 @@ function frontendReply(request: Message, name: Name, lacks: Lacks): Failed | nul
   if (update?.durability === 'two-zones' && lacks('durability')) return refuse('use minZones');
   if (kind === 'get-changes' && lacks('history')) return refuse('read changes');
   if (kind === 'get-failed-updates' && lacks('failedUpdates')) return refuse('list failed updates');
+  if (kind === 'unsettled' && lacks('unsettledUpdates')) return refuse('list unsettled updates');
   if (kind !== 'rebuild' || !lacks('rebuild')) return null;
   return { ...refuse('rebuild a replica'), code: 'REFUSED' };
 }

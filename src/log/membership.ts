@@ -12,6 +12,7 @@
 import { assert } from '../base/assert.js';
 import { type MemberId, memberOf, type Name, nameOf, type Origin } from '../base/ids.js';
 import { VectorTimestamp } from '../timestamp/vector-timestamp.js';
+import { type KeptSeals, Seals } from './seals.js';
 
 export interface Member {
   readonly name: Name;
@@ -35,11 +36,16 @@ export interface Configuration {
   readonly absent?: readonly Absence[];
 }
 
-/** An identity that the primary retired by itself, and whose updates the cluster awaits (rule D10). */
+/** An identity that was retired while it was silent, and whose updates the cluster awaits (rule D10). */
 export interface Absence {
   readonly id: MemberId;
+  /** Earlier releases end the absence at this time. This release only distinguishes `SESSIONS_CONTINUE`. */
   readonly untilMs: number;
 }
+
+/** Sessions that have seen the identity's unshared updates wait for them, until an operator retires the identity. */
+export const SESSIONS_WAIT = Number.MAX_SAFE_INTEGER;
+export const SESSIONS_CONTINUE = 0;
 
 /** A change of the members, as an entry of the forced log. */
 export type MembershipChange =
@@ -52,6 +58,8 @@ export type MembershipChange =
       /** The final count of each settled origin. Records above it are void. */
       readonly finals: readonly Final[];
     }
+  /** Adds seals and confirmations (rule D11). `version` is a cluster version that every member can run. */
+  | ({ readonly kind: 'seal'; readonly version: number } & KeptSeals)
   /** Removes origins from timestamps, because every member holds all their records. */
   | { readonly kind: 'drop'; readonly origins: readonly Origin[] }
   /**
@@ -93,6 +101,8 @@ export interface KeptMembership {
   readonly generations: readonly number[];
   /** The recovery plan that created the newest generation; empty for generation 0. */
   readonly plan: string;
+  /** Omitted if there are none. */
+  readonly seals?: KeptSeals;
 }
 
 /** A received timestamp, adjusted for closed origins. */
@@ -114,6 +124,7 @@ export class Membership {
   readonly #retired: Map<MemberId, VectorTimestamp>;
   readonly #generations: number[];
   #plan: string;
+  #seals: Seals;
   /** A logged configuration that is not known to be committed. It already counts for quorums (rules C). */
   readonly proposed: Configuration | null;
 
@@ -128,6 +139,7 @@ export class Membership {
     this.#retired = new Map(kept.retired);
     this.#generations = [...kept.generations];
     this.#plan = kept.plan;
+    this.#seals = kept.seals === undefined ? Seals.none : new Seals(kept.seals);
   }
 
   /** The newest committed configuration. */
@@ -167,6 +179,10 @@ export class Membership {
     return this.#settled;
   }
 
+  get seals(): Seals {
+    return this.#seals;
+  }
+
   /** The final counts of origins that were removed from timestamps. */
   get dropped(): ReadonlyMap<Origin, number> {
     return this.#dropped;
@@ -204,6 +220,12 @@ export class Membership {
 
   isAbsent(id: MemberId | null): boolean {
     return this.absent?.some((absence) => absence.id === id) === true;
+  }
+
+  /** Whether this identity is absent, and no operator has retired it. */
+  blocksSessions(id: MemberId | null): boolean {
+    const absence = this.absent?.find((each) => each.id === id);
+    return absence !== undefined && absence.untilMs !== SESSIONS_CONTINUE;
   }
 
   /** Whether a record is void, but its absent creator may still resubmit the update. */
@@ -260,6 +282,9 @@ export class Membership {
       (change.kind === 'configure' && change.configuration.epoch === this.proposed?.epoch);
     const next = new Membership(this.kept(), isDecided ? null : this.proposed);
     next.#take(change);
+    next.#seals = next.#seals.without(
+      ({ origin, final }) => next.#dropped.has(origin) || (next.finalOf(origin) ?? final) !== final,
+    );
     return next;
   }
 
@@ -276,6 +301,8 @@ export class Membership {
         this.#configuration = configuration;
         this.#isActivated = false;
         for (const id of configuration.leaving) this.#retired.set(id, VectorTimestamp.zero);
+        // The leaving member may have passed further records to members that had already confirmed.
+        if (configuration.leaving.length > 0) this.#seals = this.#seals.withoutConfirmations();
         break;
       }
       case 'activate':
@@ -291,6 +318,9 @@ export class Membership {
           this.#settled.set(origin, { final, cut: change.cut });
         }
         break;
+      case 'seal':
+        this.#seal(change);
+        break;
       case 'drop':
         for (const origin of change.origins) {
           const settlement = this.#settled.get(origin);
@@ -303,6 +333,7 @@ export class Membership {
         assert(change.generation === this.generation + 1, 'generations count up by one');
         this.#generations.push(change.firstSeq);
         this.#plan = change.plan;
+        this.#seals = Seals.none;
         this.#configuration = change.configuration;
         this.#previous = null;
         this.#isActivated = true;
@@ -312,6 +343,14 @@ export class Membership {
           this.#settled.set(origin, { final, cut: change.cut });
         }
         break;
+    }
+  }
+
+  #seal({ version, ...added }: KeptSeals & { readonly version: number }): void {
+    this.#configuration = { ...this.#configuration, version };
+    this.#seals = this.#seals.with(added);
+    for (const { origin, final } of this.#seals.confirmedByAll(this.#configuration.members)) {
+      if (this.finalOf(origin) === null) this.#settled.set(origin, { final, cut: added.cut });
     }
   }
 
@@ -371,6 +410,7 @@ export class Membership {
       retired: [...this.#retired],
       generations: this.#generations,
       plan: this.#plan,
+      ...(this.#seals.all.length > 0 && { seals: this.#seals.kept() }),
     };
   }
 }

@@ -59,7 +59,9 @@ async function positionsIn(level: Level): Promise<Positions> {
   const keys = await level.keys({ gt: FIRST }).all();
   const hasGap = keys.some((key, index) => !key.equals(keyAt(first + index)));
   if (hasGap || (first > 1 && keys.length === 0))
-    throw new Error(`${level.location} is damaged: save a copy, then delete that folder`);
+    throw new Error(
+      `${level.location} is damaged: save a copy, then delete that folder, which loses its unsent updates`,
+    );
   return { first, last: first + keys.length - 1 };
 }
 

@@ -97,7 +97,8 @@ export function readEntry(text: string): (Entry | Summary) & Authorship {
   try {
     [format, entry, writer, difference] = JSON.parse(text) as StoredItems;
   } catch (cause) {
-    const message = 'the offline storage is damaged: save a copy, then delete the storage';
+    const message =
+      'the offline storage is damaged: save a copy, then delete the storage, which loses its unsent updates';
     throw new HearsayError('UNAVAILABLE', message, { cause, retriable: false });
   }
   if (format === 1 || format === NEWEST_FORMAT) {

@@ -12,6 +12,7 @@ import { promisedFloor, stampToExceed } from './gossip/horizon.js';
 import { isCountedNow, isMember, isMemberIn, toldEpoch } from './gossip/label.js';
 import { hear } from './gossip/timestamp-table.js';
 import { send, wakeBy } from './gossip/turn.js';
+import { confirmedSeq, hearConfirmation } from './members/seal.js';
 import type { MemberPeer } from './members/state.js';
 import { primaryHeard, standingOf } from './order/follow.js';
 import { HEARTBEAT_MS, QUIET_HEARTBEAT_MS } from './order/timing.js';
@@ -34,6 +35,7 @@ function heartbeatFor(turn: ReplicaTurn, link: LinkId): Heartbeat {
     floorMs: promisedFloor(state),
     promises: state.forced.durable.promises,
     isLogOverflowing: isLogOverflowing(state),
+    confirmedSeq: state.frontends.has(link) ? 0 : confirmedSeq(state),
     ...(laggard === undefined ? {} : { absentLaggard: laggard }),
   };
 }
@@ -158,6 +160,7 @@ export function onHeartbeat(turn: ReplicaTurn, peer: MemberPeer, message: Heartb
   peer.absentLaggard = message.absentLaggard;
   peer.promises = Math.max(peer.promises, message.promises);
   hear(turn, peer, message.replicaTimestamp);
+  hearConfirmation(turn, peer, message.confirmedSeq ?? 0);
   if (peer.joins !== null) turn.state.proposals.isDue = true;
   onStanding(turn, peer, message);
 }

@@ -130,6 +130,9 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
       return switchGossip(turn, event.gossip);
     case 'rebuild':
       return askToLeave(turn, event.donor);
+    case 'common-version':
+      state.proposals.commonVersion = event.version;
+      return;
     case 'resubmit':
       return resubmit(turn, event.records);
     case 'clock':

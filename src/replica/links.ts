@@ -74,6 +74,7 @@ export function onLinkUp(
   peer.boot = counterpart.boot;
   peer.promises = counterpart.promises;
   peer.versions = counterpart.versions;
+  peer.confirmedSeq = 0;
   peer.joins = counterpart.joins;
   // This may lower the timestamp, because the peer may have lost its disk (rule A11).
   peer.timestamp = counterpart.replicaTimestamp;

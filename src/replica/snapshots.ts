@@ -1,7 +1,7 @@
 /** Builds the core's part of a snapshot (rule A14), at the same instant at which the driver exports the database. */
 
 import { type ForcedEntry, ForcedLog, type KeptOrder } from '../log/forced-log.js';
-import type { Configuration } from '../log/membership.js';
+import type { Configuration, KeptMembership } from '../log/membership.js';
 import { causalPart } from '../timestamp/vector-timestamp.js';
 import { compactableUpdates, releasedUpdates } from './gossip/compaction.js';
 import { releasedEntries } from './order/committed.js';
@@ -62,19 +62,24 @@ export function snapshotForJoiner(state: ReplicaState): SnapshotState {
   };
 }
 
-/** Omits the absences (rule D10) and the bodies. A restore discards both, and earlier builds may not decode them. */
+/** Omits absences (rule D10), seals (D11) and bodies. A restore discards them, and earlier builds may not decode them. */
 export function snapshotForBackup(state: ReplicaState): SnapshotState {
   const { membership, forced, log, ...rest } = snapshotForJoiner(state);
   return {
     ...rest,
     log: { ...log, bodies: [] },
     membership: membership && {
-      ...membership,
+      ...withoutSeals(membership),
       configuration: withoutAbsences(membership.configuration),
       previous: membership.previous && withoutAbsences(membership.previous),
     },
     forced: forced && { ...forced, entries: forced.entries.map(entryWithoutAbsences) },
   };
+}
+
+function withoutSeals(membership: KeptMembership): KeptMembership {
+  const { seals: _, ...rest } = membership;
+  return rest;
 }
 
 function withoutAbsences(configuration: Configuration): Configuration {

@@ -38,6 +38,8 @@ export interface Recovered {
   readonly backlog?: BacklogExtent;
   /** The event `resubmit` will bring updates of an earlier identity (rule D7). @default false */
   readonly willResubmit?: boolean;
+  /** The driver handles the effect `stand-in` (rule D12). @default false */
+  readonly mayStandIn?: boolean;
 }
 
 /** Brings a replica back from its disk: the effects execute what the snapshot does not hold. */
@@ -51,6 +53,7 @@ export function startReplica(
   const state = emptyState(self, tuning, recovered.snapshot, random);
   Object.assign(state.backlog, recovered.backlog);
   state.mustRecover = recovered.mustRecover;
+  state.ending.mayStandIn = recovered.mayStandIn === true;
   if (recovered.willResubmit === true)
     state.compaction.resubmittedLength = Number.POSITIVE_INFINITY;
   for (const travelling of recovered.records) {
@@ -100,7 +103,7 @@ function haltWhereAlone({ state, effects }: ReplicaTurn): void {
   if (membership.isForming || membership.configuration.members.length > 1) return;
   const message =
     `the journal of ${self.name} is damaged, and what is left of it knows of no other member: put the data ` +
-    'directory back from a copy if there never was one, or move it away, so that the replica rejoins the cluster';
+    'directory back from a copy if there never was one, or move it away, so that the replica rejoins the cluster; both lose the updates that only this directory holds';
   effects.push({ kind: 'halt', message });
 }
 

@@ -58,7 +58,15 @@ const signature = z.custom<Uint8Array>(
 export const knownSignatures = z.object({
   signatures: z.array(signature).max(LIMITS.signedReplicas),
   replicas: z
-    .array(z.object({ id: memberId, boot: whole, version: whole, signature: whole.nullable() }))
+    .array(
+      z.object({
+        id: memberId,
+        boot: whole,
+        version: whole,
+        signature: whole.nullable(),
+        clusterVersion: whole.optional(),
+      }),
+    )
     .max(LIMITS.signedReplicas),
 });
 

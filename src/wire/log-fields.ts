@@ -208,12 +208,19 @@ export const configuration: Field<Configuration> = {
   read: (from) => withAbsences.read(from),
 };
 
+export const SEALS = {
+  seals: list(fields({ origin, final: positive, seq: positive }), MOST_PROCESSES),
+  confirmations: list(fields({ member: memberId, seq: positive }), MOST_PROCESSES),
+  cut: timestamp,
+};
+
 type ChangeKind = MembershipChange['kind'];
 type ChangeOf<Kind> = Omit<Extract<MembershipChange, { kind: Kind }>, 'kind'>;
 
 const CHANGES: Readonly<Record<ChangeKind, Field<object>>> = {
   configure: fields<ChangeOf<'configure'>>({ configuration }),
   activate: fields<ChangeOf<'activate'>>({ epoch: positive, cut: timestamp, finals }),
+  seal: fields<ChangeOf<'seal'>>({ version: positive, ...SEALS }),
   drop: fields<ChangeOf<'drop'>>({ origins: list(origin, MOST_PROCESSES) }),
   recover: fields<ChangeOf<'recover'>>({
     generation: positive,

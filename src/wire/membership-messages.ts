@@ -48,6 +48,8 @@ export const MEMBERSHIP_MESSAGES = {
     cut: nullable(timestamp),
     /** The front ends that are connected to the replica. */
     frontends,
+    /** The sender is retired, and serves until its next identity can. `needed`: it has served during the cut (rule D12). */
+    standsIn: since(7, optional(oneOf(['idle', 'needed']))),
   }),
 
   /** The front ends to which a client can fail over. */
@@ -72,6 +74,8 @@ export const MEMBERSHIP_MESSAGES = {
     /** False while the offsets are unknown or the records may be needed. The message then repeats. */
     isSettled: flag,
     finals,
+    /** The cluster awaits the identity's updates, so the identity may accept more (rule D12). */
+    isAwaited: since(7, optional(flag)),
   }),
 
   /** The primary asks an up-to-date backup to stand for election (rules H). */
@@ -113,6 +117,20 @@ export const MEMBERSHIP_MESSAGES = {
 
   /** The sender asks to be retired, provided that `donor` is still a member (rule C6). */
   leave: message(107, 'replica > replica', { donor: memberId }, { since: 4 }),
+
+  /** Lists the unsettled updates of the replica `name` from an index on, or settles those with `ids` (rule D13). */
+  unsettled: message(
+    170,
+    RELAYED_REQUEST,
+    {
+      requestId,
+      name,
+      action: oneOf(['list', 'resubmit', 'discard']),
+      ids: list(text(), LIMITS.unsettledBatch),
+      from: whole(),
+    },
+    { since: 7 },
+  ),
 
   /** Declares a majority lost for good (rules F). Every member is in one of the two lists. */
   recover: message(27, RELAYED_REQUEST, {
@@ -161,3 +179,20 @@ export type RecoverHalted = Messages['recover-halted'];
 export type Retired = Messages['retired'];
 export type SnapshotPart = Messages['snapshot-part'];
 export type SnapshotTurn = Messages['snapshot-turn'];
+export type UnsettledRequest = Messages['unsettled'];
+
+export interface UnsettledUpdate {
+  /** The update id, `session:n`. */
+  readonly id: string;
+  readonly operation: string;
+  readonly args: Readonly<Record<string, unknown>>;
+  readonly user: string;
+  /** The original write time, ms since 1970. */
+  readonly timeMs: number;
+}
+
+export interface UnsettledPage {
+  readonly updates: readonly UnsettledUpdate[];
+  /** The index of the next page, or null. */
+  readonly next: number | null;
+}

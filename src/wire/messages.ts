@@ -503,6 +503,8 @@ export const MESSAGES = {
     isLogOverflowing: since(4, flag, false),
     /** An unreachable member that keeps the sender's log above its limit. The primary retires it (rule A13). */
     absentLaggard: since(5, optional(name)),
+    /** The sender holds exactly the records of each seal up to this entry (rule D11). */
+    confirmedSeq: since(7, optional(whole())),
   }),
 
   // ---- Gossip ----

@@ -16,9 +16,11 @@ import {
   list,
   memberId,
   nullable,
+  optional,
   origin,
   originText,
   session,
+  since,
   stamp,
   text,
   timestamp,
@@ -33,6 +35,7 @@ import {
   forcedOutcome,
   memberNote,
   recordBody,
+  SEALS,
 } from './log-fields.js';
 import { malformed } from './unpack.js';
 
@@ -52,19 +55,28 @@ const settlement: Field<KeptMembership['settled'][number]> = {
   },
 };
 
-const membership = nullable(
-  fields<KeptMembership>({
-    configuration,
-    previous: nullable(configuration),
-    isActivated: flag,
-    cut: timestamp,
-    settled: list(settlement),
-    dropped: list(final),
-    retired: list(tuple(memberId, timestamp)),
-    generations: list(whole(1)),
-    plan: text(),
-  }),
-);
+const MEMBERSHIP = {
+  configuration,
+  previous: nullable(configuration),
+  isActivated: flag,
+  cut: timestamp,
+  settled: list(settlement),
+  dropped: list(final),
+  retired: list(tuple(memberId, timestamp)),
+  generations: list(whole(1)),
+  plan: text(),
+};
+const withoutSeals = fields<Omit<KeptMembership, 'seals'>>(MEMBERSHIP);
+const withSeals = fields<KeptMembership>({
+  ...MEMBERSHIP,
+  seals: since(7, optional(fields(SEALS))),
+});
+
+/** Omits empty `seals`, because older replicas read snapshots too. */
+const membership = nullable<KeptMembership>({
+  encode: (value, to) => (value.seals === undefined ? withoutSeals : withSeals).encode(value, to),
+  read: (from) => withSeals.read(from),
+});
 
 const forced = nullable(
   fields<KeptOrder>({

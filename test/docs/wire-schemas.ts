@@ -74,6 +74,10 @@ const configuration = tuple(count, many(member), many(memberId), many(whole), co
 const change = z.union([
   tuple(z.literal('configure'), tuple(configuration)),
   tuple(z.literal('activate'), tuple(count, whole, many(final))),
+  tuple(
+    z.literal('seal'),
+    tuple(count, many(tuple(whole, count, count)), many(tuple(memberId, count)), whole),
+  ),
   tuple(z.literal('drop'), tuple(many(whole))),
   tuple(z.literal('recover'), tuple(count, text, count, configuration, whole, many(final))),
 ]);

@@ -1,6 +1,7 @@
 /** All mutants. A test or a seed must find each of them (`npm run sim:mutants`). */
 
 import { BACKLOG_MUTANTS } from './backlog-mutants.js';
+import { ABSENCE_MUTANTS } from './absence-mutants.js';
 import { BURST_MUTANTS } from './burst-mutants.js';
 import { GROUP_MUTANTS } from './group-mutants.js';
 import { CHECKPOINT_MUTANTS } from './checkpoint-mutants.js';
@@ -28,6 +29,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...FORCED_MUTANTS,
   ...FORCED_REQUEST_MUTANTS,
   ...MEMBERSHIP_MUTANTS,
+  ...ABSENCE_MUTANTS,
   ...IDENTITY_MUTANTS,
   ...SAFEGUARD_MUTANTS,
   ...TABLE_MUTANTS,

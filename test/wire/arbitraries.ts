@@ -357,6 +357,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     promises: whole,
     isLogOverflowing: fc.boolean(),
     absentLaggard: name,
+    confirmedSeq: whole,
   }),
   gossip: of('gossip', {
     serial: whole,
@@ -450,6 +451,7 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     configuration: aConfiguration,
     cut: fc.option(aTimestamp),
     frontends: addresses,
+    standsIn: fc.constantFrom('idle', 'needed'),
   }),
   frozen: of('frozen', { epoch: positive, replicaTimestamp: aTimestamp }),
   'claim-granted': of('claim-granted', { boot }),
@@ -462,6 +464,14 @@ export const MESSAGES: { readonly [Kind in MessageKind]: fc.Arbitrary<MessageOf<
     epoch: positive,
     isSettled: fc.boolean(),
     finals: fc.array(aFinal, { maxLength: 4 }),
+    isAwaited: fc.boolean(),
+  }),
+  unsettled: of('unsettled', {
+    requestId,
+    name,
+    action: fc.constantFrom('list', 'resubmit', 'discard'),
+    ids: fc.array(text, { maxLength: 3 }),
+    from: whole,
   }),
   recover: of('recover', {
     requestId,

@@ -136,6 +136,15 @@ const aChange: fc.Arbitrary<MembershipChange> = fc.oneof(
     finals: fc.array(aFinal, { maxLength: 3 }),
   }),
   fc.record({
+    kind: fc.constant('seal' as const),
+    version: positive,
+    seals: fc.array(fc.record({ origin: anOrigin, final: positive, seq: positive }), {
+      maxLength: 3,
+    }),
+    confirmations: fc.array(fc.record({ member: memberId, seq: positive }), { maxLength: 3 }),
+    cut: aTimestamp,
+  }),
+  fc.record({
     kind: fc.constant('drop' as const),
     origins: fc.array(anOrigin, { maxLength: 3 }),
   }),

@@ -1,10 +1,11 @@
-/** A site is cut off past the log's limit and the horizon, while clients write on both sides (rules A13, D7, D10). */
+/** A site is cut off past the log's limit and the horizon, while clients write on both sides (rules A13, D7, D10 to D13). */
 
 import { expect } from 'chai';
 import { between } from '../../lab/faults/partitions.js';
 import { MemorySpool } from '../../src/base/byte-source.js';
-import { LIMITS } from '../../src/base/limits.js';
 import type { BackupClient, Client } from '../../src/client/api.js';
+import { absenceNotes } from '../../src/client/member-notes.js';
+import { listUnsettled, settleUpdates } from '../../src/client/unsettled-updates.js';
 import { takeBackup } from '../../src/tools/cli/backups.js';
 import { decodeSnapshot } from '../../src/server/replica/disk/snapshot.js';
 import { kv } from '../../src/services/kv/kv.js';
@@ -34,8 +35,12 @@ async function cutOff(site: readonly string[], replicas: number): Promise<void> 
   acknowledged = 0;
   await add(local, 2);
   await world.run(3000);
+  await cutLink(site);
+}
+
+async function cutLink(site: readonly string[]): Promise<void> {
   const others = world.replicas.map(({ name }) => name).filter((name) => !site.includes(name));
-  for (const [from, to] of between([...site, 'fe-1'], [...others, 'fe-2'])) {
+  for (const [from, to] of between([...site, 'fe-1', 'client-1'], [...others, 'fe-2'])) {
     world.network.cut(from, to, { breakAfterMs: 500 });
   }
   await world.run(6000);
@@ -125,7 +130,7 @@ describe('a site that is cut off', function () {
       await world.run(1000);
       await world.until(remote.update('delete', { key: 'door' }));
       await outgrowLog();
-      await pass(2 * DAY_MS);
+      await pass(30 * DAY_MS);
       await restart('rm-1', 'rm-2', 'rm-3');
       await add(local, 10);
       await add(remote, 10);
@@ -163,10 +168,8 @@ describe('a site that is cut off', function () {
       await outgrowLog();
       await pass(2 * DAY_MS);
       const host = world.replica('rm-1');
-      const { memberId } = host;
       world.network.mendAll();
-      while (host.memberId === memberId) await world.run(10);
-      for (let actions = 5; actions < 100; actions += 5) {
+      for (let actions = 5; actions < 200; actions += 5) {
         host.crashAfter(actions);
         while (host.isUp) await world.run(100);
         await world.until(host.start());
@@ -196,7 +199,7 @@ describe('a site that is cut off', function () {
       expect(header).to.deep.include({ awaited: ['rm-1'] });
     });
 
-    it('blocks its sessions elsewhere until an operator declares it lost', async () => {
+    it('blocks its sessions elsewhere until an operator retires it', async () => {
       await world.until(local.update('set', { key: 'door', value: 'open' }));
       await outgrowLog();
       await world.until(world.crash('rm-1'));
@@ -208,15 +211,72 @@ describe('a site that is cut off', function () {
       expect(await read(local, 'get', 'door')).to.equal(null);
     });
 
-    it('reports the updates that it cannot merge after the longest absence', async () => {
-      await world.until(local.update('add', { key: 'late', amount: 1 }));
+    it('serves its sessions throughout its return, whenever its link fails again', async () => {
+      await add(local, 3);
+      await outgrowLog();
+      const host = world.replica('rm-1');
+      const { memberId } = host;
+      const stages = {
+        'the news of its retirement': () => host.driver?.report(false)['standsIn'] === true,
+        'the snapshot': () => host.disks.length === 2,
+        'the switch': () => host.memberId !== memberId,
+      };
+      for (const [stage, isReached] of Object.entries(stages)) {
+        world.network.mendAll();
+        await world.until(world.becomes(stage, 20_000, isReached));
+        await cutLink(['rm-1']);
+        await add(local, 1);
+        await restart('rm-1');
+        await world.until(local.update('set', { key: 'stage', value: stage }));
+        expect(await read(local, 'get', 'stage')).to.equal(stage);
+        await pass(2 * DAY_MS);
+      }
+      await expectMerged();
+      expect(world.membershipCounts.begun, 'identities, with one download').to.equal(4);
+    });
+
+    it('is awaited if it falls silent while an operator retires it', async () => {
+      await expectMerged();
+      const name = world.replicas.find(({ driver }) => driver?.figures.isPrimary === false)?.name;
+      world.replica(name ?? '').freeze();
+      await world.until(remote.retire(name ?? ''));
+      await world.run(1000);
+      expect((await world.until(remote.status())).members[0]?.awaited).to.deep.equal([name]);
+    });
+
+    it('keeps its old updates for an operator who has given them up, and resubmits them once', async () => {
+      const operator = remote as BackupClient;
+      const notes = async (): Promise<string> =>
+        absenceNotes((await world.until(remote.status())).members).join();
+      for (const amount of [1, 10, 100])
+        await world.until(local.update('add', { key: 'late', amount }));
       await world.until(remote.update('delete', { key: 'door' }));
       await outgrowLog();
-      await pass(LIMITS.absenceMs);
+      expect(await notes()).to.contain(
+        'to give those updates up, run: hearsay retire rm-1 --force',
+      );
+      await world.until(remote.retire('rm-1', { force: true }));
+      await pass(2 * DAY_MS);
       expect(tombstones()).to.equal(0);
       await add(local, 3);
       await expectMerged();
-      expect(world.said.join('\n')).to.contain('error rm-1: 1 updates that rm-1 alone had');
+      await world.until(remote.rebuild('rm-1', { from: 'rm-2' }));
+      expect(await notes()).to.contain('unsettled updates: 3 at rm-1');
+      const { updates } = await world.until(listUnsettled(operator));
+      expect(updates.map(({ args }) => args['amount'])).to.deep.equal([1, 10, 100]);
+      await world.until(settleUpdates(operator, 'discard', updates.slice(1, 2)));
+      const host = world.replica('rm-1');
+      const { unsettled = [] } = host.copyDisk() ?? {};
+      await world.until(settleUpdates(operator, 'resubmit', updates));
+      // A crash just before the list is saved would leave this disk.
+      await world.until(host.crash());
+      const disk = host.copyDisk();
+      if (disk !== null) host.putBack({ ...disk, unsettled });
+      await restart('rm-1');
+      expect(await notes()).to.equal('');
+      await world.until(settleUpdates(operator, 'resubmit', updates));
+      await expectMerged();
+      expect(await read(remote, 'count', 'late')).to.equal(101);
     });
   });
 

@@ -29,7 +29,7 @@ import { findTableDamage } from './table-check.js';
 
 /** The advice when a directory cannot be used as it is. */
 export const MOVE_AWAY =
-  'move the whole directory away to rejoin with the data of the other replicas';
+  'move the whole directory away to rejoin with the data of the other replicas, which loses the updates that only this replica holds';
 
 /** The note in the database, as JSON: damage without the groups after it; `movedTo` is a bare name. */
 type DamageNote = Omit<JournalDamage, 'readable'>;

@@ -37,9 +37,6 @@ export interface Beginning {
   readonly metadata: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Updates set aside for the operator: too old to resubmit (rule D7), or forced in a replaced generation (rules F). */
-export type KeptForPeople = 'unsettled' | 'lost-forced';
-
 export interface ReplicaPlace {
   /** The name of this place in messages. */
   readonly where: string;
@@ -56,6 +53,13 @@ export interface ReplicaPlace {
   putAway(): Promise<string>;
   /** Closes the current identity, so that another process may open it. */
   release(): Promise<void>;
-  /** Durably saves updates that no replica will execute, and returns their location. */
-  keep(which: KeptForPeople, updates: readonly UpdateBody[]): Promise<string>;
+  /** The place of a next identity that runs beside the current identity (rule D12). `begin` discards that identity. */
+  successor(): ReplicaPlace;
+  /** Like `begin`, with the identity in `successor`. Both journals must be closed. */
+  promote(): Promise<Residence>;
+  /** Durably adds updates that no replica will execute, and returns their location. */
+  keep(which: 'lost-forced', updates: readonly UpdateBody[]): Promise<string>;
+  /** Reads the updates that were too old to resubmit (rule D13). Each identity inherits them. */
+  unsettled(): Promise<readonly UpdateBody[]>;
+  saveUnsettled(updates: readonly UpdateBody[]): Promise<void>;
 }

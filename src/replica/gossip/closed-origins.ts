@@ -5,8 +5,10 @@
  */
 
 import type { Origin } from '../../base/ids.js';
+import { LIMITS } from '../../base/limits.js';
 import type { Membership } from '../../log/membership.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
+import { isMemberIn } from './label.js';
 import type { GossipState, Peer } from './state.js';
 
 /** Adopts a new membership. Stops accepting, awaiting and naming the records that it closes. */
@@ -25,14 +27,13 @@ export function followMembership(state: GossipState, next: Membership): void {
 }
 
 /** Whether a record from this peer may be stored, given the peer's current epoch. */
-export function mayStore(
-  { membership, peers }: GossipState,
-  from: Peer,
-  origin: Origin,
-  seq: number,
-) {
+export function mayStore(state: GossipState, from: Peer, origin: Origin, seq: number) {
+  const { membership, peers } = state;
   const final = membership.finalOf(origin);
   if (final !== null && seq > final) return false;
+  // A member that holds more than a seal never confirms it. No such proof exists for other replicas (rule D11).
+  const isAboveSeal = seq > (membership.seals.of(origin)?.final ?? seq);
+  if (isAboveSeal && !isMemberIn(state, membership.configuration, from.name)) return false;
   const { epoch } = membership.configuration;
   if (!membership.awaitsFinal(origin) || from.epoch >= epoch) return true;
   // A retired replica may be the only source of a record that members hold in their snapshots.
@@ -54,17 +55,25 @@ function dropFrozen({ membership, early, missingBodies }: GossipState): void {
   }
 }
 
-/** Stops waiting for the void records of closed origins. */
+/** Stops waiting for the void records of closed origins. Records above a seal have to arrive again. */
 function dropVoid({ membership, early, missingBodies, fetches }: GossipState): void {
   for (const origin of early.origins()) {
-    const final = membership.finalOf(origin);
-    if (final === null) continue;
+    const final = membership.finalOf(origin) ?? membership.seals.of(origin)?.final;
+    if (final === undefined) continue;
     early.drop(origin, final + 1);
     if ((missingBodies.get(origin)?.seq ?? 0) > final) missingBodies.delete(origin);
   }
   for (const [origin, fetch] of fetches) {
     fetch.to = Math.min(fetch.to, membership.finalOf(origin) ?? fetch.to);
   }
+}
+
+/** Explains why this start must not add its origin to the timestamps, or returns null (rule D11). */
+export function whyOriginsAreFull({ received, self, peers }: GossipState): string | null {
+  if (received.get(self.origin) > 0 || received.value().size < LIMITS.openOrigins) return null;
+  const away = [...peers.values()].filter(({ link }) => link === null).map(({ name }) => name);
+  const remedy = away.length === 0 ? 'try again in 10 s' : `reconnect or retire ${away.join(', ')}`;
+  return `${self.name} accepts no updates until all members have confirmed ${received.value().size} earlier starts; ${remedy}`;
 }
 
 /** Caps each range at its origin's final count. */

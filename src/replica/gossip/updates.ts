@@ -25,6 +25,7 @@ import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Objection, Offer } from '../interface/events.js';
 import { acknowledgeAt } from './acknowledge.js';
 import { trustedTime } from './clocks.js';
+import { whyOriginsAreFull } from './closed-origins.js';
 import { whyLogIsFull } from './compaction.js';
 import { afterPredecessor, lacksPredecessor } from './followers.js';
 import { floorAheadMs, stampToExceed } from './horizon.js';
@@ -68,7 +69,7 @@ export function onUpdates(turn: Turn, asked: UpdateRequest): void {
   if (draft.prev !== null && draft.accepted.length > 0) {
     const { accepted } = draft;
     const body = bodyOfAll(accepted);
-    const full = whyLogIsFull(state, state.log.size);
+    const full = whyLogIsFull(state, state.log.size) ?? whyOriginsAreFull(state);
     const hasKnown = accepted.length + except.length < offers.length;
     if (full !== null && !hasKnown)
       return decline(turn, asked, { code: 'OVERLOADED', message: full });

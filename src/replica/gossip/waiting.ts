@@ -7,9 +7,8 @@
 import { traceRequest } from '../../base/followed-requests.js';
 import { assert } from '../../base/assert.js';
 import type { ErrorCode } from '../../base/errors.js';
-import { nameOf } from '../../base/ids.js';
+import { memberOf, nameOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
-import type { Membership } from '../../log/membership.js';
 import { numberOf } from '../../log/record.js';
 import { isLater } from '../../timestamp/ballot.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
@@ -48,18 +47,27 @@ export function formsOf(
   { state }: Turn,
   { prev, alternative }: Past,
 ): readonly [VectorTimestamp, ...VectorTimestamp[]] {
-  const { membership } = state;
-  const first = required(membership, prev);
+  const first = required(state, prev);
   if (alternative === undefined) return [first];
-  return [first, required(membership, alternative)];
+  return [first, required(state, alternative)];
 }
 
 /** Keeps awaited records in the dependencies. Without them, a session would miss its own writes (rule D10). */
-function required(membership: Membership, past: VectorTimestamp): VectorTimestamp {
+function required(state: Turn['state'], past: VectorTimestamp): VectorTimestamp {
+  const { membership } = state;
   const { timestamp, isVoided } = membership.normalise(past);
   if (!isVoided) return timestamp;
-  const awaited = [...past.entries()].filter(([origin, seq]) => membership.awaits(origin, seq));
-  return awaited.reduce((all, [origin, seq]) => all.with(origin, seq), timestamp);
+  const { resubmittedLength } = state.compaction;
+  let all = timestamp;
+  for (const [origin, seq] of past) {
+    if (!membership.awaits(origin, seq)) continue;
+    if (nameOf(origin) === state.self.name && Number.isFinite(resubmittedLength)) {
+      // This replica has resubmitted those updates, so its site does not depend on the link.
+      const isExecuted = resubmittedLength <= state.durableLength;
+      all = all.merge((isExecuted ? state.value : state.received).value());
+    } else if (membership.blocksSessions(memberOf(origin))) all = all.with(origin, seq);
+  }
+  return all;
 }
 
 /**
@@ -196,8 +204,8 @@ export const allWaiting = (turn: Turn): WaitingRequest[] =>
   );
 
 export function lacking(turn: Turn, told: VectorTimestamp): string {
-  const { self, value, membership } = turn.state;
-  const prev = required(membership, told);
+  const { self, value } = turn.state;
+  const prev = required(turn.state, told);
   if (prev.leq(value)) return `${self.name} did not learn the latest forced update in time`;
   const missing = prev.missingFrom(value);
   return `${self.name} still lacks ${describeRanges(missing)}, which the request depends on${remedy(turn, missing)}`;
@@ -209,7 +217,7 @@ function remedy({ state }: Turn, missing: readonly MissingRange[]): string {
   for (const { origin, to } of missing) {
     if (state.membership.awaits(origin, to)) {
       const absent = nameOf(origin);
-      return `. Those updates are merged when ${absent} has rejoined; run \`hearsay retire ${absent}\` if it is gone for good`;
+      return `. Those updates are merged when ${absent} has rejoined; run \`hearsay retire ${absent}\` to continue without them`;
     }
     const maker = peers.find(({ name }) => name === nameOf(origin));
     if (maker === undefined || maker.link !== null) continue;
@@ -217,7 +225,7 @@ function remedy({ state }: Turn, missing: readonly MissingRange[]): string {
     const giveUp = state.membership.isForming
       ? 'open a new session'
       : `run \`hearsay retire ${maker.name}\``;
-    return `. Only ${maker.name} may hold those updates: bring it back, or ${giveUp} if it is gone for good`;
+    return `. Only ${maker.name} may hold those updates: bring it back, or ${giveUp} to continue without them`;
   }
   return '';
 }

@@ -82,6 +82,8 @@ export type ReplicaEffect =
       /** The final count of each own origin. No other replica got the records above it. */
       readonly finals: readonly Final[];
     }
+  /** This identity is retired. It meets no peers, and serves until the next identity can (rule D12). */
+  | { readonly kind: 'stand-in'; readonly message: string }
   /** Close a connection after its queued messages are sent. `message` is the reason. */
   | { readonly kind: 'hang-up'; readonly link: LinkId; readonly message: string }
   /** This replica cannot go on (exit status 4). */

@@ -29,6 +29,7 @@ export const DRIVER_KINDS = [
   'get-failed-updates',
   'overrun',
   'rebuild',
+  'unsettled',
   'state-check',
   'state-cut',
   'snapshot-turn',
@@ -158,6 +159,8 @@ export type ReplicaEvent = {
   | { readonly kind: 'resubmit'; readonly records: readonly LogRecord[]; readonly wallMs: number }
   /** This replica is to leave and be rebuilt from `donor` (rule C6). Repeated until it has left. */
   | { readonly kind: 'rebuild'; readonly donor: MemberId }
+  /** Each member could run this cluster version at its latest known start (rule D11). */
+  | { readonly kind: 'common-version'; readonly version: number }
   /** A durable snapshot reflects the update log and the forced log up to these positions. */
   | { readonly kind: 'snapshot-saved'; readonly length: number; readonly forced: number }
   /** The backlog has grown or shrunk, or its disk has reached or left the reserve (rule A38). */

@@ -1,31 +1,55 @@
 /**
- * Decides when an absence begins and ends (rule D10). A member that the primary retires by itself may be serving
+ * Decides when an absence begins and ends (rule D10). A member that is retired while it is silent may be serving
  * clients behind a broken link, so the cluster awaits its updates.
  */
 
 import { type MemberId, nameOf } from '../../base/ids.js';
-import { LIMITS } from '../../base/limits.js';
 import { clusterSupports } from '../../compat/capabilities.js';
-import type { Absence } from '../../log/membership.js';
-import { provenTime, trustedTime } from '../gossip/clocks.js';
+import { type Absence, SESSIONS_CONTINUE } from '../../log/membership.js';
 import { promisedFloor } from '../gossip/horizon.js';
 import { handOver } from '../order/handover.js';
-import type { MembersTurn } from './state.js';
+import type { MembersState, MembersTurn } from './state.js';
 
-export function absencesWith({ state, nowMs }: MembersTurn, id: MemberId): readonly Absence[] {
-  const { absent = [], version } = state.membership.configuration;
-  if (!clusterSupports(version, 'absences')) return absent;
-  return [...absent, { id, untilMs: trustedTime(state, nowMs) + LIMITS.absenceMs }];
+export function absencesWith({ membership }: MembersState, absence: Absence): readonly Absence[] {
+  const { absent = [], version } = membership.configuration;
+  return clusterSupports(version, 'absences') ? [...absent, absence] : absent;
 }
 
-/** Whether the updates are merged, an operator has declared them lost, or the time is up. */
-export function isAbsenceOver(turn: MembersTurn, { id, untilMs }: Absence): boolean {
-  const { state, nowMs } = turn;
+/** Whether an operator accepts the loss of this identity's updates. */
+export const isGivenUp = ({ proposals }: MembersState, id: MemberId): boolean =>
+  proposals.operators.some(({ name, force }) => force && name === nameOf(id));
+
+/** Returns the absences that the next configuration should list, or null if they are unchanged. */
+export function nextAbsences(turn: MembersTurn): readonly Absence[] | null {
+  const { state } = turn;
+  const { absent = [] } = state.membership.configuration;
+  const next = afterReports(state).flatMap((absence) => {
+    const { id, untilMs } = absence;
+    if (isGivenUp(state, id) || hasReturned(turn, id)) return [];
+    const isNamed = state.proposals.operators.some(({ name }) => name === nameOf(id));
+    return isNamed && untilMs !== SESSIONS_CONTINUE ? { id, untilMs: SESSIONS_CONTINUE } : absence;
+  });
+  const isSame = next.length === absent.length && next.every((each) => absent.includes(each));
+  return isSame ? null : next;
+}
+
+/** Corrects the last retirement, if its member fell silent or reported only after the primary had ordered it. */
+function afterReports(state: MembersState): readonly Absence[] {
+  const { activation, membership } = state;
+  const { absent = [] } = membership.configuration;
+  const { unheard: id, reports } = activation;
+  if (id !== null && !membership.isAbsent(id))
+    return absencesWith(state, { id, untilMs: SESSIONS_CONTINUE });
+  return absent.filter((each) => each.untilMs !== SESSIONS_CONTINUE || !reports.has(each.id));
+}
+
+/** Whether the next identity is a member, and its resubmitted updates are here. */
+function hasReturned(turn: MembersTurn, id: MemberId): boolean {
+  const { state } = turn;
   const name = nameOf(id);
-  if (state.proposals.operators.some((operator) => operator.name === name)) return true;
   const { members } = state.membership.configuration;
   const successor = members.find((member) => member.name === name);
-  if (successor === undefined) return provenTime(state, nowMs) >= untilMs;
+  if (successor === undefined) return false;
   if (successor.id !== state.self.memberId) {
     // A replica announces no floor until it has resubmitted, and the floor counts once those records are here.
     const peer = state.peers.get(name);

@@ -39,6 +39,10 @@ export function activateWhenReported(turn: MembersTurn): void {
       return [[origin, final === null ? count : Math.min(count, final)]];
     }),
   );
+  const gone = missing.find(
+    ({ name }) => !configuration.members.some((each) => each.name === name),
+  );
+  activation.unheard = activation.isForced ? null : (gone?.id ?? null);
   orderChange(turn, { kind: 'activate', epoch: configuration.epoch, cut, finals });
 }
 
@@ -90,9 +94,14 @@ export function dropWhenHeld(turn: MembersTurn): void {
   if (membership.settled.size === 0 || !membership.isActivated || !mayOrderChange(turn)) return;
   if (hasLearners(state)) return;
   const held = [value, ...heldByMembers(state)];
-  const finals = [...membership.settled].flatMap(([origin, { final, cut }]): [Origin, number][] => {
+  // A thousand origins may share one cut.
+  const cuts = new Set([...membership.settled.values()].map(({ cut }) => cut));
+  for (const cut of cuts) {
     const past = membership.normalise(cut).timestamp;
-    const isHeld = held.every((timestamp) => timestamp.get(origin) >= final && past.leq(timestamp));
+    if (!held.every((timestamp) => past.leq(timestamp))) cuts.delete(cut);
+  }
+  const finals = [...membership.settled].flatMap(([origin, { final, cut }]): [Origin, number][] => {
+    const isHeld = cuts.has(cut) && held.every((timestamp) => timestamp.get(origin) >= final);
     return isHeld ? [[origin, final]] : [];
   });
   if (finals.length === 0) return;

@@ -12,6 +12,7 @@ import { answerOperators } from './operators.js';
 import { propose } from './propose.js';
 import { advanceRecovery, recoverPair } from './recover.js';
 import { report } from './report.js';
+import { advanceSeals } from './seal.js';
 import type { MembersState, MembersTurn } from './state.js';
 import { dismissRetired, tellNowAndThen, tellWhenChanged } from './tell.js';
 
@@ -60,6 +61,7 @@ export function tendMembership(turn: MembersTurn): void {
   dismissRetired(turn);
   notePromises(turn);
   dropWhenHeld(turn);
+  advanceSeals(turn);
   const { proposals, durable, forced } = state;
   proposals.lookedBefore = proposals.looked;
   proposals.looked = { held: durable.value(), commit: forced.durable.commit };

@@ -5,12 +5,14 @@
 
 import { type MemberId, memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
 import { canRun } from '../../compat/capabilities.js';
-import { copiesIn, type Final } from '../../log/membership.js';
+import { copiesIn, type Final, SESSIONS_CONTINUE } from '../../log/membership.js';
+import { oldestStampMs } from '../../log/record.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Retired } from '../../wire/membership-messages.js';
 import { awaitsRoom } from '../gossip/compaction.js';
 import { fetchMissing } from '../gossip/fetch.js';
 import { awaitsTransfer } from '../gossip/transfers.js';
+import { isMember } from '../gossip/label.js';
 import { primaryHeard, stepBack } from '../order/follow.js';
 import { isElector } from '../order/quorum.js';
 import type { OrderPeer } from '../order/state.js';
@@ -46,9 +48,18 @@ export function leave(turn: MembersTurn): void {
   if (ending.hasLeft || !isHeldElsewhere(state, cut)) return;
   ending.hasLeft = true;
   const message = `was retired in epoch ${membership.configuration.epoch}`;
-  // No operator wanted an absent member to leave, so it rejoins.
-  const reason = membership.isAbsent(self.memberId) ? 'retired' : 'removed';
-  turn.effects.push({ kind: 'end', reason, message, finals: ownFinals(state) });
+  const finals = ownFinals(state);
+  const reason = mayStayOut(state, finals) ? 'removed' : 'retired';
+  turn.effects.push({ kind: 'end', reason, message, finals });
+}
+
+/** Whether an operator wanted this member to leave, and the cluster has all its updates. Otherwise it rejoins. */
+function mayStayOut(state: MembersState, finals: readonly Final[]): boolean {
+  const { membership, received, self } = state;
+  const absence = membership.configuration.absent?.find(({ id }) => id === self.memberId);
+  if (absence !== undefined && absence.untilMs !== SESSIONS_CONTINUE) return false;
+  const counts = new Map(finals.map(({ origin, final }) => [origin, final]));
+  return ownOrigins(state).every((origin) => received.get(origin) <= (counts.get(origin) ?? 0));
 }
 
 /**
@@ -97,25 +108,46 @@ export function endWhereVoid(turn: MembersTurn): void {
 }
 
 /** Ends this identity after a member reports its retirement. `finals` names the records that survive elsewhere. */
-export function onRetired(turn: MembersTurn, { id, epoch, isSettled, finals }: Retired): void {
+export function onRetired(
+  turn: MembersTurn,
+  { id, epoch, isSettled, finals, isAwaited }: Retired,
+): void {
   const { state } = turn;
   const { membership, ending, self } = state;
   if (id !== self.memberId || !isSettled || ending.hasLeft) return;
   ending.hasLeft = true;
-  const counts = new Map(finals.map(({ origin, final }) => [origin, final]));
-  const isShared = ownOrigins(state).every(
-    (origin) => state.received.get(origin) <= (counts.get(origin) ?? 0),
-  );
-  const isAwaited = membership.configuration.absent?.some((absence) => absence.id === id) === true;
   // This replica knew of its removal from the log, and has waited until no member needs it (C5).
-  if (membership.isRetired(id) && isShared && !isAwaited) {
+  if (membership.isRetired(id) && mayStayOut(state, finals)) {
     const message = `was retired in epoch ${epoch}`;
     turn.effects.push({ kind: 'end', reason: 'removed', message, finals });
     return;
   }
   const message = `${self.name} was retired in epoch ${epoch} while it was away; it rejoins as a new member, and resubmits the updates that only it holds`;
-  turn.effects.push({ kind: 'end', reason: 'retired', message, finals });
+  if (isAwaited === true && ending.mayStandIn && isMember(state)) standIn(turn, finals, message);
+  else turn.effects.push({ kind: 'end', reason: 'retired', message, finals });
 }
+
+/** Continues as if cut off from all peers, so that no void record spreads (rule D12). */
+function standIn({ state, effects }: MembersTurn, finals: readonly Final[], message: string): void {
+  state.ending.standsIn = { finals, isNeeded: hasServedAlone(state, finals) };
+  state.telling.told = null;
+  effects.push({ kind: 'stand-in', message });
+  for (const link of state.peerByLink.keys())
+    effects.push({ kind: 'hang-up', link, message: 'this identity is retired' });
+}
+
+/** A crash leaves void records too, but only those of its last moment. */
+function hasServedAlone(state: MembersState, finals: readonly Final[]): boolean {
+  const { log, received, latest } = state;
+  return ownOrigins(state).some((origin) => {
+    const seq = (finals.find((each) => each.origin === origin)?.final ?? 0) + 1;
+    if (seq > received.get(origin)) return false;
+    if (!log.contains(origin, seq)) return true;
+    return latest.physicalMs - oldestStampMs(log.heldBy(origin, seq).body) > LAST_MOMENT_MS;
+  });
+}
+
+const LAST_MOMENT_MS = 5000;
 
 /**
  * Rejoins if the records that this replica lacks are compacted everywhere. A learner's snapshot is then too old. A

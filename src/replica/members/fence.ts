@@ -5,9 +5,10 @@
  */
 
 import { trace } from '../../base/followed-requests.js';
-import { memberOf as memberOfOrigin } from '../../base/ids.js';
+import { memberOf as memberOfOrigin, type Origin } from '../../base/ids.js';
 import type { Boot, ClaimGranted, ClaimRefused } from '../../wire/membership-messages.js';
 import type { LinkId, ReplicaCounterpart } from '../interface/events.js';
+import { isMember } from '../gossip/label.js';
 import { send, wakeBy } from '../gossip/turn.js';
 import { isQuorum } from '../order/quorum.js';
 import { RECENT_MS } from '../order/timing.js';
@@ -83,10 +84,15 @@ function forgottenBy(
   for (const [origin, count] of known.timestamp.entries()) {
     const has = counterpart.replicaTimestamp.get(origin);
     if (has >= count || state.membership.finalOf(origin) !== null) continue;
+    if (has === 0 && mayBeDropped(state, origin)) continue;
     return `${counterpart.memberId} had reported that it held ${count} records of ${origin}, this disk has ${has}`;
   }
   return null;
 }
+
+/** A sealed origin is dropped within its epoch, and only a member is sure to know of the seal (rule D11). */
+const mayBeDropped = (state: MembersState, origin: Origin): boolean =>
+  state.membership.seals.of(origin) !== undefined || !isMember(state) || !state.forced.log.mayVote;
 
 /**
  * Whether this replica knows every origin that the peer may have dropped. The peer then lacks any other origin it

@@ -38,6 +38,8 @@ function onChange(turn: MembersTurn, change: MembershipChange): void {
   switch (change.kind) {
     case 'configure':
       activation.reports.clear();
+      activation.unheard = null;
+      proposals.commonVersion = 0;
       // An operator accepts the losses of the requested change only.
       activation.isForced = proposals.operators.some(
         ({ force, id }) => force && change.configuration.leaving.includes(id),
@@ -46,6 +48,7 @@ function onChange(turn: MembersTurn, change: MembershipChange): void {
       activation.committedAtMs = turn.nowMs;
       break;
     case 'activate':
+    case 'seal':
       endWhereVoid(turn);
       break;
     case 'recover':
@@ -69,6 +72,8 @@ function wordsOf(change: MembershipChange): string {
     }
     case 'activate':
       return `epoch ${change.epoch} is in force; settled: ${change.finals.map(({ origin, final }) => `${origin}:${final}`).join(' ') || 'nothing'}`;
+    case 'seal':
+      return `sealed: ${change.seals.map(({ origin, final }) => `${origin}:${final}`).join(' ') || 'nothing'}; confirmed by: ${change.confirmations.map(({ member }) => member).join(' ') || 'none'}`;
     case 'drop':
       return `timestamps lose ${change.origins.join(' ')}`;
     case 'recover':

@@ -23,5 +23,5 @@ export function lostMajority({ membership, peers, self }: MembersState): string 
   if (membership.isForming) return null;
   if (survivors.length === 0 || survivors.length >= majorityIn(configuration)) return null;
   const names = lost.toSorted(compareNames).join(', ');
-  return `a majority, which is gone with the old disks of ${names}; unless those disks return, run: ${recoveryCommand(survivors, lost)}`;
+  return `a majority, which is gone with the old disks of ${names}; to give up the updates that only those disks held, run: ${recoveryCommand(survivors, lost)}`;
 }

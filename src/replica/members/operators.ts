@@ -60,10 +60,11 @@ export function answerOperators(turn: MembersTurn): void {
   const { state } = turn;
   const { proposals, membership, forced, self } = state;
   for (const operator of proposals.operators.splice(0)) {
-    const { link, requestId, name, id } = operator;
+    const { link, requestId, name, id, force } = operator;
     const { configuration, isActivated } = membership;
     const isGone = !configuration.members.some((each) => each.id === id);
-    if (isGone && isActivated && !membership.isAbsent(id)) {
+    const isPending = force ? membership.isAbsent(id) : membership.blocksSessions(id);
+    if (isGone && isActivated && !isPending) {
       const { epoch } = configuration;
       const message = `${name} is no longer a member; the members are ${namesOf(configuration)}`;
       send(turn, link, { kind: 'members-changed', requestId, epoch, message });
@@ -77,6 +78,8 @@ export function answerOperators(turn: MembersTurn): void {
   }
 }
 
+const FORCE = 'add --force, which loses the updates that only unreachable replicas hold';
+
 /** Describes a change that timed out. The change is cancelled unless it is already ordered. */
 function tooLate(turn: MembersTurn, { name, id }: Operator): string {
   const { state } = turn;
@@ -85,14 +88,14 @@ function tooLate(turn: MembersTurn, { name, id }: Operator): string {
   const waited = proposed === null ? waitsFor(turn) : `epoch ${newest.epoch} to be committed`;
   if (!newest.members.some((each) => each.id === id)) {
     const what = waited ?? 'the primary';
-    return `${name} is being retired, which is not in force yet; it waits for ${what}. The retirement continues: repeat the command, or add --force`;
+    return `${name} is being retired, which is not in force yet; it waits for ${what}. The retirement continues: repeat the command, or ${FORCE}`;
   }
   const silent = silentIn(turn, without(state, id)).join(', ');
   const missing = missingOfCut(state);
   const what =
     waited ??
     (silent === '' && missing.length > 0
-      ? `${describeRanges(missing)}, which only absent replicas may hold; start those replicas, or add --force`
+      ? `${describeRanges(missing)}, which only absent replicas may hold; start those replicas, or ${FORCE}`
       : `a majority of the remaining members to answer: not ${silent || 'in time'}`);
   return `${name} was not retired in time; the primary waited for ${what}. The request is cancelled and will have no effect`;
 }

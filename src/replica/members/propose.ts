@@ -1,6 +1,6 @@
 /**
- * Chooses the primary's next membership change, once the previous change is in force (rules C). Operators' requests
- * come first, then changes that bound the log, then joining replicas.
+ * Chooses the primary's next membership change, once the previous change is in force (rules C). Absences come
+ * first, then operators' requests, joining replicas, and changes that bound the log.
  */
 
 import {
@@ -8,10 +8,18 @@ import {
   type MemberId,
   memberOf as memberOfOrigin,
   type Name,
+  nameOf,
   type Origin,
 } from '../../base/ids.js';
 import { canRun } from '../../compat/capabilities.js';
-import { type Configuration, copiesIn, majorityIn, type Member } from '../../log/membership.js';
+import {
+  type Configuration,
+  copiesIn,
+  majorityIn,
+  type Member,
+  SESSIONS_CONTINUE,
+  SESSIONS_WAIT,
+} from '../../log/membership.js';
 import type { MissingRange } from '../../timestamp/vector-timestamp.js';
 import { absentLaggard } from '../gossip/compaction.js';
 import { fetchMissing } from '../gossip/fetch.js';
@@ -19,7 +27,7 @@ import { wakeBy } from '../gossip/turn.js';
 import { handOver } from '../order/handover.js';
 import { mayOrderChange, orderChange } from '../order/order.js';
 import { RECENT_MS } from '../order/timing.js';
-import { absencesWith, isAbsenceOver } from './absence.js';
+import { absencesWith, isGivenUp, nextAbsences } from './absence.js';
 import { isHeldByAnyone } from './activate.js';
 import { unretiredLatecomers } from './forming.js';
 import type { MemberPeer, MembersState, MembersTurn } from './state.js';
@@ -35,11 +43,11 @@ export function propose(turn: MembersTurn): void {
   if (!state.proposals.isDue || !state.membership.isActivated || !mayOrderChange(turn)) return;
   state.proposals.isDue = false;
   const next =
+    withOtherAbsences(turn) ??
     retirement(turn) ??
     ifAnswered(turn, joining(turn)) ??
     ifAnswered(turn, withoutLatecomers(state)) ??
     ifAnswered(turn, withoutLaggard(turn)) ??
-    withFewerAbsences(turn) ??
     ifAnswered(turn, withNewAddresses(state)) ??
     ifAnswered(turn, upgraded(state)) ??
     closing(turn);
@@ -116,7 +124,10 @@ function retirement(turn: MembersTurn): Configuration | null {
     if (next === null) continue;
     // A leaving primary hands over first. The operator then asks the next primary.
     if (id === state.self.memberId && handOver(turn, 'it is being retired')) return null;
-    return next;
+    const isSilent = silentIn(turn, state.membership.configuration).includes(nameOf(id));
+    if (!isSilent || isGivenUp(state, id)) return next;
+    const absent = absencesWith(state, { id, untilMs: SESSIONS_CONTINUE });
+    return successor(state, { ...next, absent });
   }
   return null;
 }
@@ -211,17 +222,18 @@ function withoutLaggard(turn: MembersTurn): Configuration | null {
   const id = members.find((member) => isAway(member) && named.includes(member.name))?.id ?? null;
   const othersAreThere = members.every((member) => member.id === id || !isAway(member));
   if (id === null || !othersAreThere) return null;
-  return successor(state, { ...without(state, id), absent: absencesWith(turn, id) });
+  const absent = absencesWith(state, { id, untilMs: SESSIONS_WAIT });
+  return successor(state, { ...without(state, id), absent });
 }
 
-/** Ends the absences that are over, if enough members answer for the activation. */
-function withFewerAbsences(turn: MembersTurn): Configuration | null {
-  const { configuration } = turn.state.membership;
-  if (configuration.absent === undefined) return null;
+/** Begins or ends absences, if enough members answer for the activation. */
+function withOtherAbsences(turn: MembersTurn): Configuration | null {
+  const { membership, activation } = turn.state;
+  const { configuration } = membership;
+  if (configuration.absent === undefined && activation.unheard === null) return null;
   if (silentIn(turn, configuration).length >= copiesIn(configuration)) return null;
-  const absent = configuration.absent.filter((absence) => !isAbsenceOver(turn, absence));
-  if (absent.length === configuration.absent.length) return null;
-  return ifAnswered(turn, successor(turn.state, { absent }));
+  const absent = nextAbsences(turn);
+  return absent === null ? null : ifAnswered(turn, successor(turn.state, { absent }));
 }
 
 /** Returns a configuration with the same members, which settles the origins of latecomers (rule C7). */

@@ -1,7 +1,7 @@
 /** The state of the members layer, with one part for each of its jobs. It extends the state of the lower layers. */
 
 import type { MemberId, Name } from '../../base/ids.js';
-import type { Membership } from '../../log/membership.js';
+import type { Final, Membership } from '../../log/membership.js';
 import { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Boot, RecoverHalted } from '../../wire/membership-messages.js';
 import type { LinkId } from '../interface/events.js';
@@ -43,6 +43,8 @@ export interface Activation {
   readonly reports: Map<MemberId, VectorTimestamp>;
   /** An operator accepts that updates may be lost which only an absent member holds. */
   isForced: boolean;
+  /** The retired member without whose report this replica has ordered the activation. */
+  unheard: MemberId | null;
   /** When this replica reported last. */
   reportedAtMs: number;
   /** When the configuration was committed here. */
@@ -56,6 +58,8 @@ export interface Proposals {
   readonly operators: Operator[];
   /** Members that have asked to leave for a rebuild, each with its donor. */
   readonly rebuilds: Map<MemberId, MemberId>;
+  /** A cluster version that each member could run at its latest known start, or 0. */
+  commonVersion: number;
   /** The earliest time to close origins again. */
   nextClosingAtMs: number;
   /** The durable logs at the last two checks. A learner that has reached the earlier check has caught up. */
@@ -109,6 +113,10 @@ export interface Forming {
 export interface Ending {
   /** This identity was removed, and may go. */
   hasLeft: boolean;
+  /** Whether the process can run its next identity beside this identity (rule D12). */
+  mayStandIn: boolean;
+  /** Set while this identity is retired and serves on. `isNeeded`: it has served clients during its absence. */
+  standsIn: { readonly finals: readonly Final[]; readonly isNeeded: boolean } | null;
   /** How far this identity has caught up, and when it last made progress. */
   progress: string;
   progressAtMs: number;
@@ -132,6 +140,8 @@ export interface MemberPeer extends OrderPeer {
   promises: number;
   versions: readonly [number, number];
   joins: 'add' | 'replace' | null;
+  /** The peer's last heartbeat confirmed the seals up to this entry (rule D11). */
+  confirmedSeq: number;
 }
 
 export const unknownMember = (name: Name, address: string): MemberPeer => ({
@@ -140,6 +150,7 @@ export const unknownMember = (name: Name, address: string): MemberPeer => ({
   promises: 0,
   versions: [1, 1],
   joins: null,
+  confirmedSeq: 0,
 });
 
 export interface MembersState extends OrderState {
@@ -172,6 +183,7 @@ export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
   activation: {
     reports: new Map(),
     isForced: false,
+    unheard: null,
     reportedAtMs: Number.NEGATIVE_INFINITY,
     committedAtMs: Number.NEGATIVE_INFINITY,
   },
@@ -179,6 +191,7 @@ export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
     isDue: true,
     operators: [],
     rebuilds: new Map(),
+    commonVersion: 0,
     nextClosingAtMs: 0,
     looked: null,
     lookedBefore: null,
@@ -206,6 +219,8 @@ export const emptyMembersState = (): Omit<MembersState, keyof OrderState> => ({
   },
   ending: {
     hasLeft: false,
+    mayStandIn: false,
+    standsIn: null,
     progress: '',
     progressAtMs: Number.POSITIVE_INFINITY,
     lastResort: null,

@@ -16,6 +16,7 @@ export function tellConfiguration({ state, effects }: MembersTurn, link: LinkId)
   const { membership } = state;
   if (membership.isForming || state.label.epoch !== membership.configuration.epoch) return;
   const { configuration, isActivated, cut } = membership;
+  const { standsIn } = state.ending;
   effects.push({
     kind: 'send',
     link,
@@ -24,6 +25,7 @@ export function tellConfiguration({ state, effects }: MembersTurn, link: LinkId)
       configuration,
       cut: isActivated ? membership.normalise(cut).timestamp : null,
       frontends: frontendsOf(state),
+      ...(standsIn !== null && { standsIn: standsIn.isNeeded ? 'needed' : 'idle' }),
     },
   });
 }
@@ -69,7 +71,14 @@ export function retirement(membership: Membership, id: MemberId): Retired {
     .filter(({ origin }) => memberOf(origin) === id || isReservedOrigin(origin))
     .slice(0, LIMITS.timestampEntries);
   const isSettled = membership.isActivated || !leaving.includes(id);
-  return { kind: 'retired', id, epoch, isSettled, finals };
+  return {
+    kind: 'retired',
+    id,
+    epoch,
+    isSettled,
+    finals,
+    ...(membership.isAbsent(id) && { isAwaited: true }),
+  };
 }
 
 /** Notifies connected members of earlier generations that they are retired. */

@@ -25,6 +25,7 @@ const OPERATOR_ACTIONS: Readonly<Record<ClientToFrontend['kind'], string | null>
   recover: 'a recovery',
   rebuild: 'rebuilding a replica',
   'get-backup': 'a backup',
+  unsettled: 'handling unsettled updates',
   'get-failed-updates': 'listing failed updates',
   'get-changes': 'the change feed',
   control: 'stopping and starting processes',

@@ -6,7 +6,7 @@
 
 import { assert } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
-import { compareNames, type MemberId, type Name } from '../../base/ids.js';
+import { compareNames, type MemberId, type Name, nameOf } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import type { FrontendEvent } from '../../frontend/events.js';
 import { type FrontendState, isMember } from '../../frontend/state.js';
@@ -34,6 +34,7 @@ import {
   UNKNOWN_CLUSTER,
 } from '../shared/handshake.js';
 import { ClusterChoice, listsAmongOthers } from '../shared/which-cluster.js';
+import { Confinement } from './confinement.js';
 import type { ClusterKnown } from './operators.js';
 import { RelayChoice } from './relay-choice.js';
 import { ReplicaFinder } from './replica-finder.js';
@@ -70,6 +71,7 @@ export class FrontendCluster {
   readonly #finder: ReplicaFinder;
   readonly #frontends: KnownFrontends;
   readonly #relays: RelayChoice;
+  readonly #confinement: Confinement;
   /** Null once the cluster is known. */
   #choice: ClusterChoice | null = null;
   /** A replica sent a hello while the choice was open. */
@@ -107,6 +109,12 @@ export class FrontendCluster {
     if (init.ownReplicaAddress !== undefined) this.#finder.book.remember(init.ownReplicaAddress);
     this.#frontends = new KnownFrontends(self);
     this.#relays = new RelayChoice(init);
+    this.#confinement = new Confinement({
+      scheduler: init.scheduler,
+      ownReplica: init.state.self.ownReplica,
+      replicas: this.#replicas,
+      onChange: (link) => this.#finder.confine(link),
+    });
     if (!isGiven && init.clusterId === null && discovery !== null)
       this.#choice = this.#newChoice(discovery);
   }
@@ -193,6 +201,7 @@ export class FrontendCluster {
 
   stop(): void {
     this.#choice?.stop();
+    this.#confinement.stop();
     this.#finder.stop();
   }
 
@@ -241,6 +250,7 @@ export class FrontendCluster {
       this.#finder.book.remember(each);
     }
     this.#replicas.set(link, hello);
+    this.#confinement.onReplicasChanged();
     this.#followRefounding();
     this.#handToCore(link, name, memberId);
     this.#finder.up(link);
@@ -298,12 +308,19 @@ export class FrontendCluster {
     for (const link of state.replicaByLink.keys()) links.send(link, { kind: 'watch', on });
   }
 
-  onConfiguration(link: LinkId, { configuration, cut, frontends }: ConfigurationTold): void {
+  onConfiguration(link: LinkId, told: ConfigurationTold): void {
+    const { configuration, cut, frontends } = told;
     const { epoch } = this.identity;
+    this.#confinement.onConfiguration(link, told, epoch);
+    const only = this.#confinement.link;
+    if (only !== null && only !== link) return;
+    // A stand-in is a member only of its own, older configuration.
+    if (only === link && configuration.epoch < epoch)
+      this.#init.handle({ kind: 'cluster-left', nowMs: this.#nowMs() });
     this.#init.handle({ kind: 'configuration', configuration, cut, nowMs: this.#nowMs() });
     if (this.identity.epoch !== epoch) {
       this.#promoteStandbys();
-      this.#finder.follow(this.#members);
+      this.#finder.follow(this.#members, this.#awaitedOwnAddress);
     }
     this.#frontends.tell(link, frontends);
     this.#announceFrontends();
@@ -314,11 +331,23 @@ export class FrontendCluster {
     this.#unsure.delete(link);
     if (!this.#replicas.delete(link)) return false;
     this.#finder.forget(link);
+    this.#confinement.onReplicasChanged();
     this.#init.handle({ kind: 'replica-down', link, nowMs: this.#nowMs() });
     this.#promoteStandbys();
     this.#frontends.forget(link);
     this.#announceFrontends();
     return true;
+  }
+
+  /** The replica of this process may stand in while the cluster awaits it (rule D12). */
+  get #awaitedOwnAddress(): string | undefined {
+    const { state, ownReplicaAddress } = this.#init;
+    const { ownReplica } = state.self;
+    if (this.#members.some(({ name }) => name === ownReplica)) return undefined;
+    const isAwaited = state.known?.configuration.absent?.some(
+      ({ id }) => nameOf(id) === ownReplica,
+    );
+    return isAwaited === true ? ownReplicaAddress : undefined;
   }
 
   /** An address in `--members` overrides the advertised address, which this machine may be unable to reach. */

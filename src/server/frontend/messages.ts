@@ -36,6 +36,7 @@ export function onMessage(parts: FrontendParts, link: LinkId, message: Message):
     case 'recover':
     case 'get-backup':
     case 'get-failed-updates':
+    case 'unsettled':
     case 'rebuild':
     case 'control':
       return parts.operators.onRequest(link, message);

@@ -9,6 +9,7 @@ import type { Scheduler, TimerHandle } from '../../platform/ports/scheduler.js';
 import type { Watchdog } from '../../platform/ports/watchdog.js';
 import type { LinkId, Links } from '../../platform/runtime/links.js';
 import { ABOVE_CORE_IDS, Questions } from '../../platform/runtime/questions.js';
+import type { UnsettledRequest } from '../../wire/membership-messages.js';
 import type { GetFailedUpdates } from '../../wire/failed-updates.js';
 import type { Rebuild } from '../../wire/membership-messages.js';
 import type {
@@ -30,7 +31,14 @@ import { refusalOf } from './admission.js';
 const HASH_MS = 5000;
 const REPORT_MS = 2000;
 
-type RelayedRequest = SetStatus | ChangeMembers | Recover | Rebuild | GetBackup | GetFailedUpdates;
+type RelayedRequest =
+  | SetStatus
+  | ChangeMembers
+  | Recover
+  | Rebuild
+  | GetBackup
+  | GetFailedUpdates
+  | UnsettledRequest;
 type ReplicaAnswer = StatusReport | MembersChanged | BackupPart | Declined;
 
 interface OperatorRequestsInit {
@@ -61,6 +69,7 @@ export class OperatorRequests {
       case 'set-status':
       case 'get-backup':
       case 'get-failed-updates':
+      case 'unsettled':
       case 'rebuild':
         return this.#toReplica(link, request);
       case 'change-members':
@@ -129,7 +138,7 @@ export class OperatorRequests {
     links.send(replica, { ...request, requestId: id });
   }
 
-  #toReplica(link: LinkId, request: SetStatus | GetBackup | GetFailedUpdates | Rebuild): void {
+  #toReplica(link: LinkId, request: Exclude<RelayedRequest, ChangeMembers | Recover>): void {
     const { requestId, name } = request;
     const { state, links } = this.#init;
     const replica = state.replicas.get(name);

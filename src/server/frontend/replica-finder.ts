@@ -33,6 +33,9 @@ export class ReplicaFinder {
   readonly book: AddressBook;
   /** True while the whole address book is dialled. */
   #isSeeking: boolean;
+  #further: string | undefined;
+  /** The only address to dial, if any. */
+  #only: string | null = null;
   #timer: TimerHandle | null = null;
   #isStopped = false;
 
@@ -48,12 +51,19 @@ export class ReplicaFinder {
     this.#lookAgain();
   }
 
-  /** Dials these members, and stops dialling former members. */
-  follow(members: readonly MemberAddress[]): void {
+  /** Dials these members and a further address, and stops dialling former members. */
+  follow(members: readonly MemberAddress[], further?: string): void {
+    this.#further = further;
     this.#members = new Map(members.map(({ name, address }) => [address, name]));
     for (const address of this.#members.keys()) this.book.remember(address);
     this.#dial();
     this.#lookAgain();
+  }
+
+  /** Keeps only this link, or dials all members again. */
+  confine(link: LinkId | null): void {
+    this.#only = link === null ? null : this.#dialled.keyOf(link);
+    this.#dial();
   }
 
   /** With `--members`, returns the member expected on this link. Otherwise returns null. */
@@ -121,7 +131,8 @@ export class ReplicaFinder {
   #dial(): void {
     if (this.#isStopped) return;
     const others = this.#isSeeking ? this.book.addresses() : [];
-    const wanted = [...this.#members.keys(), ...others];
+    const all = [...this.#members.keys(), ...others, this.#further ?? []].flat();
+    const wanted = this.#only === null ? all : [this.#only];
     this.#dialled.dial(new Map(wanted.map((address) => [address, address])));
   }
 }

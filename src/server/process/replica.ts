@@ -177,21 +177,24 @@ const logBytesLimit = (): number =>
 
 /** Opens a member's state as `--state` asks. The code for pages is loaded only if it is used. */
 function stateStorage(
-  { state = 'memory', previousState, data, name, service: { edition } }: ReplicaOptions,
+  { state = 'memory', previousState, data, service: { edition } }: ReplicaOptions,
   warn: (warning: string) => void,
 ): Pick<LifeComponents, 'openDatabase' | 'openFormerState'> {
   const warnings = new EditionWarnings(warn);
   const openInMemory = async () =>
     warnings.observe(await openSqlDatabase({ edition, isInterruptible: true }));
   if (data === null) return { openDatabase: openInMemory };
-  const folder = join(data, name, 'state');
+  const folderIn = ({ where }: ReplicaPlace): string => join(where, 'state');
   const places = () => import('../../engine/sqlite/pages/state-places.js');
   return {
-    openDatabase: async (member) =>
+    openDatabase: async (member, place) =>
       state === 'memory'
         ? openInMemory()
-        : warnings.observe(await (await places()).openStateIn(state, { folder, member }, edition)),
-    async openFormerState(member) {
+        : warnings.observe(
+            await (await places()).openStateIn(state, { folder: folderIn(place), member }, edition),
+          ),
+    async openFormerState(member, place) {
+      const folder = folderIn(place);
       const candidates = [existsSync(folder) ? 'disk' : undefined, previousState];
       for (const candidate of candidates) {
         if (candidate === undefined || candidate === state) continue;

@@ -12,6 +12,7 @@ import type { RecoveredReplica } from './disk/recovery.js';
 import { ReplicaDisk } from './disk/disk.js';
 import { Rebuilder } from './succession/rebuild.js';
 import { Resubmission } from './succession/resubmission.js';
+import { UnsettledUpdates } from './succession/unsettled.js';
 import { ChangeFeed, type RecoveredHistory } from './history/feed.js';
 import { ReplicaMeetings } from './meetings.js';
 import type { ReplicaComponents, ReplicaContext } from './components.js';
@@ -126,7 +127,8 @@ export function assemble(
   const admission = new Admission(context, { work, rollout, quota });
   const rebuilder = new Rebuilder(context);
   const rejections = new Rejections(state);
-  const resubmission = new Resubmission(context, disk.writer);
+  const unsettled = new UnsettledUpdates(context, disk.writer);
+  const resubmission = new Resubmission(context, disk.writer, unsettled);
   const clockWarning = new ClockWarning(init.name, sink);
   const status = new StatusKeeper({
     scheduler,
@@ -149,6 +151,7 @@ export function assemble(
     comparison,
     notices,
     rebuilder,
+    unsettled,
     rejections,
     rollout.peers,
     eventLog,
@@ -160,6 +163,6 @@ export function assemble(
     ...context,
     ...{ parts, partByKind: partsByKind(parts), address, troubles, updates, rollout },
     ...{ admission, work, meetings, disk, feed, status, comparison, notices, wholeTables },
-    ...{ rebuilder, rejections, resubmission, eventLog },
+    ...{ rebuilder, rejections, resubmission, unsettled, eventLog },
   };
 }

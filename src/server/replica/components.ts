@@ -110,8 +110,13 @@ export interface ReplicaInit extends ReplicaSettings {
   readonly rebuildsFrom?: MemberId | null;
   /** Called when each of those updates is durable here, known to be executed, or stored as unsettled. */
   readonly onResubmitted?: () => void;
-  /** Stores updates that are too old to be executed, for an operator to inspect. */
-  readonly onUnsettled?: (bodies: readonly UpdateBody[]) => Promise<void>;
+  /** The stored updates that were too old to resubmit (rule D13). */
+  readonly unsettled?: readonly UpdateBody[];
+  readonly saveUnsettled?: (updates: readonly UpdateBody[]) => Promise<void>;
+  /** The previous identity still accepts updates, which this identity will resubmit after its next start (rule D12). */
+  readonly hasStandIn?: boolean;
+  /** Called when this identity is retired and serves on. Without this callback the identity ends at once. */
+  readonly onStandIn?: ((others: readonly MemberAddress[]) => void) | undefined;
   /** A replica of another cluster came, and was refused. */
   readonly onStranger?: (hello: Hello) => void;
   /** Called after a fatal error has stopped the replica. */

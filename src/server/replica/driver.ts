@@ -3,6 +3,7 @@
  * All input of one turn of the event loop shares one transaction, one group commit and one frame for each connection.
  */
 
+import { assert } from '../../base/assert.js';
 import { FatalError, type HearsayError, thrownText } from '../../base/errors.js';
 import { STARTED } from '../../platform/observe/trace.js';
 import type { TimerHandle } from '../../platform/ports/scheduler.js';
@@ -72,7 +73,8 @@ export class ReplicaDriver {
     const found = {
       ...recovered,
       backlog: backlog.segments.extent,
-      willResubmit: (init.resubmit ?? []).length > 0,
+      willResubmit: init.hasStandIn === true || (init.resubmit ?? []).length > 0,
+      mayStandIn: init.onStandIn !== undefined,
     };
     const keepsHistory = components.history !== undefined && init.keepHistoryMs !== undefined;
     const tuning = keepsHistory ? { ...init.tuning, keepsHistory } : init.tuning;
@@ -168,6 +170,19 @@ export class ReplicaDriver {
   /** Whether a majority has granted this start. A forming cluster needs no grant. */
   get isStartGranted(): boolean {
     return this.#replica.state.label.isStartGranted;
+  }
+
+  /** Whether this identity is a member of a configuration in force, and so can serve without its peers. */
+  get isEstablished(): boolean {
+    return this.isMember && this.#replica.state.membership.isActivated;
+  }
+
+  /** Ends an identity that has served since its retirement (rule D12). */
+  endStandIn(): void {
+    const { standsIn } = this.#replica.state.ending;
+    assert(standsIn !== null, 'the identity stands in');
+    const message = 'switches to its new identity, which has caught up';
+    void this.#end({ kind: 'end', reason: 'retired', message, finals: standsIn.finals });
   }
 
   /** Describes what a membership change or this start waits for; null if nothing. */

@@ -6,6 +6,7 @@ import type { Name } from '../../base/ids.js';
 import type { ReplicaEffect } from '../../replica/interface/effects.js';
 import type { Assembly } from './assembly.js';
 import { MUST_RECOVER } from './disk/recovery.js';
+import { othersOf } from './succession/own-updates.js';
 import type { Work } from './work/work-queue.js';
 
 export type EndEffect = Extract<ReplicaEffect, { kind: 'end' }>;
@@ -67,7 +68,12 @@ export function perform(
         links.close(effect.link, { kind: 'normal', message: effect.message });
         break;
       case 'unsettled':
-        replica.resubmission.keep(effect.bodies);
+        replica.unsettled.add(effect.bodies);
+        break;
+      case 'stand-in':
+        replica.sink.say('warn', effect.message);
+        replica.meetings.stop();
+        replica.init.onStandIn?.(othersOf(replica.state));
         break;
       case 'end':
         onEnd(effect);
@@ -112,6 +118,10 @@ export function followMembers(replica: Assembly): void {
   reviewRollout(replica);
 }
 
-export function reviewRollout({ loop, rollout, onWriteFailure }: Assembly): void {
-  if (!loop.isStopped) rollout.peers.review().catch(onWriteFailure);
+export function reviewRollout({ state, loop, rollout, onWriteFailure }: Assembly): void {
+  if (loop.isStopped) return;
+  rollout.peers.review().catch(onWriteFailure);
+  const version = rollout.peers.commonVersion;
+  if (version !== state.proposals.commonVersion)
+    loop.handle({ kind: 'common-version', version, nowMs: loop.nowMs() });
 }

@@ -101,7 +101,7 @@ export function refusalOf(
   if (isTwin && membership.plan !== hello.plan) {
     return refusal(
       `generation ${membership.generation} was begun twice: by recovery ${hello.plan} at ${hello.name}, ` +
-        `by ${membership.plan} at ${self.name}; move the data directories of one side away, and let it join the other`,
+        `by ${membership.plan} at ${self.name}; move the data directories of one side away, and let it join the other, which loses the updates that only that side holds`,
     );
   }
   const areForming = areBothForming(own.state, hello.cluster);
@@ -204,7 +204,7 @@ function refusalOfJoiner(own: ReplicaIntroduction, hello: JoinerHello): HearsayE
   return new HearsayError(
     'REFUSED',
     `${DUPLICATE_NAME}: ${hello.name} is the name of ${member.id ?? member.name}, a member that does not answer; start ` +
-      'with --replace to replace that member permanently, or choose another --name',
+      'with --replace to replace that member and give up the updates that only it holds, or choose another --name',
   );
 }
 

@@ -77,6 +77,7 @@ export class ReplicaMeetings {
   follow(): void {
     const { introduction, scheduler } = this.#init;
     const { state } = introduction;
+    if (state.ending.standsIn !== null) return;
     const { name: ownName } = state.self;
     const nowMs = scheduler.monotonicMs();
     const dialsAll = !isMember(state);
@@ -182,6 +183,8 @@ export class ReplicaMeetings {
   onHello(link: LinkId, hello: Hello): HearsayError | null {
     const { links, introduction } = this.#init;
     const { state } = introduction;
+    if (state.ending.standsIn !== null && hello.role !== 'frontend')
+      return new HearsayError('UNAVAILABLE', `${state.self.name} is rejoining`);
     const expected = this.#dialled.keyOf(link);
     const refusal = refusalOf(this.#introduction, hello, expected);
     if (refusal !== null) {

@@ -54,6 +54,21 @@ export const REPLICA_METRICS: readonly Metric<ReplicaReading>[] = [
     'Causal updates whose apply failed here, and that wait for a retry or a discard.',
     ({ figures }) => figures.failedUpdates,
   ),
+  gauge(
+    'hearsay_unsettled_updates',
+    'Updates that returned too late to merge, and that wait here for an operator.',
+    ({ figures }) => figures.unsettledUpdates,
+  ),
+  gauge(
+    'hearsay_awaited_replicas',
+    'Replicas that were retired in their absence. Tombstones stay until they return.',
+    ({ figures }) => figures.awaitedReplicas,
+  ),
+  gauge(
+    'hearsay_timestamp_entries',
+    'Entries of the timestamp. Each restart adds one until all members have confirmed it.',
+    ({ figures }) => figures.timestampEntries,
+  ),
   counter(
     'hearsay_apply_errors_total',
     'Errors thrown by apply or forget of the service; each was rolled back.',

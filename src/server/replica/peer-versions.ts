@@ -191,6 +191,12 @@ export class PeerVersions {
     return all.filter(({ name }) => name !== self.name);
   }
 
+  /** The newest cluster version that each member could run at its latest known start, or 0. */
+  get commonVersion(): number {
+    const versions = this.#peers.map((member) => this.#replicas.of(member)?.clusterVersion ?? 0);
+    return Math.min(this.#state.self.versions[1], ...versions);
+  }
+
   /** The members whose signatures are known or assumed, this replica first. */
   get members(): { readonly name: Name; readonly signature: Signature }[] {
     const peers = this.#peers.flatMap((member) => {

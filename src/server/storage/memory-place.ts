@@ -7,11 +7,10 @@
 
 import { assert } from '../../base/assert.js';
 import { MemorySpool, type Spool } from '../../base/byte-source.js';
-import { keyOf, type UpdateBody } from '../../log/record.js';
+import type { UpdateBody } from '../../log/record.js';
 import type {
   Beginning,
   Identity,
-  KeptForPeople,
   ReplicaPlace,
   Residence,
 } from '../../platform/ports/replica-place.js';
@@ -22,8 +21,7 @@ import { MemoryDisk, MemoryJournal } from '../../platform/journal/memory-journal
 export interface MemoryResidence {
   readonly identity: Identity;
   readonly disk: MemoryDisk;
-  /** Updates that nobody will execute. */
-  readonly unsettled: Map<string, UpdateBody>;
+  readonly unsettled: readonly UpdateBody[];
 }
 
 export class MemoryPlace implements ReplicaPlace {
@@ -34,6 +32,7 @@ export class MemoryPlace implements ReplicaPlace {
   readonly #newDisk: () => MemoryDisk;
   /** The disk that the next identity is made on. */
   #next: MemoryDisk | null = null;
+  #successor: MemoryPlace | null = null;
 
   constructor(newDisk: () => MemoryDisk = () => new MemoryDisk()) {
     this.#newDisk = newDisk;
@@ -44,10 +43,16 @@ export class MemoryPlace implements ReplicaPlace {
     return this.#next ?? this.present?.disk ?? null;
   }
 
+  /** Includes the disk of a successor that runs beside the present identity. */
+  get disks(): MemoryDisk[] {
+    return [this.disk ?? [], this.#successor?.disk ?? []].flat();
+  }
+
   /** Everything is gone, as with a new machine under an old name. No process may use it. */
   lose(): void {
     this.present = null;
     this.#next = null;
+    this.#successor = null;
   }
 
   async open(): Promise<Residence | null> {
@@ -62,8 +67,28 @@ export class MemoryPlace implements ReplicaPlace {
     await journal.saveSnapshot({ throughGroup: 0, bytes: snapshot });
     for (const [key, value] of metadata) await journal.writeMeta(key, value);
     await journal.close();
+    return this.#install({ identity, disk });
+  }
+
+  successor(): MemoryPlace {
+    this.#successor ??= this.newPlace();
+    return this.#successor;
+  }
+
+  protected newPlace(): MemoryPlace {
+    return new MemoryPlace(this.#newDisk);
+  }
+
+  async promote(): Promise<Residence> {
+    const { present } = this.successor();
+    assert(present !== null, 'the successor has an identity');
+    return this.#install(present);
+  }
+
+  #install(next: Omit<MemoryResidence, 'unsettled'>): Residence {
     if (this.present !== null) this.retired.push(this.present);
-    this.present = { identity, disk, unsettled: new Map() };
+    this.present = { ...next, unsettled: this.present?.unsettled ?? [] };
+    this.#successor = null;
     this.#next = null;
     const opened = this.#opened();
     assert(opened !== null, 'what was made is there');
@@ -82,9 +107,16 @@ export class MemoryPlace implements ReplicaPlace {
 
   async release(): Promise<void> {}
 
-  async keep(_: KeptForPeople, updates: readonly UpdateBody[]): Promise<string> {
-    for (const update of updates) this.present?.unsettled.set(keyOf(update), update);
+  async keep(): Promise<string> {
     return 'memory';
+  }
+
+  async unsettled(): Promise<readonly UpdateBody[]> {
+    return this.present?.unsettled ?? [];
+  }
+
+  async saveUnsettled(unsettled: readonly UpdateBody[]): Promise<void> {
+    if (this.present !== null) this.present = { ...this.present, unsettled };
   }
 
   #opened(): Residence | null {

@@ -15,7 +15,6 @@ import { keyOf, type UpdateBody } from '../../log/record.js';
 import type {
   Beginning,
   Identity,
-  KeptForPeople,
   ReplicaPlace,
   Residence,
 } from '../../platform/ports/replica-place.js';
@@ -29,6 +28,7 @@ import {
 } from '../../platform/files/atomic-file.js';
 import { FileSpool } from '../../platform/files/file-bytes.js';
 import { SegmentFolder } from './segment-folder.js';
+import { readKeptUpdates, writeKeptUpdates } from './kept-updates.js';
 import { MOVE_AWAY } from '../../platform/journal/group-recovery.js';
 import { type LevelJournal, openLevelJournal } from '../../platform/journal/level-journal.js';
 import { attempt, reasonOf } from '../../platform/files/remedies.js';
@@ -66,8 +66,7 @@ export class ReplicaDirectory implements ReplicaPlace {
   }
 
   async #replace(present: DataDirectory, beginning: Beginning): Promise<void> {
-    const { path } = this.#init;
-    // No peer has heard of an identity that an earlier attempt left there.
+    // An identity that an earlier attempt left there has served no client.
     await attempt(`clear ${this.#next}`, () => rm(this.#next, { recursive: true, force: true }));
     const next = await openDataDirectory({ ...this.#init, path: this.#next });
     try {
@@ -76,9 +75,24 @@ export class ReplicaDirectory implements ReplicaPlace {
       await next.close();
     }
     await present.close();
+    await this.promote();
+  }
+
+  successor(): ReplicaPlace {
+    return new ReplicaDirectory({ ...this.#init, path: this.#next });
+  }
+
+  async promote(): Promise<Residence> {
+    const { path } = this.#init;
+    await attempt(`copy ${UNSETTLED_FILE}`, async () => {
+      const bytes = await readFile(join(path, UNSETTLED_FILE)).catch(ifMissing(null));
+      if (bytes !== null) await writeFileAtomically(join(this.#next, UNSETTLED_FILE), [bytes]);
+    });
     await this.putAway();
     await attempt(`take over ${this.#next}`, () => renameDurably(this.#next, path));
-    this.#present = await openDataDirectory(this.#init);
+    const residence = await this.open();
+    assert(residence !== null, 'the successor has an identity');
+    return residence;
   }
 
   newSpool(): Spool {
@@ -100,15 +114,22 @@ export class ReplicaDirectory implements ReplicaPlace {
     this.#present = null;
   }
 
-  async keep(which: KeptForPeople, updates: readonly UpdateBody[]): Promise<string> {
+  async keep(which: 'lost-forced', updates: readonly UpdateBody[]): Promise<string> {
     const file = join(this.#init.path, `${which}.json`);
-    await attempt(`write ${file}`, async () => {
-      const known = JSON.parse(await readFile(file, 'utf8').catch(ifMissing('[]'))) as UpdateBody[];
-      const keys = new Set(known.map(keyOf));
-      const all = [...known, ...updates.filter((update) => !keys.has(keyOf(update)))];
-      await writeFileAtomically(file, [Buffer.from(`${JSON.stringify(all, null, 2)}\n`)]);
-    });
+    const known = await readKeptUpdates(file);
+    const keys = new Set(known.map(keyOf));
+    await writeKeptUpdates(file, [...known, ...updates.filter((each) => !keys.has(keyOf(each)))]);
     return file;
+  }
+
+  unsettled(): Promise<readonly UpdateBody[]> {
+    return readKeptUpdates(join(this.#init.path, UNSETTLED_FILE));
+  }
+
+  async saveUnsettled(updates: readonly UpdateBody[]): Promise<void> {
+    // A file that could not be read must not be overwritten.
+    await this.unsettled();
+    await writeKeptUpdates(join(this.#init.path, UNSETTLED_FILE), updates);
   }
 }
 
@@ -139,6 +160,7 @@ const IDENTITY_FILE = 'hearsay.json';
 const JOURNAL_FOLDER = 'journal';
 const HISTORY_FOLDER = 'history';
 const BACKLOG_FOLDER = 'backlog';
+const UNSETTLED_FILE = 'unsettled.json';
 const FORMAT = 1;
 
 export const hasIdentity = (path: string): boolean => existsSync(join(path, IDENTITY_FILE));

@@ -15,6 +15,7 @@ export const COMMANDS: Commands = {
   rebuild: async () => (await import('./rebuild.js')).rebuildCommand,
   recover: async () => (await import('./recover.js')).recoverCommand,
   failed: async () => (await import('./failed.js')).failedCommand,
+  unsettled: async () => (await import('./unsettled.js')).unsettledCommand,
   changes: async () => (await import('./changes.js')).changesCommand,
   log: async () => (await import('./log.js')).logCommand,
   trace: async () => (await import('./trace.js')).traceCommand,

@@ -1,6 +1,7 @@
 import { createInterface } from 'node:readline';
 import { HearsayError } from '../../base/errors.js';
-import type { Client } from '../../client/api.js';
+import type { ClusterStatus } from '../../client/api.js';
+import { awaitedNote } from '../../client/member-notes.js';
 import { printable } from '../../base/printable.js';
 import { argument, toggle } from '../../platform/flags/options.js';
 import { processName } from '../../platform/flags/values.js';
@@ -12,35 +13,38 @@ export const retireCommand = command({
   about: 'removes a running or dead replica from the cluster for good',
   notes: [
     'A running replica hands over its updates, renames its data folder to NAME.retired-DATE and exits.',
+    'The cluster awaits the updates of an unreachable replica, until you give --force.',
     'Exit status: 0 retired, 2 no such replica, 3 outcome unknown (safe to retry).',
   ],
   options: {
     name: argument('NAME', 'the name of the replica to retire', processName).required(),
-    force: toggle(
-      '--force',
-      'retire the replica even if updates may be lost or it is still running',
-    ),
+    force: toggle('--force', 'give up the updates that only unreachable replicas hold'),
     cluster: CLUSTER,
     json: JSON_OUTPUT,
   },
 
   run({ name, force, cluster, json }, surroundings) {
     return changeMembers({ cluster, json }, surroundings, async (client) => {
-      const warning = await lastCopyWarning(client, name);
+      const before = await client.status();
+      const warning = lastCopyWarning(before, name);
       if (warning !== null) {
         surroundings.stderr.write(`${printable(warning)}\n`);
         if (!force && !json && !(await isConfirmed(surroundings))) {
           throw new HearsayError('REFUSED', `${name} was not retired`);
         }
       }
-      return client.retire(name, { force });
+      const change = await client.retire(name, { force });
+      const isSilent = before.members.some((each) => each.name === name && each.id === null);
+      const { members } = isSilent ? await client.status().catch(() => before) : before;
+      if (!force && members.some(({ awaited }) => awaited?.includes(name)))
+        surroundings.stderr.write(`${awaitedNote(name)}\n`);
+      return change;
     });
   },
 });
 
 /** Returns a warning if at most one reachable replica would remain, otherwise null. */
-async function lastCopyWarning(client: Client, name: string): Promise<string | null> {
-  const { members } = await client.status();
+function lastCopyWarning({ members }: ClusterStatus, name: string): string | null {
   const others = members.filter((member) => member.name !== name);
   const left = others.filter(({ status }) => status.value !== 'UNREACHABLE');
   if (others.length === members.length || others.length === 0 || left.length > 1) return null;

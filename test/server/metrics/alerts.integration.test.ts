@@ -96,6 +96,21 @@ const CASES: readonly Case[] = [
     fires: ['HearsayUpdatesFailed'],
   },
   {
+    when: 'a replica keeps an unsettled update',
+    but: { [of('hearsay_unsettled_updates', 'process="rm-1"')]: '1x40' },
+    fires: ['HearsayUpdatesUnsettled'],
+  },
+  {
+    when: 'a retired replica is awaited',
+    but: { [of('hearsay_awaited_replicas', 'process="rm-1"')]: '1x40' },
+    fires: ['HearsayReplicaAwaited'],
+  },
+  {
+    when: 'many starts are unconfirmed',
+    but: { [of('hearsay_timestamp_entries', 'process="rm-1"')]: '300x40' },
+    fires: ['HearsayTimestampsLong'],
+  },
+  {
     when: 'nobody reaches a replica, which is behind therefore',
     but: { [reachable('fe-1', 'rm-2')]: '0x40', [lag]: '0+60x40' },
     fires: ['HearsayReplicaGone'],

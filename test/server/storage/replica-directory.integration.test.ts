@@ -1,4 +1,5 @@
 import { existsSync, readdirSync, readFileSync, renameSync } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -112,14 +113,25 @@ describe('the places of a replica on a disk', () => {
     expect(await reopened()).to.equal(null);
   });
 
-  it('keeps unsettled updates for people, each once', async () => {
+  it('keeps lost forced updates for people, each once', async () => {
     const present = place();
     await present.open();
     await begun('one', present);
-    await present.keep('unsettled', [aBody(0, 1), aBody(0, 2)]);
-    const where = await present.keep('unsettled', [aBody(0, 2), aBody(0, 3)]);
+    await present.keep('lost-forced', [aBody(0, 1), aBody(0, 2)]);
+    const where = await present.keep('lost-forced', [aBody(0, 2), aBody(0, 3)]);
     const kept = JSON.parse(readFileSync(where, 'utf8')) as { n: number }[];
     expect(kept.map(({ n }) => n)).to.deep.equal([1, 2, 3]);
-    expect(where).to.equal(join(path(), 'unsettled.json'));
+    expect(where).to.equal(join(path(), 'lost-forced.json'));
+  });
+
+  it('passes unsettled updates on to the next identity, and never overwrites a spoiled list', async () => {
+    const present = place();
+    await present.open();
+    await begun('one', present);
+    await present.saveUnsettled([aBody(0, 1)]);
+    await begun('two', present);
+    expect(await present.unsettled()).to.deep.equal([aBody(0, 1)]);
+    await writeFile(join(path(), 'unsettled.json'), '[{ "n": 1 }]');
+    expect(await present.saveUnsettled([]).catch(String)).to.contain('not a list of updates');
   });
 });

@@ -114,6 +114,7 @@ export function fakeClient(change: Partial<BackupClient> = {}): BackupClient {
       frontends: [],
     }),
     cluster: { clusterId: 'c', service: 'fake', schemaHash: '' },
+    unsettledAt: () => Promise.reject(new Error('no unsettled updates were expected')),
     failedUpdatesAt: () => Promise.reject(new Error('no failed updates were expected')),
     changes: () => {
       throw new Error('no changes were expected');

@@ -19,7 +19,7 @@ const SUM_BYTES = 4;
 const LINE_FEED = 0x0a;
 
 const REPLACE =
-  "move this replica's directory away and restart with --replace, or restore a backup if it has no peer";
+  "move this replica's directory away and restart with --replace, or restore a backup if it has no peer; both lose the updates that only this replica holds";
 
 export interface DiskPlace {
   readonly folder: string;

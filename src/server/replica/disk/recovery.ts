@@ -38,6 +38,9 @@ export const MUST_RECOVER = 'must-recover';
 /** The journal's metadata that name the external database of the state. */
 const KEPT_IN = 'state-kept-in';
 
+const MOVE_AWAY =
+  'move it away to copy the state from other members, which loses the updates that only this replica holds';
+
 const PAST_THE_END: JournalPlace = {
   records: Number.POSITIVE_INFINITY,
   transitions: Number.POSITIVE_INFINITY,
@@ -89,7 +92,7 @@ export async function recoverReplica(
 
 /** All checksums hold, yet the contents do not fit together. A restart would fail in the same way. */
 function contradiction(cause: InvariantError): FatalError {
-  const remedy = 'move it away to copy the state from other members, and report this';
+  const remedy = `report this, and ${MOVE_AWAY}`;
   return new FatalError(`the data directory contradicts itself (${cause.message}); ${remedy}`, {
     cause,
   });
@@ -159,7 +162,7 @@ function expectPlace(number: number, place: JournalPlace, expected: JournalPlace
   throw new FatalError(
     `group ${number} of the journal says that ${place.records} records and ${place.transitions} transitions ` +
       `come before it, and there are ${records} and ${transitions}; put the data directory back from a ` +
-      'copy, or move it away to copy the state from other members',
+      `copy, or ${MOVE_AWAY}`,
   );
 }
 
@@ -184,7 +187,7 @@ function refuseDamage({ damage }: Journal): void {
   throw new FatalError(
     `the journal is damaged from group ${damage.firstGroup} on (${damage.reason}) and there is no other ` +
       `member to repair it from; what was there is in ${damage.movedTo}; put the data directory back ` +
-      'from a copy, or move it away to start empty',
+      'from a copy, or move it away to start empty, which loses all data',
   );
 }
 
@@ -227,9 +230,7 @@ async function chooseSnapshot(
       `the state of this replica is in ${keptIn}: give --state again, or name a PostgreSQL with --previous-state`,
     );
   }
-  throw new FatalError(
-    'the data directory has no intact snapshot; move it away to copy the state from other members',
-  );
+  throw new FatalError(`the data directory has no intact snapshot; ${MOVE_AWAY}`);
 }
 
 const outdatedDirectory = (where: string | undefined): FatalError =>

@@ -13,9 +13,9 @@ export interface LifeComponents
   extends Omit<ReplicaComponents, 'journal' | 'backlog' | 'database'> {
   readonly place: ReplicaPlace;
   /** The database for the state of this identity. */
-  readonly openDatabase: (member: MemberId) => Promise<StateDatabase>;
+  readonly openDatabase: (member: MemberId, place: ReplicaPlace) => Promise<StateDatabase>;
   /** The storage that this identity's state has to leave, if any. */
-  readonly openFormerState?: (member: MemberId) => Promise<FormerState | null>;
+  readonly openFormerState?: (member: MemberId, place: ReplicaPlace) => Promise<FormerState | null>;
 }
 
 /** How a process finds or founds its cluster. */

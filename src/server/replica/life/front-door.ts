@@ -27,10 +27,13 @@ export interface FrontDoorInit {
   readonly onCaller?: (hello: Hello) => void;
 }
 
+/** A successor gets the connections of peers, while the retired identity still serves the front ends (rule D12). */
+type Room = 'present' | 'successor';
+
 export class FrontDoor {
   readonly #init: FrontDoorInit;
   readonly #listener: Listener;
-  #within: ListenInit | null = null;
+  readonly #within = new Map<Room, ListenInit>();
 
   /** Rejects with FatalError when the address cannot be bound. */
   static async open(init: FrontDoorInit): Promise<FrontDoor> {
@@ -60,15 +63,15 @@ export class FrontDoor {
   }
 
   /** Returns a transport whose listener receives this port's connections until it closes. */
-  transport(): Transport {
+  transport(room: Room = 'present'): Transport {
     return {
       dial: (address) => this.#init.transport.dial(address),
       listen: async (within) => {
-        this.#within = within;
+        this.#within.set(room, within);
         return {
           address: this.address,
           close: async () => {
-            if (this.#within === within) this.#within = null;
+            if (this.#within.get(room) === within) this.#within.delete(room);
           },
         };
       },
@@ -83,12 +86,18 @@ export class FrontDoor {
     // A peer may ask for all data, or send a founder to its cluster. So no web page may pose as one (rule A34).
     const isCrossOrigin = typeof connection.crossOrigin === 'string';
     const objection = objectionToOperator({ isCrossOrigin }, 'operating a replica');
-    if (objection === null && this.#within !== null) return this.#within.onConnection(connection);
+    const only = this.#within.has('successor') ? undefined : this.#within.get('present');
+    if (objection === null && only !== undefined) return only.onConnection(connection);
     connection.onClose = () => {};
     // Wait for the peer's hello. The listener closes silent connections.
     connection.onFrame = (frame) => {
       connection.onFrame = () => {};
       const hello = objection === null ? helloIn(frame) : null;
+      const room = this.#within.get(hello?.role === 'frontend' ? 'present' : 'successor');
+      if (hello !== null && room !== undefined) {
+        room.onConnection(connection);
+        return connection.onFrame(frame);
+      }
       if (hello !== null) this.#init.onCaller?.(hello);
       const { code, message } = objection ?? new HearsayError('UNAVAILABLE', this.#init.reason());
       const rejected = { kind: 'rejected', code, message } as const;

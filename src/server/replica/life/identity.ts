@@ -119,7 +119,9 @@ export async function nextBoot(journal: Journal, random: Random): Promise<Boot> 
   const bytes = await journal.readMeta(BOOT);
   const last = bytes === null ? 0 : unpack(bytes);
   if (typeof last !== 'number' || !Number.isSafeInteger(last)) {
-    throw new FatalError('the data directory has lost count of its starts; move it away');
+    throw new FatalError(
+      'the data directory has lost count of its starts; move it away, which loses the updates that only this replica holds',
+    );
   }
   const number = last + 1;
   await journal.writeMeta(BOOT, pack(number));

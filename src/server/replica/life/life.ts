@@ -5,18 +5,20 @@
  * - Without data, it founds a cluster or joins one (`#startEmpty`; join.ts lists the steps of a join).
  * - When its identity ends, it archives the data and joins again. The new identity resubmits the updates that only
  *   the old one had (`#renew`; rules D7, E).
+ * - If it was retired in its absence, it serves on while a second life catches up (`#catchUpBeside`; rule D12).
  * - If it has founded a second cluster by mistake, it gives that cluster up (`#onStranger`; rule C1).
  */
 
 import { assert } from '../../../base/assert.js';
 import { type OnProgress, withProgress } from '../../../base/byte-source.js';
-import { fatal, FatalError, HearsayError } from '../../../base/errors.js';
+import { fatal, FatalError, HearsayError, thrownText } from '../../../base/errors.js';
 import { memberIdOf, type Name, originOf } from '../../../base/ids.js';
 import { expectFoundable, objectionToFounding } from '../../../engine/contract/founding.js';
 import type { LogRecord } from '../../../log/record.js';
 import type { FormerState } from '../../../platform/ports/database.js';
 import type { Identity, Residence } from '../../../platform/ports/replica-place.js';
 import { AddressBook } from '../../../platform/runtime/address-book.js';
+import { pause } from '../../../platform/runtime/retry.js';
 import type { Hello } from '../../../wire/messages.js';
 import { anonymous, type Asker } from '../../shared/ask.js';
 import { givenClusterId } from '../../shared/handshake.js';
@@ -35,7 +37,7 @@ import { FrontDoor } from './front-door.js';
 import { expectSuitable, makeFirstIdentity, makeJoinedIdentity, nextBoot } from './identity.js';
 import { Joiner, type JoinInit } from './join.js';
 import { readDonor } from '../succession/rebuild.js';
-import { readUpdates, RESUBMIT } from '../succession/resubmission.js';
+import { encodeUpdates, readUpdates, RESUBMIT } from '../succession/resubmission.js';
 import {
   describeFirstCluster,
   giveUpSecond,
@@ -64,12 +66,18 @@ type JoinWish = Partial<
 /** Time between two log lines about a long copy of the state. */
 const PROGRESS_MS = 3000;
 
+const ESTABLISHED_POLL_MS = 100;
+
 export class ReplicaLife {
   readonly #components: LifeComponents;
   readonly #init: LifeInit;
   readonly #door: FrontDoor;
   #driver: ReplicaDriver | null = null;
   #joiner: Joiner | null = null;
+  /** The life of the next identity, while this identity stands in. */
+  #successor: ReplicaLife | null = null;
+  /** Set if this life is such a successor. */
+  readonly #returning: JoinWish | null;
   /** Set while a founder looks for an existing cluster. */
   #lookout: Lookout | null = null;
   /** Updates of the previous identity that are not yet in this identity's log. */
@@ -89,7 +97,11 @@ export class ReplicaLife {
    * Resolves when the replica serves or has begun to join. Rejects with FatalError if the port or the data are
    * unusable, and with INVALID if the data have another initial state.
    */
-  static async start(components: LifeComponents, init: LifeInit): Promise<ReplicaLife> {
+  static async start(
+    components: LifeComponents,
+    init: LifeInit,
+    returning: JoinWish | null = null,
+  ): Promise<ReplicaLife> {
     const { transport, sink, place } = components;
     let life: ReplicaLife | null = null;
     const reason = (): string =>
@@ -105,7 +117,7 @@ export class ReplicaLife {
           if (life !== null) life.#lookout?.onCaller(hello);
         },
       });
-      life = new ReplicaLife(components, init, door);
+      life = new ReplicaLife(components, init, door, returning);
       init.onOpen?.(life);
       await (residence === null ? life.#startEmpty() : life.#resume(residence));
       return life;
@@ -117,7 +129,13 @@ export class ReplicaLife {
     }
   }
 
-  private constructor(components: LifeComponents, init: LifeInit, door: FrontDoor) {
+  private constructor(
+    components: LifeComponents,
+    init: LifeInit,
+    door: FrontDoor,
+    returning: JoinWish | null,
+  ) {
+    this.#returning = returning;
     this.#components = components;
     this.#init = init;
     this.#door = door;
@@ -168,7 +186,8 @@ export class ReplicaLife {
     this.#isOver = true;
     this.#joiner?.stop();
     this.#lookout?.stop();
-    if (this.#driver !== null) await end(this.#driver);
+    const successor = this.#successor;
+    await Promise.all([this.#driver && end(this.#driver), successor && successor.#finish(end)]);
     await this.#door.close();
     await this.#components.place.release();
   }
@@ -187,6 +206,7 @@ export class ReplicaLife {
 
   async #startEmpty(): Promise<void> {
     const { cluster, name } = this.#init;
+    if (this.#returning !== null) return void this.#join(this.#returning);
     if (cluster.listed.length > 0) return this.#foundWithListed(cluster);
     this.#restored = (await this.#init.restored?.()) ?? null;
     if (cluster.founds) return this.#foundOrJoin(cluster);
@@ -329,13 +349,19 @@ export class ReplicaLife {
     if (journal.damage !== null) sink.say('error', describeDamage(journal.damage));
     const boot = await nextBoot(journal, random);
     const memberId = memberIdOf(name, identity.nonce);
-    this.#takenOver = await readUpdates(journal);
+    const hasStandIn = this.#returning !== null;
+    // After an interrupted switch the stored updates are incomplete, because the stand-in has served again.
+    this.#takenOver = hasStandIn ? [] : await readUpdates(journal);
+    const unsettled = await place.unsettled().catch((error: unknown) => {
+      sink.say('error', `${thrownText(error)}; repair the file, and restart`);
+      return [];
+    });
     const rebuildsFrom = await readDonor(journal);
-    const database = await openDatabase(memberId);
+    const database = await openDatabase(memberId, place);
     if (this.#isOver) return database.close();
     let former: FormerState | null = null;
     try {
-      former = (await openFormerState?.(memberId)) ?? null;
+      former = (await openFormerState?.(memberId, place)) ?? null;
       const loading = { former, onProgress: this.#progressOf('loading the state') };
       this.#driver = await ReplicaDriver.start(
         {
@@ -357,11 +383,13 @@ export class ReplicaLife {
           rebuildsFrom,
           resubmit: this.#takenOver,
           onResubmitted: () => void this.#onResubmitted(residence),
-          onUnsettled: async (bodies) => {
-            const where = await place.keep('unsettled', bodies);
-            const what = `${bodies.length} updates that ${name} alone had are too old to be executed`;
-            sink.say('error', `${what}: they are in ${where}`);
-          },
+          unsettled,
+          saveUnsettled: (updates) => place.saveUnsettled(updates),
+          hasStandIn,
+          onStandIn:
+            hasStandIn || rebuildsFrom !== null
+              ? undefined
+              : (others) => void this.#catchUpBeside(identity, others),
           onHalt: (error) => this.#halt(error),
           onEnd: (end, donor) => void this.#renew(identity, end, donor),
           // Deferred, because this may kill the driver, which is still handling the hello.
@@ -418,7 +446,9 @@ export class ReplicaLife {
         const what = `${lost.length} forced updates were answered here, and are lost: a newer generation does not have them`;
         sink.say('error', `${what}; lost-forced.json in the archived directory has them`);
       }
-      if (reason === 'removed' && rebuildsFrom === null) {
+      if (this.#successor !== null) return await this.#switchOver(records);
+      // A successor that stayed out would strand the updates of its stand-in.
+      if (reason === 'removed' && this.#returning === null && rebuildsFrom === null) {
         const where = await place.putAway();
         sink.say('info', `was removed from its cluster; its data are in ${where}`);
         this.#isOver = true;
@@ -428,14 +458,61 @@ export class ReplicaLife {
     } catch (error) {
       return this.#halt(fatal(error));
     }
-    await this.#join({
+    const takeOver = [...this.#takenOver, ...records];
+    await this.#join({ ...this.#wishAfter(old, others), takeOver, donor: this.#donor });
+  }
+
+  #wishAfter(old: Identity, others: IdentityEnd['others']): JoinWish {
+    return {
       initialHash: old.initialHash,
       replaces: true,
       addresses: others.map(({ address }) => address).filter((address) => address !== ''),
       clusterId: this.#clusterOf(old).clusterId,
-      takeOver: [...this.#takenOver, ...records],
-      donor: this.#donor,
-    });
+    };
+  }
+
+  /** Runs the next identity until it is a member, and then ends the retired identity. A restart continues both. */
+  async #catchUpBeside(old: Identity, others: IdentityEnd['others']): Promise<void> {
+    const { meter: _, place, ...components } = this.#components;
+    const { scheduler, sink } = components;
+    const onHalt = (error: FatalError | HearsayError): void => {
+      void this.#driver?.kill();
+      this.#halt(error);
+    };
+    try {
+      const successor = await ReplicaLife.start(
+        { ...components, place: place.successor(), transport: this.#door.transport('successor') },
+        { ...this.#init, onOpen: () => {}, onHalt },
+        this.#wishAfter(old, others),
+      );
+      if (this.#isOver) return await successor.kill();
+      this.#successor = successor;
+      let logAtMs = scheduler.monotonicMs() + PROGRESS_MS;
+      while (!this.#isOver && successor.driver?.isEstablished !== true) {
+        await pause(scheduler, ESTABLISHED_POLL_MS);
+        if (scheduler.monotonicMs() < logAtMs) continue;
+        logAtMs = scheduler.monotonicMs() + 10 * PROGRESS_MS;
+        sink.say('info', `serves alone while it waits for ${successor.waitsFor ?? 'its peers'}`);
+      }
+      if (!this.#isOver) await successor.close();
+      if (!this.#isOver) this.#driver?.endStandIn();
+    } catch (error) {
+      onHalt(fatal(error));
+    }
+  }
+
+  /** Hands the stand-in's updates to the successor, and only then archives the stand-in. */
+  async #switchOver(records: readonly LogRecord[]): Promise<void> {
+    const { place } = this.#components;
+    this.#successor = null;
+    const next = await place.successor().open();
+    assert(next !== null, 'the successor has an identity');
+    try {
+      await next.journal.writeMeta(RESUBMIT, encodeUpdates([...this.#takenOver, ...records]));
+    } finally {
+      await next.journal.close();
+    }
+    if (!this.#isOver) await this.#serve(await place.promote());
   }
 
   async #join({ addresses = [], takeOver = [], ...wish }: JoinWish): Promise<void> {
@@ -505,6 +582,7 @@ export class ReplicaLife {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#joiner?.stop();
+    void this.#successor?.kill();
     void this.#door.close();
     this.#init.onHalt(error);
   }

@@ -10,13 +10,16 @@ import type { ReplicaState } from '../../../replica/state.js';
 import type { BacklogContents } from '../../../wire/backlog.js';
 import type { IdentityEnd } from '../components.js';
 
+export const othersOf = ({ peers }: ReplicaState): IdentityEnd['others'] =>
+  [...peers.values()].map(({ name, address }) => ({ name, address }));
+
 /** Describes the end of an identity, and what the next identity inherits. */
 export async function identityEnd(
   state: ReplicaState,
   { reason, message, finals }: Extract<ReplicaEffect, { kind: 'end' }>,
   backlog: AsyncIterable<BacklogContents>,
 ): Promise<IdentityEnd> {
-  const others = [...state.peers.values()].map(({ name, address }) => ({ name, address }));
+  const others = othersOf(state);
   // Other replicas of a cut-off site may be retired too, and this log may hold the last copy of their records.
   const wasCutOff = reason === 'retired' || state.membership.isRetired(state.self.memberId);
   const newer = unsharedUpdates(state, finals, wasCutOff ? compactableUpdates(state) : undefined);

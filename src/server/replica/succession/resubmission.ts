@@ -3,13 +3,14 @@
  * moment, until they are in its own log. What is given to the core twice is executed once (rule D7).
  */
 
-import { isAlias, type LogRecord, type UpdateBody } from '../../../log/record.js';
+import { isAlias, type LogRecord } from '../../../log/record.js';
 import type { Journal } from '../../../platform/ports/journal.js';
 import { isMember } from '../../../replica/gossip/label.js';
 import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeGroup, encodeGroup } from '../../../wire/journal-group.js';
 import type { JournalWriter } from '../disk/journal-writer.js';
 import type { ReplicaContext } from '../components.js';
+import type { UnsettledUpdates } from './unsettled.js';
 
 /** The journal's metadata that hold them. */
 export const RESUBMIT = 'resubmit';
@@ -32,9 +33,10 @@ export class Resubmission {
   readonly #context: ReplicaContext;
   readonly #writer: JournalWriter;
   #records: readonly LogRecord[];
-  #keeping: Promise<void> = Promise.resolve();
+  readonly #unsettled: UnsettledUpdates;
 
-  constructor(context: ReplicaContext, writer: JournalWriter) {
+  constructor(context: ReplicaContext, writer: JournalWriter, unsettled: UnsettledUpdates) {
+    this.#unsettled = unsettled;
     this.#context = context;
     this.#writer = writer;
     this.#records = context.init.resubmit ?? [];
@@ -49,16 +51,9 @@ export class Resubmission {
     void this.#finish();
   }
 
-  /** Stores updates that are too old to be executed, for an operator to inspect. */
-  keep(bodies: readonly UpdateBody[]): void {
-    const { init, onWriteFailure } = this.#context;
-    this.#keeping = this.#keeping.then(() => init.onUnsettled?.(bodies));
-    this.#keeping.catch(onWriteFailure);
-  }
-
   async #finish(): Promise<void> {
     await this.#writer.drained();
-    const isKept = await this.#keeping.then(
+    const isKept = await this.#unsettled.saved.then(
       () => true,
       () => false,
     );

@@ -120,7 +120,7 @@ function twoClustersError(
     `there are two clusters: ${name} founded ${second} without its old disk, while ${clusterId}, of which ` +
       `${teller} is a member, counts ${name} as a member. Clients have written to both, so ${name} serves ` +
       `neither. To keep ${clusterId}, start ${name} with --replace: it joins, resubmits the causal updates in its ` +
-      `log, and archives ${where} with the rest. To keep ${second}, stop all replicas of ` +
+      `log, and archives ${where} with the rest. To keep ${second} and give up the data of ${clusterId}, stop all replicas of ` +
       `${clusterId}, or retire ${name} there, and start ${name} again`,
   );
 }

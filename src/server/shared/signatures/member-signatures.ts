@@ -13,6 +13,8 @@ import { decodeSignature, type Signature } from './signature.js';
 export interface Sighting {
   readonly boot: number;
   readonly version: number;
+  /** The newest cluster version that the replica can run; 0 if an earlier release has passed the sighting on. */
+  readonly clusterVersion: number;
   /** Null for an earlier release, which sends none. */
   readonly signature: Signature | null;
 }
@@ -33,7 +35,10 @@ export class MemberSignatures {
   /** Changes with what the replicas run, and not with a mere restart. */
   get summary(): string[] {
     return [...this.#sightings]
-      .map(([id, { version, signature }]) => `${id} ${version} ${signature?.digest}`)
+      .map(
+        ([id, { version, clusterVersion, signature }]) =>
+          `${id} ${version} ${clusterVersion} ${signature?.digest}`,
+      )
       .sort();
   }
 
@@ -44,18 +49,30 @@ export class MemberSignatures {
   }
 
   /** Learns from a replica's hello, and returns that replica's own signature. */
-  onHello({ memberId, boot, cluster, signature: bytes, known }: ReplicaHello): Signature | null {
+  onHello({
+    memberId,
+    boot,
+    cluster,
+    signature: bytes,
+    known,
+    versions,
+  }: ReplicaHello): Signature | null {
     if (known !== undefined) this.merge(known);
     const signature = decodeSignature(bytes, this.#own);
-    this.#note(memberId, { boot: boot.number, version: cluster.serviceVersion[1], signature });
+    this.#note(memberId, {
+      boot: boot.number,
+      version: cluster.serviceVersion[1],
+      clusterVersion: versions[1],
+      signature,
+    });
     return signature;
   }
 
   merge({ signatures, replicas }: KnownSignatures): void {
     const decoded = signatures.map((bytes) => decodeSignature(bytes, this.#own));
-    for (const { id, boot, version, signature: index } of replicas) {
+    for (const { id, boot, version, clusterVersion = 0, signature: index } of replicas) {
       if (boot <= (this.#sightings.get(id)?.boot ?? 0)) continue;
-      this.#note(id, { boot, version, signature: decoded[index ?? -1] ?? null });
+      this.#note(id, { boot, version, clusterVersion, signature: decoded[index ?? -1] ?? null });
     }
   }
 
@@ -78,12 +95,18 @@ export class MemberSignatures {
     const signatures: Uint8Array[] = [];
     const replicas: KnownSignatures['replicas'][number][] = [];
     const sorted = [...this.#sightings].sort(([, one], [, other]) => one.version - other.version);
-    for (const [id, { boot, version, signature }] of sorted) {
+    for (const [id, { boot, version, clusterVersion, signature }] of sorted) {
       if (signature !== null && !indexes.has(signature.digest)) {
         if (signatures.length === most) continue;
         indexes.set(signature.digest, signatures.push(signature.bytes) - 1);
       }
-      replicas.push({ id, boot, version, signature: indexes.get(signature?.digest ?? '') ?? null });
+      replicas.push({
+        id,
+        boot,
+        version,
+        clusterVersion,
+        signature: indexes.get(signature?.digest ?? '') ?? null,
+      });
     }
     return { signatures, replicas };
   }

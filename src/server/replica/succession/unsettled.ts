@@ -1,0 +1,152 @@
+/**
+ * Keeps the updates that were too old to resubmit, until an operator resubmits or discards them (rule D13). The
+ * cluster has forgotten the sessions and tombstones of their time, so they can only run with a new write time.
+ */
+
+import { HearsayError } from '../../../base/errors.js';
+import { LIMITS } from '../../../base/limits.js';
+import { keyOf, numberOf, type UpdateBody } from '../../../log/record.js';
+import { weightOf } from '../../../log/update-log.js';
+import type { LinkId } from '../../../platform/runtime/links.js';
+import { trustedTime } from '../../../replica/gossip/clocks.js';
+import { stampToExceed } from '../../../replica/gossip/horizon.js';
+import { isMember } from '../../../replica/gossip/label.js';
+import { compareStamps, nextStamp } from '../../../timestamp/stamp.js';
+import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { bodyDigest } from '../../../wire/digest.js';
+import type { UnsettledPage, UnsettledRequest } from '../../../wire/membership-messages.js';
+import type { ReplicaContext } from '../components.js';
+import type { JournalWriter } from '../disk/journal-writer.js';
+import type { DriverPart } from '../parts.js';
+import { declined } from '../state/service-state.js';
+
+const PAGE_BYTES = LIMITS.messageBytes / 8;
+
+/** Far less than the day for which replicas remember an executed id. */
+const REVIEW_MS = 60_000;
+
+export class UnsettledUpdates implements DriverPart {
+  readonly kinds = ['unsettled'] as const;
+  readonly #context: ReplicaContext;
+  readonly #writer: JournalWriter;
+  /** Oldest first. */
+  #updates: readonly UpdateBody[];
+  #saving: Promise<void> = Promise.resolve();
+  #reviewAtMs = 0;
+
+  constructor(context: ReplicaContext, writer: JournalWriter) {
+    this.#context = context;
+    this.#writer = writer;
+    this.#updates = inOrder(context.init.unsettled ?? []);
+    // A crash may have interrupted a resubmission, and the first reading of the clock may forget its ids.
+    this.#dropExecuted();
+  }
+
+  get count(): number {
+    return this.#updates.length;
+  }
+
+  /** Resolves once the list is durable. */
+  get saved(): Promise<void> {
+    return this.#saving;
+  }
+
+  add(updates: readonly UpdateBody[]): void {
+    const { sink, init } = this.#context;
+    this.#save(inOrder([...this.#updates, ...updates]));
+    const what = `${updates.length} updates that ${init.name} alone had are too old to be executed`;
+    sink.say('error', `${what}: "hearsay unsettled" lists and resubmits them`);
+  }
+
+  /** Another replica of the same site may resubmit the same updates. */
+  eachSecond(): void {
+    const nowMs = this.#context.loop.nowMs();
+    if (nowMs < this.#reviewAtMs) return;
+    this.#reviewAtMs = nowMs + REVIEW_MS;
+    this.#dropExecuted();
+  }
+
+  onMessage(link: LinkId, { requestId, action, ids, from }: UnsettledRequest): void {
+    const { links } = this.#context;
+    const answer = (report: UnsettledPage): void =>
+      links.send(link, { kind: 'status-report', requestId, report });
+    if (action === 'list') return answer(this.#page(from));
+    const wanted = new Set(ids);
+    const chosen = this.#updates.filter((update) => wanted.has(numberOf(update)));
+    const refusal = action === 'resubmit' ? this.#resubmit(chosen) : null;
+    if (refusal !== null) return links.send(link, declined(requestId, refusal));
+    this.#save(this.#updates.filter((update) => !wanted.has(numberOf(update))));
+    // A failed write stops the replica, which fails the request.
+    this.#saving.then(
+      () => answer({ updates: [], next: null }),
+      () => {},
+    );
+  }
+
+  #page(from: number): UnsettledPage {
+    const updates: UnsettledPage['updates'][number][] = [];
+    let bytes = 0;
+    for (const update of this.#updates.slice(from, from + LIMITS.unsettledBatch)) {
+      if (bytes > PAGE_BYTES) break;
+      bytes += weightOf(update);
+      const { operation, args, user, stamp } = update;
+      updates.push({ id: numberOf(update), operation, args, user, timeMs: stamp.physicalMs });
+    }
+    const next = from + updates.length;
+    return { updates, next: next < this.count ? next : null };
+  }
+
+  /** Logs the updates under their old ids, so that a repeated request has no second effect. */
+  #resubmit(chosen: readonly UpdateBody[]): HearsayError | null {
+    const { state, loop, service, scheduler } = this.#context;
+    const { self, log, executed, forced, compaction } = state;
+    const nowMs = loop.nowMs();
+    let stamp = nextStamp(stampToExceed(state), trustedTime(state, nowMs));
+    const isJoining = !isMember(state) || !Number.isFinite(compaction.resubmittedLength);
+    if (isJoining || forced.log.halted !== '' || stamp.physicalMs < forced.log.floorMs)
+      return new HearsayError('UNAVAILABLE', `${self.name} accepts no updates; see hearsay status`);
+    for (const update of chosen) {
+      const why = service.engine.bodies.objectionTo(update, 'causal', false);
+      if (why !== null)
+        return new HearsayError('INVALID', `${numberOf(update)} cannot be resubmitted: ${why}`);
+    }
+    const records = chosen
+      .filter(
+        ({ session, n }) => !executed.has(session, n) && log.withNumber(session, n).length === 0,
+      )
+      .map(({ session, n, operation, args, user }, index) => {
+        stamp = nextStamp(stamp, stamp.physicalMs);
+        const digest = bodyDigest(operation, args, user, stamp, session);
+        const body = { session, n, digest, stamp, operation, args, user };
+        const seq = state.received.get(self.origin) + index + 1;
+        return { origin: self.origin, seq, prev: VectorTimestamp.zero, body };
+      });
+    loop.handle({ kind: 'resubmit', records, wallMs: scheduler.wallMs(), nowMs });
+    return null;
+  }
+
+  #dropExecuted(): void {
+    const { executed } = this.#context.state;
+    const left = this.#updates.filter(({ session, n }) => !executed.has(session, n));
+    if (left.length < this.count) this.#save(left);
+  }
+
+  /** An update leaves the stored list only after its new record is durable. */
+  #save(updates: readonly UpdateBody[]): void {
+    const { init, loop, onWriteFailure } = this.#context;
+    this.#updates = updates;
+    this.#saving = this.#saving.then(async () => {
+      await this.#writer.drained();
+      if (loop.isStopped) throw new Error('the replica has stopped');
+      await init.saveUnsettled?.(updates);
+    });
+    this.#saving.catch((error: unknown) => {
+      if (!loop.isStopped) onWriteFailure(error);
+    });
+  }
+}
+
+const inOrder = (updates: readonly UpdateBody[]): UpdateBody[] =>
+  [...new Map(updates.map((update) => [keyOf(update), update])).values()].sort((one, other) =>
+    compareStamps(one.stamp, other.stamp),
+  );

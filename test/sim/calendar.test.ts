@@ -1,0 +1,71 @@
+/** Sites that restart every night, for weeks (rules D10, D11). `DAYS=90 SEED=7` plays a longer or another season. */
+
+import { expect } from 'chai';
+import { Calendar } from '../../lab/sim/calendar/calendar.js';
+import { shopService } from '../../lab/sim/calendar/shop-service.js';
+import type { WorldInit } from '../../lab/sim/world.js';
+import { CLUSTER_VERSIONS, RELEASES } from '../../src/compat/capabilities.js';
+import { World } from '../world/world.js';
+
+const DAYS = Number(process.env['DAYS'] ?? 9);
+const SEED = Number(process.env['SEED'] ?? 1);
+
+let world: World;
+
+async function chain(
+  replicas: number,
+  init: Partial<WorldInit> = {},
+  version: number = CLUSTER_VERSIONS[1],
+): Promise<Calendar> {
+  const sites = { replicas, frontends: 0, serves: true, trace: false };
+  world = new World({ seed: SEED, service: shopService(1), ...sites, ...init });
+  for (const site of world.replicas) site.versions = [1, version];
+  await world.start();
+  return new Calendar(world);
+}
+
+const inTurns = (day: number): string[] => [day % 2 === 0 ? 'rm-2' : 'rm-3'];
+
+describe('sites that restart every night', function () {
+  this.timeout(DAYS * 20_000);
+  afterEach(() => world.close());
+
+  it('count every sale once, while two of six are away for a third of the time, across an upgrade', async () => {
+    const calendar = await chain(6);
+    const away = ['rm-5', 'rm-6'];
+    const upgraded = shopService(2);
+    for (let day = 0; day < DAYS; day++) {
+      const isAway = Math.floor((3 * day) / DAYS) === 1;
+      for (const site of world.replicas) {
+        if (day > DAYS * (away.includes(site.name) ? 0.75 : 0.4)) site.service = upgraded;
+      }
+      await calendar.play(isAway ? { cutOff: away } : { closed: inTurns(day) });
+    }
+    expect(calendar.origins.at(-1), calendar.origins.join()).to.be.at.most(3 * 6);
+    expect(await calendar.audit()).to.deep.equal([]);
+  });
+
+  it('shorten their timestamps after an upgrade, although they are never all connected', async () => {
+    const calendar = await chain(5, {}, RELEASES['0.2.0'].cluster);
+    const play = async (days: number): Promise<number | undefined> => {
+      for (let day = 0; day < days; day++)
+        await calendar.play({ closed: day % 2 === 0 ? ['rm-2', 'rm-3'] : ['rm-4', 'rm-5'] });
+      return calendar.origins.at(-1);
+    };
+    expect(await play(DAYS)).to.equal(3 * DAYS);
+    for (const site of world.replicas) site.versions = CLUSTER_VERSIONS;
+    expect(await play(5), calendar.origins.join()).to.be.at.most(2 * 5);
+    expect(await calendar.audit()).to.deep.equal([]);
+  });
+
+  it('lose no sale of a site that an operator has retired in its absence', async () => {
+    const calendar = await chain(3);
+    await calendar.play({ cutOff: ['rm-3'] });
+    const operator = await world.client(['rm-1']);
+    await world.until(operator.retire('rm-3'));
+    await world.until(operator.close());
+    for (let day = 0; day < DAYS; day++) await calendar.play({ cutOff: ['rm-3'] });
+    await calendar.play({ afternoonMs: 10_000 });
+    expect(await calendar.audit()).to.deep.equal([]);
+  });
+});
