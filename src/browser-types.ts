@@ -6,6 +6,13 @@
  */
 
 export type * from './index.js';
-export { defineQuery, defineService, defineTable, defineUpdate, refuse } from './index.js';
+export {
+  defineQuery,
+  defineService,
+  defineTable,
+  defineUpdate,
+  refuse,
+  rowsAsArrays,
+} from './index.js';
 export type * from './browser.js';
 export { connect, HearsayError } from './browser.js';

@@ -252,7 +252,7 @@ const Task = memo(function Task({ board, id, title, done, author, likes, isNew, 
   const draft = useDraft(title, async (text) => text.trim() && send(edit, { title: text }));
   return (
     <li id={id}>
-      <input type="checkbox" aria-label="Done" checked={!!done} onChange={() => send(edit, { done: !done })} />
+      <input type="checkbox" aria-label="Done" checked={done} onChange={() => send(edit, { done: !done })} />
       <input aria-label="Title" maxLength={200} onKeyDown={({ key, target }) => key === 'Enter' && target.blur()} {...draft} />
       {(isNew || isPending) && <Pending />}
       <small className="author">{author}</small>

@@ -4,6 +4,7 @@
  */
 
 import { defineService, refuse } from 'hearsay';
+import { withKysely } from 'hearsay/kysely';
 import { z } from 'zod';
 
 const USER = z.string().regex(/^[a-z0-9]{1,20}$/).describe('1 to 20 lower-case letters or digits');
@@ -16,42 +17,7 @@ const NOTE = z.string().max(100_000).describe('at most 100,000 characters');
 /** The board is part of the key, so a member of one board cannot reach the tasks of another. */
 const TASK = { board: BOARD, id: z.string().max(64) };
 
-const PAGE_ROWS = 50;
-/** A place in the list. It consists of columns that never change, so a task never moves to another page. */
-const CURSOR = z.string().regex(/^\d{1,15}:.{0,64}$/).describe('the `next` of a page');
-const columnsOf = (cursor) => [parseInt(cursor), cursor.slice(cursor.indexOf(':') + 1)];
-
-/** Without `through`, a page has a limit, and `next` is its end if more tasks follow. */
-function pageOf(db, { board, before, through }) {
-  const rows = db.all(
-    `SELECT board, id, title, done, author, created, likes FROM tasks
-     WHERE board = ? AND (created, id) < (?, ?) AND (created, id) >= (?, ?)
-     ORDER BY created DESC, id DESC LIMIT ?`,
-    [board, ...columnsOf(before ?? '999999999999999:'), ...columnsOf(through ?? '0:'), through ? -1 : PAGE_ROWS + 1],
-  );
-  if (through || rows.length <= PAGE_ROWS) return { tasks: rows, next: null };
-  const { created, id } = rows[PAGE_ROWS - 1];
-  return { tasks: rows.slice(0, PAGE_ROWS), next: `${created}:${id}` };
-}
-
-const membersOf = (db, board) =>
-  db.all('SELECT user FROM members WHERE board = ? ORDER BY user', [board]).map(({ user }) => user);
-
-/** Runs before every operation. A new operation is for a board's members, unless you list it here. */
-function authorize(db, { operation, args: { board = '' }, user }) {
-  if (['boards', 'createBoard'].includes(operation)) return undefined;
-  if (['account', 'register'].includes(operation))
-    return user === LOGIN_SERVER ? undefined : refuse('only the login server may use accounts');
-  return membersOf(db, board).includes(user) ? undefined : refuse(`you are not a member of ${board}`);
-}
-
-const accountOf = (db, name) => db.get('SELECT salt, hash FROM accounts WHERE name = ?', [name]) ?? null;
-
-export const service = defineService({
-  name: 'board',
-  version: 2,
-  migrations: { 2: '' },
-  edition: 2,
+const { tables, schema, kysely, all, get, run } = withKysely({
   tables: {
     tasks: {
       key: TASK,
@@ -66,6 +32,52 @@ export const service = defineService({
       CREATE TABLE members (board TEXT, user TEXT, PRIMARY KEY (board, user)) WITHOUT ROWID;
       CREATE INDEX members_by_user ON members (user)`,
   },
+});
+
+const PAGE_ROWS = 50;
+/** A place in the list. It consists of columns that never change, so a task never moves to another page. */
+const CURSOR = z.string().regex(/^\d{1,15}:.{0,64}$/).describe('the `next` of a page');
+const compareWith = (operator, cursor) => ({ eb, refTuple, tuple }) =>
+  eb(refTuple('created', 'id'), operator, tuple(parseInt(cursor), cursor.slice(cursor.indexOf(':') + 1)));
+
+/** Without `through`, a page has a limit, and `next` is its end if more tasks follow. */
+function pageOf(db, { board, before, through }) {
+  const page = kysely
+    .selectFrom('tasks')
+    .select(['board', 'id', 'title', 'done', 'author', 'created', 'likes'])
+    .where('board', '=', board)
+    .where(compareWith('<', before ?? '999999999999999:'))
+    .where(compareWith('>=', through ?? '0:'))
+    .orderBy('created', 'desc')
+    .orderBy('id', 'desc');
+  const rows = all(db, through ? page : page.limit(PAGE_ROWS + 1));
+  if (through || rows.length <= PAGE_ROWS) return { tasks: rows, next: null };
+  const { created, id } = rows[PAGE_ROWS - 1];
+  return { tasks: rows.slice(0, PAGE_ROWS), next: `${created}:${id}` };
+}
+
+const members = kysely.selectFrom('members');
+const membersOf = (db, board) =>
+  all(db, members.select('user').where('board', '=', board).orderBy('user')).map(({ user }) => user);
+
+/** Runs before every operation. A new operation is for a board's members, unless you list it here. */
+function authorize(db, { operation, args: { board = '' }, user }) {
+  if (['boards', 'createBoard'].includes(operation)) return undefined;
+  if (['account', 'register'].includes(operation))
+    return user === LOGIN_SERVER ? undefined : refuse('only the login server may use accounts');
+  return membersOf(db, board).includes(user) ? undefined : refuse(`you are not a member of ${board}`);
+}
+
+const accountOf = (db, name) =>
+  get(db, kysely.selectFrom('accounts').select(['salt', 'hash']).where('name', '=', name)) ?? null;
+
+export const service = defineService({
+  name: 'board',
+  version: 2,
+  migrations: { 2: '' },
+  edition: 2,
+  tables,
+  schema,
   authorize,
   queries: {
     account: {
@@ -77,22 +89,26 @@ export const service = defineService({
       about: 'The names of your boards',
       args: z.object({}),
       run: (db, _, { user }) =>
-        db.all('SELECT board FROM members WHERE user = ? ORDER BY board', [user]).map(({ board }) => board),
+        all(db, members.select('board').where('user', '=', user).orderBy('board')).map(({ board }) => board),
     },
     members: {
       about: 'The members of a board',
       args: z.object({ board: BOARD }),
+      sameForAllUsers: true,
       run: (db, { board }) => membersOf(db, board),
     },
     tasks: {
       about: 'A page of the tasks of a board, newest first',
       args: z.object({ board: BOARD, before: CURSOR.optional(), through: CURSOR.optional() }),
+      sameForAllUsers: true,
       run: pageOf,
     },
     note: {
       about: 'The note of a task, which is too long for the list',
       args: z.object(TASK),
-      run: (db, { board, id }) => db.get('SELECT note FROM tasks WHERE board = ? AND id = ?', [board, id])?.note ?? '',
+      sameForAllUsers: true,
+      run: (db, { board, id }) =>
+        get(db, kysely.selectFrom('tasks').select('note').where('board', '=', board).where('id', '=', id))?.note ?? '',
     },
   },
   updates: {
@@ -102,7 +118,7 @@ export const service = defineService({
       args: z.object({ name: USER, salt: z.string(), hash: z.string() }),
       apply(db, { name, salt, hash }) {
         if (accountOf(db, name)) return refuse(`the name ${name} is taken`);
-        db.run('INSERT INTO accounts (name, salt, hash) VALUES (?, ?, ?)', [name, salt, hash]);
+        run(db, kysely.insertInto('accounts').values({ name, salt, hash }));
         return null;
       },
     },
@@ -112,7 +128,7 @@ export const service = defineService({
       args: z.object({ board: BOARD }),
       apply(db, { board }, { user }) {
         if (membersOf(db, board).length > 0) return refuse(`the name ${board} is taken`);
-        db.run('INSERT INTO members (board, user) VALUES (?, ?)', [board, user]);
+        run(db, kysely.insertInto('members').values({ board, user }));
         return null;
       },
     },
@@ -122,7 +138,7 @@ export const service = defineService({
       args: z.object({ board: BOARD, name: USER }),
       apply(db, { board, name }) {
         if (!accountOf(db, name)) return refuse(`${name} has no account`);
-        db.run('INSERT OR IGNORE INTO members (board, user) VALUES (?, ?)', [board, name]);
+        run(db, kysely.insertInto('members').orIgnore().values({ board, user: name }));
         return null;
       },
     },

@@ -38,7 +38,7 @@ export class Site {
     });
     mkdirSync(join(folder, 'node_modules'));
     symlinkSync(PACKAGE, join(folder, 'node_modules/hearsay'));
-    for (const name of ['react', 'react-dom', 'zod'])
+    for (const name of ['kysely', 'react', 'react-dom', 'zod'])
       symlinkSync(join(PACKAGE, 'node_modules', name), join(folder, 'node_modules', name));
     execFileSync(process.execPath, [PROGRAM, 'key', 'make', 'tokens.key'], { cwd: folder });
     const url = `http://127.0.0.1:${await reservePort()}`;

@@ -71,3 +71,13 @@ export function unknownArgument(
   if (names.length === 0) return `${operation} takes no arguments, but got ${show(argument)}`;
   return `${operation} takes no argument ${show(argument)}; ${alternatives(argument, names)}`;
 }
+
+/** `items[0].quantity` for the path items, 0, quantity. */
+export function placeOf(path: readonly PropertyKey[]): string {
+  let place = '';
+  for (const key of path) {
+    if (typeof key === 'number') place += `[${key}]`;
+    else place += place === '' ? String(key) : `.${String(key)}`;
+  }
+  return place;
+}

@@ -7,12 +7,37 @@
 export const OVERRAN =
   'it exceeded the limit of 8000 ms or of memory; look for an endless loop, or split the update';
 
-/** Corrects the stored words for a reader, because a service may have other limits. */
-export const asShown = (error: string): string =>
-  error.replace(
+export const PARAMETERS_AS_LIST =
+  'pass the parameters as a list, and write ? for each in the SQL, or ?1 to use the first one twice';
+
+export const COMMENT_BEFORE_SEMICOLON =
+  'in apply, nothing may follow the semicolon, not even a comment';
+
+/** The remedies that the stored words lack. */
+const REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [
+    /\bparams\d*\.findIndex is not a function$|expected \d+ parameters, got undefined, in SQL/,
+    PARAMETERS_AS_LIST,
+  ],
+  [/more than one statement, in SQL/, COMMENT_BEFORE_SEMICOLON],
+  [
+    /returned a result that is not JSON$/,
+    "return null instead of undefined, also in a field; the replica's log names the value",
+  ],
+];
+
+export const remedyFor = (error: string): string | undefined =>
+  REMEDIES.find(([words]) => words.test(error))?.[1];
+
+/** Adds a remedy to the stored words for a reader, and corrects them, because a service may have other limits. */
+export function asShown(error: string): string {
+  const remedy = remedyFor(error);
+  if (remedy !== undefined) return `${error} (${remedy})`;
+  return error.replace(
     OVERRAN,
     OVERRAN.replace('8000 ms or of memory', 'time or memory (applyMs, applyBytes)'),
   );
+}
 
 const WRITES_REMAIN = '(its writes before refuse() remain)';
 

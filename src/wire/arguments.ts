@@ -8,6 +8,7 @@
 import { isPlainObject } from '../base/any-realm.js';
 import { HearsayError } from '../base/errors.js';
 import { LIMITS } from '../base/limits.js';
+import { placeOf, shortened } from '../base/phrases.js';
 
 export type Arguments = Readonly<Record<string, unknown>>;
 
@@ -20,8 +21,8 @@ export function checkArguments(args: unknown): asserts args is Arguments {
     );
   let size = 0;
   for (const key of Object.keys(args)) {
-    size += sizeOf(args[key], key, 1) + key.length;
-    if (key === '__proto__') throw notJsonError('a key __proto__', key);
+    size += sizeOf(args[key], [key]) + key.length;
+    if (key === '__proto__') throw notJsonError('a key __proto__', [key]);
     if (size > LIMITS.argumentBytes) {
       throw new HearsayError(
         'TOO_LARGE',
@@ -50,38 +51,49 @@ function copyOf(value: unknown, argument: string | null, depth: number): unknown
   return copy;
 }
 
-/** Returns a lower bound of the length as JSON. `argument` names the value in errors. */
-function sizeOf(value: unknown, argument: string, depth: number): number {
+/** Returns a lower bound of the length as JSON. `path` names the value in errors. */
+function sizeOf(value: unknown, path: PropertyKey[]): number {
   switch (typeof value) {
     case 'string':
-      if (!value.isWellFormed()) throw notJsonError('text with half a character', argument);
+      if (!value.isWellFormed()) throw notJsonError('text with half a character', path);
       return value.length + 2;
     case 'number':
-      if (!Number.isFinite(value)) throw notJsonError(String(value), argument);
+      if (!Number.isFinite(value)) throw notJsonError(String(value), path);
       return 1;
     case 'bigint':
-      throw notJsonError(`${value}n, a bigint`, argument, `: give it as text, "${value}"`);
+      throw notJsonError(`${value}n, a bigint`, path, `: give it as text, "${value}"`);
     case 'boolean':
       return 4;
     case 'object':
       break;
     default:
-      throw notJsonError(`a value of type ${typeof value}`, argument);
+      throw notJsonError(`a value of type ${typeof value}`, path);
   }
   if (value === null) return 4;
-  if (depth >= LIMITS.nesting) throw tooDeepError(argument);
+  if (path.length >= LIMITS.nesting) throw tooDeepError(String(path[0]));
   let size = 2;
   if (Array.isArray(value)) {
-    for (const item of value) size += sizeOf(item, argument, depth + 1);
+    for (let index = 0; index < value.length; index++) size += sizeAt(index, value[index], path);
     return size;
   }
   if (!isPlainObject(value))
-    throw notJsonError(`an object of the class ${classOf(value)}`, argument);
+    throw notJsonError(
+      `an object of the class ${classOf(value)}`,
+      path,
+      classOf(value) === 'Date' ? ': give its toISOString() or getTime()' : '',
+    );
   for (const key of Object.keys(value)) {
-    if (key === '__proto__') throw notJsonError('a key __proto__', argument);
-    if (!key.isWellFormed()) throw notJsonError('a key with half a character', argument);
-    size += sizeOf(value[key], argument, depth + 1) + key.length;
+    if (key === '__proto__') throw notJsonError('a key __proto__', path);
+    if (!key.isWellFormed()) throw notJsonError('a key with half a character', path);
+    size += sizeAt(key, value[key], path) + key.length;
   }
+  return size;
+}
+
+function sizeAt(key: PropertyKey, value: unknown, path: PropertyKey[]): number {
+  path.push(key);
+  const size = sizeOf(value, path);
+  path.pop();
   return size;
 }
 
@@ -91,9 +103,9 @@ const classOf = (value: object): string =>
 const tooDeepError = (argument: string): HearsayError =>
   new HearsayError('TOO_LARGE', `argument ${argument} has more than ${LIMITS.nesting} levels`);
 
-function notJsonError(what: string, argument: string, remedy = ''): HearsayError {
+function notJsonError(what: string, path: readonly PropertyKey[], remedy = ''): HearsayError {
   return new HearsayError(
     'INVALID',
-    `argument ${argument} has ${what}, which is not JSON${remedy}`,
+    `argument ${shortened(placeOf(path), LIMITS.stringLength)} has ${what}, which is not JSON${remedy}`,
   );
 }

@@ -155,7 +155,10 @@ export class ExampleProject extends ProjectCopy {
   #link(packages: readonly string[]): void {
     mkdirSync(this.path('node_modules/.bin'), { recursive: true });
     for (const name of packages) {
-      const folder = name === '../hearsay-*.tgz' ? ROOT : join(ROOT, 'node_modules', name);
+      const folder =
+        name === '../hearsay-*.tgz'
+          ? ROOT
+          : join(ROOT, 'node_modules', name.replace(/@[\d.]+$/, ''));
       const manifest = readFileSync(join(folder, 'package.json'), 'utf8');
       const { name: installed, bin } = JSON.parse(manifest) as { name: string; bin?: object };
       symlinkSync(folder, this.path(`node_modules/${installed}`));

@@ -4,7 +4,7 @@ import { InvariantError } from '../../src/base/assert.js';
 import { FatalError } from '../../src/base/errors.js';
 import { SeededRandom } from '../../src/base/random.js';
 import type { Database, Edition, SqlValue } from '../../src/platform/ports/database.js';
-import { EditionWarnings } from '../../src/engine/execution/edition-warnings.js';
+import { StatementWarnings } from '../../src/engine/execution/statement-warnings.js';
 import { convergenceProperty } from '../../src/tools/kit/convergence/kit.js';
 import { defineService, type Service } from '../../src/engine/contract/define.js';
 import { hungry } from '../../src/services/hungry/hungry.js';
@@ -454,7 +454,7 @@ describe('the declaration of an edition', () => {
     for (const edition of [1, 2] as const) {
       const lines: string[] = [];
       const { db, apply } = await openBench('memory', edition, SCHEMA);
-      new EditionWarnings((line) => lines.push(line)).observe(db);
+      new StatementWarnings((line) => lines.push(line)).observe(db);
       for (const code of [CODE, CODE + 1]) apply(valueOf('SELECT ? / 7', code));
       apply(valueOf('SELECT id FROM jobs ORDER BY due'));
       expect(lines).to.have.length(edition === 1 ? 1 : 0);

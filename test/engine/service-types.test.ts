@@ -91,6 +91,14 @@ defineQuery({ about, args, run: () => ({ at: new Date() }) });
 // @ts-expect-error a Date
 defineUpdate({ about, args, ordering, apply: () => ({ at: new Date() }) });
 
+defineService({
+  ...header,
+  tables: { posts: { key: { id: z.string() }, columns: {}, counters: ['likes'] } },
+  seed: (db) => db.ensure('posts', { id: 'without columns' }),
+  queries: {},
+  updates: {},
+});
+
 /** These forms compile with 0.2.0. */
 const releasedWith = <Value extends Json>(value: Value): Service =>
   defineService({

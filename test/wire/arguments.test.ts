@@ -79,7 +79,7 @@ describe('checkArguments', () => {
 
   it('names the argument that is wrong', () => {
     expect(() => checkArguments({ fine: 1, price: { amount: Number.NaN } })).to.throw(
-      'argument price has NaN, which is not JSON',
+      'argument price.amount has NaN, which is not JSON',
     );
   });
 

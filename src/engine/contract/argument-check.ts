@@ -9,7 +9,7 @@ import { type ArgumentDescription, descriptionText } from '../../base/operation-
 import type { Arguments, Json } from './contract.js';
 import { failureText } from '../../base/failure-text.js';
 import { hasVaryingDefault } from './generated-values.js';
-import { show, unknownArgument } from '../../base/phrases.js';
+import { placeOf, show, unknownArgument } from '../../base/phrases.js';
 
 /** The part of a zod issue that messages are made from. */
 type Issue = z.core.$ZodIssue;
@@ -125,16 +125,6 @@ function valueAt(raw: unknown, path: readonly PropertyKey[]): unknown {
     value = (value as Record<PropertyKey, unknown>)[key];
   }
   return value;
-}
-
-/** `items[0].quantity` for the path items, 0, quantity. */
-function placeOf(path: readonly PropertyKey[]): string {
-  let place = '';
-  for (const key of path) {
-    if (typeof key === 'number') place += `[${key}]`;
-    else place += place === '' ? String(key) : `.${String(key)}`;
-  }
-  return place;
 }
 
 /** The part of JSON Schema that is looked at here. */

@@ -17,7 +17,7 @@ import type { Refusal } from '../../base/refusal.js';
 import type { Database, Edition } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { DatabaseWith, TableDefinitions } from '../merged/definition.js';
-import type { JsonQuery, JsonUpdate, Returned } from './returned-types.js';
+import type { Json, JsonQuery, JsonUpdate, Returned } from './returned-types.js';
 
 export interface QueryContext {
   /**
@@ -78,8 +78,7 @@ export interface ApplyContext extends UpdateContext {
   readonly random: () => number;
 }
 
-/** A value that an operation may return. */
-export type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
+export type { Json };
 
 /** Validated arguments, with defaults applied. */
 export type Arguments = Readonly<Record<string, unknown>>;

@@ -4,7 +4,7 @@
  */
 
 import type { z } from 'zod';
-import { assert } from '../../base/assert.js';
+import { assert, InvariantError } from '../../base/assert.js';
 import { type Claims, NO_CLAIMS } from '../../base/claims.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
@@ -53,15 +53,24 @@ import {
   operationsOf,
   unknownOperation,
 } from './operations.js';
+import { impossibleSchemaWarnings } from './impossible-schemas.js';
 import { ignoredRuleWarnings, Permissions, type PermissionsOutline } from './permissions.js';
 import { shareableQueries, type Sharing } from './sharing.js';
 import type { JsonOperations, Returned } from './returned-types.js';
 import { isPlain } from './schema-parts.js';
-import { expectFinished, expectSynchronous, isJson, ReturnedRefusal } from './returned-values.js';
+import {
+  expectFinished,
+  expectSynchronous,
+  isJson,
+  jsonFaultOf,
+  ReturnedRefusal,
+  withoutUndefined,
+} from './returned-values.js';
 import { ServiceEdition } from '../sql/edition.js';
 import { allRowsByKeyOf, allRowsOf } from '../sql/all-rows.js';
 import { ForeignKeys } from '../sql/foreign-keys.js';
 import { Migrations } from '../sql/migrations.js';
+import { quotedTextInSchema } from '../sql/mistakes.js';
 import { schemaHashOf, tablesOf } from '../sql/schema.js';
 import { hashingOfState, hashOfState } from '../sql/state-hash.js';
 import { StatementGuard } from '../sql/statement-guard.js';
@@ -325,7 +334,13 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
     expectSynchronous(operation, answer);
     if (isRefusal(answer)) throw new HearsayError('REFUSED', answer.refused);
     if (isJson(answer)) return answer;
-    throw new HearsayError('INVALID', `${operation} of ${name} returned a value that is not JSON`);
+    const defined = withoutUndefined(answer);
+    if (isJson(defined)) return defined;
+    const fault = failureText(jsonFaultOf(defined, ['value']));
+    throw new HearsayError(
+      'INVALID',
+      `${operation} of ${name} returned a value that is not JSON: ${fault}`,
+    );
   }
 
   const { allowed, declared } = shareableQueries(definition);
@@ -343,6 +358,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       ...incompleteWarnings(queries, updates),
       ...ignoredRuleWarnings(definition),
       ...defaultWarnings(updates),
+      ...impossibleSchemaWarnings(definition),
       ...repeated.warnings,
     ],
     foundingFaults: () => repeated.proven(),
@@ -447,7 +463,13 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
         const refusal = { kind: 'refused', message: failureText(result) } as const;
         return writes.isEmpty ? refusal : { ...refusal, needsRollback: true };
       }
-      assert(isJson(result), `${operation} of ${name} returned a result that is not JSON`);
+      if (!isJson(result)) {
+        // A logged update must fail as it first did, with the same words, even for an undefined field.
+        const error = new InvariantError(
+          `${operation} of ${name} returned a result that is not JSON`,
+        );
+        throw Object.assign(error, { hint: jsonFaultOf(result, ['result']) });
+      }
       const { length } = JSON.stringify(result);
       assert(
         length <= LIMITS.resultLength,
@@ -469,6 +491,7 @@ export function defineService(definition: ServiceInput<Schemas, Schemas>): Servi
       if (merged.size > 0) db.exec(RECENT_WRITES_SCHEMA);
       if (causal !== undefined) db.exec(causal);
       if (forced !== undefined) db.exec(forced);
+      if (db.onMistake) for (const warning of quotedTextInSchema(db)) db.onMistake(warning);
       migrations.note(db);
       edition.note(db);
       foreignKeys.enable(db);

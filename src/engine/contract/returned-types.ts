@@ -1,7 +1,9 @@
 /** Lets the compiler check that operations return JSON. The type `Json` alone rejects interfaces and read-only lists. */
 
 import type { Refusal } from '../../base/refusal.js';
-import type { Json } from './contract.js';
+
+/** A value that an operation may return. */
+export type Json = string | number | boolean | null | Json[] | { [key: string]: Json };
 
 /** What an operation may return before the check. `Json` keeps the inference of literals such as `true`. */
 export type Returned = Json | object;

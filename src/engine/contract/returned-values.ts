@@ -5,6 +5,7 @@ import { isPlainObject, isPromise } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
+import { placeOf, shortened } from '../../base/phrases.js';
 import type { Json } from './contract.js';
 
 /** An `apply` returned `refuse(…)`, as opposed to throwing. */
@@ -32,6 +33,57 @@ function isJsonWithin(value: unknown, levels: number): boolean {
   if (Array.isArray(value)) return value.every(isJsonItem);
   if (!isPlainObject(value)) return false;
   return !Object.hasOwn(value, '__proto__') && Object.values(value).every(isJsonItem);
+}
+
+/** Returns a copy without the fields that are undefined, which mean "absent" as in `JSON.stringify`. Other values stay. */
+export function withoutUndefined(value: unknown): unknown {
+  // Each object is copied once, so a cycle or a much repeated value costs little.
+  const copies = new Map<unknown, unknown>();
+  function copyOf(part: unknown, levels: number): unknown {
+    if (levels === 0 || !(Array.isArray(part) || isPlainObject(part))) return part;
+    if (copies.has(part)) return copies.get(part);
+    const copy = Array.isArray(part)
+      ? part.map((item) => copyOf(item, levels - 1))
+      : Object.fromEntries(
+          Object.entries(part)
+            .filter(([, field]) => field !== undefined)
+            .map(([name, field]) => [name, copyOf(field, levels - 1)]),
+        );
+    copies.set(part, copy);
+    return copy;
+  }
+  return copyOf(value, LIMITS.frameNesting);
+}
+
+const PLACE_SHOWN = 200;
+
+/** Names the first part of a value that `isJson` rejects, and the remedy. `path` begins with a name for the whole value. */
+export function jsonFaultOf(value: unknown, path: readonly PropertyKey[]): string {
+  const place = shortened(placeOf(path), PLACE_SHOWN);
+  if (!Array.isArray(value) && !isPlainObject(value)) return `${place} is ${foreignValue(value)}`;
+  const levels = LIMITS.frameNesting - path.length;
+  if (levels < 0) return `${place} has more than ${LIMITS.frameNesting} levels; look for a cycle`;
+  const wrong = Object.entries(value as Record<string, unknown>).find(
+    ([, part]) => !isJsonWithin(part, levels),
+  );
+  if (wrong === undefined) return `${place} has the key __proto__; return a list of pairs`;
+  const [key, part] = wrong;
+  return jsonFaultOf(part, [...path, Array.isArray(value) ? Number(key) : key]);
+}
+
+const REPLACEMENTS: ReadonlyMap<string, string> = new Map([
+  ['Date', 'getTime() or toISOString()'],
+  ['Map', 'Object.fromEntries(…)'],
+  ['Set', 'a list'],
+  ['BigInt', 'text'],
+  ['Uint8Array', 'text, such as hex(…) in SQL'],
+  ['Refusal', 'refuse(…) as the whole value'],
+]);
+
+function foreignValue(value: unknown): string {
+  if (value === undefined || typeof value === 'number') return `${value}; return null instead`;
+  const type = (value as { constructor?: { name: string } }).constructor?.name ?? 'Object';
+  return `of the class ${type}; return ${REPLACEMENTS.get(type) ?? 'plain data'} instead`;
 }
 
 const UNFULFILLED = /^Promise \{\s+<(?:pending|rejected)>/;

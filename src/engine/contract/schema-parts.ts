@@ -71,7 +71,7 @@ export function knownPartsOf(schema: AnySchema): Part[] | null {
   }
 }
 
-function placeAfter(place: string, step: Part[0]): string {
+export function placeAfter(place: string, step: Part[0]): string {
   if (step === SAME) return place;
   if (step === EACH) return `${place}[]`;
   return place === '' ? step : `${place}.${step}`;

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { assert, InvariantError } from '../../base/assert.js';
 import type { SqlValue } from '../../platform/ports/database.js';
 import { generatesValues } from '../contract/generated-values.js';
-import { show } from '../../base/phrases.js';
+import { placeOf, show } from '../../base/phrases.js';
 import { schemasIn } from '../contract/schema-parts.js';
 import { usesTimeOrChance } from '../environment/update-time.js';
 
@@ -71,9 +71,12 @@ export class Column {
     if (value === undefined && this.constantDefault !== undefined) return this.constantDefault;
     const { success, data, error } = this.#schema.safeParse(value);
     if (success) return this.#stored(data);
-    throw new InvariantError(
-      `${this.#title} cannot be ${show(value)}: ${error.issues[0]?.message}`,
-    );
+    const { message, path = [] } = error.issues[0] ?? {};
+    const failure = new InvariantError(`${this.#title} cannot be ${show(value)}: ${message}`);
+    // Replicas store the message of a failed update, so the path is only a hint.
+    throw path.length === 0
+      ? failure
+      : Object.assign(failure, { hint: `at ${placeOf([this.name, ...path])}` });
   }
 
   #stored(value: unknown): SqlValue {

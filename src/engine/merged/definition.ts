@@ -27,7 +27,12 @@ export type TableDefinitions = Readonly<Record<string, TableDefinition>>;
 /** Infers the types of a merged table that is defined outside `defineService`. */
 export const defineTable = <const Table extends TableDefinition>(table: Table): Table => table;
 
-type Input<Shape> = Shape extends Columns ? z.input<z.ZodObject<Shape>> : unknown;
+/** zod's type for an empty shape forbids every field, even those of the key. */
+type Input<Shape> = Shape extends Columns
+  ? [keyof Shape] extends [never]
+    ? unknown
+    : z.input<z.ZodObject<Shape>>
+  : unknown;
 type Key<Table extends TableDefinition> = Input<Table['key']>;
 type Row<Table extends TableDefinition> = Key<Table> & Input<Table['columns']>;
 

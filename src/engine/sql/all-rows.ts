@@ -1,7 +1,7 @@
 /** The default visible state: all rows of the hand-written tables, each table in a total order. */
 
 import type { Schema } from '../contract/contract.js';
-import { meaningOf, statementsIn, tokensOf } from './schema.js';
+import { meaningOf, quoted, statementsIn, tokensOf } from './schema.js';
 
 export const TABLE_CONSTRAINT = /^(?:constraint|primary|unique|check|foreign)$/;
 
@@ -35,9 +35,11 @@ const select = (table: string, terms: readonly string[]): string =>
 
 function tablesOf({ causal = '', forced = '' }: Schema): Table[] {
   return statementsIn(`${causal}\n;${forced}`).flatMap((statement) => {
-    const [, kind, name = ''] = meaningOf(statement).split(' ');
+    const [, kind, plain = ''] = meaningOf(statement).split(' ');
     if (kind !== 'table') return [];
     const words = tokensOf(statement).map((token) => token.toLowerCase());
+    // A quoted name may be a keyword. Replicas of earlier releases compare the statements of unquoted names.
+    const name = words[words.indexOf('(') - 1] === plain ? plain : quoted(plain);
     const parts = listIn(words);
     const columns = parts.filter(([first = '']) => !TABLE_CONSTRAINT.test(first));
     const positionOf = (column: string | undefined): string =>

@@ -112,7 +112,7 @@ function rebuild(old: Table, table: Table): string[] {
     return isRequired(column) ? [{ to: column.name, from: filler }] : [];
   });
   const [targets, sources] = [copies.map(({ to }) => to), copies.map(({ from }) => from)];
-  const helper = `${table.name}_rebuilt`;
+  const helper = `${table.name.replace(/\W/g, '')}_rebuilt`;
   return [
     `CREATE TABLE ${helper} ${table.layout}`,
     `INSERT INTO ${helper} (${targets.join(', ')}) SELECT ${sources.join(', ')} FROM ${table.name}`,

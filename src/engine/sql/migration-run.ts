@@ -7,6 +7,7 @@ import type { Ordering } from '../contract/contract.js';
 import { isMerged, MergedMigration, onlyRenameOrDrop } from '../merged/migration.js';
 import { MERGED_MARK } from '../merged/table.js';
 import type { MergedTables } from '../merged/tables.js';
+import { quotedTextIn } from './mistakes.js';
 import { quoted, type ServiceTables } from './schema.js';
 import {
   catalogOf,
@@ -75,6 +76,8 @@ export class MigrationRun {
     const program = programOf(db, statement, catalog);
     const reason = differingIn(db, statement) ?? violationIn(program);
     if (reason !== undefined) refuse(reason);
+    for (const mistake of quotedTextIn(db, statement))
+      db.onMistake?.(`in a migration, ${mistake}; in SQL: ${statement}`);
     if (program.dropsColumn)
       for (const table of program.written.filter(isMerged)) this.#merged.dropIndexes(table);
     db.exec(statement);

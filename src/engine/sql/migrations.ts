@@ -16,6 +16,7 @@ import { migrationLiteral, proposeMigration } from './migration-proposal.js';
 import { MigrationRun } from './migration-run.js';
 import {
   meaningOf,
+  quoted,
   type ServiceTables,
   statementsIn,
   tablesIn,
@@ -193,8 +194,9 @@ export class Migrations {
     const there = tablesIn(db).indexes;
     const wanted = this.#wanted.indexes;
     for (const meaning of there.keys()) {
-      const [, , name] = meaning.split(' ');
-      if (!wanted.has(meaning)) db.exec(`DROP INDEX ${name}`);
+      const [, , name = ''] = meaning.split(' ');
+      // The canonical form has no quotes around a plain name, which may be a keyword.
+      if (!wanted.has(meaning)) db.exec(`DROP INDEX ${name.replace(/^\w+$/, quoted)}`);
     }
     for (const [meaning, statement] of wanted) if (!there.has(meaning)) db.exec(statement);
   }

@@ -14,6 +14,7 @@ export type ServiceTables = ReadonlyMap<string, Ordering>;
 
 const CREATE_TABLE = /^CREATE TABLE (?:IF NOT EXISTS )?([A-Za-z]\w*) ?\((.*)$/i;
 const CREATE_INDEX = /^CREATE (?:UNIQUE )?INDEX (?:IF NOT EXISTS )?[A-Za-z]\w* ON [A-Za-z]\w* ?\(/i;
+const ODD_NAME = /^CREATE (?:TABLE|(?:UNIQUE )?INDEX) (?:IF NOT EXISTS )?["`[_]/i;
 
 /** SQLite and the replica keep their own tables under these prefixes. */
 export const RESERVED_PREFIX = /^(?:sqlite|hearsay)_/i;
@@ -52,6 +53,10 @@ export function tablesOf(
 function tableNamesIn(service: string, sql: string): string[] {
   const tables: string[] = [];
   for (const statement of statementsIn(sql).map(outlineOf).filter(Boolean)) {
+    assert(
+      !ODD_NAME.test(statement),
+      `in the schema of ${service}, the name of a table or index is a letter, then letters, digits or "_", also in quotes; not: ${statement}`,
+    );
     const table = CREATE_TABLE.exec(statement)?.[1];
     assert(
       table !== undefined || CREATE_INDEX.test(statement),
@@ -62,10 +67,12 @@ function tableNamesIn(service: string, sql: string): string[] {
   return tables;
 }
 
-/** Returns a statement on one line, without its comments and quoted parts. */
+/** Returns a statement on one line, without its comments, its texts and the quotes of plain names. */
 const outlineOf = (statement: string): string =>
   statement
-    .replace(TOKENS, (token) => (/^(?:--|\/\*|['"`[][^])/.test(token) ? ' ' : token))
+    .replace(TOKENS, (token) =>
+      /^(?:--|\/\*|'[^])/.test(token) ? ' ' : token.replace(/^["`[](\w+).$/, ' $1 '),
+    )
     .replace(/\s+/g, ' ')
     .trim();
 

@@ -14,6 +14,7 @@
  */
 
 import { assert, InvariantError } from '../../base/assert.js';
+import { PARAMETERS_AS_LIST } from '../../compat/stored-errors.js';
 import type {
   Database,
   Edition,
@@ -46,7 +47,7 @@ import {
   report,
   Statement,
 } from './statement.js';
-import { callsIn, piecesOf } from './syntax.js';
+import { callsIn, piecesOf, withoutEnding } from './syntax.js';
 
 /** What the function that is being run may do. `merge` is for the statements behind `db.put` and its siblings. */
 export type Access = 'read' | 'apply-causal' | 'apply-forced' | 'seed' | 'merge';
@@ -170,6 +171,7 @@ export class StatementGuard {
   /** Throws InvariantError, naming service, operation and statement, unless the statement is allowed. */
   check(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): Statement {
     assert(guarded.isUsable, USED_LATE);
+    if (!Array.isArray(params)) this.#expectList(guarded, sql, params);
     if (this.#edition === 2) expectPlainParameters(guarded, sql, params);
     const allowed = this.#allowed[guarded.access];
     const known = allowed.get(sql);
@@ -188,9 +190,20 @@ export class StatementGuard {
     return statement;
   }
 
-  #analyse(guarded: GuardedDatabase, sql: string, params: readonly SqlValue[]): Analysis {
+  /** Names the remedy for parameters that fail anyway. An update must keep its stored error, which `asShown` explains. */
+  #expectList({ access, title }: GuardedDatabase, sql: string, params: unknown): void {
+    const passesForList = (this.#edition === 2 ? 'findIndex' : 'length') in Object(params);
+    assert(
+      passesForList || RULES[access].role === 'apply',
+      `${title} passes ${show(params)} as parameters: ${PARAMETERS_AS_LIST}; in SQL: ${sql}`,
+    );
+  }
+
+  #analyse(guarded: GuardedDatabase, written: string, params: readonly SqlValue[]): Analysis {
     const { db, access } = guarded;
     const { role } = RULES[access];
+    // An update with a comment after its semicolon has failed in earlier releases, and must fail in a replay.
+    const sql = role === 'apply' ? written : withoutEnding(written);
     const edition = this.#edition;
     const forbid = (violation: string | undefined): void =>
       assert(violation === undefined, `${guarded.title} ${violation}; in SQL: ${sql}`);
@@ -309,6 +322,10 @@ class GuardedDatabase implements Database, Caller {
 
   get<Row = SqlRow>(sql: string, params: readonly SqlValue[] = []): Row | undefined {
     return this.#guard.check(this, sql, params).get<Row>(this, params);
+  }
+
+  arrays(sql: string, params: readonly SqlValue[]): SqlValue[][] {
+    return this.#guard.check(this, sql, params).arrays(this, params);
   }
 
   run(sql: string, params: readonly SqlValue[] = []): number {

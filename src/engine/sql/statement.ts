@@ -5,7 +5,10 @@
 
 import { isBytes } from '../../base/any-realm.js';
 import { InvariantError } from '../../base/assert.js';
+import { FatalError } from '../../base/errors.js';
 import { isLargeInteger } from '../../base/large-integer.js';
+import { LIMITS } from '../../base/limits.js';
+import { shortened } from '../../base/phrases.js';
 import type {
   Edition,
   EditionDifference,
@@ -14,6 +17,7 @@ import type {
   StatementDatabase,
 } from '../../platform/ports/database.js';
 import { REPLACED_FUNCTIONS, unportableCallIn } from './functions.js';
+import { HALF_CHARACTER, hasHalfCharacter, quotedTextIn, repeatedColumnsIn } from './mistakes.js';
 import { type ParameterUse, parameterUsesOf } from './parameter-flow.js';
 import { explain, type Instruction } from './program.js';
 import { RowOrder } from './row-order.js';
@@ -86,6 +90,11 @@ export class Statement {
   #uses: readonly ParameterUse[] | null = null;
   /** The differences that every run has. */
   readonly #findings: Finding[] = [];
+  readonly #mistakes: string[] = [];
+  /** The mistakes that matter only if rows become objects. Null until the statement has returned such rows. */
+  #repeatedColumns: readonly string[] | null = null;
+  /** The last listener that got each mistake. Further runs need not build the warning. */
+  readonly #listeners = new Map<string, unknown>();
   readonly #writes: boolean;
   readonly #hasReturning: boolean;
   readonly #hasLeadingComment: boolean;
@@ -102,6 +111,8 @@ export class Statement {
     this.#hasLeadingComment = sql.slice(0, start).trim() !== '';
     if (role === 'merge') return;
 
+    this.#mistakes = quotedTextIn(db, sql, params);
+    if (this.#writes && hasHalfCharacter(sql)) this.#mistakes.push(HALF_CHARACTER);
     const calls = callsIn(pieces);
     // A later EXPLAIN would reset the count that `run` returns in edition 1.
     if (this.#hasReturning) this.#uses = parameterUsesOf(db, program, calls);
@@ -120,11 +131,23 @@ export class Statement {
   }
 
   all<Row>(caller: Caller, params: readonly SqlValue[]): Row[] {
-    return caller.db.all<Row>(this.#sql, params, this.#begin(caller, params));
+    const rows = caller.db.all<Row>(this.#sql, params, this.#begin(caller, params));
+    this.#warnOfRepeatedColumns(caller);
+    return rows;
   }
 
   get<Row>(caller: Caller, params: readonly SqlValue[]): Row | undefined {
-    return caller.db.get<Row>(this.#sql, params, this.#begin(caller, params));
+    const row = caller.db.get<Row>(this.#sql, params, this.#begin(caller, params));
+    this.#warnOfRepeatedColumns(caller);
+    return row;
+  }
+
+  arrays(caller: Caller, params: readonly SqlValue[]): SqlValue[][] {
+    const { db, title } = caller;
+    if (db.arrays !== undefined) return db.arrays(this.#sql, params, this.#begin(caller, params));
+    const message = `${title} calls rowsAsArrays: run the service with the version of hearsay that it imports`;
+    // Peers of a later release can run the update, so it must not merely fail here.
+    throw this.#role === 'apply' ? new FatalError(message) : new InvariantError(message);
   }
 
   walk(caller: Caller): Iterable<readonly SqlValue[]> {
@@ -152,10 +175,12 @@ export class Statement {
       throw new InvariantError(`${caller.title} ${this.#refusal}; in SQL: ${this.#written}`);
     }
     if (this.#role === 'merge') return undefined;
+    for (const mistake of this.#mistakes) this.#warn(caller, mistake);
     let integers: number[] | undefined;
     for (let index = 0; index < params.length; index++) {
       const value = params[index];
       if (!isPlainParameter(value)) report(caller, this.#written, ODD_PARAMETER);
+      if (this.#writes && hasHalfCharacter(value)) this.#warn(caller, HALF_CHARACTER);
       if (!isLargeInteger(value)) continue;
       const use = this.#usesIn(caller.db, params)[index];
       if (use?.showsType !== true) continue;
@@ -164,6 +189,20 @@ export class Statement {
       else report(caller, this.#written, LARGE_INTEGER);
     }
     return integers;
+  }
+
+  #warnOfRepeatedColumns(caller: Caller): void {
+    if (caller.db.onMistake === undefined) return;
+    this.#repeatedColumns ??= repeatedColumnsIn(caller.db, this.#sql);
+    for (const mistake of this.#repeatedColumns) this.#warn(caller, mistake);
+  }
+
+  #warn({ db, title }: Caller, mistake: string): void {
+    if (this.#listeners.get(mistake) === db.onMistake) return;
+    this.#listeners.set(mistake, db.onMistake);
+    db.onMistake?.(
+      `in ${title}, ${mistake}; in SQL: ${shortened(this.#written, LIMITS.stringLength)}`,
+    );
   }
 
   #usesIn(db: StatementDatabase, params: readonly SqlValue[]): readonly ParameterUse[] {

@@ -77,3 +77,12 @@ export function callsIn(
 
 export const hasWord = (pieces: readonly Piece[], word: string): boolean =>
   pieces.some((piece) => piece.word === word);
+
+/** Removes a statement's semicolon, if only comments and further semicolons follow it. */
+export function withoutEnding(sql: string): string {
+  const pieces = piecesOf(sql);
+  const ending = pieces[pieces.findLastIndex(({ word }) => word !== ';') + 1];
+  return ending === undefined || sql.slice(ending.end).trim() === ''
+    ? sql
+    : sql.slice(0, ending.start);
+}

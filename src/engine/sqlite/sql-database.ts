@@ -167,6 +167,24 @@ export class SqlDatabase implements StateDatabase {
     );
   }
 
+  arrays(sql: string, params: readonly SqlValue[], integers = NONE): SqlValue[][] {
+    return this.#execute(sql, params, integers, ({ statement, columns }) => {
+      const rows: SqlValue[][] = [];
+      while (statement.step()) {
+        const values = statement.get();
+        for (const [index, column] of columns.entries())
+          this.#reportRounded(statement, index, values[index] ?? null, column);
+        rows.push(values);
+      }
+      return rows;
+    });
+  }
+
+  columnsOf(sql: string): readonly string[] {
+    this.#expectSound();
+    return this.#naming(sql, () => this.#prepared.get(sql) ?? this.#prepare(sql)).columns;
+  }
+
   run(sql: string, params: readonly SqlValue[] = []): number {
     const step = ({ statement }: Prepared): number => {
       statement.step();
@@ -180,13 +198,17 @@ export class SqlDatabase implements StateDatabase {
     let row: SqlRow = {};
     for (const [index, column] of columns.entries()) {
       const value = values[index] ?? null;
-      const exact = longIntegerAt(statement, index, value);
-      if (exact !== null && exact !== BigInt(Number(exact))) this.onRounded(exact, column);
+      this.#reportRounded(statement, index, value, column);
       // Assignment would drop this one key.
       if (column === '__proto__') row = { ...row, [column]: value };
       else row[column] = value;
     }
     return row;
+  }
+
+  #reportRounded(statement: SqlStatement, index: number, value: SqlValue, column: string): void {
+    const exact = longIntegerAt(statement, index, value);
+    if (exact !== null && exact !== BigInt(Number(exact))) this.onRounded(exact, column);
   }
 
   walk(sql: string): Generator<readonly SqlValue[]> {

@@ -38,17 +38,23 @@ type CountersOf<Table> = Table extends { readonly counters: readonly (infer Name
 type Before<Text, Sign extends string> = Text extends `${infer Head}${Sign}${string}` ? Head : Text;
 type After<Text, Sign extends string> = Text extends `${string}${Sign}${infer Rest}` ? Rest : '';
 
-/** Removes comments and texts in single quotes. */
-type WithoutText<Sql, Done extends string = ''> =
-  Before<Before<Before<Sql, "'">, '--'>, '/*'> extends infer Code extends string
-    ? Sql extends `${Code}'${infer Rest}`
-      ? WithoutText<After<Rest, "'">, `${Done}${Code} `>
-      : Sql extends `${Code}--${infer Rest}`
-        ? WithoutText<After<Rest, '\n'>, `${Done}${Code} `>
-        : Sql extends `${Code}/*${infer Rest}`
-          ? WithoutText<After<Rest, '*/'>, `${Done}${Code} `>
-          : `${Done}${Code}`
-    : never;
+/** Removes comments and texts in single quotes, eight at each step. */
+type WithoutText<State> = State extends [infer Done, '']
+  ? Done
+  : WithoutText<SkipFour<SkipFour<State>>>;
+
+type SkipFour<State> = SkipOne<SkipOne<SkipOne<SkipOne<State>>>>;
+
+/** The state is the finished code, and the rest of the SQL. */
+type SkipOne<State> = State extends [infer Done extends string, infer Sql]
+  ? Before<Before<Before<Sql, "'">, '--'>, '/*'> extends infer Code extends string
+    ? [`${Done}${Code} `, Sql extends `${Code}${infer Rest}` ? AfterText<Rest> : '']
+    : never
+  : never;
+
+type AfterText<Sql> = Sql extends `'${infer Rest}`
+  ? After<Rest, "'">
+  : After<Sql, Sql extends `--${string}` ? '\n' : '*/'>;
 
 /** The union of the parts between the signs. */
 type Split<
@@ -90,7 +96,9 @@ type Named<Text> = Text extends
   : [Before<Text, ' '> & string, ` ${Lowercase<After<Text, ' '>>} `];
 
 /** For each CREATE TABLE, the name and the text after the first parenthesis. */
-type CreatedIn<Sql> = Sql extends string ? Created<OneLine<Split<WithoutText<Sql>, ';'>>> : never;
+type CreatedIn<Sql> = Sql extends string
+  ? Created<OneLine<Split<WithoutText<['', Sql]>, ';'>>>
+  : never;
 
 type Created<Statement> = Statement extends `${infer Head}(${infer Body}`
   ? Trimmed<Lowercase<Head>> extends `create table ${string}`

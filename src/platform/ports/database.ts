@@ -42,6 +42,12 @@ export interface StatementDatabase extends Database {
   readonly edition?: Edition;
   /** Called in both editions, each time that a service runs such a statement. */
   onDifference?: (difference: EditionDifference) => void;
+  /** Called when a service runs a statement with a mistake that SQLite accepts. */
+  onMistake?: (warning: string) => void;
+  /** Returns the names of a statement's columns, without running it. */
+  columnsOf?(sql: string): readonly string[];
+  /** Like `all`, with each row as the list of its values. */
+  arrays?(sql: string, params: readonly SqlValue[], integers?: readonly number[]): SqlValue[][];
   /** Called for each write to a merged table, with the row's key columns, or the leading ones for `removeAll`. */
   onMergedWrite?: (table: string, key: Readonly<Record<string, string | number>>) => void;
   /** True during `inTrial` and `growthBy`, whose writes are undone. */

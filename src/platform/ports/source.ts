@@ -9,6 +9,11 @@ export interface SourceRow {
 /** Recognises a table's header by its column names. */
 export type IsHeader = (fields: readonly string[]) => boolean;
 
+interface RowOptions {
+  /** Whether to skip rows whose fields are all blank, such as `,,`. @default they are returned, with a notice */
+  readonly skipEmpty?: boolean;
+}
+
 export interface Source {
   /** The name of this source in messages: a folder's path, or "the shipped data". */
   readonly label: string;
@@ -16,7 +21,7 @@ export interface Source {
    * Returns the rows of one file, header first. With `isHeader`, a source may skip lines above the header and
    * detect the separator. Throws HearsayError INVALID, with file and line, if the file is missing or is not CSV.
    */
-  rows(file: string, isHeader?: IsHeader): Iterable<SourceRow>;
+  rows(file: string, isHeader?: IsHeader, options?: RowOptions): Iterable<SourceRow>;
   /** Reports an assumption or an omission to the user. @default nothing is reported */
   readonly notice?: (sentence: string) => void;
   /** Whether a file of this name exists, ignoring case. @default unknown until the file is read */

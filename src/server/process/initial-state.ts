@@ -12,6 +12,7 @@ import type { StateDatabase } from '../../platform/ports/database.js';
 import type { Source } from '../../platform/ports/source.js';
 import type { Service } from '../../engine/contract/define.js';
 import { fillTables } from '../../engine/contract/fill-tables.js';
+import { StatementWarnings } from '../../engine/execution/statement-warnings.js';
 import { filesOfFolder, findImportFiles } from '../storage/import/find.js';
 import { sourceOf } from '../storage/import/source.js';
 import type { FoundFiles } from '../storage/import/files.js';
@@ -60,7 +61,7 @@ export async function prepareInitialState(wanted: InitialStateWanted): Promise<I
   const kept = data === null ? null : await readKept(service, data);
   if (kept !== null && importFrom === null) return kept;
   const begun =
-    importFrom === null ? await shippedState(service) : await imported(wanted, importFrom, kept);
+    importFrom === null ? await shippedState(wanted) : await imported(wanted, importFrom, kept);
   if (begun === kept) return kept;
   if (kept !== null && (await isOfEarlierVersion(service, kept, begun))) {
     wanted.onNotice?.(`${data} keeps the state that an earlier version built from this import`);
@@ -170,7 +171,7 @@ async function imported(
   onProgress(0);
   const notices = new Set<string>();
   const source = sourceOf(files, (sentence) => notices.add(sentence));
-  const built = await build(service, source, onProgress);
+  const built = await build(service, source, onProgress, source.notice);
   onProgress(1);
   for (const sentence of notices) onNotice?.(sentence);
   return { ...built, readings: files.readings() };
@@ -180,8 +181,10 @@ const build = (
   service: Service,
   source: Source,
   onProgress: (done: number) => void,
+  onNotice: (sentence: string) => void = () => {},
 ): Promise<InitialState> =>
   inDatabase(service.edition, async (database) => {
+    new StatementWarnings((warning) => onNotice(warning)).observeMistakes(database);
     await fillTables(service, database, source, (done) => onProgress(done * SEED_SHARE));
     return {
       service: service.name,
@@ -221,14 +224,19 @@ export async function keepShippedState(service: Service): Promise<void> {
 }
 
 /** Returns the prebuilt state, unless the shipped files have changed since. */
-async function shippedState(service: Service): Promise<InitialState> {
+async function shippedState({ service, onNotice }: InitialStateWanted): Promise<InitialState> {
   const files = shippedFiles(service.name);
   const kept = files === null ? null : await readInitialState(shippedStateFolder(service));
   if (kept?.schemaHash === service.schemaHash && files?.answersLike(kept.readings ?? [])) {
     const { readings: _, ...state } = kept;
     return state;
   }
-  return build(service, files === null ? nothing(service.name) : sourceOf(files), () => {});
+  return build(
+    service,
+    files === null ? nothing(service.name) : sourceOf(files),
+    () => {},
+    onNotice,
+  );
 }
 
 const shippedStateFolder = ({ name }: Service): string =>

@@ -24,7 +24,7 @@ import { threadWatchdog } from '../../engine/limits/thread-watchdog.js';
 import { processEndpoints } from '../shared/endpoints.js';
 import { ReplicaMeter } from '../replica/meter.js';
 import { REPLICA_METRICS } from '../replica/metrics.js';
-import { EditionWarnings } from '../../engine/execution/edition-warnings.js';
+import { StatementWarnings } from '../../engine/execution/statement-warnings.js';
 import { serveMetrics } from './serve-metrics.js';
 import { announceReadiness } from '../shared/announce.js';
 import type { ReplicaOptions, Running } from '../shared/options.js';
@@ -54,7 +54,8 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
   const adapters = await openAdapters(options, 'replica');
   const { name, service, sinks, discovery, components, listen, certificates } = adapters;
   const { scheduler } = components;
-  for (const warning of service.warnings) sinks.sink.say('warn', warning);
+  for (const warning of [...service.warnings, ...(options.sqlWarnings ?? [])])
+    sinks.sink.say('warn', warning);
   const loopDelay = new LoopDelay();
   const meter = metrics ? new ReplicaMeter(scheduler) : null;
   let life: ReplicaLife | null = null;
@@ -91,7 +92,7 @@ export async function runReplica(options: ReplicaOptions, init: RunInit): Promis
         ...components,
         place: data === null ? new MemoryPlace() : placeIn(data, service, name),
         measureDisk: () => (data === null ? null : spaceOfReplica(join(data, name))),
-        ...stateStorage(options, (warning) => sinks.sink.say('warn', warning)),
+        ...stateStorage(options, (warning, topic) => sinks.sink.say('warn', warning, topic)),
         service,
         watchdog: threadWatchdog(),
         loopDelayMs: () => loopDelay.sampleMs(),
@@ -178,9 +179,9 @@ const logBytesLimit = (): number =>
 /** Opens a member's state as `--state` asks. The code for pages is loaded only if it is used. */
 function stateStorage(
   { state = 'memory', previousState, data, service: { edition } }: ReplicaOptions,
-  warn: (warning: string) => void,
+  warn: (warning: string, topic?: 'service') => void,
 ): Pick<LifeComponents, 'openDatabase' | 'openFormerState'> {
-  const warnings = new EditionWarnings(warn);
+  const warnings = new StatementWarnings(warn);
   const openInMemory = async () =>
     warnings.observe(await openSqlDatabase({ edition, isInterruptible: true }));
   if (data === null) return { openDatabase: openInMemory };

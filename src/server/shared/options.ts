@@ -19,7 +19,11 @@ interface ProcessOptions {
   readonly wrapTransport?: (transport: Transport) => Transport;
 }
 
-export type ReplicaOptions = ReplicaFlags & ProcessOptions;
+export type ReplicaOptions = ReplicaFlags &
+  ProcessOptions & {
+    /** The mistakes in the constant SQL of the service's file, for the log. */
+    readonly sqlWarnings?: readonly string[];
+  };
 
 export interface FrontendOptions extends FrontendFlags, ProcessOptions {
   /** Settings of the service's lookups, by name. Omitted settings have their defaults. */

@@ -3,7 +3,7 @@ import { forbid, type Given, usageError, type Values } from '../../platform/flag
 import { checkStorageFlags, locatesCluster, REPLICA_FLAGS } from '../../server/flags.js';
 import type { ReplicaOptions } from '../../server/shared/options.js';
 import { command } from '../cli/command.js';
-import { loadService } from '../service-file/own-service.js';
+import { isServiceFile, loadService, sqlWarnings } from '../service-file/own-service.js';
 import { launcherOptions } from '../cli/run-process.js';
 import { COMPILED_ENDING } from '../service-file/compiled.js';
 import { runUnlessRetired } from '../cli/stay-retired.js';
@@ -61,11 +61,15 @@ export async function replicaOptions(
   flags: Flags,
   surroundings: Surroundings,
 ): Promise<ReplicaOptions> {
+  const service = await loadService(flags.service);
+  // `hearsay up` has examined the file for its replicas.
+  const examines = surroundings.launcher === null && isServiceFile(flags.service);
   return {
     ...flags,
     ...launcherOptions(surroundings),
     printsFaults: flags.service.endsWith(COMPILED_ENDING),
-    service: await loadService(flags.service),
+    service,
+    sqlWarnings: examines ? await sqlWarnings(service, flags.service) : [],
     logDirectory: flags.logDirectory ?? (flags.data === null ? null : join(flags.data, 'log')),
   };
 }

@@ -42,7 +42,7 @@ import { ProcessSupervisor } from '../cluster/supervisor.js';
 import { command } from '../cli/command.js';
 import { defaultData } from '../cli/default-data.js';
 import { Notices, showingProgress } from '../cli/notices.js';
-import { compileOnce, isServiceFile, loadService } from '../service-file/own-service.js';
+import { isServiceFile, loadService, sqlWarnings } from '../service-file/own-service.js';
 import { findFreePorts, firstPortsOf } from '../cli/ports.js';
 import { ClusterNote } from '../cli/running-clusters.js';
 import type { Surroundings } from '../cli/surroundings.js';
@@ -313,18 +313,6 @@ async function runUp(given: UpOptions, surroundings: Surroundings): Promise<numb
 async function newReloader(init: ReloaderInit): Promise<Reloader> {
   const { Reloader } = await import('../reload/reloader.js');
   return new Reloader(init);
-}
-
-/** Returns the faults of a service's constant SQL. Returns none if only Node.js can load the file. */
-async function sqlWarnings(service: Service, file: string): Promise<readonly string[]> {
-  try {
-    const { examine } = await import('../service-file/examine.js');
-    const compilation = await compileOnce(resolve(file));
-    return 'compiled' in compilation ? (await examine(service, compilation.compiled)).warnings : [];
-  } catch {
-    // If the tables cannot be created, the start reports that.
-    return [];
-  }
 }
 
 async function dataFolder(

@@ -28,7 +28,7 @@ export async function checkConvergence<Known extends Service>(
   const { trappingLeftovers } = await import('./leftover-trap.js');
   return trappingLeftovers(
     (watch) =>
-      check(watch(upgradeService(given)), {
+      check(upgradeService(given), watch, {
         ...options,
         ...(earlier && { earlier: watch(upgradeService(earlier)) }),
       }),
@@ -37,18 +37,33 @@ export async function checkConvergence<Known extends Service>(
 }
 
 async function check<Known extends Service>(
-  service: Service,
+  unwatched: Service,
+  watch: (service: Service) => Service,
   { seed = 1, ...init }: ConvergenceOptions<Known>,
 ): Promise<ConvergenceSummary> {
   const { convergenceProperty } = await import('./convergence/kit.js');
   const { ProcessEnvironment } = await import('./environment.js');
   const { SeededRandom } = await import('../../base/random.js');
+  const { StatementMistakes } = await import('./statement-mistakes.js');
+  const service = watch(unwatched);
   if (init.source !== undefined) await trySeed(init.earlier ?? service, init.source);
   const versions = init.earlier === undefined ? [service] : [service, init.earlier];
   const environment = await ProcessEnvironment.open(versions);
   try {
     const [database, random] = [environment.databaseFor(service, false), new SeededRandom(seed)];
-    return convergenceProperty(service, { ...init, database, environment, random });
+    const mistakes = new StatementMistakes(database);
+    const makeUpdate: typeof init.makeUpdate = (draws) => mistakes.note(init.makeUpdate(draws));
+    const summary = convergenceProperty(service, {
+      ...init,
+      makeUpdate,
+      database,
+      environment,
+      random,
+    });
+    mistakes.tryQueries(unwatched, environment);
+    const warnings = [...service.warnings, ...mistakes.warnings];
+    for (const warning of warnings) process.emitWarning(warning, 'HearsayWarning');
+    return warnings.length === 0 ? summary : { ...summary, warnings };
   } finally {
     environment.close();
   }

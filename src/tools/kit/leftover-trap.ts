@@ -49,6 +49,12 @@ const apartFromCalls = (real: Console): Console =>
     },
   });
 
+/** An interval would keep the test's process alive. */
+export function clearTimers(call: ServiceCall): void {
+  for (const { type, value } of call.created ?? [])
+    if (type === 'Timeout') clearTimeout(value as NodeJS.Timeout);
+}
+
 class LeftoverTrap {
   #first: LeftoverError | null = null;
   #isClosed = false;
@@ -81,9 +87,7 @@ class LeftoverTrap {
 
   #onLeft(call: ServiceCall, what: string): void {
     if (this.#allowLeftovers) return;
-    // An interval would keep the test's process alive.
-    for (const { type, value } of call.created ?? [])
-      if (type === 'Timeout') clearTimeout(value as NodeJS.Timeout);
+    clearTimers(call);
     const error = new LeftoverError(`${titleOf(call)} leaves ${what} behind; ${REMEDY}`);
     this.#first ??= error;
     throw error;

@@ -1,6 +1,7 @@
 /** Checks what can be known of a service before its first call. */
 
 import type { Service } from '../../engine/contract/define.js';
+import { quotedTextInSchema } from '../../engine/sql/mistakes.js';
 import { openSqlDatabase } from '../../engine/sqlite/sql-database.js';
 import type { CompiledService } from './compiled.js';
 import { statementWarnings } from './statements.js';
@@ -17,7 +18,10 @@ export async function examine(service: Service, compiled: CompiledService): Prom
   const database = await openSqlDatabase({ edition: service.edition });
   try {
     service.createTables(database);
-    return { warnings: statementWarnings(compiled, database), tables: database.export() };
+    return {
+      warnings: [...quotedTextInSchema(database), ...statementWarnings(compiled, database)],
+      tables: database.export(),
+    };
   } finally {
     database.close();
   }

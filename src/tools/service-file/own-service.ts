@@ -146,6 +146,18 @@ export function compileOnce(file: string): Promise<Compilation> {
   return compilation;
 }
 
+/** Returns the faults of a service's constant SQL. Returns none if only Node.js can load the file. */
+export async function sqlWarnings(service: Service, file: string): Promise<readonly string[]> {
+  try {
+    const { examine } = await import('./examine.js');
+    const compilation = await compileOnce(resolve(file));
+    return 'compiled' in compilation ? (await examine(service, compilation.compiled)).warnings : [];
+  } catch {
+    // If the tables cannot be created, the start reports that.
+    return [];
+  }
+}
+
 /** Node.js also gives no position for a syntax error, and the compiler does. */
 function needsCompiler(error: unknown): boolean {
   const cause = error instanceof Error ? error.cause : undefined;

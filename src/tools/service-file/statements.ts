@@ -8,8 +8,11 @@
 
 import { runInNewContext } from 'node:vm';
 import { thrownText } from '../../base/errors.js';
+import { COMMENT_BEFORE_SEMICOLON, PARAMETERS_AS_LIST } from '../../compat/stored-errors.js';
 import type { Database } from '../../platform/ports/database.js';
+import { quotedTextIn, repeatedColumnsIn } from '../../engine/sql/mistakes.js';
 import { quoted } from '../../engine/sql/schema.js';
+import { hasWord, piecesOf, withoutEnding } from '../../engine/sql/syntax.js';
 import { type CompiledService, sourceFinder, sourcePositionText } from './compiled.js';
 
 const NAME = String.raw`[A-Za-z_$][\w$]*`;
@@ -19,7 +22,10 @@ const TERM = String.raw`(?:${STRING}|${TEMPLATE}|${NAME}|\d+)`;
 /** Strings, templates and names, joined by `+`. */
 const SUM = String.raw`${TERM}(?:\s*\+\s*${TERM})*`;
 
-const SQL_CALL = new RegExp(String.raw`(${NAME})\.(?:all|get|run)\(\s*(${SUM})\s*[,)]`, 'g');
+const SQL_CALL = new RegExp(
+  String.raw`(${NAME})\.(?:all|get|run)\(\s*(${SUM})\s*(?:\)|,\s*(\{)?)`,
+  'g',
+);
 /** A write to a merged table, and its first object if that is flat. */
 const TABLE_CALL = new RegExp(
   String.raw`\bdb\d*\.(?:put|ensure|patch|add|remove)\(\s*(${SUM}),\s*((?:\{[^{}()[\]"'\x60]*\},?\s*)*)`,
@@ -40,25 +46,41 @@ interface FoundStatement {
   readonly sql: string;
   /** The index of the call in the compiled code. */
   readonly index: number;
+  readonly hasNamedParameters?: boolean;
 }
 
-/** Returns a warning for each constant statement that SQLite rejects. `db` has the service's tables. */
+/** Returns a warning for each mistake in a constant statement. `db` has the service's tables. */
 export function statementWarnings(compiled: CompiledService, db: Database): string[] {
   const { code } = compiled;
   const sourceOf = sourceFinder(compiled);
   const found = [...sqlCalls(code), ...tableCalls(code)];
   return found
     .sort((one, other) => one.index - other.index)
-    .flatMap(({ sql, index }) => {
-      const fault = faultOf(db, sql);
-      if (fault === null) return [];
-      const lines = code.slice(0, index).split('\n');
+    .flatMap((statement) => {
+      const faults = faultsOf(db, statement);
+      if (faults.length === 0) return [];
+      const lines = code.slice(0, statement.index).split('\n');
       const source = sourceOf(lines.length, (lines.at(-1) ?? '').length + 1);
-      return source === null ? [] : [`${sourcePositionText(source)}: ${fault}`];
+      return source === null
+        ? []
+        : faults.map((fault) => `${sourcePositionText(source)}: ${fault}`);
     });
 }
 
-function faultOf(db: Database, sql: string): string | null {
+function faultsOf(db: Database, { sql: written, hasNamedParameters }: FoundStatement): string[] {
+  const sql = withoutEnding(written);
+  const error = errorOf(db, sql);
+  if (error !== null) return [error];
+  const writes = ['into', 'update', 'delete'].some((word) => hasWord(piecesOf(sql), word));
+  return [
+    ...quotedTextIn(db, sql),
+    ...repeatedColumnsIn(db, sql),
+    ...(hasNamedParameters === true ? [PARAMETERS_AS_LIST] : []),
+    ...(writes && sql !== written ? [COMMENT_BEFORE_SEMICOLON] : []),
+  ];
+}
+
+function errorOf(db: Database, sql: string): string | null {
   try {
     db.all(`EXPLAIN ${sql}`);
     return null;
@@ -69,11 +91,13 @@ function faultOf(db: Database, sql: string): string | null {
 }
 
 function sqlCalls(code: string): FoundStatement[] {
-  return [...code.matchAll(SQL_CALL)].flatMap(({ 1: receiver = '', 2: sum = '', index }) => {
-    const sql = valueOf(sum, code, index);
-    const isSql = typeof sql === 'string' && (DATABASE.test(receiver) || SQL.test(sql));
-    return isSql ? [{ sql, index }] : [];
-  });
+  return [...code.matchAll(SQL_CALL)].flatMap(
+    ({ 1: receiver = '', 2: sum = '', 3: brace, index }) => {
+      const sql = valueOf(sum, code, index);
+      const isSql = typeof sql === 'string' && (DATABASE.test(receiver) || SQL.test(sql));
+      return isSql ? [{ sql, index, hasNamedParameters: brace !== undefined }] : [];
+    },
+  );
 }
 
 /** Turns each write to a merged table into a SELECT of the same table and columns. */
@@ -83,7 +107,9 @@ function tableCalls(code: string): FoundStatement[] {
     if (typeof table !== 'string') return [];
     // SQLite would take an unknown name in double quotes for a string.
     const columns = [...objects.matchAll(FIELD)].map(([, name]) => `[${name}]`);
-    return [{ sql: `SELECT ${['1', ...columns].join(', ')} FROM ${quoted(table)}`, index }];
+    return [
+      { sql: `SELECT ${['1', ...new Set(columns)].join(', ')} FROM ${quoted(table)}`, index },
+    ];
   });
 }
 

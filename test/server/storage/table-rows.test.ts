@@ -41,6 +41,24 @@ describe('rows of a table', () => {
     (fields) =>
       names.every((name) => fields.includes(name));
 
+  it('reports rows of bare separators once, unless the caller decides about them', () => {
+    for (const [skipEmpty, lines, reported] of [
+      [undefined, [1, 2, 3, 4], [true]],
+      [false, [1, 2, 3, 4], []],
+      [true, [1, 3], []],
+    ] as const) {
+      const notices: string[] = [];
+      const name = {
+        label: 'the folder',
+        file: 'data.csv',
+        notice: (line: string) => notices.push(line),
+      };
+      const rows = tableRows([Buffer.from('a,b\n,\n,1\n ,\n')], name, undefined, skipEmpty);
+      expect(Array.from(rows, ({ line }) => line)).to.deep.equal(lines);
+      expect(notices.map((line) => line.includes('empty row at line 2'))).to.deep.equal(reported);
+    }
+  });
+
   it('reads quotes, commas, doubled quotes and UTF-8', () => {
     const text = 'id,title\n1,"Heat, ""1995"""\n2,Cité\n3,\n';
     expect(read(text)).to.deep.equal([

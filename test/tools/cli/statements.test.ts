@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect } from 'chai';
+import { COMMENT_BEFORE_SEMICOLON, PARAMETERS_AS_LIST } from '../../../src/compat/stored-errors.js';
 import { compileService } from '../../../src/tools/service-file/compile.js';
 import { examine } from '../../../src/tools/service-file/examine.js';
 import type { Service } from '../../../src/engine/contract/define.js';
@@ -29,7 +30,7 @@ async function warningsOf(file: string, service: Service): Promise<readonly stri
 describe('the SQL of a service file', function () {
   this.timeout(30_000);
 
-  it('gets a warning for each constant statement that SQLite rejects, and for no other', async () => {
+  it('gets a warning for each constant statement with a mistake, and for no other', async () => {
     const lines: [code: string, warning?: string][] = [
       ["const TABLE = 'items', WRONG = 'SELECT cuont FROM items';"],
       ["let changing = 'nothing'; changing = 'items';"],
@@ -46,6 +47,16 @@ describe('the SQL of a service file', function () {
       ["  db.put('items', { item: name, ...other, count: name ? f : other });"],
       ["  const sql = 'SELECT y FROM items';"],
       ['  db.run(sql);', '15:3: no such column: y'],
+      [
+        `  db.all('SELECT "item" FROM items WHERE "cuont" <> ?; -- all', [1]);`,
+        '16:3: "cuont" is no column, so SQLite reads it as text: correct the name, or write text in single quotes',
+      ],
+      [
+        "  db.all('SELECT * FROM items JOIN items b USING (count)');",
+        '17:3: two columns are named item, and a row keeps only the last: list the columns, and rename one with AS',
+      ],
+      ["  db.get('SELECT :name', { name });", `18:3: ${PARAMETERS_AS_LIST}`],
+      ["  db.run('DELETE FROM items; -- all');", `19:3: ${COMMENT_BEFORE_SEMICOLON}`],
       ['}'],
       ['export const g = (db: any, sql: string) => db.run(sql);'],
     ];

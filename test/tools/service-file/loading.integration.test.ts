@@ -107,6 +107,16 @@ describe('loading a service file', () => {
   const addressOf = async (process: HearsayProcess, name: string): Promise<string> =>
     (await process.untilSaid(new RegExp(`^${name}: is ready at ws:..(\\S+)`, 'm')))[1] ?? '';
 
+  it('warns of quoted text at the start of a replica, before any call', async () => {
+    const file = writeProject(parent, [{ value: '7' }]);
+    appendFileSync(
+      file,
+      `\nexport const read = (db) => db.all('SELECT 1 WHERE "visibleTo" <> 0');`,
+    );
+    const flags = ['--name', 'a', '--init', '--ephemeral', '--service', file, ...LISTEN];
+    await new HearsayProcess('replica', ...flags).untilSaid(/forms.js:.*"visibleTo" is no column/);
+  });
+
   /** Each starts a cluster with the service in `file`, and returns the addresses of its front ends. */
   const COMMANDS: Readonly<
     Record<string, (file: string, data: string) => Promise<readonly string[]>>

@@ -23,7 +23,8 @@ export function sourceOf(files: FoundFiles, notice?: (sentence: string) => void)
     label,
     ...(notice === undefined ? {} : { notice }),
     has: (file) => files.has(file),
-    rows: (file, isHeader) => tableRows(files.chunks(file), { label, file, notice }, isHeader),
+    rows: (file, isHeader, options) =>
+      tableRows(files.chunks(file), { label, file, notice }, isHeader, options?.skipEmpty),
     plainRows: (file, separator) => plainRows(files.chunks(file), { label, file }, separator),
     shareRead: () => files.shareRead,
   };

@@ -18,8 +18,10 @@ export function* tableRows(
   chunks: Iterable<Uint8Array>,
   name: TableName,
   isHeader?: IsHeader,
+  skipEmpty?: boolean,
 ): Generator<SourceRow, void, undefined> {
   const place = new TablePlace(name);
+  let keepsEmpty = skipEmpty === false;
   let separator: string | undefined;
   let header: readonly string[] | undefined;
   for (let text of wholeRows(tableText(chunks, place), place)) {
@@ -36,7 +38,16 @@ export function* tableRows(
     for (const fields of rows) {
       const row =
         fields.length === header.length ? fields : fitted(fields, header, separator, place);
-      if (row !== undefined) yield { line: place.line, fields: row };
+      const isEmpty = !keepsEmpty && row !== header && row?.every(isBlank) === true;
+      // Every release must build the same initial state from the same files, so by default the row stays.
+      if (isEmpty && skipEmpty === undefined) {
+        keepsEmpty = true;
+        name.notice?.(
+          `${name.file} has an empty row at line ${place.line}, which seed gets: to skip such rows, ` +
+            'call source.rows(file, undefined, { skipEmpty: true })',
+        );
+      }
+      if (row !== undefined && (keepsEmpty || !isEmpty)) yield { line: place.line, fields: row };
       place.line += lineCountOf(fields);
     }
   }

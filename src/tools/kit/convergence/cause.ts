@@ -22,7 +22,7 @@ interface Step {
 const OF_GUARD = /^EXPLAIN |\b(?:sqlite_|pragma_)/i;
 /** The visible state of a merged table. Only its columns have schemas. */
 const OF_MERGED_TABLE = /^SELECT \* FROM "(\w+)" ORDER BY "/;
-const RECORDED: readonly PropertyKey[] = ['all', 'get', 'run'];
+const RECORDED: readonly PropertyKey[] = ['all', 'get', 'run', 'arrays'];
 const TEXT_SHOWN = 200;
 
 export class Recorder {

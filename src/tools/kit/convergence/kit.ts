@@ -69,6 +69,8 @@ export interface ConvergenceSummary {
   readonly forced: number;
   /** Orders that differed from their history's original order. */
   readonly reorderings: number;
+  /** The mistakes that fail no test, as `checkConvergence` has printed them. @default there are none */
+  readonly warnings?: readonly string[];
 }
 
 /**

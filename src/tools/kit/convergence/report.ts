@@ -1,6 +1,7 @@
 /** Formats a counterexample so that a reader can follow it by hand. */
 
 import { thrownText } from '../../../base/errors.js';
+import { remedyFor } from '../../../compat/stored-errors.js';
 import type { ForcedResult } from '../../../log/results-table.js';
 import type { History, Order, OrderPair } from './history.js';
 import { type Variation, VARIATIONS } from './variation.js';
@@ -144,7 +145,7 @@ export function mistakeWords(mistake: Mistake): string {
       if (mistake.error instanceof LeftoverError) return `at ${name}, ${mistake.error.message}`;
       return mistake.stage === 'args'
         ? `a replica rejects the arguments of ${name}: ${thrownText(mistake.error)}`
-        : `${stageWords(mistake.stage, mistake.number)} throws, but must succeed in every state: ${String(mistake.error)}`;
+        : `${stageWords(mistake.stage, mistake.number)} throws, but must succeed in every state: ${withRemedy(mistake.error)}`;
     case 'endless':
       return `${stageWords(mistake.stage, mistake.number)} does not end`;
     case 'wrote':
@@ -179,3 +180,9 @@ export function linesMissing(lines: readonly string[], others: readonly string[]
 export const nameOf = (number: number): string => `#${number + 1}`;
 
 export const namesOf = (order: Order): string => order.map(nameOf).join(' ');
+
+/** An update's error has the words that released replicas store, which may lack the remedy. */
+function withRemedy(error: unknown): string {
+  const hint: unknown = Reflect.get(Object(error), 'hint') ?? remedyFor(String(error));
+  return typeof hint === 'string' ? `${String(error)} (${hint})` : String(error);
+}

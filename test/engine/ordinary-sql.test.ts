@@ -1,0 +1,271 @@
+/** SQL and values as people write them. If a replay forbids a correction, the result stays and a message names the mistake. */
+
+import { expect } from 'chai';
+import { z } from 'zod';
+import { faultWords } from '../../src/base/failure-text.js';
+import { asShown } from '../../src/compat/stored-errors.js';
+import type { Json, Schemas, ServiceInput } from '../../src/engine/contract/contract.js';
+import { defineService, type Service } from '../../src/engine/contract/define.js';
+import { StatementWarnings } from '../../src/engine/execution/statement-warnings.js';
+import { proposeMigration } from '../../src/engine/sql/migration-proposal.js';
+import { rowsAsArrays } from '../../src/engine/sql/rows-as-arrays.js';
+import type { Database, StateDatabase } from '../../src/platform/ports/database.js';
+import { checkConvergence } from '../../src/tools/kit/check-convergence.js';
+import { ProcessEnvironment } from '../../src/tools/kit/environment.js';
+
+type Work = (db: Database) => unknown;
+
+const POSTS = 'CREATE TABLE posts (id TEXT PRIMARY KEY, audience TEXT) WITHOUT ROWID';
+const [about, args] = ['A test', z.object({})];
+const HALF = '🍵'.slice(0, 1);
+let work: Work;
+
+const serviceWith = (fields: Partial<ServiceInput<Schemas, Schemas>>): Service =>
+  defineService({
+    ...{ name: 'own', version: 1, schema: { forced: POSTS } },
+    queries: { read: { about, args, run: (db) => work(db) as Json } },
+    updates: { write: { about, args, ordering: 'forced', apply: (db) => work(db) as Json } },
+    ...fields,
+  });
+
+function errorOf(fail: () => unknown): Error {
+  try {
+    fail();
+  } catch (error) {
+    return error as Error;
+  }
+  return expect.fail('nothing was thrown');
+}
+
+for (const [edition, isOnPages] of [
+  [1, false],
+  [2, false],
+  [2, true],
+] as const) {
+  describe(`ordinary code in edition ${edition}, ${isOnPages ? 'on pages' : 'in memory'}`, () => {
+    const service = serviceWith({ edition });
+    let environment: ProcessEnvironment;
+    let database: StateDatabase;
+    let warnings: string[];
+
+    function read(given: Work): Json {
+      work = given;
+      return service.query(database, 'read', {}, 'ann');
+    }
+
+    function write(given: Work): unknown {
+      work = given;
+      return service.applyForced(database, 'write', {}, { user: 'ann', id: 's:1', stamp: '' });
+    }
+
+    before(async () => {
+      environment = await ProcessEnvironment.open([service]);
+      database = environment.databaseFor(service, isOnPages);
+    });
+
+    beforeEach(() => {
+      warnings = [];
+      new StatementWarnings((warning) => warnings.push(warning)).observeMistakes(database);
+      database.exec(
+        'DROP TABLE IF EXISTS posts; DROP TABLE IF EXISTS "order"; DROP TABLE IF EXISTS tags',
+      );
+      service.createTables(database);
+      database.run("INSERT INTO posts VALUES ('diary', 'private')");
+    });
+
+    after(() => environment.close());
+
+    it('names each word in double quotes that is no column, once', () => {
+      const sql = `SELECT "id" FROM "posts" WHERE audience = "private" AND "visibleTo" <> ?`;
+      for (const _ of [1, 2])
+        expect(read((db) => db.all(sql, ['x']))).to.deep.equal([{ id: 'diary' }]);
+      expect(warnings.map((line) => line.split(' is no column')[0])).to.have.members([
+        'in own.read, "private"',
+        'in own.read, "visibleTo"',
+      ]);
+      const decision = write((db) => db.run('UPDATE posts SET audience = "all"'));
+      expect(decision).to.deep.equal({ kind: 'value', value: 1 });
+      expect(warnings[2]).to.contain('in own.write, "all" is no column');
+    });
+
+    it('is silent about correct statements', () => {
+      read((db) =>
+        db.all('SELECT "p"."id" AS "a`""b", \'"x"\' FROM "posts" "p" ORDER BY "a`""b" -- "y"'),
+      );
+      read((db) =>
+        db.all('SELECT * FROM posts JOIN posts b USING (id, audience) WHERE id = ?', [HALF]),
+      );
+      write((db) => db.run('UPDATE posts SET audience = ?', ['🍵']));
+      expect(warnings).to.deep.equal([]);
+    });
+
+    it('names quoted text in a constraint, an index and a migration', () => {
+      const migrations = { 2: 'UPDATE posts SET audience = "audiense"' };
+      serviceWith({ edition, version: 2, migrations }).bringForward(database);
+      const forced = `CREATE TABLE tags (id PRIMARY KEY CHECK ("di" <> '')) WITHOUT ROWID; CREATE UNIQUE INDEX "one" ON tags ("idd")`;
+      serviceWith({ edition, schema: { forced } }).createTables(database);
+      expect(warnings.map((line) => line.split(' is no column')[0])).to.deep.equal([
+        'in a migration, "audiense"',
+        'in the schema of tags, "di"',
+        'in the schema of one, "idd"',
+      ]);
+    });
+
+    it('returns columns of one name as arrays, and warns if an object loses one', () => {
+      const sql = 'SELECT id, ? AS id FROM posts';
+      expect(read((db) => rowsAsArrays(db, sql, [7]))).to.deep.equal([['diary', 7]]);
+      expect(warnings).to.deep.equal([]);
+      expect(read((db) => db.get(sql, [7]))).to.deep.equal({ id: 7 });
+      expect(warnings.join()).to.contain('two columns are named id');
+    });
+
+    it('guards arrays like other rows', () => {
+      expect(() => read((db) => rowsAsArrays(db, 'DELETE FROM posts'))).to.throw(
+        'may not use DELETE',
+      );
+      database.onRounded = (exact) => warnings.push(String(exact));
+      read((db) => rowsAsArrays(db, 'SELECT 9007199254740993'));
+      expect(warnings).to.deep.equal(['9007199254740993']);
+    });
+
+    it('allows a comment after the semicolon, except in an update, which keeps its stored error', () => {
+      for (const ending of ['; -- all', '; /* a; b */\n', ';;'])
+        expect(read((db) => db.get(`SELECT ';' AS sign${ending}`))).to.deep.equal({ sign: ';' });
+      expect(() => read((db) => db.all('SELECT 1; -- a\nSELECT 2;'))).to.throw('more than one');
+      const { message } = errorOf(() => write((db) => db.run('DELETE FROM posts; -- all')));
+      expect(message).to.equal('more than one statement, in SQL: DELETE FROM posts; -- all');
+      expect(asShown(message)).to.contain('not even a comment');
+    });
+
+    it('says what to write instead of named parameters', () => {
+      const named: Work = (db) => db.all('SELECT :id', { id: 1 } as never);
+      expect(() => read(named)).to.throw('pass the parameters as a list');
+      const { message } = errorOf(() => write(named));
+      expect(message).to.equal(
+        edition === 1
+          ? 'expected 1 parameters, got undefined, in SQL: SELECT :id'
+          : 'params.findIndex is not a function',
+      );
+      expect(asShown(message)).to.contain('pass the parameters as a list');
+    });
+
+    it('warns when half an emoji is stored', () => {
+      write((db) => db.run('UPDATE posts SET audience = ?', [HALF]));
+      expect(database.get('SELECT hex(audience) AS bytes FROM posts')).to.deep.equal({
+        bytes: 'EDA0BC',
+      });
+      expect(warnings.join()).to.contain('in own.write, a text has half a character');
+    });
+
+    it('takes quoted names in a schema, even keywords, and migrates them', () => {
+      const table = 'CREATE TABLE IF NOT EXISTS `order`("id" TEXT PRIMARY KEY) WITHOUT ROWID';
+      database.exec('DROP TABLE posts');
+      const indexed = `${table};--> next\nCREATE INDEX [group] ON "order" (id)`;
+      serviceWith({ edition, schema: { forced: indexed } }).createTables(database);
+      database.run('INSERT INTO "order" VALUES (?)', ['1']);
+      serviceWith({ edition, schema: { forced: table } }).bringForward(database);
+      const forced = table.replace('TEXT', 'INTEGER');
+      const migrations = { 2: proposeMigration(database, forced).join(';') };
+      const next = serviceWith({ edition, version: 2, migrations, schema: { forced } });
+      next.bringForward(database);
+      expect(next.visibleState(database)).to.deep.equal([[{ id: 1 }]]);
+      const named = (name: string) => () =>
+        serviceWith({ schema: { forced: table.replace('order', name) } });
+      expect(named('my orders')).to.throw('also in quotes');
+      expect(named('hearsay_writes')).to.throw('is reserved');
+    });
+
+    it('leaves undefined fields out of an answer, and names any other value that is not JSON', () => {
+      const row = Object.freeze({ id: 1, owner: undefined });
+      expect(read(() => ({ rows: [row, row] }))).to.deep.equal({ rows: [{ id: 1 }, { id: 1 }] });
+      const cycle: Record<string, unknown> = {};
+      Object.assign(cycle, { a: cycle, b: cycle });
+      for (const [value, words] of [
+        [undefined, 'value is undefined; return null'],
+        [[row, undefined], 'value[1] is undefined'],
+        [
+          { rows: [row, { due: new Date(0) }] },
+          'value.rows[1].due is of the class Date; return getTime()',
+        ],
+        [{ mean: NaN }, 'value.mean is NaN'],
+        [JSON.parse('{"a": {"__proto__": 1}}'), 'value.a has the key __proto__'],
+        [cycle, 'look for a cycle'],
+      ] as const)
+        expect(() => read(() => value)).to.throw(words);
+    });
+
+    it("keeps the stored error for an undefined field of an update's result, and logs its path", () => {
+      const error = errorOf(() => write(() => [{ owner: undefined }]));
+      expect(error.message).to.equal('write of own returned a result that is not JSON');
+      expect(faultWords(error)).to.contain('result[0].owner is undefined');
+      expect(asShown(error.message)).to.contain('return null instead of undefined');
+    });
+  });
+}
+
+describe('a schema that no call can satisfy', () => {
+  const warningsFor = (value: z.ZodType): string =>
+    serviceWith({
+      queries: { read: { about, args: z.object({ value }), run: () => null } },
+      updates: {
+        write: { about, args: z.object({ value }), ordering: 'forced', apply: () => null },
+      },
+    }).warnings.join('\n');
+
+  it('gets a warning with its path and a remedy', () => {
+    for (const [schema, words] of [
+      [
+        z.array(z.object({ on: z.date().optional() })),
+        'value[].on of write, because JSON has no date: write z.iso',
+      ],
+      [z.union([z.bigint(), z.set(z.int())]), 'value of read, because JSON has no set'],
+      [z.instanceof(Uint8Array), 'z.base64()'],
+      [z.string().min(5).max(3), 'minimum 5 exceeds its maximum 3'],
+      [z.int().max(0).min(1), 'minimum 1 exceeds its maximum 0'],
+      [z.enum([]), 'enum has no value'],
+    ] as const)
+      expect(warningsFor(schema)).to.contain(words);
+    expect(warningsFor(z.coerce.date()))
+      .to.contain('of write, because the log')
+      .and.not.contain('of read');
+    expect(serviceWith({ claims: z.object({ at: z.date() }) }).warnings.join()).to.contain(
+      'claim at',
+    );
+  });
+
+  it('is told apart from schemas that work', () => {
+    for (const schema of [
+      z.union([z.date(), z.int()]),
+      z.coerce.date().transform(Number),
+      z.json(),
+      z.int().min(1).max(1),
+    ])
+      expect(warningsFor(schema)).to.equal('');
+  });
+});
+
+describe('checkConvergence', () => {
+  const workload = {
+    histories: 1,
+    updates: 2,
+    makeUpdate: () => ({ operation: 'write', args: {}, user: 'ann' }),
+  };
+
+  it('names the mistakes of updates, and of queries that no promise asks', async () => {
+    work = (db) => db.run('DELETE FROM posts WHERE "owner" = 1');
+    const run = (db: Database): Json => db.all('SELECT * FROM posts WHERE "visibleTo" <> 1');
+    const queries = {
+      failing: { about, args, run: () => expect.fail() },
+      shared: { about, args: z.object({ ids: z.array(z.int().min(9)) }), run },
+    };
+    const { warnings } = await checkConvergence(serviceWith({ queries }), workload);
+    expect(warnings?.join()).to.match(/own.write, "owner" is no column.*own.shared, "visibleTo"/);
+  });
+
+  it('adds the remedy to the stored error of an update', async () => {
+    work = (db) => db.run('DELETE FROM posts; -- all');
+    expect(await checkConvergence(serviceWith({}), workload).catch(String)).to.contain(
+      'not even a comment',
+    );
+  });
+});
