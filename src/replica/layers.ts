@@ -147,6 +147,12 @@ export function route(turn: ReplicaTurn, event: ReplicaEvent): void {
     case 'backlog-changed':
       Object.assign(state.backlog, event.extent, { isDiskFull: event.isDiskFull });
       return compact(turn);
+    case 'backlog-read': {
+      const { link, fetch, records, entries } = event;
+      const peer = state.peerByLink.get(link);
+      if (peer === undefined) return;
+      return onFetch(turn, peer, fetch, committedIn(turn, fetch.ranges, entries), records);
+    }
     case 'backlog-searched':
       return onSearched(state, event.verdicts);
     case 'tick':
@@ -241,6 +247,8 @@ function storeFetchedEntries(turn: ReplicaTurn, entries: Fetched['entries']): vo
 function compact(turn: ReplicaTurn): void {
   compactRecords(turn);
   compactEntries(turn);
+  // A pull may have waited for this room.
+  tendPulls(turn);
 }
 
 function onTick(turn: ReplicaTurn): void {

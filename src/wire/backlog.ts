@@ -64,7 +64,7 @@ export const encodeContents = ({ records, entries }: BacklogContents): Uint8Arra
   encode(contents, { records: withAliases(records), entries });
 
 /** Replaces each record by an alias if an earlier record of the list has its body. */
-export function withAliases(records: readonly LogRecord[]): TravellingRecord[] {
+function withAliases(records: readonly LogRecord[]): TravellingRecord[] {
   const seen = new Set<RecordBody>();
   return records.map((each) => {
     const { seq, prev, body } = each;

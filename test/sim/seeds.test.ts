@@ -87,7 +87,7 @@ describe('seeds that cover the simulator', function () {
 
   it('reports the share of seeds that ran each feature', () => {
     const hosts = ['serve', 'pages', 'restart from pages', 'slow code', 'service upgrade'];
-    expect(summary.features).to.include.keys(hosts);
+    expect(summary.features).to.include.keys(...hosts, 'backlog');
     expect(new Summary().text()).to.include('features: none');
     expect(summary.text()).to.include(
       `sites ${Math.round((100 * (summary.features['sites'] ?? 0)) / SEEDS)}%`,

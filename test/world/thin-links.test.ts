@@ -5,6 +5,7 @@ import { z } from 'zod';
 import { ThinLine } from '../../lab/network/thin-line.js';
 import type { Client } from '../../src/client/api.js';
 import { defineService } from '../../src/engine/contract/define.js';
+import type { ReplicaTuning } from '../../src/replica/state.js';
 import { World } from './world.js';
 
 const LINE = { bitsPerSecond: 64_000, queueBytes: 256 * 1024 };
@@ -46,8 +47,14 @@ class OfficeAndShop extends World {
   readonly #officeReplicas: number;
   #keys = 0;
 
-  constructor(office: number, shop: number) {
-    super({ seed: 1, service: notes, replicas: office + shop, frontends: shop > 0 ? 2 : 1 });
+  constructor(office: number, shop: number, tuning: Partial<ReplicaTuning>) {
+    super({
+      seed: 1,
+      service: notes,
+      replicas: office + shop,
+      frontends: shop > 0 ? 2 : 1,
+      tuning,
+    });
     this.#officeReplicas = office;
     this.network.distanceMs = (from, to) => (this.#crosses(from, to) ? 300 : 0);
     this.network.lineOf = (from, to) => {
@@ -126,12 +133,27 @@ describe('a thin link', function () {
   this.timeout(120_000);
   let world: OfficeAndShop;
 
-  async function start(office: number, shop: number): Promise<void> {
-    world = new OfficeAndShop(office, shop);
+  async function start(
+    office: number,
+    shop: number,
+    tuning: Partial<ReplicaTuning> = {},
+  ): Promise<void> {
+    world = new OfficeAndShop(office, shop, tuning);
     await world.start();
     await world.run(5000);
   }
   afterEach(() => world.close());
+
+  it('carries a backlog from the disks once, while the shop reads (A38)', async () => {
+    await start(3, 2, { logLimit: 80 });
+    await world.cut();
+    const bytes = await world.write(1, ['set', 'set', 'put'], 240, 2000);
+    expect(world.replica('rm-1').disk?.backlog.size).to.be.above(10);
+    const client = await world.clientAt(2);
+    for (let second = 0; second < 30; second += 2)
+      void world.pause(second * 1000).then(() => client.query('size', {}));
+    await world.expectBacklogOnce(world.down, bytes);
+  });
 
   for (const [what, operations, count, bytes] of [
     ['small causal updates', ['set'], 300, 1000],

@@ -3,8 +3,8 @@
 import type { Origin } from '../../base/ids.js';
 import { LIMITS } from '../../base/limits.js';
 import { asManyAsFit, type ForcedEntry, weightOfEntry } from '../../log/forced-log.js';
-import type { LogRecord, TravellingRecord } from '../../log/record.js';
-import { weightOfPast } from '../../log/update-log.js';
+import type { LogRecord, RecordBody, TravellingRecord } from '../../log/record.js';
+import { weightOf, weightOfPast } from '../../log/update-log.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { GossipState } from './state.js';
 
@@ -18,17 +18,58 @@ export interface Batch {
   readonly weight: number;
 }
 
-/** Selects records with their bodies, and entries, for a request that waits. */
-export function fetchedBatch(
+/** The requested records that a batch may take, in log order. */
+interface Source {
+  readonly records: readonly LogRecord[];
+  weightOf(record: LogRecord): number;
+  /** The first record with the same body. */
+  firstOf(record: LogRecord): LogRecord;
+}
+
+export const fromLog = (
   { log, durableLength }: GossipState,
   ranges: readonly MissingRange[],
+): Source => ({
+  records: log.inRanges(ranges, durableLength, LIMITS.gossipRecords),
+  weightOf: ({ origin, seq }) => log.heldBy(origin, seq).weight,
+  firstOf: ({ origin, seq }) => log.at(log.heldBy(origin, seq).positions[0] as number),
+});
+
+/** Takes the records from one segment of the backlog (rule A38). */
+export function fromSegment(
+  { durable }: GossipState,
+  ranges: readonly MissingRange[],
+  segment: readonly LogRecord[],
+): Source {
+  const next = new Map(ranges.map(({ origin, from, to }) => [origin, { from, to }]));
+  const firsts = new Map<RecordBody, LogRecord>();
+  const records: LogRecord[] = [];
+  for (const record of segment) {
+    const { origin, seq, body } = record;
+    if (!firsts.has(body)) firsts.set(body, record);
+    const range = next.get(origin);
+    // After damage to the journal, the backlog can be ahead of the log.
+    if (range?.from !== seq || seq > Math.min(range.to, durable.get(origin))) continue;
+    range.from++;
+    if (records.push(record) === LIMITS.gossipRecords) break;
+  }
+  return {
+    records,
+    weightOf: ({ body }) => weightOf(body),
+    firstOf: (record) => firsts.get(record.body) ?? record,
+  };
+}
+
+/** Selects records with their bodies, and entries, for a request that waits. */
+export function fetchedBatch(
+  source: Source,
   committed: readonly ForcedEntry[],
   mostWeight: number,
 ): Batch {
   const records: LogRecord[] = [];
   let weight = 0;
-  for (const record of log.inRanges(ranges, durableLength, LIMITS.gossipRecords)) {
-    weight += log.heldBy(record.origin, record.seq).weight + weightOfPast(record.prev);
+  for (const record of source.records) {
+    weight += source.weightOf(record) + weightOfPast(record.prev);
     if (records.length > 0 && weight > mostWeight) break;
     records.push(record);
   }
@@ -41,8 +82,9 @@ export function fetchedBatch(
  * that the peer lacks of an offer.
  */
 export function pulledBatch(
-  { log, durableLength, membership }: GossipState,
+  { membership }: GossipState,
   ranges: readonly MissingRange[],
+  source: Source,
   committed: readonly ForcedEntry[],
   mostWeight: number,
 ): Batch {
@@ -63,14 +105,13 @@ export function pulledBatch(
     }
   };
   addReadyEntries();
-  for (const record of log.inRanges(ranges, durableLength, LIMITS.gossipRecords)) {
+  for (const record of source.records) {
     const { origin, seq, prev, body } = record;
     // A dependency may be compacted here.
     if (lacking.has(origin, seq - 1) || lacking.partOf(prev)) continue;
-    const held = log.heldBy(origin, seq);
-    const first = log.at(held.positions[0] as number);
+    const first = source.firstOf(record);
     const needsBody = lacking.has(first.origin, first.seq);
-    if (!fits((needsBody ? held.weight : ALIAS_WEIGHT) + weightOfPast(prev))) break;
+    if (!fits((needsBody ? source.weightOf(record) : ALIAS_WEIGHT) + weightOfPast(prev))) break;
     records.push(needsBody ? record : { origin, seq, prev, id: body });
     lacking.remove(origin, seq);
     addReadyEntries();

@@ -2,13 +2,14 @@
 
 import { trace } from '../../base/followed-requests.js';
 import type { ForcedEntry } from '../../log/forced-log.js';
+import type { LogRecord } from '../../log/record.js';
 import type { MissingRange, VectorTimestamp } from '../../timestamp/vector-timestamp.js';
 import type { Fetch, Fetched } from '../../wire/messages.js';
-import { fetchedBatch, pulledBatch } from './batches.js';
+import { fetchedBatch, fromLog, fromSegment, pulledBatch } from './batches.js';
 import { isBehindLog, onCompacted } from './compaction.js';
 import { goOnFetching } from './fetch.js';
 import { toldEpoch } from './label.js';
-import { offer, prefersOffers, resumeAfter } from './offers.js';
+import { mustPull, offer, prefersOffers, resumeAfter } from './offers.js';
 import { onPulled } from './pull.js';
 import type { Peer } from './state.js';
 import { storeArrived } from './store.js';
@@ -24,13 +25,14 @@ const HURRY_MS = 1000;
 
 /**
  * Sends a peer the requested records that are durable here, in log order. Includes any requested
- * entries of the forced log.
+ * entries of the forced log. `segment` is set if the fetch begins in the backlog, and empty if only its entries do.
  */
 export function onFetch(
   turn: Turn,
   peer: Peer,
   message: Fetch,
   committed: readonly ForcedEntry[],
+  segment?: readonly LogRecord[],
 ): void {
   const { state } = turn;
   if (peer.link === null) return;
@@ -41,9 +43,15 @@ export function onFetch(
   if (!isPull && !ranges.every((range) => wasGossiped(turn, peer, range)))
     peer.hurriesUntilMs = turn.nowMs + HURRY_MS;
   const mostWeight = batchWeightFor(peer);
-  const select = isPull ? pulledBatch : fetchedBatch;
-  const { records, entries, weight } = select(state, ranges, committed, mostWeight);
-  if (!isPull && weight > mostWeight && isBetterPulled(turn, peer, ranges))
+  const source = segment?.length ? fromSegment(state, ranges, segment) : fromLog(state, ranges);
+  const { records, entries, weight } = isPull
+    ? pulledBatch(state, ranges, source, committed, mostWeight)
+    : fetchedBatch(source, committed, mostWeight);
+  const isLong =
+    segment === undefined
+      ? weight > mostWeight && prefersOffers(turn, peer) && !isBehindLog(state, peer)
+      : (weight > mostWeight || records.length + entries.length > 1) && mustPull(turn, peer);
+  if (!isPull && isLong && isBetterPulled(peer, ranges))
     return offer(turn, peer, state.durable.value());
   if (isPull) resumeAfter(turn, peer, records);
   trace(turn, () => ({
@@ -64,8 +72,7 @@ export function onFetch(
 }
 
 /** Whether a long answer should become an offer. If a pull has just failed to deliver these records, it should not. */
-function isBetterPulled(turn: Turn, peer: Peer, ranges: readonly MissingRange[]): boolean {
-  if (!prefersOffers(turn, peer) || isBehindLog(turn.state, peer)) return false;
+function isBetterPulled(peer: Peer, ranges: readonly MissingRange[]): boolean {
   const { served, isSending } = peer.transfers;
   if (isSending) return true;
   const starts = new Map(served.map(({ origin, from }) => [origin, from]));

@@ -5,9 +5,11 @@ import type { MemberId, Name, Origin } from '../../base/ids.js';
 import type { LogRecord, UpdateBody } from '../../log/record.js';
 import type { ForcedResult } from '../../log/results-table.js';
 import type { VectorTimestamp } from '../../timestamp/vector-timestamp.js';
+import type { BacklogContents } from '../../wire/backlog.js';
 import type { Forward } from '../../wire/forced-messages.js';
 import type { Boot } from '../../wire/membership-messages.js';
 import type {
+  Fetch,
   FrontendToReplica,
   ReplicaToReplica,
   StatusValue,
@@ -169,6 +171,12 @@ export type ReplicaEvent = {
       readonly extent: BacklogExtent;
       readonly isDiskFull: boolean;
     }
+  /** A fetch that begins in the backlog, with the segments in which it begins. */
+  | (BacklogContents & {
+      readonly kind: 'backlog-read';
+      readonly link: LinkId;
+      readonly fetch: Fetch;
+    })
   /** Whether each doubtful update has executed, by its key. */
   | { readonly kind: 'backlog-searched'; readonly verdicts: ReadonlyMap<string, boolean> }
   /** A periodic reading of the wall clock (rules A31, H). */

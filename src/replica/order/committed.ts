@@ -11,16 +11,18 @@ import { stepBack } from './follow.js';
 import type { OrderState, OrderTurn } from './state.js';
 import { commitTo, writeLog } from './write-log.js';
 
-/** Returns the committed entries that a fetch requests. */
+/** Returns the committed entries that a fetch requests, from the log or from a segment of the backlog. */
 export function committedIn(
   { state }: OrderTurn,
   ranges: readonly MissingRange[],
+  segment: readonly ForcedEntry[] = [],
 ): readonly ForcedEntry[] {
   const range = ranges.find(({ origin }) => isReservedOrigin(origin));
   if (range === undefined) return [];
   const { durable } = state.forced;
   const last = Math.min(range.to, durable.commit, range.from + LIMITS.gossipRecords - 1);
-  return asManyAsFit(durable.slice(range.from, last));
+  const stored = segment.filter(({ seq }) => range.from <= seq && seq <= last);
+  return asManyAsFit(stored.length > 0 ? stored : durable.slice(range.from, last));
 }
 
 /**

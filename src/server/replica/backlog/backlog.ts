@@ -1,5 +1,5 @@
 /**
- * Keeps on disk what absent members lack (rule A38). Writes segments, answers fetches from them, and removes them once
+ * Keeps on disk what absent members lack (rule A38). Writes segments, reads them for fetches, and removes them once
  * all members have caught up. The core learns only the backlog's extent, and compacts the logs up to there.
  */
 
@@ -7,19 +7,17 @@ import { FatalError, thrownText } from '../../../base/errors.js';
 import { LIMITS } from '../../../base/limits.js';
 import { FORCED_ORIGIN, orderedIn } from '../../../log/forced-log.js';
 import { fullness, keepsBacklog } from '../../../replica/gossip/compaction.js';
-import { toldEpoch } from '../../../replica/gossip/label.js';
 import type { LinkId } from '../../../replica/interface/events.js';
-import type { SnapshotState } from '../../../replica/state.js';
-import type { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
-import { type Sighting, withAliases } from '../../../wire/backlog.js';
+import type { ReplicaState, SnapshotState } from '../../../replica/state.js';
+import type { MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import type { Sighting } from '../../../wire/backlog.js';
 import type { Fetch } from '../../../wire/messages.js';
 import type { ReplicaComponents, ReplicaContext } from '../components.js';
 import type { DiskReading } from '../disk/disk-reserve.js';
-import { beginsInBacklog, readAnswer } from './fetch-answer.js';
 import { MemberProgress, readSightings } from './member-progress.js';
 import { nextSegment } from './next-segment.js';
 import { searchBacklog } from './search.js';
-import { BacklogSegments, type Segment } from './segments.js';
+import { BacklogSegments, listedAs, type Segment } from './segments.js';
 
 /** This share of the log's limits may wait for peers in memory. */
 const KEPT_SHARE = 0.5;
@@ -127,19 +125,19 @@ export class Backlog {
     this.#obsolete = this.#obsoleteOnceSaved;
   }
 
-  /** Returns false if the core is to answer the fetch. */
+  /** Returns false if the core can answer the fetch from memory. */
   takeFetch(link: LinkId, fetch: Fetch): boolean {
     const { state, loop } = this.#context;
     const peer = state.peerByLink.get(link);
     if (peer === undefined) return false;
-    // An answer without the lost records would make the peer give up its identity (rules E).
-    if (this.segments.all.some((each) => each.isDamaged && !this.#isHeld(each, peer.timestamp)))
-      return true;
-    if (!fetch.ranges.some((range) => beginsInBacklog(state, range))) return false;
-    const origins = new Set(fetch.ranges.map(({ origin }) => origin));
-    this.#fetches = this.#fetches.filter(
-      (old) => old.link !== link || !old.fetch.ranges.every(({ origin }) => origins.has(origin)),
-    );
+    const isOnDisk = fetch.ranges.some((range) => beginsInBacklog(state, range));
+    const lacksDamaged = (each: Segment): boolean =>
+      each.isDamaged && !this.#isHeld(each, peer.timestamp);
+    // An answer without the lost records would make the peer give up its identity (rules E). A pull names all that
+    // the peer lacks, so it can continue up to the damage.
+    if (!(isOnDisk && fetch.isPull === true) && this.segments.all.some(lacksDamaged)) return true;
+    if (!isOnDisk) return false;
+    this.#fetches = this.#fetches.filter((old) => old.link !== link || !repeats(fetch, old.fetch));
     if (this.#fetches.length < LIMITS.backlogFetches) this.#fetches.push({ link, fetch });
     loop.flushSoon();
     return true;
@@ -179,7 +177,7 @@ export class Backlog {
   #nextRead(): Promise<void> | null {
     if (this.#context.state.backlog.isSearchDue) return this.#search();
     const next = this.#fetches.shift();
-    return next === undefined ? null : this.#answer(next.link, next.fetch);
+    return next === undefined ? null : this.#readFor(next.link, next.fetch);
   }
 
   async #search(): Promise<void> {
@@ -188,20 +186,11 @@ export class Backlog {
     if (verdicts !== null) loop.handle({ kind: 'backlog-searched', verdicts, nowMs: loop.nowMs() });
   }
 
-  async #answer(link: LinkId, { serial, ranges }: Fetch): Promise<void> {
-    const { state, links, loop } = this.#context;
-    const peer = state.peerByLink.get(link);
-    if (peer === undefined) return;
-    const found = await this.#orHalt(readAnswer(state, this.segments, ranges, LIMITS.gossipBytes));
-    if (found === null || loop.isStopped) return;
-    links.send(link, {
-      kind: 'fetched',
-      serial,
-      replicaTimestamp: state.durable.value(),
-      epoch: toldEpoch(state),
-      records: withAliases(found.records),
-      entries: found.entries,
-    });
+  async #readFor(link: LinkId, fetch: Fetch): Promise<void> {
+    const { loop } = this.#context;
+    const found = await this.#orHalt(this.segments.readFor(fetch.ranges));
+    if (found !== null)
+      loop.handle({ kind: 'backlog-read', link, fetch, nowMs: loop.nowMs(), ...found });
   }
 
   #orHalt<Result>(reading: Promise<Result>): Promise<Result | null> {
@@ -228,6 +217,21 @@ export class Backlog {
         : to <= held.get(origin) || dropped.has(origin),
     );
   }
+}
+
+/** Whether a range begins with a record or entry that has left the memory for the backlog. */
+function beginsInBacklog(state: ReplicaState, { origin, from }: MissingRange): boolean {
+  const { backlog, log, forced } = state;
+  const listed = listedAs(origin);
+  if (from <= backlog.after.get(listed) || from > backlog.upTo.get(listed)) return false;
+  return listed === FORCED_ORIGIN ? from <= forced.log.base : !log.contains(origin, from);
+}
+
+function repeats(fetch: Fetch, earlier: Fetch): boolean {
+  const origins = new Set(fetch.ranges.map(({ origin }) => origin));
+  return (
+    fetch.isPull === earlier.isPull && earlier.ranges.every(({ origin }) => origins.has(origin))
+  );
 }
 
 export const unreadableBacklog = (cause: unknown): FatalError =>

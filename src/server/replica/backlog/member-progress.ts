@@ -11,7 +11,6 @@ import type { Journal } from '../../../platform/ports/journal.js';
 import { type MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import { decodeSightings, encodeSightings, type Sighting } from '../../../wire/backlog.js';
 import type { ReplicaContext } from '../components.js';
-import { listedAs } from './fetch-answer.js';
 import type { BacklogSegments } from './segments.js';
 
 const SIGHTINGS = 'members-seen';
@@ -158,7 +157,7 @@ export class MemberProgress {
   #writeTimeOf({ origin, from, to }: MissingRange): number {
     const { log, forced } = this.#context.state;
     if (log.contains(origin, from)) return oldestStampMs(log.heldBy(origin, from).body);
-    const segment = this.#segments.find((each) => (each === listedAs(origin) ? from : undefined));
+    const segment = this.#segments.find([{ origin, from, to }]);
     if (segment !== undefined && segment.oldestMs <= segment.newestMs) return segment.oldestMs;
     if (!isReservedOrigin(origin)) return Number.POSITIVE_INFINITY;
     for (let seq = Math.max(from, forced.log.base + 1); seq <= to; seq++) {

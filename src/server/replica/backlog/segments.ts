@@ -1,12 +1,12 @@
 /** The segments of the backlog (rule A38): their heads in memory, and their contents on disk. */
 
-import type { Origin } from '../../../base/ids.js';
+import { isReservedOrigin, type Origin } from '../../../base/ids.js';
 import { LIMITS } from '../../../base/limits.js';
 import { FORCED_ORIGIN } from '../../../log/forced-log.js';
 import type { SegmentStore, StoredSegment } from '../../../platform/ports/segment-store.js';
 import type { BacklogExtent } from '../../../replica/interface/events.js';
 import type { SnapshotState } from '../../../replica/state.js';
-import { VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
+import { type MissingRange, VectorTimestamp } from '../../../timestamp/vector-timestamp.js';
 import {
   type BacklogContents,
   type BacklogHead,
@@ -22,6 +22,10 @@ export interface Segment extends BacklogHead {
   readonly bytes: number;
   isDamaged: boolean;
 }
+
+/** Returns the origin under which segments list a record or entry. */
+export const listedAs = (origin: Origin): Origin =>
+  isReservedOrigin(origin) ? FORCED_ORIGIN : origin;
 
 /** Segments are numbered without gaps, so a gap counts as a damaged segment. */
 const withMissing = (stored: readonly StoredSegment[]): StoredSegment[] =>
@@ -85,14 +89,26 @@ export class BacklogSegments {
     return { after: VectorTimestamp.of(after), upTo: VectorTimestamp.of(upTo) };
   }
 
-  /** Returns the oldest segment that has one of the given records. `seqOf` names one record of each wanted origin. */
-  find(seqOf: (origin: Origin) => number | undefined): Segment | undefined {
+  /** Returns the oldest segment in which one of the ranges begins. */
+  find(wanted: readonly MissingRange[]): Segment | undefined {
+    const starts = new Map(wanted.map(({ origin, from }) => [listedAs(origin), from]));
     return this.#all.find(({ ranges }) =>
       ranges.some(({ origin, from, to }) => {
-        const seq = seqOf(origin);
-        return seq !== undefined && from <= seq && seq <= to;
+        const seq = starts.get(origin) ?? 0;
+        return from <= seq && seq <= to;
       }),
     );
+  }
+
+  /** Reads the segment of each log in which a fetch begins. Returns null if one of them is damaged. */
+  async readFor(wanted: readonly MissingRange[]): Promise<BacklogContents | null> {
+    const read = async (isForced: boolean): Promise<BacklogContents | null> => {
+      const ranges = wanted.filter(({ origin }) => isReservedOrigin(origin) === isForced);
+      const segment = this.find(ranges);
+      return segment === undefined ? { records: [], entries: [] } : this.read(segment);
+    };
+    const [ofRecords, ofEntries] = [await read(false), await read(true)];
+    return ofRecords && ofEntries && { records: ofRecords.records, entries: ofEntries.entries };
   }
 
   /** Resolves once the segment is durable. */
