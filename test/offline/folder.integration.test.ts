@@ -2,7 +2,7 @@
 
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import {
+import fs, {
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -10,7 +10,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { open as openFile } from 'node:fs/promises';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { expect } from 'chai';
@@ -204,17 +204,18 @@ describe('a store in a folder', function () {
 
   it('flushes the drive on macOS, and says so if an update may be stored', async () => {
     const store = await open({}, NOWHERE);
-    const file = await openFile(keyFile);
-    const prototype = Object.getPrototypeOf(file) as typeof file;
-    await file.close();
-    const sync = Object.getOwnPropertyDescriptor(prototype, 'sync') ?? {};
+    const { fsync } = fs;
     const platform = Object.getOwnPropertyDescriptor(process, 'platform') ?? {};
-    prototype.sync = () => Promise.reject(new Error('the drive is gone'));
+    Object.assign(fs, {
+      fsync: (_: number, done: fs.NoParamCallback) => done(new Error('the drive is gone')),
+    });
+    syncBuiltinESMExports();
     Object.defineProperty(process, 'platform', { value: 'darwin' });
     const sell = () => store.update('sell', { item: 'flushed' }).catch((error: unknown) => error);
     const [first, second] = [await sell(), await sell()];
     Object.defineProperty(process, 'platform', platform);
-    Object.defineProperty(prototype, 'sync', sync);
+    Object.assign(fs, { fsync });
+    syncBuiltinESMExports();
     expect(String(first)).to.match(/the update may be stored .* the drive is gone/);
     expect(first).to.include({ definite: false });
     expect(second).to.include({ definite: true });

@@ -1,4 +1,4 @@
-/** The built library outside plain Node.js: under Bun, and inside an application's server bundle. */
+/** The built library outside plain Node.js: under Bun, under other tools, and inside an application's server bundle. */
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,6 +8,7 @@ import { foldersOnPath, folderWith } from '../../bench/beside/programs.js';
 import { makeAuthority, makeCertificate } from '../../lab/processes/certificates.js';
 import { ProcessCluster } from '../../lab/processes/cluster.js';
 import { WebSocketTransport } from '../../src/platform/transport/ws-transport.js';
+import { hearsay } from '../tools/cli/hearsay-process.js';
 import { type Finished, PROJECT, ProjectCopy } from './project-copy.js';
 
 /** Uses the client, the offline store and the hooks. */
@@ -29,6 +30,26 @@ const { StoreProvider, useStatus } = createHooks(async () => store);
 const Status = () => useStatus().connection;
 console.log(value.length, renderToString(createElement(StoreProvider, { user: 'ann' }, createElement(Status))));
 await Promise.all([client.close(), store.close()]);
+`;
+
+/** What these tools change in the process before an application loads. */
+const HOSTS = {
+  'Vitest with jsdom': `import { runInNewContext } from 'node:vm';
+    globalThis.Uint8Array = runInNewContext('Uint8Array');`,
+  "Yarn's Plug'n'Play": `import { open } from 'node:fs/promises';
+    const file = await open('application.mjs');
+    const missing = () => { throw new Error('Method not implemented.'); };
+    Object.assign(Object.getPrototypeOf(file), { sync: missing, datasync: missing });
+    await file.close();`,
+};
+
+const LOGIN = `
+const { connect, createToken, kv, startCluster } = await import('hearsay');
+const cluster = await startCluster({ service: kv, replicas: 1, dataDir: process.argv[2], tokenKey: 'token.key' });
+const client = await connect(cluster.frontends, { token: await createToken({ keyFile: 'token.key', user: 'ann' }) });
+console.log(client.user, (await client.update('set', { key: 'a', value: 1 })).copies);
+await client.close();
+await cluster.close();
 `;
 
 /** Bundles as Next.js does with webpack: a missing optional package is empty, and `webpackIgnore` keeps an import. */
@@ -79,6 +100,18 @@ describe('the library', function () {
   after(async () => {
     await cluster.close();
     project.remove();
+  });
+
+  describe('logs in and stores an update', () => {
+    before(() => hearsay('key', 'make', project.path('token.key')));
+
+    for (const [host, changes] of Object.entries(HOSTS)) {
+      it(`under an imitation of ${host}`, async () => {
+        project.write('login.mjs', changes + LOGIN);
+        const { stdout, stderr } = await project.run(process.execPath, ['login.mjs', host]);
+        expect(stdout, stderr).to.equal('ann 1\n');
+      });
+    }
   });
 
   describe('in a server bundle', () => {

@@ -232,7 +232,9 @@ export function unverifiedClaims(token: string): Pick<Admitted, 'id' | 'untilMs'
   }
 }
 
-const secretOf = ({ secret }: SharedKey): Uint8Array => new TextEncoder().encode(secret);
+/** jose wants the global Uint8Array. Under Vitest with jsdom, Node's encoder returns that of another realm. */
+const secretOf = ({ secret }: SharedKey): Uint8Array =>
+  new Uint8Array(new TextEncoder().encode(secret));
 
 export const expired = (): HearsayError => unauthorized(`${TOKEN_EXPIRED}: ${REMEDY}`);
 

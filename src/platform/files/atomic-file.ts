@@ -21,6 +21,7 @@ import { isError } from '../../base/any-realm.js';
 import { type ByteSource, piecesOf, rangeOf } from '../../base/byte-source.js';
 import { LIMITS } from '../../base/limits.js';
 import { fileBytes, writeAt } from './file-bytes.js';
+import { flush, flushData } from './flush.js';
 
 /** The suffix of a temporary name. */
 const UNFINISHED_SUFFIX = '.unfinished';
@@ -59,7 +60,7 @@ export async function writeFileAtomically(
       if (replaced !== null) await copyAccess(replaced, file);
       await writePieces(file, parts);
       if (finalHeader !== undefined) writeAt(file.fd, 0, finalHeader());
-      await file.sync();
+      await flush(file);
     } finally {
       await file.close();
     }
@@ -91,7 +92,7 @@ async function writePieces(file: FileHandle, parts: Iterable<ByteSource>): Promi
     await file.writeFile(piece);
     unflushed += piece.length;
     if (unflushed < FLUSH_BYTES) continue;
-    await file.datasync();
+    await flushData(file);
     unflushed = 0;
   }
 }
@@ -232,7 +233,7 @@ export async function syncDirectory(path: string): Promise<void> {
   if (process.platform === 'win32') return;
   const directory = await open(path, 'r');
   try {
-    await directory.sync();
+    await flush(directory);
   } finally {
     await directory.close();
   }

@@ -16,6 +16,7 @@ import {
   syncDirectory,
   writeFileAtomically,
 } from '../../platform/files/atomic-file.js';
+import { flushData } from '../../platform/files/flush.js';
 import { readAt, writeAt } from '../../platform/files/file-bytes.js';
 import { lockFolder } from '../../platform/journal/level-database.js';
 import { reasonOf } from '../../platform/files/remedies.js';
@@ -230,7 +231,7 @@ export class ArchiveWriter {
     try {
       writeAt(file.fd, start, bytes);
       await file.truncate(start + bytes.length);
-      await file.datasync();
+      await flushData(file);
     } finally {
       await file.close();
     }
