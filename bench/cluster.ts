@@ -6,7 +6,7 @@ import { checkReadiness, spawnChild, type SpawnChild } from '../src/tools/cluste
 import { LocalCluster } from '../src/tools/cluster/local-cluster.js';
 import { planCluster } from '../src/tools/cluster/plan.js';
 import { ProcessSupervisor } from '../src/tools/cluster/supervisor.js';
-import { findFreePorts, firstPortsOf } from '../src/tools/cli/ports.js';
+import { firstPortsOf, PortClaims } from '../src/tools/cli/ports.js';
 import { RealScheduler, SystemRandom } from '../src/platform/runtime/system.js';
 import { kv } from '../src/services/kv/kv.js';
 import type { BenchProcess } from './figures.js';
@@ -72,7 +72,14 @@ export async function startBenchCluster(init: BenchClusterInit): Promise<BenchCl
       ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),
     },
     plan,
-    { newRunner, connect: connectForCommand, findFreePorts, firstPorts, scheduler, random },
+    {
+      newRunner,
+      connect: connectForCommand,
+      ports: new PortClaims(),
+      firstPorts,
+      scheduler,
+      random,
+    },
   );
   return {
     frontends: await cluster.start(),

@@ -3,7 +3,7 @@
  * of a killed server looks free until the server restarts.
  */
 
-import { bindIfFree } from '../../src/tools/cli/ports.js';
+import { bindIfFree, isPortFree } from '../../src/tools/cli/ports.js';
 
 const HOST = '127.0.0.1';
 
@@ -20,7 +20,7 @@ export async function reservePorts(count: number): Promise<number[]> {
   for (let tried = 0; ports.length < count; tried++) {
     if (tried === PORT_COUNT) throw new Error(`cannot reserve ${count} ports from ${FIRST_PORT}`);
     const port = FIRST_PORT + (nextIndex++ % PORT_COUNT);
-    if ((await lock(port)) && (await isPortFree(port))) ports.push(port);
+    if ((await lock(port)) && (await isPortFree(HOST, port))) ports.push(port);
   }
   return ports;
 }
@@ -35,11 +35,4 @@ async function lock(port: number): Promise<boolean> {
   const server = await bindIfFree(HOST, port + PORT_COUNT);
   server?.unref();
   return server !== null;
-}
-
-async function isPortFree(port: number): Promise<boolean> {
-  const server = await bindIfFree(HOST, port);
-  if (server === null) return false;
-  await new Promise((resolve) => server.close(resolve));
-  return true;
 }

@@ -3,6 +3,7 @@
  * port before its process binds it, so callers must be able to retry.
  */
 
+import { createSocket, type Socket } from 'node:dgram';
 import { connect, createServer, type Server } from 'node:net';
 import { FatalError } from '../../base/errors.js';
 import { wholeNumber } from '../../platform/flags/values.js';
@@ -37,34 +38,62 @@ export interface PortsWanted {
   readonly count: number;
 }
 
-export type FindFreePorts = typeof findFreePorts;
-
 /**
- * Returns distinct free ports for each series. Throws FatalError if the ports run out or binding fails
- * unexpectedly.
+ * Finds the ports of a local cluster, and keeps other local clusters from them. The port of a killed process must refuse
+ * connections, so the claim is a UDP socket of the same number. The system releases it even after a crash.
  */
-export async function findFreePorts(
-  host: string,
-  wanted: readonly PortsWanted[],
-): Promise<number[][]> {
-  const bound: Server[] = [];
-  try {
+export class PortClaims {
+  readonly #claims = new Map<number, Socket>();
+
+  /**
+   * Returns distinct free ports for each series, which may include this cluster's earlier claims. Throws FatalError if
+   * the ports run out or binding fails unexpectedly.
+   */
+  async find(host: string, wanted: readonly PortsWanted[]): Promise<number[][]> {
     const found: number[][] = [];
     for (const { from, count } of wanted) {
       const ports: number[] = [];
       for (let port = from; ports.length < count; port++) {
         if (port > PORT_MAX) throw new FatalError(`no ${count} free ports from ${from} upward`);
-        const server = await bindIfFree(host, port);
-        if (server === null) continue;
-        bound.push(server);
-        ports.push(port);
+        if (!found.flat().includes(port) && (await this.#claim(host, port))) ports.push(port);
       }
       found.push(ports);
     }
     return found;
-  } finally {
-    await Promise.all(bound.map((server) => new Promise((resolve) => server.close(resolve))));
   }
+
+  release(): void {
+    for (const socket of this.#claims.values()) socket.close();
+    this.#claims.clear();
+  }
+
+  /** Claims first, because a trial of another cluster's port could disturb that cluster's start. */
+  async #claim(host: string, port: number): Promise<boolean> {
+    if (this.#claims.has(port)) return isPortFree(host, port);
+    const socket = createSocket('udp4').unref();
+    let isMine = false;
+    try {
+      isMine = (await bindClaim(socket, host, port)) && (await isPortFree(host, port));
+    } finally {
+      if (isMine) this.#claims.set(port, socket);
+      else socket.close();
+    }
+    return isMine;
+  }
+}
+
+/** Returns false if the port is claimed. If a sandbox forbids UDP, the cluster runs without claims. */
+const bindClaim = (socket: Socket, address: string, port: number): Promise<boolean> =>
+  new Promise((resolve) => {
+    socket.on('error', ({ code }: NodeJS.ErrnoException) => resolve(code !== 'EADDRINUSE'));
+    socket.bind({ address, port, exclusive: true }, () => resolve(true));
+  });
+
+export async function isPortFree(host: string, port: number): Promise<boolean> {
+  const server = await bindIfFree(host, port);
+  if (server === null) return false;
+  await new Promise((resolve) => server.close(resolve));
+  return true;
 }
 
 /** Listens on a port, and drops every connection. Returns null if the port is busy. */

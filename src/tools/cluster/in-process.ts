@@ -18,7 +18,7 @@ import type { Service } from '../../engine/contract/define.js';
 import { withLoggedLeftovers } from '../../engine/environment/leftover-log.js';
 import { guardProcess } from '../../engine/environment/process-guard.js';
 import { expectNodeForServers } from '../../platform/transport/bun.js';
-import { findFreePorts, firstPortsOf } from '../cli/ports.js';
+import { firstPortsOf, PortClaims } from '../cli/ports.js';
 import type { Cluster, ClusterOptions } from './api.js';
 import { LocalCluster } from './local-cluster.js';
 import { FRONTENDS_MAX, lockDataFolder, planCluster, REPLICAS_MAX } from './plan.js';
@@ -70,7 +70,7 @@ export async function startInProcess(
       {
         newRunner: () => new InProcessRunner(service, userClaims),
         connect: (urls, given) => connectForCommand(urls, { ...given, token: ownToken(options) }),
-        findFreePorts,
+        ports: new PortClaims(),
         firstPorts,
         random,
         scheduler: new RealScheduler(),

@@ -6,7 +6,7 @@
 import { HearsayError } from '../../base/errors.js';
 import { LIMITS } from '../../base/limits.js';
 import { pause } from '../../platform/runtime/retry.js';
-import type { FindFreePorts, FirstPorts } from '../cli/ports.js';
+import type { FirstPorts, PortClaims } from '../cli/ports.js';
 import type { Surroundings } from '../cli/surroundings.js';
 import { type ClusterPlan, type Founding, replicaName } from './plan.js';
 import { regionOf } from './regions.js';
@@ -38,7 +38,7 @@ export interface LocalClusterComponents<R extends Runner>
   extends Pick<Surroundings, 'connect' | 'random' | 'scheduler'> {
   /** Each attempt to start gets a runner of its own. */
   readonly newRunner: () => R;
-  readonly findFreePorts: FindFreePorts;
+  readonly ports: Pick<PortClaims, 'find' | 'release'>;
   readonly firstPorts: FirstPorts;
 }
 
@@ -100,7 +100,6 @@ export class LocalCluster<R extends Runner = Runner> {
    * If the start fails, no process is left running.
    */
   async restart(flags: Pick<ProcessFlags, 'settings'>, plan: ClusterPlan): Promise<void> {
-    const portOf = (address: string): number => Number(address.slice(`${HOST}:`.length));
     this.#ports = new Map(this.processes.map(({ name, address }) => [name, portOf(address)]));
     this.#options = { ...this.#options, ...flags };
     this.#plan = plan;
@@ -116,8 +115,10 @@ export class LocalCluster<R extends Runner = Runner> {
         'cannot add a replica: these data come from --members; start the replica with --join',
       );
     }
-    const wanted = { from: this.#components.firstPorts.replica, count: 1 };
-    const [[port = 0] = []] = await this.#components.findFreePorts(HOST, [wanted]);
+    // The port of a killed replica is free, but that replica may return.
+    const from = 1 + Math.max(...this.processes.map(({ address }) => portOf(address)));
+    const wanted = { from, count: 1 };
+    const [[port = 0] = []] = await this.#components.ports.find(HOST, [wanted]);
     const numbers = this.#replicas.map(({ name }) => Number(name.slice('rm-'.length)));
     const added = this.#specOf('replica', replicaName(Math.max(0, ...numbers) + 1), port);
     this.#replicas = [...this.#replicas, added];
@@ -140,15 +141,15 @@ export class LocalCluster<R extends Runner = Runner> {
     }
   }
 
-  stop(): Promise<void> {
+  async stop(): Promise<void> {
     this.#isStopped = true;
-    return this.#runner.stop();
+    await this.#runner.stop().finally(() => this.#components.ports.release());
   }
 
   async #attemptStart(): Promise<void> {
     const { replicas } = this.#plan;
-    const { findFreePorts, firstPorts } = this.#components;
-    const [frontendPorts = [], replicaPorts = []] = await findFreePorts(HOST, [
+    const { ports, firstPorts } = this.#components;
+    const [frontendPorts = [], replicaPorts = []] = await ports.find(HOST, [
       { from: firstPorts.frontend, count: this.#options.frontends },
       { from: firstPorts.replica, count: replicas.length },
     ]);
@@ -198,6 +199,8 @@ export class LocalCluster<R extends Runner = Runner> {
     };
   }
 }
+
+const portOf = (address: string): number => Number(address.slice(`${HOST}:`.length));
 
 /** Another program may have taken a port, or the children of a killed launcher may still hold their data. */
 const isWorthRetrying = (error: unknown): boolean =>

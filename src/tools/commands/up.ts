@@ -23,6 +23,8 @@ import {
   SERVICE,
   serviceSettings,
 } from '../../server/flags.js';
+import { createToken } from '../../platform/access/create-token.js';
+import { openKeys } from '../../platform/access/key-files.js';
 import { readUserClaims } from '../../platform/access/user-claims.js';
 import type { Service } from '../../engine/contract/define.js';
 import { settingsOf } from '../../engine/contract/settings.js';
@@ -43,7 +45,7 @@ import { command } from '../cli/command.js';
 import { defaultData } from '../cli/default-data.js';
 import { Notices, showingProgress } from '../cli/notices.js';
 import { isServiceFile, loadService, sqlWarnings } from '../service-file/own-service.js';
-import { findFreePorts, firstPortsOf } from '../cli/ports.js';
+import { firstPortsOf, PortClaims } from '../cli/ports.js';
 import { ClusterNote } from '../cli/running-clusters.js';
 import type { Surroundings } from '../cli/surroundings.js';
 import { finishInterruptedRun } from '../reload/interrupted-run.js';
@@ -53,6 +55,9 @@ import { checkUser, CLIENT_OPTIONS, interruption, serveClient } from './client.j
 
 /** The exit status after an interruption during the start. */
 const NOT_READY = 3;
+
+/** The client's token never leaves this process, and must outlast the cluster. */
+const OWN_TOKEN_SECONDS = 365 * 86_400;
 
 /** A hint for background jobs, containers and services, which have no input. */
 const WITHOUT_INPUT =
@@ -119,6 +124,8 @@ const optionsFor = (service: Service) => ({
   allowOrigins: FRONTEND_FLAGS.allowOrigins,
   administrator: FRONTEND_FLAGS.administrator,
   userClaimsFile: FRONTEND_FLAGS.userClaimsFile,
+  // The processes read $HEARSAY_TOKEN_KEY by themselves, and the client then needs $HEARSAY_TOKEN.
+  tokenKey: flag('--token-key FILE', 'require client tokens signed with this key'),
   settings: serviceSettings(service),
   gossipLog: REPLICA_FLAGS.gossipLog,
   ...CLIENT_OPTIONS,
@@ -130,6 +137,7 @@ export const upCommand = command({
   about: 'starts a cluster on this machine and opens a client in this terminal',
   notes: [
     'With --regions, FE and RM default to 1 and 2 for each region.',
+    'With --token-key, the client logs in as USER with the role admin, unless $HEARSAY_TOKEN has a token.',
     'The cluster stops when the client exits, unless you pass --no-client.',
   ],
   options: optionsFor,
@@ -138,9 +146,11 @@ export const upCommand = command({
     checkRegions(options);
     checkStorageFlags(given);
     if (options.userClaimsFile !== undefined) readUserClaims(options.userClaimsFile);
+    forbid(given, '--token-key', ['--user-claims'], 'put the claims into the tokens');
+    if (options.tokenKey !== undefined) openKeys(options.tokenKey, () => {});
     checkWatch(options, given);
   },
-  run: runUp,
+  run: (options, surroundings) => runUp(options, withOwnTokens(options, surroundings)),
 });
 
 function checkRegions({ regions, replicas, roundTripMs, slowMs }: UpOptions): void {
@@ -185,10 +195,28 @@ function describeRegions(processes: readonly ProcessSpec[]): string[] {
   });
 }
 
+/** Lets the launcher's own connections log in to a cluster with `--token-key`. */
+function withOwnTokens({ tokenKey: keyFile }: UpOptions, surroundings: Surroundings): Surroundings {
+  if (keyFile === undefined) return surroundings;
+  const connect: Surroundings['connect'] = async (urls, options = {}, choice) => {
+    const { user = 'admin' } = options;
+    if (user === '') return surroundings.connect(urls, options, choice);
+    const token = await createToken({
+      keyFile,
+      user,
+      role: 'admin',
+      ttlSeconds: OWN_TOKEN_SECONDS,
+    });
+    return surroundings.connect(urls, options, { ...choice, token });
+  };
+  return { ...surroundings, connect };
+}
+
 async function runUp(given: UpOptions, surroundings: Surroundings): Promise<number> {
   const options = { ...defaultsFor(given), ...given };
   const { scheduler, random, stdin, stderr } = surroundings;
   const firstPorts = firstPortsOf(surroundings.environment);
+  const ports = new PortClaims();
   let service = await loadService(options.service);
   const interrupted = interruption(surroundings);
   const notices = new Notices(stderr);
@@ -222,7 +250,7 @@ async function runUp(given: UpOptions, surroundings: Surroundings): Promise<numb
     const pageUser = options.user ?? options.userArgument ?? '1';
     return new LocalCluster({ ...options, service: code, data, pageUser, settings }, plan, {
       ...surroundings,
-      findFreePorts,
+      ports,
       firstPorts,
       newRunner: () =>
         new ProcessSupervisor(

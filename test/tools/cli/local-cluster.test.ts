@@ -57,8 +57,11 @@ async function recorded(
     scheduler,
     newRunner: () => runner,
     firstPorts: firstPortsOf(world.environment),
-    findFreePorts: async (_host, wanted) =>
-      wanted.map(({ from, count }) => Array.from({ length: count }, (_, at) => from + 3 * at)),
+    ports: {
+      release() {},
+      find: async (_host, wanted) =>
+        wanted.map(({ from, count }) => Array.from({ length: count }, (_, at) => from + 3 * at)),
+    },
   });
   await cluster.start();
   return { cluster, lines };
@@ -97,7 +100,7 @@ describe('the processes of a local cluster', () => {
     const { cluster } = await recorded({ replicas: ['rm-1'] }, world);
     await cluster.addReplica();
     const ports = cluster.processes.map(({ address }) => address.split(':')[1]);
-    expect(ports).to.deep.equal(['9100', '9100', '9000']);
+    expect(ports).to.deep.equal(['9100', '9101', '9000']);
   });
 
   it('have the numbers that they are given', async () => {
@@ -157,7 +160,7 @@ describe('starting a local cluster', () => {
     said = [];
   });
 
-  const findFreePorts = async (_host: string, wanted: readonly PortsWanted[]) =>
+  const find = async (_host: string, wanted: readonly PortsWanted[]) =>
     wanted.map(({ count }) => Array.from({ length: count }, () => nextPort++));
 
   function makeCluster(change: Partial<Init> = {}): LocalCluster {
@@ -173,7 +176,7 @@ describe('starting a local cluster', () => {
         },
         { restart: true },
       );
-    const ports = { findFreePorts, firstPorts: firstPortsOf({}) };
+    const ports = { ports: { find, release() {} }, firstPorts: firstPortsOf({}) };
     return new LocalCluster(init, init, { connect, random, scheduler, newRunner, ...ports });
   }
 

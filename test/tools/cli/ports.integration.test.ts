@@ -4,11 +4,12 @@ import { type AddressInfo, createServer, type Server } from 'node:net';
 import { expect } from 'chai';
 import { reservePort } from '../../../lab/processes/ports.js';
 import { FatalError } from '../../../src/base/errors.js';
-import { findFreePorts } from '../../../src/tools/cli/ports.js';
+import { PortClaims } from '../../../src/tools/cli/ports.js';
 
 const HOST = '127.0.0.1';
 
 describe('finding free ports', () => {
+  const claims = new PortClaims();
   const servers: Server[] = [];
 
   /** Takes a port, any free one when it is 0. */
@@ -22,6 +23,7 @@ describe('finding free ports', () => {
   }
 
   afterEach(async () => {
+    claims.release();
     for (const server of servers.splice(0)) {
       await new Promise((resolve) => server.close(resolve));
     }
@@ -29,7 +31,7 @@ describe('finding free ports', () => {
 
   it('skips busy ones and gives none twice', async () => {
     const busy = await take(0);
-    const [first = [], second = []] = await findFreePorts(HOST, [
+    const [first = [], second = []] = await claims.find(HOST, [
       { from: busy, count: 2 },
       { from: busy, count: 2 },
     ]);
@@ -39,14 +41,14 @@ describe('finding free ports', () => {
   });
 
   it('leaves the ports it found free', async () => {
-    const [[port = 0] = []] = await findFreePorts(HOST, [{ from: await reservePort(), count: 1 }]);
+    const [[port = 0] = []] = await claims.find(HOST, [{ from: await reservePort(), count: 1 }]);
     expect(await take(port)).to.equal(port);
   });
 
   it('says when there are no more', async () => {
-    const error: unknown = await findFreePorts(HOST, [{ from: 65_535, count: 2 }]).catch(
-      (reason: unknown) => reason,
-    );
+    const error: unknown = await claims
+      .find(HOST, [{ from: 65_535, count: 2 }])
+      .catch((reason: unknown) => reason);
     expect(error).to.be.instanceOf(FatalError);
     expect(error).to.have.property('message', 'no 2 free ports from 65535 upward');
   });

@@ -49,6 +49,21 @@ describe('startCluster', function () {
     }
   });
 
+  it('keeps the ports of killed processes from other clusters and from a new replica', async () => {
+    await start();
+    let other: Cluster | undefined;
+    try {
+      for (const name of ['rm-2', 'fe-1']) await cluster.kill(name);
+      other = await startCluster({ service: kv, replicas: 1 });
+      await cluster.addReplica();
+      for (const name of ['rm-2', 'fe-1']) await cluster.start(name);
+      await membersAre('rm-1', 'rm-2', 'rm-3', 'rm-4');
+    } finally {
+      await other?.close();
+      await stop();
+    }
+  });
+
   it('starts beside others that go for the same ports', async () => {
     const starts = Array.from({ length: 4 }, () => startCluster({ service: kv, replicas: 2 }));
     const all = await Promise.allSettled(starts);

@@ -35,6 +35,23 @@ describe('hearsay up', function () {
     rmSync(folder, { recursive: true, force: true });
   });
 
+  it('requires tokens with --token-key, and logs its own connections in', async () => {
+    const key = join(folder, 'token.key');
+    const flags = ['--data', folder, '--token-key', key];
+    expect((await hearsay('up', ...flags)).stderr).to.include('hearsay key make');
+    await hearsay('key', 'make', key);
+    const first = new HearsayProcess('up', '1', '2', '42', ...flags);
+    await first.untilSaid(/^ready$/m);
+    expect((await hearsay('query', 'average', 'movieId=1')).stderr).to.include('a token is needed');
+    first.input('rate movieId=1 rating=4.5');
+    expect(await first.ended).to.include({ status: 0 });
+
+    const smaller = new HearsayProcess('up', '1', '1', '42', ...flags);
+    smaller.input('rating movieId=1');
+    expect(await smaller.ended).to.include({ status: 0, stdout: '4.5\n' });
+    expect(readdirSync(folder)).not.to.include('rm-2');
+  });
+
   it('answers what is piped in, ends with it, leaves no process, and keeps what was written', async () => {
     const first = new HearsayProcess('up', '2', '4', '42', '--data', folder);
     first.input('rate movieId=1 rating=4.5\nrating movieId=1\naverage movieId=1\nquit\n');
