@@ -10,6 +10,7 @@ import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
   copyFileSync,
+  cpSync,
   existsSync,
   readdirSync,
   readFileSync,
@@ -76,6 +77,18 @@ const began = new Date();
 const isProductOnly = process.argv.includes('--product');
 if (!isProductOnly) compileModules();
 else if (existsSync(join(root, 'examples'))) compileExamples();
+
+if (existsSync(join(root, 'src/engine/sqlite'))) copySqliteWasm();
+
+/**
+ * Ships the two files that the engine needs of sqlite-wasm, with the licence at the top of the script. As a dependency,
+ * that package would demand Node 22, although these files run on Node 20.
+ */
+function copySqliteWasm() {
+  const source = join(root, 'node_modules/@sqlite.org/sqlite-wasm/dist');
+  for (const name of ['node.mjs', 'sqlite3.wasm'])
+    cpSync(join(source, name), join(dist, 'sqlite-wasm', name));
+}
 
 /** The page that front ends serve, for a browser: one script with all that it needs, and its looks. */
 const page = join(root, 'src/tools/page/view');
@@ -149,15 +162,7 @@ function bundlePrograms({ files, inputs }) {
     target: 'node20',
     mainFields: ['module', 'main'],
     // These look for files beside their own.
-    external: [
-      'blessed',
-      'classic-level',
-      'esbuild',
-      'sql.js',
-      '@sqlite.org/sqlite-wasm',
-      'pg',
-      'pgpass',
-    ],
+    external: ['blessed', 'classic-level', 'esbuild', 'sql.js', '#sqlite-wasm', 'pg', 'pgpass'],
     banner: { js: REQUIRE },
     logLevel: 'warning',
     metafile: true,
@@ -186,6 +191,7 @@ async function bundleLibrary(entryPoints, place, platform) {
     sourcemap: true,
     platform,
     packages: 'external',
+    external: ['#sqlite-wasm'],
     alias: { ws: './node_modules/ws/wrapper.mjs' },
     define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' },
     plugins: [{ name: 'import-builtins', setup: importBuiltins }],
@@ -242,6 +248,7 @@ async function keepShippedStates() {
     bundle: true,
     platform: 'node',
     packages: 'external',
+    external: ['#sqlite-wasm'],
     format: 'esm',
     target: 'node20',
   });

@@ -37,7 +37,7 @@ const MAY_IMPORT = {
   'platform/observe': `${CORE} platform/ports`,
   platform: `${FORMATS} node ws jose zod classic-level`,
 
-  engine: `${FORMATS} platform node zod sql.js @sqlite.org pg pgpass pg-connection-string`,
+  engine: `${FORMATS} platform node zod sql.js @sqlite.org #sqlite-wasm pg pgpass pg-connection-string`,
   // Kysely is optional, so only `hearsay/kysely` may load it.
   'engine/typed': 'base platform/ports engine zod kysely',
   services: 'base platform/ports engine zod postcode',

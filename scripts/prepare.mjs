@@ -32,7 +32,7 @@ const LOCK_POLL_MS = 200;
 /** The interval of the progress dots. */
 const DOT_MS = 1800;
 /** The development dependencies without which the product cannot be bundled. */
-const BUNDLING_PACKAGES = ['preact'];
+const BUNDLING_PACKAGES = ['preact', '@sqlite.org/sqlite-wasm'];
 const SOURCE_FILE = /\.(tsx?|mjs|css|html)$/;
 
 const root = fileURLToPath(new URL('..', import.meta.url));

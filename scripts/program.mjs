@@ -63,7 +63,7 @@ export async function bundleCommand(root, folder) {
     format: 'cjs',
     mainFields: ['module', 'main'],
     // These load files that nobody foresees.
-    external: ['blessed', 'esbuild', '@sqlite.org/sqlite-wasm', 'pg'],
+    external: ['blessed', 'esbuild', '#sqlite-wasm', 'pg'],
     plugins: [adapt],
     define: { 'import.meta.url': 'importMetaUrl' },
     banner: { js: BEGIN },

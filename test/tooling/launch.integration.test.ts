@@ -106,7 +106,7 @@ describe('launch.sh', () => {
       });
     const hasTypes = (): boolean => existsSync(project.path('dist/src/main.d.ts'));
     await launch([]);
-    expect(toolsOf('npm-ci.json')).to.deep.equal(['preact']);
+    expect(toolsOf('npm-ci.json')).to.deep.equal(['preact', '@sqlite.org/sqlite-wasm']);
     await npmScript('prebuild');
     expect(toolsOf('npm-install.json')).to.include('mocha');
     expect(hasTypes()).to.equal(false);

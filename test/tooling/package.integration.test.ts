@@ -46,6 +46,14 @@ describe('npm', function () {
     expect(isBuilt()).to.equal(false);
   });
 
+  it('accepts every dependency on the oldest Node that the package promises', async () => {
+    const manifest = JSON.parse(read('package.json')) as { engines: { node: string } };
+    const oldest = manifest.engines.node.replace('>=', '');
+    const selector = `.prod:attr(engines, [node]):not(:semver(${oldest}, :attr(engines, [node])))`;
+    const { stdout } = await project.run('npm', ['query', selector], { cwd: PROJECT });
+    expect((JSON.parse(stdout) as { name: string }[]).map(({ name }) => name)).to.deep.equal([]);
+  });
+
   it('links to a package that was unpacked, which has nothing to build', async () => {
     rmSync(project.path('src'), { recursive: true });
     project.write('user/package.json', '{}');

@@ -28,7 +28,7 @@ interface SqliteModule {
 }
 
 async function load(): Promise<SqliteModule> {
-  const { default: init } = await import('@sqlite.org/sqlite-wasm');
+  const { default: init } = await import('#sqlite-wasm');
   const sqlite = await loadSqlite(init);
   return { sqlite, files: new SqliteFiles(sqlite) };
 }

@@ -13,7 +13,7 @@ let compiled: object | null = null;
 export async function loadSqlite(
   init: (config: object) => Promise<Sqlite3Static>,
 ): Promise<Sqlite3Static> {
-  const file = createRequire(import.meta.url).resolve('@sqlite.org/sqlite-wasm/sqlite3.wasm');
+  const file = createRequire(import.meta.url).resolve('#sqlite-wasm/sqlite3.wasm');
   const module = (compiled ??= new wasm.Module(readFileSync(file)));
   const sqlite = await init({
     instantiateWasm: (imports: Imports, receive: (instance: Instance, from: object) => void) =>
