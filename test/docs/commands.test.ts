@@ -52,8 +52,8 @@ describe('commands on the pages', () => {
 
   it('of npm are scripts of package.json', () => {
     for (const page of allPages()) {
-      // `dev` is a script of the projects that `hearsay new` writes.
-      for (const [, script = ''] of read(page).matchAll(/npm run (?!dev\b)([a-z:]+)/g)) {
+      // `dev` and `preview` are scripts of the projects that `hearsay new` writes.
+      for (const [, script = ''] of read(page).matchAll(/npm run (?!dev\b|preview\b)([a-z:]+)/g)) {
         expect(manifest.scripts, `${page}: npm run ${script}`).to.have.property(script);
       }
     }

@@ -37,6 +37,7 @@ const PORT_OFFSETS: Readonly<Record<string, number>> = {
   7200: 100,
   3000: 90,
   4173: 91,
+  5173: 93,
   8025: 92,
 };
 const PORT = new RegExp(`\\b(${Object.keys(PORT_OFFSETS).join('|')})\\b`, 'g');
@@ -106,8 +107,7 @@ export class ExampleProject extends ProjectCopy {
       if (key === undefined) this.write(file, text);
       else this.#replace(file, `\n  ${key}: {\n`, `\n  ${key}: {\n${text}`);
     }
-    // Vite finds these files by their names.
-    const uses = ['.env index.html vite.config.js', ...blocks.map(({ text }) => text)].join('\n');
+    const uses = blocks.map(({ text }) => text).join('\n');
     const unused = blocks.flatMap(({ file }) => (file && !uses.includes(file) ? [file] : []));
     expect(unused, 'files that no command or import names').to.deep.equal([]);
   }

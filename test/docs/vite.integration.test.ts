@@ -1,42 +1,114 @@
-/** Runs docs/coding/vite.md in Chromium, with the files and commands of that page and of the pages that it builds on. */
+/** Creates the application of docs/coding/vite.md from the packed package, and drives it in Chromium. */
 
-import { readFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { expect } from 'chai';
 import { type Browser, chromium, type Page } from 'playwright-core';
+import { unverifiedClaims } from '../../src/platform/access/tokens.js';
+import { troubleAt } from '../../src/tools/cli/ports.js';
 import { until } from '../tools/cli/hearsay-process.js';
 import { ARGUMENTS, executablePath } from '../tools/page/browser.js';
 import { ExampleProject, portFor } from './example-project.js';
+import { blocks, read, ROOT } from './pages.js';
 
-const SERVICE = 'docs/coding/services.md';
 const RECIPE = 'docs/coding/vite.md';
 
-describe(RECIPE, () => {
+type Manifest = Record<'dependencies' | 'devDependencies' | 'scripts', Record<string, string>>;
+
+describe('docs/coding/react.md', () => {
+  it('shows the code of the template', () => {
+    const [store, list] = blocks('docs/coding/react.md', 'tsx');
+    expect(read('examples/task-app/page/store.ts')).to.equal(store);
+    expect(read('examples/task-app/page/list.tsx')).to.include(list);
+  });
+});
+
+describe(`the login server of ${RECIPE}`, () => {
+  it('gives tokens only between a login with the right password and the logout', async () => {
+    const project = new ExampleProject([RECIPE]);
+    const post = (path: string, body: object, cookie = ''): Promise<Response> =>
+      fetch(`http://127.0.0.1:${portFor(3000)}/auth/${path}`, {
+        method: 'POST',
+        headers: { cookie },
+        body: JSON.stringify(body),
+      });
+    try {
+      project.write('package.json', '{ "type": "module" }');
+      await project.type('npm install ../hearsay-*.tgz');
+      await project.type('npx hearsay key make login.key');
+      for (const start of ['node login.js ann', 'node login.js &'])
+        await project.typeFrom(RECIPE, start);
+      expect((await post('login', { user: 'ann', password: '' })).status).to.equal(401);
+      const { headers } = await post('login', { user: 'ann', password: 'correct horse' });
+      const [cookie] = headers.getSetCookie();
+      expect(unverifiedClaims(await (await post('token', {}, cookie)).text())).not.to.equal(null);
+      await post('logout', {}, cookie);
+      expect((await post('token', {}, cookie)).status).to.equal(401);
+    } finally {
+      await project.stopAll();
+      project.remove();
+    }
+  });
+});
+
+describe('the application of `hearsay new --app`', () => {
   let project: ExampleProject;
   let browser: Browser;
   let page: Page;
 
-  async function visit(): Promise<void> {
-    page = await (browser.contexts()[0] ?? (await browser.newContext())).newPage();
-    await page.goto(`http://127.0.0.1:${portFor(4173)}/`);
+  const textOf = (file: string): string => readFileSync(project.path(file), 'utf8');
+  const manifestIn = (folder: string): Manifest =>
+    JSON.parse(textOf(`${folder}/package.json`)) as Manifest;
+
+  function edit(file: string, before: string, after: string): void {
+    expect(textOf(file)).to.include(before);
+    project.write(file, textOf(file).replace(before, after));
   }
 
-  async function enter(fields: Readonly<Record<string, string>>): Promise<void> {
-    for (const [name, text] of Object.entries(fields)) await page.getByPlaceholder(name).fill(text);
+  /** Stands in for `npm install`, which needs a network. Only declared packages are there. */
+  function link(packages: object): void {
+    for (const name of Object.keys(packages)) {
+      const path = project.path(`node_modules/${name}`);
+      mkdirSync(dirname(path), { recursive: true });
+      if (!existsSync(path)) symlinkSync(join(ROOT, 'node_modules', name), path);
+    }
+  }
+
+  /** Runs a script without npm, whose shell would not pass a signal on. */
+  async function start(script: string, port: number): Promise<void> {
+    const steps = manifestIn('.').scripts[script]?.split(' && ') ?? [];
+    const server = `${steps.pop()} --port ${portFor(port)} &`;
+    for (const line of [...steps, server]) await project.type(line);
+  }
+
+  async function stop(): Promise<void> {
+    await project.stopAll();
+    expect(await troubleAt(`ws://127.0.0.1:${portFor(7100)}`)).to.equal('nothing listens there');
+  }
+
+  async function visit(port: number): Promise<void> {
+    page = await (browser.contexts()[0] ?? (await browser.newContext())).newPage();
+    await page.goto(`http://127.0.0.1:${portFor(port)}/`);
+  }
+
+  async function enter(placeholder: string, text: string): Promise<void> {
+    await page.getByPlaceholder(placeholder).fill(text);
     await page.keyboard.press('Enter');
   }
 
-  const logIn = (Password: string): Promise<void> => enter({ Name: 'ann', Password });
+  const logIn = (user: string): Promise<void> => enter('Name', user);
+  const allSent = (): Promise<void> => page.getByText('connected, 0 pending').waitFor();
 
   before(async function () {
     if (executablePath === undefined) return this.skip();
-    project = new ExampleProject([SERVICE, 'docs/coding/react.md', RECIPE]);
-    project.write('package.json', '{ "type": "module" }');
-    await project.typeFrom(SERVICE, 'npm install');
-    await project.follow('docs/coding/react.md');
-    await project.follow(RECIPE);
+    project = new ExampleProject([]);
+    await project.type(`npm pack --ignore-scripts '${ROOT}' && tar -xzf hearsay-*.tgz
+      mkdir -p node_modules/.bin && mv package node_modules/hearsay && cd node_modules/.bin
+      ln -s ../hearsay/dist/src/program/main.js hearsay && ln -s '${ROOT}'/node_modules/.bin/{tsc,vite,vitest} .`);
+    link(manifestIn('node_modules/hearsay').dependencies);
+    await project.type('npx hearsay new tasks --app && mv tasks/* .');
+    link({ ...manifestIn('.').dependencies, ...manifestIn('.').devDependencies });
     browser = await chromium.launch({ executablePath, args: ARGUMENTS });
-    await visit();
-    await page.evaluate('navigator.serviceWorker.ready');
   });
 
   after(async () => {
@@ -45,36 +117,58 @@ describe(RECIPE, () => {
     project?.remove();
   });
 
-  it('rejects a wrong password', async () => {
-    const alerted = page.waitForEvent('dialog').then(async (dialog) => {
-      await dialog.dismiss();
-      return dialog.message();
-    });
-    await logIn('wrong horse');
-    expect(await alerted).to.equal('The login failed');
+  it('compiles strictly, and passes its tests', () => project.type('npm test'));
+
+  it('logs users in during development, and applies the rule to them', async () => {
+    await start('dev', 5173);
+    await visit(5173);
+    await logIn('Zoë; 東京');
+    await enter('New task', 'Milk');
+    await page.getByText('Star').click();
+    await page.getByText('Starred').waitFor();
+    await allSent();
+    await page.getByText('Log out').click();
+    await logIn('ann');
+    await page.getByText('Star', { exact: true }).waitFor();
+    await page.getByText('Remove').click();
+    await page.getByText('This task belongs to Zoë; 東京.').waitFor();
+    await page.getByLabel('Milk').waitFor();
+    await project.typeFrom(RECIPE, 'npx hearsay sql');
+  });
+
+  it('reloads a changed service and a changed page, and keeps the data', async () => {
+    edit('service.ts', "'title', 'author'", "'title', 'title as author'");
+    await page.locator('small', { hasText: 'Milk' }).waitFor();
+    edit('page/list.tsx', '>Remove<', '>Delete<');
+    await page.getByText('Delete').waitFor();
+    await page.close();
+    await stop();
   });
 
   it('loads offline after one visit, and sends its edits after the next login', async () => {
-    await logIn('correct horse');
-    await enter({ 'New task': 'Milk' });
+    await start('preview', 4173);
+    await visit(4173);
+    await page.evaluate('navigator.serviceWorker.ready');
+    await logIn('ann');
     await page.getByLabel('Milk').waitFor();
-    await page.getByText('connected, 0 pending').waitFor();
-    await project.stopAll();
+    await enter('New task', 'Bread');
+    await page.getByLabel('Bread').waitFor();
+    await allSent();
+    await stop();
     await page.reload();
 
     await page.getByLabel('Milk').click();
-    await enter({ 'New task': 'Tea' });
+    await enter('New task', 'Tea');
     await page.getByText('offline, 2 pending').waitFor();
-    expect(await page.locator('label').allTextContents()).to.deep.equal([' Milk', ' Tea']);
+    expect(await page.locator('label').allTextContents()).to.deep.equal(['Milk', 'Bread', 'Tea']);
 
-    // The restarted login server has forgotten the session.
-    const servers = ['npx hearsay serve', 'node login.js &', 'npx vite preview'];
-    await Promise.all(servers.map((start) => project.typeFrom(RECIPE, start)));
-    await logIn('correct horse');
-    await page.getByText('connected, 0 pending').waitFor();
+    await page.context().clearCookies();
+    await project.type(`node dev.js --preview --port ${portFor(4173)} &`);
+    await logIn('ann');
+    await allSent();
 
     await page.getByText('Log out').click();
-    await logIn('correct horse');
+    await logIn('bob');
     await page.getByLabel('Tea').waitFor();
     expect(await page.getByLabel('Milk').isChecked()).to.equal(true);
   });
@@ -87,25 +181,24 @@ describe(RECIPE, () => {
     await page.getByPlaceholder('Name').waitFor();
     await page.context().setOffline(false);
     await until('the end of the session', async () => !(await page.evaluate(isLoggedIn)) || null);
-    await logIn('correct horse');
+    await logIn('ann');
     await page.getByLabel('Tea').waitFor();
   });
 
   it('switches to a new build once its tabs have closed, and deletes the old build', async () => {
-    const html = readFileSync(project.path('index.html'), 'utf8');
-    project.write('index.html', html.replace('To do', 'New list'));
-    await project.typeFrom(RECIPE, 'npx vite build');
+    edit('page/index.html', '<title>tasks', '<title>New list');
+    await project.type('npx vite build');
     await page.reload();
     await page.evaluate('navigator.serviceWorker.ready.then((found) => found.update())');
     const isWaiting = 'navigator.serviceWorker.ready.then(({ waiting }) => waiting && true)';
     await until('the download', () => page.evaluate<true | null>(isWaiting));
-    await project.stopAll();
+    await stop();
     await page.reload();
-    expect(await page.title()).to.equal('To do');
+    expect(await page.title()).to.equal('tasks');
 
     await until('the new build', async () => {
       await page.close();
-      await visit();
+      await visit(4173);
       return (await page.title()) === 'New list' || null;
     });
     await page.getByText('offline, 0 pending').waitFor();

@@ -1,17 +1,54 @@
-/** Copies the shopping list from examples/ under a new name, and adds a package.json. */
+/** Copies a template from examples/ under a new name, and adds a package.json. */
 
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { basename, join, relative, resolve } from 'node:path';
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { FatalError, HearsayError, thrownText } from '../../base/errors.js';
 import { printable } from '../../base/printable.js';
-import { argument } from '../../platform/flags/options.js';
+import { argument, toggle } from '../../platform/flags/options.js';
 import { show } from '../../base/phrases.js';
 import { services } from '../../services/registry.js';
 import { command } from '../cli/command.js';
 import { manifest, ownScriptsPolicy, PACKAGE, sourceOf } from '../cli/package.js';
 
-/** The example's name, which is replaced in all of its files. */
-const EXAMPLE = 'shopping-list';
+interface Template {
+  /** The folder in examples/. The project's name replaces this name in all files. */
+  readonly example: string;
+  readonly packages: readonly string[];
+  readonly tools: readonly string[];
+  readonly scripts: (name: string) => Record<string, string>;
+  /** Further lines of .gitignore. */
+  readonly ignored: readonly string[];
+  /** The commands that the user types next. */
+  readonly steps: readonly string[];
+}
+
+const SERVICE: Template = {
+  example: 'shopping-list',
+  packages: ['zod'],
+  tools: [],
+  scripts: (name) => ({
+    dev: `hearsay up --watch --service ${name}.js --data data`,
+    start: `hearsay up --service ${name}.js --data data`,
+    test: `node --test ${name}.test.js`,
+  }),
+  ignored: [],
+  steps: ['npm install', 'npm test', 'npm run dev'],
+};
+
+const APPLICATION: Template = {
+  example: 'task-app',
+  packages: ['kysely', 'react', 'react-dom', 'zod'],
+  tools: ['@types/node', '@types/react', '@types/react-dom', 'typescript', 'vite', 'vitest'],
+  scripts: () => ({
+    predev: `node -e "process.exit(fs.existsSync('node_modules/vite') ? 0 : 1)" || npm install`,
+    dev: 'node dev.js',
+    test: 'tsc && vitest run',
+    build: 'tsc && vite build',
+    preview: 'vite build && node dev.js --preview',
+  }),
+  ignored: ['dist', '*.key', 'accounts.jsonl'],
+  steps: ['npm run dev'],
+};
 
 /** Valid for both a service and an npm package. */
 const NAME = /^[a-z][a-z0-9-]{0,31}$/;
@@ -21,13 +58,17 @@ export const newCommand = command({
   notes: [
     'Example: "hearsay new shopping-list". The project goes into the folder NAME, which must be new or empty.',
   ],
-  options: { folder: argument('NAME', 'the name of the project').required() },
+  options: {
+    folder: argument('NAME', 'the name of the project').required(),
+    app: toggle('--app', 'create a TypeScript application with a React page that loads offline'),
+  },
 
-  run({ folder }, { stdout }) {
+  run({ folder, app }, { stdout }) {
     const path = resolve(folder);
     const name = basename(path);
-    checkName(name);
-    const files = { ...exampleAs(name), ...projectFiles(name, path) };
+    const template = app ? APPLICATION : SERVICE;
+    checkName(name, template);
+    const files = { ...exampleAs(name, template), ...projectFiles(name, path, template) };
     try {
       mkdirSync(path, { recursive: true });
       if (readdirSync(path).length > 0) {
@@ -35,6 +76,7 @@ export const newCommand = command({
         throw new HearsayError('REFUSED', `the folder ${path} is not empty: ${remedy}`);
       }
       for (const [file, text] of Object.entries(files)) {
+        mkdirSync(dirname(join(path, file)), { recursive: true });
         writeFileSync(join(path, file), text, { flag: 'wx' });
       }
     } catch (cause) {
@@ -44,23 +86,27 @@ export const newCommand = command({
     }
     const way = relative('', path) || '.';
     const enter = way === '.' ? [] : [`  cd ${/\s/.test(way) ? `"${way}"` : way}`];
-    const next = [...enter, '  npm install', '  npm test', '  npm run dev'];
+    const next = [...enter, ...template.steps.map((step) => `  ${step}`)];
     stdout.write(printable(`${name} is in ${path}. Go on with`));
     stdout.write(`\n\n${next.map(printable).join('\n')}\n`);
     return 0;
   },
 });
 
-function checkName(name: string): void {
+function checkName(name: string, { packages, tools }: Template): void {
   if (!NAME.test(name)) {
     throw new HearsayError(
       'INVALID',
       `a service's name is a lower-case letter, then up to 31 letters, digits or "-", not ${show(name)}: ` +
-        `use such a name, as in "hearsay new ${EXAMPLE}"`,
+        `use such a name, as in "hearsay new ${SERVICE.example}"`,
     );
   }
   const { dependencies } = manifest();
-  if (services.has(name) || name === 'hearsay' || name in dependencies) {
+  if (
+    services.has(name) ||
+    ['hearsay', ...packages, ...tools].includes(name) ||
+    name in dependencies
+  ) {
     throw new HearsayError(
       'INVALID',
       `${name} is the name of a built-in service or a dependency: choose another name`,
@@ -68,26 +114,33 @@ function checkName(name: string): void {
   }
 }
 
-function exampleAs(name: string): Record<string, string> {
-  const folder = join(PACKAGE, 'examples', EXAMPLE);
-  const files = readdirSync(folder).map((file) => [
-    file.replace(EXAMPLE, name),
-    readFileSync(join(folder, file), 'utf8').replaceAll(EXAMPLE, name),
-  ]);
+function exampleAs(name: string, { example }: Template): Record<string, string> {
+  const folder = join(PACKAGE, 'examples', example);
+  const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((file) => statSync(join(folder, file)).isFile())
+    .map((file) => [
+      file.replace(example, name),
+      readFileSync(join(folder, file), 'utf8').replaceAll(example, name),
+    ]);
   return Object.fromEntries(files) as Record<string, string>;
 }
 
+/** Returns the versions with which this package's tests run the templates. */
+function testedVersionsOf(packages: readonly string[]): Record<string, string | undefined> {
+  const { dependencies, devDependencies } = manifest();
+  return Object.fromEntries(
+    packages.map((name) => [name, dependencies[name] ?? devDependencies[name]]),
+  );
+}
+
 /** Returns the files for npm and Git. */
-function projectFiles(name: string, path: string): Record<string, string> {
+function projectFiles(name: string, path: string, template: Template): Record<string, string> {
   const source = sourceOf(PACKAGE, path);
   const project = {
     ...{ name, version: '1.0.0', private: true, type: 'module' },
-    scripts: {
-      dev: `hearsay up --watch --service ${name}.js --data data`,
-      start: `hearsay up --service ${name}.js --data data`,
-      test: `node --test ${name}.test.js`,
-    },
-    dependencies: { hearsay: source, zod: manifest().dependencies['zod'] },
+    scripts: template.scripts(name),
+    dependencies: { hearsay: source, ...testedVersionsOf(template.packages) },
+    ...(template.tools.length > 0 ? { devDependencies: testedVersionsOf(template.tools) } : {}),
     // npm warns of each package with install scripts that is not listed here.
     allowScripts: {
       ...ownScriptsPolicy(source, path),
@@ -98,7 +151,7 @@ function projectFiles(name: string, path: string): Record<string, string> {
   };
   return {
     'package.json': `${JSON.stringify(project, null, 2)}\n`,
-    '.gitignore': 'node_modules\ndata\n',
+    '.gitignore': ['node_modules', 'data', ...template.ignored, ''].join('\n'),
     // npm 12 installs from Git only with this setting.
     ...(source.startsWith('git') ? { '.npmrc': 'allow-git=all\n' } : {}),
   };

@@ -38,6 +38,17 @@ describe('hearsay new', () => {
     expect(told).to.match(/ {2}cd .*guest-book\n {2}npm install\n {2}npm test\n {2}npm run dev\n$/);
   });
 
+  it('writes an application with --app, whose packages all have a version', async () => {
+    const project = join(folder, 'notes');
+    expect(await outputOf(['new', project, '--app'])).to.match(/notes\n {2}npm run dev\n$/);
+    const textOf = (file: string): string => readFileSync(join(project, file), 'utf8');
+    expect(textOf('page/store.ts')).to.include("storage: 'notes'");
+    expect(textOf('.gitignore')).to.include('*.key');
+    expect(textOf('package.json').match(/": "\^?\d/g)).to.have.length(11);
+    const taken = outputOf(['new', join(folder, 'react'), '--app']);
+    expect(await refusalOf(taken)).to.match(/choose another name/);
+  });
+
   it('takes an empty folder, and changes nothing in one that is not', async () => {
     mkdirSync(join(folder, 'list'));
     await run('list');

@@ -1,0 +1,69 @@
+// Runs the cluster, the page and a login that accepts every name. Use it only on your own machine.
+// Node runs this file directly, so its types are comments.
+
+import { execFileSync, spawn } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { json } from 'node:stream/consumers';
+import { parseArgs } from 'node:util';
+import { createToken } from 'hearsay';
+import { createServer, preview } from 'vite';
+import { z } from 'zod';
+
+const { bin } = JSON.parse(readFileSync('node_modules/hearsay/package.json', 'utf8'));
+const HEARSAY = `node_modules/hearsay/${bin.hearsay}`;
+const KEY = 'dev.key';
+
+/** Starts a cluster that reloads the service, and returns the URL of its front end. */
+function startCluster() {
+  if (!existsSync(KEY)) execFileSync(process.execPath, [HEARSAY, 'key', 'make', KEY], { stdio: 'pipe' });
+  const words = ['up', '1', '1', '--watch', '--service', 'service.ts', '--data', 'data', '--token-key', KEY, '--no-page'];
+  const cluster = spawn(process.execPath, [HEARSAY, ...words], { stdio: ['inherit', 'inherit', 'pipe'] });
+  cluster.on('close', (status) => process.exit(status ?? 1));
+  process.on('exit', () => cluster.kill());
+  // Ctrl-C reaches the cluster too, and this process waits for its clean stop.
+  process.on('SIGINT', () => {});
+  process.on('SIGTERM', () => process.exit());
+  return new Promise((resolve) => {
+    let url = '';
+    createInterface(cluster.stderr).on('line', (line) => {
+      console.error(line);
+      url = /^fe-1 pid \d+ (\S+)/.exec(line)?.[1] ?? url;
+      if (line === 'ready') resolve(url);
+    });
+  });
+}
+
+/**
+ * @param {import('node:http').IncomingMessage} request
+ * @param {import('node:http').ServerResponse} response
+ */
+async function answerLogin(request, response) {
+  if (request.url === '/token') {
+    const user = decodeURIComponent(/\btask-app-user=([^;]*)/.exec(request.headers.cookie ?? '')?.[1] ?? '');
+    if (user === '') return response.writeHead(401).end();
+    // If your service declares claims, add them here.
+    return response.end(await createToken({ keyFile: KEY, user, claims: {} }));
+  }
+  // A logout has no user, and so empties the cookie.
+  const { user } = z.object({ user: z.string().default('') }).parse(await json(request));
+  const cookie = `task-app-user=${encodeURIComponent(user)}; Path=/auth; Max-Age=604800; HttpOnly; SameSite=Strict`;
+  return response.setHeader('Set-Cookie', cookie).end();
+}
+
+/** @param {{ middlewares: import('vite').Connect.Server }} server */
+function addLogin({ middlewares }) {
+  middlewares.use('/auth', (request, response, next) => void answerLogin(request, response).catch(next));
+}
+
+const { values } = parseArgs({ options: { preview: { type: 'boolean' }, port: { type: 'string' } } });
+/** @type {import('vite').CommonServerOptions} */
+const options = {
+  host: '127.0.0.1',
+  port: values.port === undefined ? undefined : Number(values.port),
+  proxy: { '^/db(/|$)': { target: await startCluster(), ws: true, rewrite: (path) => path.slice('/db'.length) } },
+};
+const plugins = [{ name: 'login', configureServer: addLogin, configurePreviewServer: addLogin }];
+const config = { plugins, server: options, preview: options, clearScreen: false };
+const server = values.preview ? await preview(config) : await (await createServer(config)).listen();
+server.printUrls();

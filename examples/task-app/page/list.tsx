@@ -1,0 +1,48 @@
+import { type SubmitEvent, useState } from 'react';
+import { useQuery, useUpdate } from './store.ts';
+
+export function List() {
+  const { value: tasks = [], error } = useQuery('list');
+  const [mark, star, remove] = [useUpdate('mark'), useUpdate('star'), useUpdate('remove')];
+  return (
+    <ul>
+      {error && <li role="alert">{error.message}</li>}
+      {tasks.map(({ id, title, author, done, starred }) => (
+        <li key={id}>
+          <label>
+            <input type="checkbox" checked={done} onChange={() => void mark({ id, done: !done })} />
+            {title}
+          </label>
+          <small>{author}</small>
+          <button onClick={() => void star({ id, starred: !starred })}>
+            {starred ? '★ Starred' : 'Star'}
+          </button>
+          <button onClick={() => void remove({ id })}>Remove</button>
+        </li>
+      ))}
+    </ul>
+  );
+}
+
+export function NewTask() {
+  const [title, setTitle] = useState('');
+  const add = useUpdate('add');
+  function submit(event: SubmitEvent) {
+    event.preventDefault();
+    setTitle('');
+    // If the device cannot store the task, the text returns and the status shows the reason.
+    add({ id: crypto.randomUUID(), title }).catch(() => setTitle(title));
+  }
+  return (
+    <form onSubmit={submit}>
+      <input
+        placeholder="New task"
+        required
+        maxLength={200}
+        value={title}
+        onChange={({ target }) => setTitle(target.value)}
+      />
+      <button>Add</button>
+    </form>
+  );
+}

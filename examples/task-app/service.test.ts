@@ -1,0 +1,36 @@
+import { connect, startCluster } from 'hearsay';
+import { checkConvergence, type Workload } from 'hearsay/testing';
+import { expect, test } from 'vitest';
+import { service } from './service.ts';
+
+/** Random updates on only a few tasks, so that they conflict. */
+const workload: Workload<typeof service> = {
+  makeUpdate(random) {
+    const id = random.pick(['a', 'b', 'c']);
+    const user = random.pick(['ann', 'bob']);
+    return random.pick([
+      { user, operation: 'add', args: { id, title: random.pick(['Milk', 'Tea']) } },
+      { user, operation: 'mark', args: { id, done: random.pick([true, false]) } },
+      { user, operation: 'star', args: { id, starred: random.pick([true, false]) } },
+      { user, operation: 'remove', args: { id } },
+    ]);
+  },
+};
+
+test('replicas agree, whichever update they hear of first', () =>
+  checkConvergence(service, workload));
+
+test('stars are personal, and only the author removes a task', async () => {
+  await using cluster = await startCluster({ service, replicas: 1 });
+  await using ann = await connect<typeof service>(cluster.frontends, { user: 'ann' });
+  await using bob = await connect<typeof service>(cluster.frontends, { user: 'bob' });
+
+  await ann.update('add', { id: 'a', title: 'Milk' });
+  await bob.update('star', { id: 'a', starred: true });
+  expect((await ann.query('list')).value).toMatchObject([{ title: 'Milk', starred: null }]);
+  expect((await bob.query('list')).value).toMatchObject([{ title: 'Milk', starred: true }]);
+
+  await expect(bob.update('remove', { id: 'a' })).rejects.toThrow('belongs to ann');
+  await ann.update('remove', { id: 'a' });
+  expect((await bob.query('list')).value).toEqual([]);
+});

@@ -1,0 +1,85 @@
+import { defineService, refuse } from 'hearsay';
+import { withKysely } from 'hearsay/kysely';
+import { z } from 'zod';
+
+const id = z.string().min(1).max(64);
+const title = z.string().min(1).max(200);
+
+const { tables, kysely, all, get } = withKysely({
+  tables: {
+    tasks: {
+      key: { id },
+      columns: { title, author: z.string(), addedMs: z.int(), done: z.boolean().default(false) },
+    },
+    stars: {
+      key: { task: id, user: z.string() },
+      columns: { starred: z.boolean() },
+      removeBy: [['task']],
+    },
+  },
+});
+
+export const service = defineService({
+  name: 'task-app',
+  version: 1,
+  edition: 2,
+  tables,
+  queries: {
+    list: {
+      about: "All tasks, with the caller's stars",
+      args: z.object({}),
+      run: (db, _args, { user }) =>
+        all(
+          db,
+          kysely
+            .selectFrom('tasks')
+            .leftJoin('stars', (join) =>
+              join.onRef('stars.task', '=', 'tasks.id').on('stars.user', '=', user),
+            )
+            .select(['id', 'title', 'author', 'done', 'starred'])
+            .orderBy('addedMs')
+            .orderBy('id'),
+        ),
+    },
+  },
+  updates: {
+    add: {
+      about: 'Add a task',
+      ordering: 'causal',
+      args: z.object({ id, title }),
+      apply: (db, task, { user, timeMs }) =>
+        db.put('tasks', { ...task, author: user, addedMs: timeMs }),
+    },
+    mark: {
+      about: 'Mark a task as done or open',
+      ordering: 'causal',
+      args: z.object({ id, done: z.boolean() }),
+      apply: (db, { id, done }) => db.patch('tasks', { id }, { done }),
+    },
+    star: {
+      about: 'Star a task for yourself',
+      ordering: 'causal',
+      args: z.object({ id, starred: z.boolean() }),
+      apply: (db, { id, starred }, { user }) => db.put('stars', { task: id, user, starred }),
+    },
+    remove: {
+      about: 'Remove a task',
+      ordering: 'causal',
+      args: z.object({ id }),
+      apply(db, { id }) {
+        db.remove('tasks', { id });
+        db.removeAll('stars', { task: id });
+      },
+    },
+  },
+  authorize(db, { call, user }) {
+    if (call.operation !== 'add' && call.operation !== 'remove') return undefined;
+    const task = get(
+      db,
+      kysely.selectFrom('tasks').select('author').where('id', '=', call.args.id),
+    );
+    return task && task.author !== user
+      ? refuse(`This task belongs to ${task.author}.`)
+      : undefined;
+  },
+});
