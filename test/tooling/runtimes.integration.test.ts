@@ -114,6 +114,27 @@ describe('the library', function () {
     }
   });
 
+  it("starts the watchdog's thread with the loader of Yarn's Plug'n'Play", async () => {
+    project.write(
+      'pnp.cjs',
+      `process.versions.pnp = '3';
+      if (!require('node:worker_threads').isMainThread) require('node:fs').writeFileSync('in-thread', '');`,
+    );
+    project.write(
+      'start.mjs',
+      `import { existsSync } from 'node:fs';
+      import { setTimeout as sleep } from 'node:timers/promises';
+      import { kv, startCluster } from 'hearsay';
+      const cluster = await startCluster({ service: kv, replicas: 1 });
+      while (!existsSync('in-thread') && process.uptime() < 50) await sleep(20);
+      await cluster.close();`,
+    );
+    await project.run(process.execPath, ['start.mjs'], {
+      env: { NODE_OPTIONS: '--require ./pnp.cjs' },
+    });
+    expect(existsSync(project.path('in-thread'))).to.equal(true);
+  });
+
   describe('in a server bundle', () => {
     it('has every file that it names, as webpack demands', () => {
       const folder = join(PROJECT, 'dist/src/library');

@@ -19,7 +19,9 @@ export function keepThreadRunning(
   };
   try {
     // The program's options may be invalid for a thread, and so may the modules that NODE_OPTIONS preloads.
-    const options = { workerData: signals, execArgv: [], env: {} };
+    // But under Yarn's Plug'n'Play, only such a module can find the thread's file.
+    const env = 'pnp' in process.versions ? undefined : {};
+    const options = { workerData: signals, execArgv: [], env };
     let cause: unknown = 'it was ended';
     new Worker(new URL('./watchdog-main.js', import.meta.url), options)
       .on('message', () => onChange(null))
