@@ -26,6 +26,7 @@ export type { Source, SourceRow } from './platform/ports/source.js';
 export type { QueryLimits, ServiceLimits } from './base/service-limits.js';
 export type { Claims } from './base/claims.js';
 export type { PermissionsOutline } from './engine/contract/permissions.js';
+export type { Sharing } from './engine/contract/sharing.js';
 export { refuse } from './base/refusal.js';
 export { defineQuery, defineUpdate } from './engine/contract/contract.js';
 export type { Refusal } from './base/refusal.js';
