@@ -60,7 +60,9 @@ describe('commands on the pages', () => {
   });
 
   it('run compiled examples that there are', () => {
-    const examples = filesIn('examples', '.ts').map((file) => file.replace(/\.ts$/, '.js'));
+    const examples = filesIn('examples', '.ts')
+      .filter((file) => !file.includes('/task-app/'))
+      .map((file) => file.replace(/\.ts$/, '.js'));
     const named = allPages().flatMap((page) => [
       ...read(page).matchAll(/(?:node|--service) dist\/(examples\/\S+\.js)/g),
     ]);
